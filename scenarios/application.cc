@@ -112,7 +112,9 @@ void Application::perform(const Operation& operation) {
     case OperationKind::kStop:
     case OperationKind::kAsk:
     case OperationKind::kStrike:
-      // There are no clients, and no guests.
+    case OperationKind::kUpgrade:
+    case OperationKind::kDowngrade:
+      // These are for clients, guests and operators.
       return;
   }
   HOLDFAST_UNREACHABLE("operation kind");

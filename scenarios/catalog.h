@@ -12,6 +12,7 @@
 
 namespace holdfast::scenarios {
 
+class EarlierRelease;
 class GuestKind;
 
 struct Scenario {
@@ -26,6 +27,8 @@ struct Scenario {
   std::span<const Point> reaches{};
   // A user's state machine runs on the members (guest.h); it draws the plans, and `draw` is null.
   const GuestKind* guest = nullptr;
+  // Members run this release, too (rollout.h).
+  const EarlierRelease* earlier = nullptr;
 };
 
 // The first is the default.

@@ -11,11 +11,12 @@
 #include "scenarios/eager_disk.h"
 #include "scenarios/front.h"
 #include "scenarios/guest.h"
+#include "scenarios/rollout.h"
 
 namespace holdfast::scenarios {
 namespace {
 
-constexpr const char* kDirectory = "/log";
+constexpr const char* kDirectory = EarlierRelease::kLogDirectory;
 
 int founders_quorum(const sim::WorldOptions& options, const ClusterOptions& cluster) {
   const std::int64_t founders = members_in(options, cluster) - cluster.newcomers;
@@ -41,6 +42,20 @@ bool is_corrupt_without_cause(const sim::TraceEvent& stop, const sim::DiskFaultC
   constexpr F kDamaging[] = {F::kBitFlip, F::kStaleCopy, F::kDataSectors, F::kDataStretched};
   return static_cast<StoreError::Kind>(*stop.words.begin()) == StoreError::Kind::kCorrupt &&
          std::ranges::all_of(kDamaging, [&](F fault) { return faults.of(fault) == 0; });
+}
+
+// Null while the node is down or runs today's code.
+EarlierMember* earlier_member(const Rollout* rollout, NodeId id) {
+  return rollout == nullptr ? nullptr : rollout->member(id);
+}
+
+// Of a member of either release, if one runs.
+EarlierMember::Standing standing_of(const Node* node, const EarlierMember* earlier) {
+  if (node == nullptr) return earlier == nullptr ? EarlierMember::Standing{} : earlier->standing();
+  return {.ready = node->is_ready(),
+          .votes = node->is_ready() && node->image().metadata().status == Status::kVoting,
+          .coordinates = node->coordinating(),
+          .coordinator = node->coordinator()};
 }
 
 }  // namespace
@@ -189,14 +204,15 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
                  const ClusterOptions& options,
                  StackPool& stacks,
                  sim::Observer* watcher,
-                 Guests* guests)
+                 Visitors visitors)
     : options_(options),
       nodes_(members_in(world_options, options)),
       quorum_(founders_quorum(world_options, options)),
       seed_(world_options.seed),
       stacks_(stacks),
       watcher_(watcher),
-      guests_(guests),
+      guests_(visitors.guests),
+      rollout_(visitors.rollout),
       application_settings_{.entry_bytes_max = std::max<std::size_t>(options.entry_bytes_max, 24),
                             .patience = options.election_deadline,
                             .careless = options.careless_clients != 0,
@@ -254,13 +270,18 @@ std::shared_ptr<ReplicaStore> Cluster::make_store(NodeId id, Files& files) {
 
 // What an operator does once, before the member ever runs.
 void Cluster::initialise(NodeId id) {
-  const auto store = make_store(id, world_->disk(id).files());
+  voting_ = voting_ | sim::NodeSet::of(id);
+  Files& files = world_->disk(id).files();
+  if (rollout_ != nullptr && rollout_->has_earlier(id)) {
+    return rollout_->release().initialise(
+        {options_, nodes_, id, files, notebook_, application_settings_});
+  }
+  const auto store = make_store(id, files);
   const auto opened = store->open();
   HOLDFAST_CHECK(opened.has_value(), opened ? std::string() : opened.error().text);
   const auto written =
       store->write(initial_batch(options_of(id), Position{options_.first_position}));
   HOLDFAST_CHECK(written.has_value(), written ? std::string() : written.error().text);
-  voting_ = voting_ | sim::NodeSet::of(id);
 }
 
 // --- the cast
@@ -269,7 +290,17 @@ std::unique_ptr<Process> Cluster::boot(NodeId id, const Ports& ports, Files& fil
   machine(id).catching_up = false;
   ++machine(id).life;
   if (id == clients()) return boot_crowd(ports);
+  if (rollout_ != nullptr && rollout_->has_earlier(id)) return boot_earlier(id, ports, files);
   return std::make_unique<Member>(*this, id, ports, files);
+}
+
+std::unique_ptr<Process> Cluster::boot_earlier(NodeId id, const Ports& ports, Files& files) {
+  if (copies_.is_suspect(id)) {
+    beyond_promise_ = "an older copy came back, and was started by a release that cannot tell";
+  }
+  return rollout_->boot({options_, nodes_, id, files, notebook_, application_settings_},
+                        ports,
+                        [this, id] { world_->end_process(id); });
 }
 
 void Cluster::power_failed(NodeId id) {
@@ -292,21 +323,21 @@ std::vector<NodeId> Cluster::with_role(sim::Role role) {
   std::vector<NodeId> ids;
   for (int i = 0; i < nodes_; ++i) {
     const NodeId id = sim::node_at(static_cast<unsigned>(i));
-    Node* member = node(id);
-    if (member == nullptr || !member->is_ready()) continue;
+    const auto member = standing_of(node(id), earlier_member(rollout_, id));
+    if (!member.ready) continue;
     bool plays = false;
     switch (role) {
       case sim::Role::kCoordinator:
-        plays = member->coordinating();
+        plays = member.coordinates;
         break;
       case sim::Role::kCatchingUp:
         plays = machine(id).catching_up;
         break;
       case sim::Role::kVoting:
-        plays = member->image().metadata().status == Status::kVoting;
+        plays = member.votes;
         break;
       case sim::Role::kRecovering:
-        plays = member->image().metadata().status != Status::kVoting;
+        plays = !member.votes;
         break;
     }
     if (plays) ids.push_back(id);
@@ -329,6 +360,7 @@ void Cluster::copied(NodeId id, std::uint64_t copy) {
 }
 
 bool Cluster::may_put_back(NodeId id, std::uint64_t copy) {
+  if (rollout_ != nullptr && rollout_->has_earlier(id)) return false;
   return options_.witness_deadline != Duration() && may_wipe(id) &&
          copies_.would_be_noticed(id, copy, open_members(id));
 }
@@ -434,17 +466,29 @@ NodeId Cluster::redirect(const Operation& operation) {
       (operation.kind != OperationKind::kAppend && operation.kind != OperationKind::kTruncate)) {
     return operation.node;
   }
-  const Node* asked = node(operation.node);
-  if (asked == nullptr) return operation.node;
-  return asked->coordinator().value_or(operation.node);
+  return standing_of(node(operation.node), earlier_member(rollout_, operation.node))
+      .coordinator.value_or(operation.node);
 }
 
 void Cluster::perform(const Operation& operation) {
   if (guests_ != nullptr) return guests_->perform(operation);
+  if (changes_release(operation)) return install(operation);
   if (options_.clients.on != 0 && operation.kind >= OperationKind::kCall)
     return perform_for_clients(operation);
-  with_application(redirect(operation),
-                   [&](Application& application) { application.perform(operation); });
+  const NodeId id = redirect(operation);
+  if (EarlierMember* const earlier = earlier_member(rollout_, id)) {
+    if (!world_->paused(id)) world_->step(id, [&] { earlier->perform(operation); });
+    return;
+  }
+  with_application(id, [&](Application& application) { application.perform(operation); });
+}
+
+void Cluster::install(const Operation& operation) {
+  HOLDFAST_REQUIRE(rollout_ != nullptr, to_string(operation));
+  rollout_->install(operation);
+  const NodeId id = operation.node;
+  if (operation.arg == 0 || !world_->up(id) || world_->paused(id)) return;
+  world_->step(id, [&] { world_->end_process(id); });
 }
 
 void Cluster::with_application(NodeId id, const std::function<void(Application&)>& action) {

@@ -42,17 +42,26 @@ class Crowd;
 class Front;
 class FrontPorts;
 class Guests;
+class Rollout;
+
+// Who takes part in a run besides today's members and their applications; either may be null.
+struct Visitors {
+  // guest.h
+  Guests* guests = nullptr;
+  // rollout.h
+  Rollout* rollout = nullptr;
+};
 
 class Cluster final : private sim::Cast, private sim::Observer {
  public:
   // Every directory is initialised (unless the members do that), every member boots at once.
-  // `stacks`, `watcher` (who sees what the judges see; may be null) and `guests` (guest.h; may be
-  // null) outlive it.  Requires: validate() of both options found nothing.
+  // `stacks`, `watcher` (who sees what the judges see; may be null) and the visitors outlive it.
+  // Requires: validate() of both options found nothing.
   Cluster(const sim::WorldOptions& world_options,
           const ClusterOptions& options,
           StackPool& stacks,
           sim::Observer* watcher = nullptr,
-          Guests* guests = nullptr);
+          Visitors visitors = {});
   ~Cluster() override;
 
   sim::World& world() { return *world_; }
@@ -63,7 +72,7 @@ class Cluster final : private sim::Cast, private sim::Observer {
 
   const PointCounts& points() const { return points_; }
 
-  // The member that runs on `node`, or none while it is down.
+  // The member that runs on `node`, or none while it is down or runs an earlier release.
   Node* node(NodeId id);
 
   // What is on the disk of `node`, where the stores are in memory.
@@ -137,6 +146,8 @@ class Cluster final : private sim::Cast, private sim::Observer {
   NodeOptions options_of(NodeId id);
   std::shared_ptr<ReplicaStore> make_store(NodeId id, Files& files);
   void initialise(NodeId id);
+  std::unique_ptr<Process> boot_earlier(NodeId id, const Ports& ports, Files& files);
+  void install(const Operation& operation);
   void lose_disk(NodeId id);
   // With `linked_to`, only those that it can reach now.
   std::vector<OlderCopies::Other> open_members(std::optional<NodeId> linked_to = std::nullopt);
@@ -169,6 +180,7 @@ class Cluster final : private sim::Cast, private sim::Observer {
   StackPool& stacks_;
   sim::Observer* watcher_;
   Guests* guests_;
+  Rollout* rollout_;
   Application::Settings application_settings_;
   Notebook notebook_;
   properties::Panel panel_;

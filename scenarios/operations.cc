@@ -18,7 +18,7 @@ struct KindName {
   std::string_view name;
 };
 
-constexpr std::array<KindName, 26> kKindNames{{
+constexpr std::array<KindName, 28> kKindNames{{
     {OperationKind::kElect, "elect"},
     {OperationKind::kAppend, "append"},
     {OperationKind::kTruncate, "truncate"},
@@ -45,6 +45,8 @@ constexpr std::array<KindName, 26> kKindNames{{
     {OperationKind::kStop, "stop"},
     {OperationKind::kAsk, "ask"},
     {OperationKind::kStrike, "strike"},
+    {OperationKind::kUpgrade, "upgrade"},
+    {OperationKind::kDowngrade, "downgrade"},
 }};
 
 std::string_view name_of(OperationKind kind) {

@@ -51,6 +51,11 @@ enum class OperationKind : std::uint8_t {
   // Only where a user's state machine runs on the members (guest.h).
   kAsk = 25,     // a client makes `call` for `key`, first at the node; `arg` seeds its draws
   kStrike = 26,  // the node loses power at its next moment that `arg` aims at
+
+  // Only beside an earlier release (rollout.h).  The node runs today's code, or that release, from
+  // its next start on; unless `arg` is 0, its process is ended now.
+  kUpgrade = 27,
+  kDowngrade = 28,
 };
 
 struct Operation {

@@ -9,6 +9,7 @@
 
 #include "properties/progress_report.h"
 #include "scenarios/guest.h"
+#include "scenarios/rollout.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -40,13 +41,19 @@ std::unique_ptr<Guests> guests_of(const RunPlan& plan) {
   return kind == nullptr ? nullptr : kind->guests(plan);
 }
 
+std::unique_ptr<Rollout> rollout_of(const RunPlan& plan) {
+  const EarlierRelease* const release = earlier_release_of(plan);
+  return release == nullptr ? nullptr : std::make_unique<Rollout>(*release, plan);
+}
+
 class Run {
  public:
   Run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks)
       : plan_(plan),
         hooks_(hooks),
         guests_(guests_of(plan)),
-        cluster_(plan.world, plan.cluster, stacks, hooks.watcher, guests_.get()),
+        rollout_(rollout_of(plan)),
+        cluster_(plan.world, plan.cluster, stacks, hooks.watcher, {guests_.get(), rollout_.get()}),
         world_(cluster_.world()) {
     world_.set_event_sink(hooks.events);
     if (guests_) guests_->begin(cluster_);
@@ -235,6 +242,17 @@ class Run {
     return ids;
   }
 
+  bool is_ready(NodeId id) {
+    if (const Node* const node = cluster_.node(id)) return node->is_ready();
+    return rollout_ && rollout_->member(id) != nullptr && rollout_->member(id)->standing().ready;
+  }
+
+  // As Cluster::with_application(), where the node runs the earlier release.
+  void with_earlier(NodeId id, const std::function<void(EarlierMember&)>& action) {
+    if (!rollout_ || rollout_->member(id) == nullptr || world_.paused(id)) return;
+    world_.step(id, [&] { action(*rollout_->member(id)); });
+  }
+
   // True: a member of `candidates` was told that its append is there, and all of the core vote.
   bool wait_for(const std::vector<NodeId>& candidates) {
     const auto met = [&] {
@@ -245,9 +263,7 @@ class Run {
     // A member that died of its disk boots again, perhaps more than once; each life is asked.
     std::vector<std::uint64_t> asked_life(candidates.size());
     const auto to_ask = [&](std::size_t i) {
-      const Node* now = cluster_.node(candidates[i]);
-      return !appended_ && now != nullptr && now->is_ready() &&
-             cluster_.life(candidates[i]) != asked_life[i];
+      return !appended_ && is_ready(candidates[i]) && cluster_.life(candidates[i]) != asked_life[i];
     };
     const auto done = [&] {
       for (std::size_t i = 0; i < candidates.size(); ++i)
@@ -264,6 +280,9 @@ class Run {
         asked_life[i] = cluster_.life(candidates[i]);
         cluster_.with_application(candidates[i], [&](Application& application) {
           application.persist_until_appended([this](std::uint64_t) { appended_ = true; });
+        });
+        with_earlier(candidates[i], [&](EarlierMember& member) {
+          member.persist_until_appended([this] { appended_ = true; });
         });
       }
     }
@@ -323,9 +342,9 @@ class Run {
   void read_everything() {
     reading_ = core_;
     for_each_node(core_, [&](NodeId id) {
-      cluster_.with_application(id, [&](Application& application) {
-        application.catch_up_then([this, id] { reading_ = reading_ - NodeSet::of(id); });
-      });
+      const auto done = [this, id] { reading_ = reading_ - NodeSet::of(id); };
+      cluster_.with_application(id, [&](Application& own) { own.catch_up_then(done); });
+      with_earlier(id, [&](EarlierMember& member) { member.catch_up_then(done); });
     });
     world_.at(world_.now() + Duration::seconds(5), [this] { reading_ = NodeSet(); });
     run_until([&] { return reading_ == NodeSet(); }, kReadEvents);
@@ -392,6 +411,7 @@ class Run {
   const RunPlan& plan_;
   const RunHooks& hooks_;
   const std::unique_ptr<Guests> guests_;
+  const std::unique_ptr<Rollout> rollout_;
   Cluster cluster_;
   sim::World& world_;
   NodeSet core_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "scenarios/guest.h"
+#include "scenarios/rollout.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -10,7 +11,7 @@ namespace {
 std::string validate_guest(const RunPlan& plan) {
   if (const GuestKind* const guest = guest_of(plan)) return guest->validate(plan);
   const bool asks = std::ranges::any_of(plan.operations, [](const Operation& operation) {
-    return operation.kind >= OperationKind::kAsk;
+    return operation.kind >= OperationKind::kAsk && !changes_release(operation);
   });
   if (!asks && !plays_guests()) return "";
   return "this program has no simulation '" + plan.scenario +
@@ -40,6 +41,7 @@ std::string validate(const RunPlan& plan) {
   }
   if (plan.events_max == 0) return "events_max must be positive";
   if (plan.liveness_events_max == 0) return "liveness_events_max must be positive";
+  if (std::string wrong = validate_rollout(plan); !wrong.empty()) return wrong;
   return validate_guest(plan);
 }
 
