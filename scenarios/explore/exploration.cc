@@ -107,7 +107,7 @@ std::vector<std::string> last_words(const ClusterSpace& space,
 
 // All that both engines need.
 struct Arena {
-  const LogCompany& company;
+  const explore::Company& company;
   const LogReferee& referee;
   const explore::Bounds& bounds;
   const ExploreOptions& options;
@@ -226,10 +226,19 @@ Configuration from_boot(Configuration configuration) {
 Explored explore_log(const Configuration& configuration,
                      const ExploreOptions& options,
                      const explore::Limits& limits) {
-  Explored explored;
+  StoreTrace stores;
   LogCompanyOptions company_options = configuration.company;
-  if (options.trace_stores) company_options.stores = &explored.stores;
-  const LogCompany company(company_options);
+  if (options.trace_stores) company_options.stores = &stores;
+  Explored explored = explore_company(LogCompany(company_options), configuration, options, limits);
+  explored.stores = std::move(stores);
+  return explored;
+}
+
+Explored explore_company(const explore::Company& company,
+                         const Configuration& configuration,
+                         const ExploreOptions& options,
+                         const explore::Limits& limits) {
+  Explored explored;
   const LogReferee referee(configuration.company.members, configuration.company.newcomers);
   const explore::Bounds bounds = explored.bounds = with_script(configuration);
   const Arena arena{.company = company, .referee = referee, .bounds = bounds, .options = options};

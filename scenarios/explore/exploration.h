@@ -108,6 +108,12 @@ Explored explore_log(const Configuration& configuration,
                      const ExploreOptions& options,
                      const explore::Limits& limits);
 
+// The same with other members, who record the events of the log.  Does not trace stores.
+Explored explore_company(const explore::Company& company,
+                         const Configuration& configuration,
+                         const ExploreOptions& options,
+                         const explore::Limits& limits);
+
 // What all members do, from their boots on, when this happens to them within the configuration's
 // bounds, its script aside.  The counterexample ends before the first event that is not possible
 // there, or with the first that is wrong; `confirmed` says what is.
