@@ -22,6 +22,8 @@ class ProgressLine {
   ProgressLine(const ProgressLine&) = delete;
   ProgressLine& operator=(const ProgressLine&) = delete;
 
+  bool is_on_terminal() const { return on_terminal_; }
+
   // It is time for another one: not before two seconds, and then every half of one.
   bool is_due() const { return on_terminal_ && Time::now() >= next_; }
 

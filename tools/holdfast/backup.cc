@@ -19,6 +19,7 @@
 
 #include "tools/common/progress_line.h"
 #include "tools/holdfast/call.h"
+#include "tools/holdfast/catchup.h"
 #include "tools/holdfast/config.h"
 #include "tools/holdfast/directory.h"
 #include "tools/holdfast/others.h"
@@ -136,7 +137,9 @@ void report(const real::BackupHead& head,
 Copied back_up_once(Client& client, const Call& call, const BackupArguments& arguments) {
   const auto member = choose_member(client, call);
   if (!member) return complain(member.error());
-  const auto upto = client.catchup(*member, call.patience);
+  const real::Address at =
+      client.options().members[real::place_of(client.options(), *member)].address;
+  const auto upto = catch_up_visibly(client, at, call.patience);
   if (!upto) return complain(upto.error());
   const auto status = client.status(*member, call.patience);
   if (!status) return complain(status.error());

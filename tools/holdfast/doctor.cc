@@ -11,7 +11,7 @@
 
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/config.h"
-#include "tools/holdfast/findings.h"
+#include "tools/holdfast/examine/findings.h"
 #include "tools/holdfast/wrapped.h"
 
 namespace holdfast::tools {

@@ -16,6 +16,7 @@
 #include "tools/common/files.h"
 #include "tools/common/manual.h"
 #include "tools/holdfast/backup.h"
+#include "tools/holdfast/catchup.h"
 #include "tools/holdfast/client.h"
 #include "tools/holdfast/directory.h"
 #include "tools/holdfast/doctor.h"
@@ -77,6 +78,7 @@ int main(int argc, char** argv) {
   const auto done = [&code](int of_command) { code = of_command; };
   holdfast::tools::add_client_commands(app, output, done);
   holdfast::tools::add_read_commands(app, output, done);
+  holdfast::tools::add_catchup_command(app, done);
   holdfast::tools::add_member_commands(app, done);
   holdfast::tools::add_listener_commands(app, done);
   holdfast::tools::add_bench_command(app, done);

@@ -37,12 +37,6 @@ constexpr const char* kTailFooter =
     "next entry was truncated), 7 no member answered in time, 11 the disk of standard output is\n"
     "full, 141 broken pipe on standard output.";
 
-struct Reading : CommonArguments {
-  std::uint64_t from = 0;
-  unsigned member = 0;
-  std::string at;
-};
-
 struct ReadArguments : Reading {
   std::uint64_t to = 0;
   bool local = false;
@@ -54,38 +48,6 @@ struct TailArguments : Reading {
 
 const Address& address_of(const real::ClientOptions& options, NodeId member) {
   return options.members[real::place_of(options, member)].address;
-}
-
-// The client port of --member or --at, or none.  False: there is no such machine, which was said.
-bool find_wanted(const Reading& arguments,
-                 const CLI::App& command,
-                 Call& call,
-                 std::optional<Address>& found) {
-  if (!arguments.at.empty()) {
-    auto at = Address::parse(arguments.at);
-    if (!at) {
-      complain("--at: " + at.error(), ExitCode::kUsage);
-      return false;
-    }
-    found = std::move(*at);
-    return true;
-  }
-  if (command.count("--member") == 0) return true;
-  const auto member = find_member(call, arguments.member, "--member");
-  if (member) found = address_of(call.client, *member);
-  return member.has_value();
-}
-
-void add_places(CLI::App& command, Reading& arguments, const char* otherwise) {
-  CLI::Option* const member =
-      command.add_option("--member",
-                         arguments.member,
-                         std::string("The member to read from (default: ") + otherwise + ")");
-  command
-      .add_option("--at",
-                  arguments.at,
-                  "The client_address of the machine to read from, which need not be a member")
-      ->excludes(member);
 }
 
 struct Printer {
@@ -249,39 +211,6 @@ int tail(const TailArguments& arguments, const CLI::App& command, Output& output
   return Tail(*call, at, *poll, {output, arguments.json}).run(from);
 }
 
-// --- catchup
-
-int catch_up(const Reading& arguments, const CLI::App& command) {
-  auto call = prepare(arguments);
-  if (!call) return static_cast<int>(ExitCode::kUsage);
-  std::optional<Address> at;
-  if (!find_wanted(arguments, command, *call, at)) return static_cast<int>(ExitCode::kUsage);
-  Client client(call->client);
-  const auto print = [](const std::string& name, const std::optional<Position>& upto) {
-    std::printf("%s\t%s\n", name.c_str(), upto ? std::to_string(upto->value).c_str() : "-");
-  };
-  if (!arguments.at.empty()) {
-    const auto upto = client.catchup(*at, call->patience);
-    if (!upto) return complain(upto.error());
-    print(arguments.at, *upto);
-    return 0;
-  }
-  if (!at) learn_members(*call);
-  int code = 0;
-  for (const real::ClientOptions::Member& each : call->client.members) {
-    if (at && each.address != *at) continue;
-    const std::string name = std::to_string(int{each.id.value});
-    const auto upto = client.catchup(each.address, call->patience);
-    if (upto) {
-      print(name, *upto);
-    } else {
-      code = complain(
-          {.kind = upto.error().kind, .text = "member " + name + ": " + upto.error().text});
-    }
-  }
-  return code;
-}
-
 void add_read(CLI::App& app, Output& output, const std::function<void(int)>& done) {
   const auto arguments = std::make_shared<ReadArguments>();
   CLI::App* command =
@@ -314,19 +243,38 @@ void add_tail(CLI::App& app, Output& output, const std::function<void(int)>& don
   command->callback([=, &output] { done(tail(*arguments, *command, output)); });
 }
 
-void add_catchup(CLI::App& app, const std::function<void(int)>& done) {
-  const auto arguments = std::make_shared<Reading>();
-  CLI::App* command =
-      add_command(app,
-                  "catchup",
-                  "Make members learn every acknowledged entry; print the last position of each",
-                  *arguments);
-  add_places(*command, *arguments, "all");
-  command->footer(kReadFooter);
-  command->callback([=] { done(catch_up(*arguments, *command)); });
+}  // namespace
+
+bool find_wanted(const Reading& arguments,
+                 const CLI::App& command,
+                 Call& call,
+                 std::optional<Address>& found) {
+  if (!arguments.at.empty()) {
+    auto at = Address::parse(arguments.at);
+    if (!at) {
+      complain("--at: " + at.error(), ExitCode::kUsage);
+      return false;
+    }
+    found = std::move(*at);
+    return true;
+  }
+  if (command.count("--member") == 0) return true;
+  const auto member = find_member(call, arguments.member, "--member");
+  if (member) found = address_of(call.client, *member);
+  return member.has_value();
 }
 
-}  // namespace
+void add_places(CLI::App& command, Reading& arguments, const char* otherwise) {
+  CLI::Option* const member =
+      command.add_option("--member",
+                         arguments.member,
+                         std::string("The member to read from (default: ") + otherwise + ")");
+  command
+      .add_option("--at",
+                  arguments.at,
+                  "The client_address of the machine to read from, which need not be a member")
+      ->excludes(member);
+}
 
 tl::expected<NodeId, Failed> choose_member(Client& client, const Call& call) {
   Failed last;
@@ -350,7 +298,6 @@ void add_read_commands(CLI::App& app,
                        const std::function<void(int exit_code)>& done) {
   add_read(app, output, done);
   add_tail(app, output, done);
-  add_catchup(app, done);
 }
 
 }  // namespace holdfast::tools

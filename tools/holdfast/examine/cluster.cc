@@ -11,7 +11,7 @@
 
 #include "real/wire/monotonic.h"
 
-#include "tools/holdfast/findings.h"
+#include "tools/holdfast/examine/findings.h"
 
 namespace holdfast::tools {
 namespace {

@@ -20,7 +20,7 @@
 #include "real/wire/system_text.h"
 #include "real/wire/tls_care.h"
 
-#include "tools/holdfast/findings.h"
+#include "tools/holdfast/examine/findings.h"
 
 namespace holdfast::tools {
 namespace {

@@ -1,0 +1,130 @@
+#include "tools/holdfast/catchup.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <future>
+#include <memory>
+#include <string>
+
+#include <fmt/format.h>
+
+#include "real/config/exit_code.h"
+
+#include "tools/common/progress_line.h"
+#include "tools/holdfast/call.h"
+#include "tools/holdfast/read.h"
+
+namespace holdfast::tools {
+namespace {
+
+using real::Address;
+using real::Client;
+using real::ExitCode;
+
+constexpr const char* kFooter =
+    "A machine that is far behind may need a longer --deadline; it goes on learning anyway.\n"
+    "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no member answered in time,\n"
+    "11 the disk of standard output is full, 141 broken pipe on standard output.";
+
+constexpr Duration kAnswer = Duration::seconds(1);
+constexpr std::chrono::milliseconds kLook(100);
+
+// The last position that any member has learned.
+Position furthest(Client& client) {
+  Position most;
+  for (const real::ClientOptions::Member& member : client.options().members)
+    if (const auto status = client.status(member.id, kAnswer))
+      most = std::max(most, status->learned.value_or(Position{}));
+  return most;
+}
+
+// Until `over` is ready.
+void show_progress(const real::ClientOptions& options,
+                   const Address& at,
+                   const std::future<void>& over,
+                   ProgressLine& line) {
+  Client client(options);
+  Position goal;
+  while (over.wait_for(kLook) == std::future_status::timeout) {
+    if (!line.is_due()) continue;
+    const auto status = client.status(at, kAnswer);
+    if (!status) {
+      line.show(fmt::format("catch-up of {}: no answer", at.text()));
+      continue;
+    }
+    const Position learned = status->learned.value_or(status->begin);
+    if (goal <= learned) goal = furthest(client);
+    line.show(goal <= learned
+                  ? fmt::format("catch-up of {}: waiting for the other members", at.text())
+                  : fmt::format("catch-up of {}: position {} of {}, {}%",
+                                at.text(),
+                                learned.value,
+                                goal.value,
+                                100 * (learned.value - status->begin.value) /
+                                    (goal.value - status->begin.value)));
+  }
+}
+
+int catch_up(const Reading& arguments, const CLI::App& command) {
+  auto call = prepare(arguments);
+  if (!call) return static_cast<int>(ExitCode::kUsage);
+  std::optional<Address> at;
+  if (!find_wanted(arguments, command, *call, at)) return static_cast<int>(ExitCode::kUsage);
+  Client client(call->client);
+  const auto print = [](const std::string& name, const std::optional<Position>& upto) {
+    std::printf("%s\t%s\n", name.c_str(), upto ? std::to_string(upto->value).c_str() : "-");
+  };
+  if (!arguments.at.empty()) {
+    const auto upto = catch_up_visibly(client, *at, call->patience);
+    if (!upto) return complain(upto.error());
+    print(arguments.at, *upto);
+    return 0;
+  }
+  if (!at) learn_members(*call);
+  int code = 0;
+  for (const real::ClientOptions::Member& each : call->client.members) {
+    if (at && each.address != *at) continue;
+    const std::string name = std::to_string(int{each.id.value});
+    const auto upto = catch_up_visibly(client, each.address, call->patience);
+    if (upto) {
+      print(name, *upto);
+    } else {
+      code = complain(
+          {.kind = upto.error().kind, .text = "member " + name + ": " + upto.error().text});
+    }
+  }
+  return code;
+}
+
+}  // namespace
+
+real::ClientResult<std::optional<Position>> catch_up_visibly(Client& client,
+                                                             const Address& at,
+                                                             Duration patience) {
+  ProgressLine line;
+  if (!line.is_on_terminal()) return client.catchup(at, patience);
+  std::promise<void> over;
+  // Its destructor waits for the thread.
+  const auto showing =
+      std::async(std::launch::async, [&, options = client.options(), until = over.get_future()] {
+        show_progress(options, at, until, line);
+      });
+  auto upto = client.catchup(at, patience);
+  over.set_value();
+  return upto;
+}
+
+void add_catchup_command(CLI::App& app, const std::function<void(int)>& done) {
+  const auto arguments = std::make_shared<Reading>();
+  CLI::App* command =
+      add_command(app,
+                  "catchup",
+                  "Make members learn every acknowledged entry; print the last position of each",
+                  *arguments);
+  add_places(*command, *arguments, "all");
+  command->footer(kFooter);
+  command->callback([=] { done(catch_up(*arguments, *command)); });
+}
+
+}  // namespace holdfast::tools
