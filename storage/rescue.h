@@ -1,7 +1,7 @@
 #pragma once
 
 // What is left of a log when a majority of its members is lost for good: the records of the
-// directories that survive, merged into one log (docs/operations.md, A majority is lost).
+// directories that survive, merged into one log (docs/day-2.md, A majority is lost).
 //
 // At each position from the highest `begin` on it takes the value that anybody has learned, which
 // is certain.  Otherwise it takes the vote of the highest ballot that no settled pair makes void:

@@ -1,6 +1,6 @@
 #pragma once
 
-// A copy of the log in one file, and the making of a new cluster from it (docs/operations.md,
+// A copy of the log in one file, and the making of a new cluster from it (docs/day-2.md,
 // Backups).
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 #pragma once
 
-// What the directory of a machine that survived knows of the log, as one file (docs/operations.md,
+// What the directory of a machine that survived knows of the log, as one file (docs/day-2.md,
 // A majority is lost).
 
 #include <cstdint>

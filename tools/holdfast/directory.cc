@@ -36,7 +36,7 @@ constexpr const char* kInspectFooter =
 
 constexpr const char* kInitFooter =
     "Run it once per member, when the cluster is created.  Never run it again: start a member\n"
-    "whose disk was lost with an empty directory instead (docs/operations.md).  Nothing is\n"
+    "whose disk was lost with an empty directory instead (docs/day-2.md).  Nothing is\n"
     "changed unless the directory is empty.  Exit codes: 0 done, 2 bad usage or configuration,\n"
     "3 damaged, 4 the directory is not empty, or belongs to another member, 5 in use, 6 the\n"
     "cluster is in use already, 10 the disk failed, 11 the disk is full.";

@@ -20,7 +20,7 @@ from cluster import free_ports
 
 FILES = {"usr/bin/holdfast", "usr/bin/holdfastd", "usr/bin/holdfast-sim", "etc/holdfast/example.toml", "usr/lib/systemd/system/holdfastd@.service",
          "usr/share/doc/holdfast/copyright", "usr/share/doc/holdfast/simulator.md", "usr/share/doc/holdfast/operations.md",
-         "usr/share/doc/holdfast/holdfast.proto"}
+         "usr/share/doc/holdfast/day-2.md", "usr/share/doc/holdfast/holdfast.proto"}
 # What others keep of a package that was there and is gone.
 KEPT_BY_OTHERS = re.compile(r"(var/(lib/dpkg|log|cache|backups)|run|tmp|usr/share/info|usr/share/applications)(/|$)|etc/(passwd|group|shadow|"
                             r"gshadow|subuid|subgid)-?$|etc/\.pwd\.lock$|etc/ld\.so\.cache$")
@@ -83,6 +83,8 @@ def check_unit(root, program):
     said = subprocess.run(["systemd-analyze", "verify", "--man=no", str(named)], capture_output=True, text=True, check=False)
     of_ours = [line for line in said.stderr.splitlines() if "holdfastd" in line]
     check(not of_ours, f"systemd-analyze has nothing to say of it: {of_ours}")
+    # An exposure of 2.0 of 10 at most.  That a member runs under it is shown by operator/day2_test.py.
+    run("systemd-analyze", "security", "--offline=true", "--threshold=20", named)
 
 
 # --- a life of the package, in a root of its own

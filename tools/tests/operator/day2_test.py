@@ -1,0 +1,269 @@
+#!/usr/bin/env python3
+"""Types every command of docs/day-2.md on machines with the package's unit: day2_test.py BIN
+
+What the page says in prose, such as copying a file, is done here; commands come from the page.
+"""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import sys
+import time
+
+import machines
+from cluster_testing import REFUSED, check
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+FOUNDERS = ("db1", "db2", "db3")
+CONFIG, DATA, UNIT = "/etc/holdfast/orders.toml", "/var/lib/holdfast", "holdfastd@orders"
+
+
+class Page:
+    """Knows which of its blocks were used."""
+
+    def __init__(self, text):
+        self.blocks = re.findall(r"^ *```(\w*)\n(.*?)^ *```$", text, re.S | re.M)
+        self.used = set()
+        prose = re.sub(r"```.*?```", "", text, flags=re.S)
+        loose = re.findall(r"`((?:holdfastd?|systemctl|openssl)\s[^`]*)`|^( {4}\S.*)", prose, re.M)
+        check(not loose, f"commands stand in blocks, where they are run: {loose}")
+
+    def block(self, words):
+        """The only one that has them."""
+        found = [i for i, (_, text) in enumerate(self.blocks) if words in text]
+        check(len(found) == 1, f"one block of the page has '{words}', not {len(found)}")
+        self.used.add(found[0])
+        return self.blocks[found[0]][1]
+
+    def commands(self, words):
+        """Pairs of prompt and command."""
+        lines = re.split(r"(?<!\\)\n", self.block(words).rstrip())
+        found = [re.fullmatch(r"(\w+)# (.*)", line, re.S) for line in lines]
+        check(all(found), f"each line is a command with a prompt: {lines}")
+        return [match.groups() for match in found]
+
+    def unused(self):
+        return [text for i, (_, text) in enumerate(self.blocks) if i not in self.used]
+
+
+class Site:
+    """The cluster of the page, and what it has acknowledged."""
+
+    def __init__(self, page, hosts):
+        self.page, self.hosts = page, hosts
+        self.db1 = hosts["db1"]
+        self.entries = ""
+        self.typed = 0
+
+    def type(self, words, each=FOUNDERS):
+        """Runs the block that has these words; returns what it printed."""
+        printed = ""
+        for prompt, line in self.page.commands(words):
+            self.typed += 1
+            for name in each if prompt == "each" else [prompt]:
+                printed += self.hosts[name].must(line)
+        return printed
+
+    def copy(self, source, pattern, target, folder):
+        files = list(self.hosts[source].root.glob(pattern.lstrip("/")))
+        check(files, f"{source} has {pattern}")
+        for file in files:
+            shutil.copy(file, self.hosts[target].path(folder))
+
+    def edit(self, name, pattern, new):
+        file = self.hosts[name].path(CONFIG)
+        text, count = re.subn(pattern, new, file.read_text(), count=1, flags=re.S)
+        check(count == 1, f"the file of {name} has {pattern}")
+        file.write_text(text)
+
+    def wait(self, condition, what):
+        end = time.monotonic() + machines.PATIENCE
+        while not condition():
+            if time.monotonic() > end:
+                logs = "".join(f"--- {m.name}\n{m.log()[-2500:]}" for m in self.hosts.values())
+                check(False, f"{what}\n{self.db1.run('holdfast status')[1]}\n{logs}")
+            time.sleep(0.1)
+
+    def is_well(self, members=3):
+        """All vote, one more append works, and no acknowledged entry is missing."""
+
+        def all_vote():
+            code, text = self.db1.run("holdfast status --json 2>/dev/null")
+            rows = json.loads(text)["members"] if code == 0 else []
+            return [row.get("status") for row in rows] == ["VOTING"] * members
+
+        self.wait(all_vote, f"{members} members vote")
+        entry = f"entry after {self.typed} commands"
+        position = self.db1.must(f"holdfast append --deadline 60s '{entry}' 2>/dev/null").strip()
+        self.entries += f"{position}\t{entry}\n"
+        first = self.entries.split()[0]
+        found = self.db1.must(f"holdfast read --deadline 60s --from {first} 2>/dev/null")
+        check(found == self.entries, f"the log has\n{self.entries}and not\n{found}")
+
+    def addresses(self):
+        listed = json.loads(self.db1.must("holdfast member list --json"))
+        return sorted(row["address"] for row in listed["members"])
+
+
+def install(machine, programs):
+    """As the package does; package_test.py has the package itself."""
+    for program in ("holdfast", "holdfastd"):
+        machine.write(f"/usr/bin/{program}", "")
+        shutil.copy(programs / program, machine.path("/usr/bin"))
+    unit = (ROOT / "tools/package/holdfastd@.service").read_text()
+    machine.write("/usr/lib/systemd/system/holdfastd@.service", unit)
+    # A call that the unit forbids is to end the member, and not to fail unnoticed.
+    strict = "[Service]\nSystemCallErrorNumber=kill\nRestart=no\n"
+    machine.write("/etc/systemd/system/holdfastd@.service.d/strict.conf", strict)
+    machine.write("/srv/postinst", (ROOT / "tools/package/postinst").read_text())
+    machine.must(f"rm -rf /etc/holdfast {DATA}; mkdir {DATA}; mount -t tmpfs -o size=1g t {DATA}")
+    machine.must("sh postinst configure")
+
+
+def begin(site):
+    site.hosts["admin"].must(f"holdfast new-cluster --name orders --tls {' '.join(FOUNDERS)}")
+    for member, name in enumerate(FOUNDERS, 1):
+        site.copy("admin", f"/srv/orders/member{member}/*", name, "/etc/holdfast")
+        # So that gRPC, too, starts under the unit's restrictions.
+        site.edit(name, f'(client_address = "{name}:7101"\n)', rf'\1grpc_address = "{name}:7301"\n')
+        site.hosts[name].must("chown holdfast /etc/holdfast/orders.key")
+        site.hosts[name].must(f"holdfast init --config {CONFIG}")
+    for name in FOUNDERS:
+        site.hosts[name].must(f"systemctl enable --now {UNIT}")
+    pid = site.db1.must(f"systemctl show --value --property=MainPID {UNIT}").strip()
+    process = site.db1.must(f"cat /proc/{pid}/status").expandtabs(1)
+    for restriction in ("Seccomp: 2", "NoNewPrivs: 1", "CapBnd: 0000000000000000"):
+        check(restriction in process, f"the member runs with {restriction}:\n{process}")
+    code, said = site.db1.run(f"nsenter --mount --target={pid} touch /etc/holdfast/other")
+    check(code != 0 and "Read-only" in said, f"it cannot write elsewhere: {said}")
+
+
+def full_disk(site):
+    lines = "head -c 45000000 /dev/urandom | base64 -w 60000"
+    site.db1.must(f"{lines} | holdfast append --deadline 120s --in-flight 16")
+    site.is_well()
+    for name in FOUNDERS:
+        used = int(site.hosts[name].must(f"df --output=used {DATA}").split()[1])
+        site.hosts[name].must(f"mount -o remount,size={used + 56 * 1024}k {DATA}")
+    site.wait(lambda: site.db1.run("holdfast status")[0] == REFUSED, "status says that it refuses")
+    check(site.db1.run("holdfast append x")[0] == REFUSED, "an append is refused")
+    site.type("holdfast truncate")
+    site.wait(lambda: all("disk_well" in site.hosts[n].log() for n in FOUNDERS), "space is freed")
+    site.is_well()
+    for name in FOUNDERS:
+        site.hosts[name].must(f"mount -o remount,size=1g {DATA}")
+
+
+def lost_disk(site):
+    site.type("/orders /var/lib/holdfast/orders.damaged")
+    site.is_well()
+    check("event=registered" in site.hosts["db2"].log(), "db2 has recovered")
+    check("entry after" in site.type("holdfast dump"), "the old directory shows its entries")
+
+
+def restore(site, backup):
+    said = site.db1.must(f"holdfast check-backup --json {backup}")
+    site.type("orders.old")
+    for name in FOUNDERS:
+        site.edit(name, r"id = \d+", f"id = {json.loads(said)['restored_cluster']}")
+        site.hosts[name].path("/srv/orders.backup").write_bytes(
+            site.db1.path(f"/srv/{backup}").read_bytes()
+        )
+    site.type("holdfast restore")
+    site.is_well()
+
+
+def backups(site):
+    check("has the id" in site.type("holdfast backup"), "the check names the new id")
+    site.db1.must("holdfast append 'after the backup'")
+    restore(site, "orders.backup")
+
+
+def lost_majority(site):
+    site.db1.must("holdfast read --member 1")
+    for name in ("db2", "db3"):
+        site.hosts[name].must(f"systemctl stop {UNIT}; rm -r {DATA}/orders/*")
+    site.type("rescue read")
+    check("certain: everything up to" in site.type("rescue merge"), "it says what is certain")
+    restore(site, "rescued.backup")
+
+
+def upgrade(site):
+    for name in FOUNDERS:
+        site.type("each# systemctl restart", each=[name])
+        site.is_well()
+    site.type("upgrade --finish")
+
+
+def prepare_machine(site):
+    site.hosts["db4"].must(f"systemctl stop {UNIT}; rm -rf {DATA}/orders")
+    site.copy("db1", "/etc/holdfast/*", "db4", "/etc/holdfast")
+    site.copy("admin", "/srv/orders/member4/*", "db4", "/etc/holdfast")
+    site.edit("db4", r"\[member\]\n.*?\n\n", site.page.block("[member]") + "\n")
+    site.type("db4# chown")
+
+
+def renew_certificate(site):
+    def shown():
+        """The certificate that db4 presents. Without one of its own, openssl is refused then."""
+        text = site.db1.run("openssl s_client -connect db4:7101")[1]
+        return re.search("-----BEGIN CERTIFICATE.*END CERTIFICATE-----\n", text, re.S)[0]
+
+    site.type("openssl req")
+    new = site.hosts["admin"].path("/srv/orders/member4/orders.pem").read_text()
+    check(new != shown(), "there is a new certificate")
+    site.copy("admin", "/srv/orders/member4/*", "db4", "/etc/holdfast")
+    site.type("systemctl reload")
+    site.wait(lambda: shown() == new, "db4 presents it")
+    site.is_well()
+
+
+def members_change(site):
+    founders = [f"{name}:7001" for name in FOUNDERS]
+    site.type("openssl req")
+    prepare_machine(site)
+    check("db4:7001" in site.type("member add"), "db4 is listed")
+    site.is_well(4)
+    site.edit("db4", "db4:7001", "db4:7002")
+    site.edit("db4", "db4:7101", "db4:7102")
+    site.type("member move")
+    site.is_well(4)
+    check(site.addresses() == [*founders, "db4:7002"], "db4 has moved")
+    site.type("member remove")
+    check(site.addresses() == founders, "db4 has left")
+    prepare_machine(site)
+    site.hosts["db3"].power_off()
+    site.type("member replace")
+    site.type("member cancel")
+    site.is_well()
+    listed = site.type("member config")
+    check("db4:7001" in listed and "db3" not in listed, f"db4 has the place of db3:\n{listed}")
+
+
+def sizing(site):
+    check(f"{DATA}/orders" in site.type("du -sh"), "the size is shown")
+
+
+def main():
+    if why := machines.why_not():
+        print(f"{why}: the commands are not run")
+        sys.exit(machines.SKIPPED)
+    machines.go_apart("--mount", "--net")
+    page = Page((ROOT / "docs/day-2.md").read_text())
+    with machines.network(["admin", *FOUNDERS, "db4"], pathlib.Path("/")) as hosts:
+        for machine in hosts.values():
+            install(machine, pathlib.Path(os.path.abspath(sys.argv[1])))
+        site = Site(page, hosts)
+        steps = (begin, full_disk, lost_disk, backups, lost_majority, upgrade)
+        for step in (*steps, members_change, renew_certificate, sizing):
+            began = time.monotonic()
+            step(site)
+            print(f"{step.__name__}: {time.monotonic() - began:.1f} s", flush=True)
+    check(not page.unused(), "these blocks of the page were not run:\n" + "\n".join(page.unused()))
+    print(f"{len(page.blocks)} blocks of the page: passed")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,215 @@
+"""Machines for tests and benchmarks: each has its own files, address, processes and systemd.
+
+They are namespaces on this machine, on a network that leads nowhere else. That takes root.
+"""
+
+import contextlib
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator, Sequence
+
+import systemd_apart
+
+PATIENCE = 120  # seconds: for a busy machine
+SKIPPED = 77  # SKIP_RETURN_CODE of ctest
+_APART = "HOLDFAST_MACHINES_APART"
+PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+# The kernel's settings are shared with this machine, so they are read-only.
+_BOOT = """set -e
+cd "$0"
+mount -t proc proc proc
+mount --bind -o ro proc/sys proc/sys
+mount -t sysfs -o ro sysfs sys
+mount -t tmpfs -o mode=755 tmpfs dev
+cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty dev
+ln -s pts/ptmx dev/ptmx
+pivot_root . mnt
+umount -l /mnt
+exec env -i container=holdfast SYSTEMD_PROC_CMDLINE=systemd.unified_cgroup_hierarchy=1 \
+  /lib/systemd/systemd --system --unit=multi-user.target
+"""
+
+
+def _call(*command: object) -> None:
+    subprocess.run([str(part) for part in command], check=True)
+
+
+def why_not() -> str:
+    """Why there can be no machines here, or nothing."""
+    if os.geteuid() != 0:
+        return "not root"
+    probe = (
+        "ip link add type bridge && ip link add type veth && mount -t tmpfs t /mnt && cd /mnt"
+        " && mkdir a b c && mount -t overlay o -o lowerdir=/,upperdir=a,workdir=b c"
+    )
+    done = subprocess.run(
+        ["unshare", "--mount", "--net", "sh", "-c", probe], capture_output=True, text=True
+    )
+    return f"no namespaces: {done.stderr.strip()}" if done.returncode else systemd_apart.why_not()
+
+
+def go_apart(*namespaces: str) -> None:
+    """Starts this program again in namespaces that end with it; they are flags of unshare."""
+    if _APART not in os.environ:
+        os.environ[_APART] = " ".join(namespaces)
+        sys.stdout.flush()
+        os.execvp("unshare", ["unshare", *namespaces, sys.executable, *sys.argv])
+
+
+def bare_debian(folder: pathlib.Path) -> pathlib.Path:
+    """The least of Debian 12, in `folder`; made unless it is there."""
+    if not folder.exists():
+        _call("unshare", "--mount", "debootstrap", "--variant=minbase", "bookworm", folder)
+    return folder.resolve()
+
+
+@contextlib.contextmanager
+def in_memory() -> Iterator[pathlib.Path]:
+    """A folder that goes away with all that is mounted below it."""
+    with tempfile.TemporaryDirectory(prefix="holdfast-machines-") as folder:
+        _call("mount", "-t", "tmpfs", "tmpfs", folder)
+        try:
+            yield pathlib.Path(folder)
+        finally:
+            _call("umount", "--lazy", folder)
+
+
+def overlay(base: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
+    """A view of `base` whose changes are kept in `folder`."""
+    for part in ("upper", "work", "root"):
+        (folder / part).mkdir(parents=True)
+    layers = f"lowerdir={base},upperdir={folder}/upper,workdir={folder}/work"
+    _call("mount", "-t", "overlay", "overlay", "-o", layers, folder / "root")
+    return folder / "root"
+
+
+class Machine:
+    """Its / is `base` with the machine's own changes, which are kept in memory."""
+
+    def __init__(self, name: str, base: pathlib.Path, folder: pathlib.Path) -> None:
+        self.name = name
+        self.root = overlay(base, folder)
+        # Only what a test starts runs, also if `base` is a machine with services of its own.
+        for units in ("etc/systemd/system", "lib/systemd/system"):
+            for kind in ("*.wants", "*.requires", "../system-generators"):
+                for wanted in list(self.path(units).glob(kind)):
+                    shutil.rmtree(wanted)
+        self.path("usr/sbin/policy-rc.d").unlink(missing_ok=True)
+        self.write("etc/hostname", f"{name}\n")
+        self.write("etc/machine-id", f"{os.urandom(16).hex()}\n")
+        self.write(
+            "etc/systemd/system/service.d/log.conf",
+            "[Service]\nStandardOutput=append:/var/log/services\nStandardError=inherit\n",
+        )
+        self._group = systemd_apart.cgroup2() / f"holdfast-{os.getpid()}-{name}"
+        self._process: subprocess.Popen[bytes] | None = None
+
+    def path(self, path: str) -> pathlib.Path:
+        return self.root / path.lstrip("/")
+
+    def write(self, path: str, text: str) -> None:
+        self.path(path).parent.mkdir(parents=True, exist_ok=True)
+        # A link would lead out of the machine.
+        if self.path(path).is_symlink():
+            self.path(path).unlink()
+        self.path(path).write_text(text)
+
+    def log(self) -> str:
+        """What its services have written."""
+        file = self.path("var/log/services")
+        return file.read_text(errors="replace") if file.exists() else ""
+
+    def boot(self, address: str) -> None:
+        self._group.mkdir()
+        apart = "--pid --fork --kill-child --mount --cgroup --uts --ipc --net".split()
+        self._process = subprocess.Popen(
+            ["sh", "-c", 'echo $$ > "$0"/cgroup.procs && exec "$@"', self._group]
+            + ["setpriv", "--pdeathsig=KILL", "unshare", *apart, "sh", "-c", _BOOT, self.root],
+            stdin=subprocess.DEVNULL,
+        )
+        end = time.monotonic() + PATIENCE
+        while self._first_program() != "systemd" or self.run("systemctl start basic.target")[0]:
+            if time.monotonic() > end or self._process.poll() is not None:
+                raise TimeoutError(f"systemd does not come up on {self.name}")
+            time.sleep(0.05)
+        pid = self._process.pid
+        peer = ("peer", "name", "eth0", "netns", pid)
+        _call("ip", "link", "add", self.name, "up", "master", "switch", "type", "veth", *peer)
+        setup = f"ip address add {address}/24 dev eth0 && ip link set eth0 up && ip link set lo up"
+        _call("nsenter", "--net", f"--target={pid}", "sh", "-c", setup)
+
+    def _first_pid(self) -> str:
+        assert self._process is not None, f"{self.name} is off"
+        pid = self._process.pid
+        return pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().strip()
+
+    def _first_program(self) -> str:
+        pid = self._first_pid()
+        return pathlib.Path(f"/proc/{pid}/comm").read_text().strip() if pid else ""
+
+    def run(self, line: str) -> tuple[int, str]:
+        """As root types it in a shell there, in /srv: the exit code, and what it printed."""
+        done = subprocess.run(
+            ["nsenter", "--all", f"--target={self._first_pid()}"]
+            + ["bash", "-o", "pipefail", "-ec", f"cd /srv\n{line}"],
+            env={"PATH": PATH, "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"},
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            errors="replace",
+            timeout=5 * PATIENCE,
+        )
+        return done.returncode, done.stdout
+
+    def must(self, line: str) -> str:
+        """What it printed; the program ends if it fails."""
+        code, output = self.run(line)
+        if code != 0:
+            sys.exit(f"FAILED: {self.name}# {line}\nexit {code}\n{output}\n{self.log()[-3000:]}")
+        return output
+
+    def power_off(self) -> None:
+        if self._process is None:
+            return
+        self._process.kill()
+        self._process.wait()
+        self._process = None
+        end = time.monotonic() + PATIENCE
+        while "populated 1" in (self._group / "cgroup.events").read_text():
+            if time.monotonic() > end:
+                raise TimeoutError(f"the processes of {self.name} do not end")
+            time.sleep(0.02)
+        for folder, _, _ in os.walk(self._group, topdown=False):
+            os.rmdir(folder)
+
+
+def address_of(index: int) -> str:
+    """Of the range that is set aside for examples."""
+    return f"192.0.2.{index + 1}"
+
+
+@contextlib.contextmanager
+def network(names: Sequence[str], base: pathlib.Path) -> Iterator[dict[str, Machine]]:
+    """Machines that run and know each other by name."""
+    assert os.environ.get(_APART) == "--mount --net", "call go_apart() first"
+    hosts = "".join(f"{address_of(index)} {name}\n" for index, name in enumerate(names))
+    with contextlib.ExitStack() as stack:
+        folder = stack.enter_context(in_memory())
+        _call("ip", "link", "add", "switch", "up", "type", "bridge")
+        stack.callback(_call, "ip", "link", "delete", "switch")
+        machines = {name: Machine(name, base, folder / name) for name in names}
+        for index, machine in enumerate(machines.values()):
+            machine.write("etc/hosts", f"127.0.0.1 localhost\n{hosts}")
+            machine.write("etc/resolv.conf", "")
+            # No look-up leaves the machine.
+            machine.write("etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files\n")
+            stack.callback(machine.power_off)
+            machine.boot(address_of(index))
+        yield machines
