@@ -1,5 +1,6 @@
 # Rules of Prometheus for a holdfast cluster.  "page": appends do not work, or soon will not; "ticket": within days.
-# What the metrics mean, and what to do: operations.md.
+# Prometheus must scrape every member.  Machines without a vote have member="0".  Each runbook names a page of the
+# manual and a section of it.
 groups:
   - name: holdfast
     rules:
@@ -11,9 +12,9 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.cluster }} has no coordinator, or none of its members answers: appends wait or fail"
-          runbook: "operations.md, What each status means; holdfast status says what members wait for"
+          runbook: "day-2.md, A majority is lost; holdfast status says what members wait for"
       - alert: HoldfastMemberDoesNotVote
-        expr: holdfast_status{status="VOTING"} == 0 unless on (cluster, member, instance) holdfast_listening_depth > 0
+        expr: holdfast_status{status="VOTING",member!="0"} == 0 unless on (cluster, member, instance) holdfast_listening_depth > 0
         for: 10m
         labels: {severity: page}
         annotations:
@@ -29,17 +30,18 @@ groups:
           summary: "member {{ $labels.to }} of {{ $labels.cluster }} is out of reach for {{ $value }} others: it is down, or the network is partitioned"
           runbook: "operations.md, Log lines: member_unreachable"
       - alert: HoldfastMembersChangeStuck
-        expr: min_over_time(holdfast_members_changing[5m]) == 1 and changes(holdfast_members_version[5m]) == 0
+        expr: group by (cluster) (holdfast_members_changing == 1 and changes(holdfast_members_version[2m]) == 0)
+        for: 5m
         labels: {severity: page}
         annotations:
           summary: "a change of the members of {{ $labels.cluster }} has made no progress for 5 minutes"
-          runbook: "operations.md, Members change; holdfast member list says what it waits for"
+          runbook: "day-2.md, Members change; holdfast member list says what it waits for"
       - alert: HoldfastListenerIsOld
-        expr: holdfast_listening_age_seconds > 15
+        expr: holdfast_listening_age_seconds > 15 or holdfast_listening_depth{member="0"} == 0
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "a machine without a vote in {{ $labels.cluster }} ({{ $labels.instance }}) has heard nothing new for {{ $value }} s"
+          summary: "a machine without a vote in {{ $labels.cluster }} ({{ $labels.instance }}) learns from nobody, or is over 15 s behind"
           runbook: "operations.md, Readers without a vote; holdfast listeners shows from whom it learns"
       - alert: HoldfastMemberRestarts
         expr: resets(holdfast_uptime_seconds[30m]) > 2
@@ -52,13 +54,13 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.cluster }} refuses appends: member {{ $labels.member }} coordinates, and no member has space on its disk"
-          runbook: "operations.md, A disk is full"
+          runbook: "day-2.md, A disk is full"
       - alert: HoldfastDiskLow
         expr: holdfast_disk_low == 1
         labels: {severity: page}
         annotations:
           summary: "less than store.reserve is free at member {{ $labels.member }} of {{ $labels.cluster }}: it coordinates only if no other member has space"
-          runbook: "operations.md, A disk is full"
+          runbook: "day-2.md, A disk is full"
       - alert: HoldfastDiskStalled
         expr: holdfast_disk_silent_seconds > 0
         labels: {severity: page}
@@ -71,7 +73,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "the disk of member {{ $labels.member }} of {{ $labels.cluster }} is full within a day"
-          runbook: "operations.md, A disk is full"
+          runbook: "day-2.md, A disk is full"
       - alert: HoldfastDiskSlow
         expr: histogram_quantile(0.99, sum by (cluster, member, le) (rate(holdfast_disk_seconds_bucket{lane="commit"}[5m]))) > 0.25
         for: 10m
@@ -83,8 +85,8 @@ groups:
         expr: holdfast_incarnation > min_over_time(holdfast_incarnation[1d])
         labels: {severity: ticket}
         annotations:
-          summary: "member {{ $labels.member }} of {{ $labels.cluster }} came back without its disk"
-          runbook: "operations.md, A disk is lost"
+          summary: "member {{ $labels.member }} of {{ $labels.cluster }} had to recover, as after the loss of its disk"
+          runbook: "day-2.md, A disk is lost"
       - alert: HoldfastMemberLags
         expr: max by (cluster) (holdfast_learned) - on (cluster) group_right () holdfast_learned > 10000
         for: 5m
@@ -99,10 +101,10 @@ groups:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} learns entries more slowly than they are appended"
           runbook: "operations.md, Configuration: fetch_pause, fetches_in_flight, fetch_bytes_max"
       - alert: HoldfastElections
-        expr: sum by (cluster) (increase(holdfast_election_seconds_count[1h])) > 6
+        expr: sum by (cluster) (increase(holdfast_election_seconds_count{outcome="won"}[1h])) > 6
         labels: {severity: ticket}
         annotations:
-          summary: "the coordinator of {{ $labels.cluster }} changed {{ $value }} times within an hour"
+          summary: "the coordinator of {{ $labels.cluster }} changed {{ $value | humanize }} times within an hour"
           runbook: "operations.md, Log lines: stepped_down says why"
       - alert: HoldfastAppendsFail
         expr: >-
@@ -129,11 +131,17 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "the certificate of member {{ $labels.member }} of {{ $labels.cluster }} expires within two weeks"
-          runbook: "operations.md, Ports and certificates: SIGHUP reads a new one"
+          runbook: "day-2.md, Certificates"
+      - alert: HoldfastCertificateExpiresToday
+        expr: holdfast_certificate_expiry_seconds - time() < 86400
+        labels: {severity: page}
+        annotations:
+          summary: "the certificate of member {{ $labels.member }} of {{ $labels.cluster }} expires within a day, or has: new connections to it fail then"
+          runbook: "day-2.md, Certificates"
       - alert: HoldfastVersionsDiffer
         expr: count by (cluster) (count by (cluster, version, core) (holdfast_build_info)) > 1
         for: 1d
         labels: {severity: ticket}
         annotations:
           summary: "members of {{ $labels.cluster }} run different builds for a day"
-          runbook: "operations.md, Upgrades"
+          runbook: "day-2.md, Upgrades"

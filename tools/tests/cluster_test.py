@@ -26,7 +26,6 @@ from cluster_commands import directories, hand_over, imported, output
 from cluster_crowds import crowds
 from cluster_disks import old_copy, one_low
 from cluster_lives import crash, recorded, watched
-from cluster_monitoring import check_monitoring
 from cluster_testing import (ADDRESS, ALL, DONE, FOREIGN, IN_USE, NO_ANSWER, PATIENCE, REFUSED, UNKNOWN, USAGE,
                              Authority, Log, check, coordinators, memory, running, snapshot, status,
                              the_coordinator, votes, wait_until)
@@ -401,7 +400,6 @@ def http(cluster):
     check(samples[f'holdfast_disk_seconds_count{who},lane="commit"}}'] >= 5, f"synced\n{text}", cluster)
     check(samples[f'holdfast_election_seconds_count{who},outcome="won"}}'] >= 1, f"elected\n{text}", cluster)
     check(samples[f'holdfast_status{who},status="VOTING"}}'] == 1, "it votes", cluster)
-    check_monitoring(text)
     status = json.loads(get(other, "/status.json")[1])
     check(status["coordinator"] == coordinator and status["role"] == "follower", f"{status}", cluster)
     for member in ALL:

@@ -4,3 +4,15 @@ foreach(case first_cluster refusals pipes completions)
   set_tests_properties(operator_${case} PROPERTIES
     LABELS real TIMEOUT 600 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
 endforeach()
+
+# Debian's python3, because that is whose YAML is there.
+add_test(NAME operator_monitoring
+  COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/monitoring_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+set_tests_properties(operator_monitoring PROPERTIES
+  LABELS "real;${once}" TIMEOUT 600 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
+
+# These take root, and are skipped without it.
+add_test(NAME operator_day2
+  COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/day2_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+set_tests_properties(operator_day2 PROPERTIES
+  LABELS long TIMEOUT 1800 SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
