@@ -5,6 +5,9 @@
 // A frame of a client is the length of an entry (4 bytes, the machine's order) and the entry; the
 // answer is one byte, in the order of the entries: 1, it is applied.  An empty entry asks whether
 // this server leads.
+//
+// In its best configuration: one raft_apply() for all entries that arrived in a turn of the loop,
+// which then share a write and a message; and few snapshots, each of which syncs several files.
 
 #include <cerrno>
 #include <csignal>
@@ -12,9 +15,11 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <deque>
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <arpa/inet.h>
@@ -40,6 +45,9 @@ void need(int result, const char* what) {
   if (result != 0) fail(what, result < 0 ? uv_strerror(result) : raft_strerror(result));
 }
 
+// Entries between two snapshots; the default is 1,024.
+constexpr unsigned kSnapshotEvery = 65'536;
+
 class Server;
 
 // Its name is a function's as well.
@@ -55,7 +63,6 @@ class Client {
 
  private:
   void take(const char* bytes, std::size_t size);
-  void apply(const char* entry, std::uint32_t size);
 
   Server& server_;
   uv_tcp_t socket_{};
@@ -72,7 +79,10 @@ class Server {
     need(raft_uv_init(&io_, &loop_, directory.c_str(), &transport_), "io");
     fsm_.version = 1;
     fsm_.data = this;
-    fsm_.apply = [](raft_fsm*, const raft_buffer*, void**) { return 0; };
+    fsm_.apply = [](raft_fsm* fsm, const raft_buffer*, void**) {
+      static_cast<Server*>(fsm->data)->on_applied();
+      return 0;
+    };
     fsm_.snapshot = [](raft_fsm*, raft_buffer* buffers[], unsigned* count) {
       *count = 1;
       *buffers = static_cast<raft_buffer*>(raft_malloc(sizeof(raft_buffer)));
@@ -93,6 +103,7 @@ class Server {
     if (made != 0 && made != RAFT_CANTBOOTSTRAP) need(made, "bootstrap");
     raft_configuration_close(&members);
     raft_set_pre_vote(&raft_, true);
+    raft_set_snapshot_threshold(&raft_, kSnapshotEvery);
     need(raft_start(&raft_), "raft_start");
     listen(port);
   }
@@ -105,7 +116,50 @@ class Server {
 
   void mark(Client* client) { to_flush_.insert(client); }
 
+  void gather(Client* client, const char* entry, std::uint32_t size) {
+    // It wants whole words.
+    const std::size_t bytes = (size + 7) / 8 * 8;
+    gathered_.push_back({.base = raft_calloc(1, bytes), .len = bytes});
+    std::memcpy(gathered_.back().base, entry, size);
+    gathered_for_.push_back(client);
+  }
+
  private:
+  void submit() {
+    if (gathered_.empty()) return;
+    raft_index index = raft_last_index(&raft_);
+    for (Client* const client : gathered_for_)
+      waiting_.emplace_back(++index, client);
+    auto* const request = new Apply{};
+    request->data = this;
+    // It tells of the first entry only, so the state machine answers.
+    const auto on_done = [](Apply* done, int status, void*) {
+      if (status != 0) static_cast<Server*>(done->data)->fail_all();
+      delete done;
+    };
+    const auto count = static_cast<unsigned>(gathered_.size());
+    if (raft_apply(&raft_, request, gathered_.data(), count, on_done) != 0) {
+      for (const raft_buffer& buffer : gathered_)
+        raft_free(buffer.base);
+      delete request;
+      fail_all();
+    }
+    gathered_.clear();
+    gathered_for_.clear();
+  }
+
+  // Of the entry behind the last applied one.
+  void on_applied() {
+    if (waiting_.empty() || waiting_.front().first != raft_last_applied(&raft_) + 1) return;
+    waiting_.front().second->answer(1);
+    waiting_.pop_front();
+  }
+
+  void fail_all() {
+    for (const auto& [index, client] : std::exchange(waiting_, {}))
+      client->answer(0);
+  }
+
   void listen(int port) {
     need(uv_tcp_init(&loop_, &listener_), "listener");
     listener_.data = this;
@@ -128,6 +182,12 @@ class Server {
       self->to_flush_.clear();
     };
     need(uv_prepare_start(&flush_, on_turn), "prepare");
+    // After all that could be read in this turn.
+    need(uv_check_init(&loop_, &submit_), "check");
+    submit_.data = this;
+    need(uv_check_start(&submit_,
+                        [](uv_check_t* handle) { static_cast<Server*>(handle->data)->submit(); }),
+         "check");
   }
 
   uv_loop_t loop_{};
@@ -137,6 +197,11 @@ class Server {
   raft raft_{};
   uv_tcp_t listener_{};
   uv_prepare_t flush_{};
+  uv_check_t submit_{};
+  std::vector<raft_buffer> gathered_;
+  std::vector<Client*> gathered_for_;
+  // By the index of their entries.
+  std::deque<std::pair<raft_index, Client*>> waiting_;
   std::vector<std::unique_ptr<Client>> clients_;
   std::set<Client*> to_flush_;
 };
@@ -168,28 +233,11 @@ void Client::take(const char* bytes, std::size_t size) {
     if (length == 0) {
       answer(raft_state(server_.core()) == RAFT_LEADER ? 1 : 0);
     } else {
-      apply(arrived_.data() + at + 4, length);
+      server_.gather(this, arrived_.data() + at + 4, length);
     }
     at += 4 + length;
   }
   arrived_.erase(0, at);
-}
-
-void Client::apply(const char* entry, std::uint32_t size) {
-  // It wants whole words.
-  raft_buffer buffer{.base = nullptr, .len = (size + 7) / 8 * 8};
-  buffer.base = raft_calloc(1, buffer.len);
-  std::memcpy(buffer.base, entry, size);
-  auto* const request = new Apply{};
-  request->data = this;
-  const auto on_applied = [](Apply* done, int status, void*) {
-    static_cast<Client*>(done->data)->answer(status == 0 ? 1 : 0);
-    delete done;
-  };
-  if (raft_apply(server_.core(), request, &buffer, 1, on_applied) == 0) return;
-  raft_free(buffer.base);
-  delete request;
-  answer(0);
 }
 
 void Client::answer(char what) {
