@@ -187,7 +187,9 @@ void Elector::beat() {
         [](NodeId) {},
         [] {});
   }
-  beats_ = std::min(beats_ + 1, kBeatsToAnswer);
+  // A member whose disk lags for a moment says that it is not ready, like one without space.  It
+  // gets as long to be ready again as at the start of a term.
+  beats_ = fittest_other() ? 0 : std::min(beats_ + 1, kBeatsToAnswer);
   believed_ = {w_.options.self, ballot};
   silent_ = 0;
   disconnected_ = false;

@@ -80,6 +80,23 @@ TEST(PoorDisk, WhereAllAreShortOfSpaceTheCoordinatorStaysAndKnowsIt) {
   EXPECT_EQ(coordinator_of(cluster), after(first));
 }
 
+TEST(PoorDisk, OthersWhoseDisksLagForAMomentAreStillSuccessors) {
+  Cluster cluster(automatic());
+  const std::uint8_t first = settle(cluster);
+  cluster.run_for(kTimeout * 2);
+  cluster.hold_disk(after(first));
+  cluster.hold_disk(after(after(first)));
+  cluster.spawn(first, [](Node& node) {
+    return node.log().current_writer().append(std::make_shared<const std::string>("x"));
+  });
+  cluster.run_for(cluster.node(first).options().heartbeat_interval * 4);
+  cluster.node(first).set_short_of_space(true);
+  EXPECT_TRUE(cluster.node(first).has_successor());
+  cluster.free_disk(after(first));
+  cluster.run_for(kTimeout);
+  EXPECT_EQ(coordinator_of(cluster), after(first));
+}
+
 TEST(PoorDisk, AMemberShortOfSpaceRunsBehindTheOthers) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     ClusterOptions options = automatic();
