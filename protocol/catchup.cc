@@ -20,6 +20,36 @@ std::size_t size_of(const FetchReply& reply) {
   return bytes;
 }
 
+// The pause between two rounds keeps a catch-up out of the way of appends.  A long one goes at full
+// speed while nothing is appended.
+class Pace {
+ public:
+  // After each round.
+  bool pauses(Instant now, Position chosen, const NodeOptions& options, bool is_long) {
+    if (!is_long) return true;
+    if (std::exchange(chosen_, chosen) != chosen)
+      busy_until_ = now + options.fetch_pause * kBusyPauses;
+    return now < busy_until_;
+  }
+
+  void add_state(StateHash& hash) const {
+    if (!chosen_) return;
+    hash.add(*chosen_);
+    hash.add(busy_until_);
+  }
+
+  // So much is left to fetch, or came in one answer, where the pauses add up.
+  static constexpr std::uint64_t kLongPositions = 256;
+  static constexpr std::size_t kLongBytes = 64 << 10;
+
+ private:
+  // For so many pauses after an append, more are expected.
+  static constexpr std::int64_t kBusyPauses = 8;
+
+  std::optional<Position> chosen_;
+  Instant busy_until_;
+};
+
 }  // namespace
 
 class CatchUp::Turn {
@@ -57,7 +87,9 @@ bool CatchUp::learn_up_to(Position to, Means means, const Patience& patience) {
   const Position from = image.first_missing(Position{});
   if (from > to && !w_.replica.begin_pending()) return true;
   w_.ports.tracer.record(EventKind::kCatchingUp, {from.value, to.value});
+  Pace pace;
   const StackNote note(w_.scheduler, "complete", [&](StateHash& hash) {
+    pace.add_state(hash);
     hash.add(from);
     hash.add(to);
     hash.add(means);
@@ -77,6 +109,9 @@ bool CatchUp::learn_up_to(Position to, Means means, const Patience& patience) {
     const Fetched fetched = fetch_round(gaps, means);
     if (fetched == Fetched::kLearned) {
       if (!w_.replica.make_room(deadline)) return false;
+      const bool is_long = to.value - gaps.front().first.value > Pace::kLongPositions ||
+                           answer_bytes_ >= Pace::kLongBytes;
+      if (!pace.pauses(w_.scheduler.now(), w_.peers.chosen().upto, w_.options, is_long)) continue;
       const NotedWait wait(w_.scheduler, "to ask on");
       w_.scheduler.sleep_for(w_.options.fetch_pause);
       continue;

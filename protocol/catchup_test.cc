@@ -57,6 +57,27 @@ TEST_F(CatchUpTest, AMemberThatSleptLearnsByAskingWithoutABallot) {
   agree(cluster);
 }
 
+TEST_F(CatchUpTest, ALongOnePausesOnlyWhileClientsAppend) {
+  constexpr Duration kPause = Duration::milliseconds(50);
+  for (const bool is_busy : {false, true}) {
+    Cluster cluster({.change = [kPause](NodeOptions& options) {
+      options.fetch_positions_max = 8;
+      options.fetches_in_flight = 1;
+      options.fetch_pause = kPause;
+    }});
+    write_without_three(cluster, 2000);
+    cluster.boot(3);
+    const Instant began = cluster.now();
+    // 200 rounds.
+    while (cluster.image(3).first_missing({}) < Position{1600}) {
+      ASSERT_TRUE(!is_busy || cluster.append(1, "more").ok());
+      cluster.run_for(kPause);
+    }
+    const Duration took = cluster.now() - began;
+    EXPECT_TRUE(is_busy ? took > kPause * 190 : took < kPause * 50) << is_busy << " " << took.ns();
+  }
+}
+
 TEST_F(CatchUpTest, AVotingMemberWritesWhatItFetchesInPieces) {
   Cluster cluster({.change = [](NodeOptions& options) {
     options.fetch_positions_max = 4;

@@ -98,7 +98,7 @@ constexpr Setting kSettings[] = {
     time("fetch_pause",
          &NodeOptions::fetch_pause,
          {.min = 0, .configured = kFetchPause},
-         "catch-up: pause between rounds; shorter is faster and slows clients more"),
+         "catch-up: pause between rounds while clients append; shorter slows them more"),
     count("fetch_positions_max",
           &NodeOptions::fetch_positions_max,
           {.max = 65'536, .simulated_max = 100'000, .configured = kFetchPositions, .simulated = 64},
