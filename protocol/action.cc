@@ -43,7 +43,7 @@ Value Value::members(MemberListPtr list) {
 
 bool Value::operator==(const Value& other) const {
   if (type != other.type || tombstone != other.tombstone || to != other.to || key != other.key ||
-      !(list == other.list)) {
+      stamp != other.stamp || !(list == other.list)) {
     return false;
   }
   if (type != ValueType::kAppend) return true;

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 
 #include "protocol/member_list.h"
 #include "protocol/types.h"
@@ -30,6 +31,37 @@ struct IdempotencyKey {
   auto operator<=>(const IdempotencyKey&) const = default;
 };
 
+// What a structured binding of an entry names.
+using EntryFields = std::tuple<Position, Payload, IdempotencyKey>;
+
+// What the coordinator notes on an entry, for readers and for retention; the protocol decides
+// nothing by it.  Neither number falls along the log, so both can be searched for.
+struct Stamp {
+  // Unix time in milliseconds; 0: the entry has no stamp.
+  std::uint64_t time_ms = 0;
+  // The bytes of this entry and of the stamped ones before it.  Only differences mean anything.
+  std::uint64_t total_bytes = 0;
+
+  explicit operator bool() const { return time_ms != 0; }
+
+  bool operator==(const Stamp&) const = default;
+
+  // Of the entry that follows.
+  Stamp next(std::uint64_t its_time_ms, std::size_t its_bytes) const {
+    return {its_time_ms > time_ms ? its_time_ms : time_ms, total_bytes + its_bytes};
+  }
+};
+
+// The stamp of the highest position among those that it was told of.
+struct LastStamp {
+  Position position;
+  Stamp stamp;
+
+  void note(Position at, const Stamp& its) {
+    if (its && (!stamp || at > position)) *this = {at, its};
+  }
+};
+
 // What Paxos chooses at a position.  Made only by the functions below, so that fields a type does
 // not use are always zero.
 struct Value {
@@ -51,6 +83,8 @@ struct Value {
   // kAppend only: hash_bytes of `bytes` as the client gave them, checked by readers.  None in a
   // record that Mesos wrote.
   std::optional<std::uint64_t> checksum;
+  // kAppend only, and no part of digest().
+  Stamp stamp;
 
   static Value nop();
   static Value tombstone_for(Position begin_at);

@@ -58,6 +58,7 @@ class Changer::Stepping {
 
   ~Stepping() {
     changer_.stepping_ = false;
+    changer_.changes_retention_ = false;
     changer_.news_.notify_all();
   }
 
@@ -80,6 +81,7 @@ ChangeResult Changer::change(std::vector<ListedMember> goal,
                              Duration patience,
                              OpenGoal open) {
   const Instant deadline = w_.scheduler.now() + patience;
+  news_.await([&] { return !changes_retention_; });
   if (open == OpenGoal::kReplaced) news_.await([&] { return !stepping_; });
   if (!coordinator_.elected()) return {.failure = Failure::kNotElected};
   MemberList list = w_.members.describe();
@@ -101,6 +103,24 @@ ChangeResult Changer::change(std::vector<ListedMember> goal,
   if (!news_.await_until(deadline, is_over)) return {.failure = Failure::kDeadline};
   if (coordinator_.elected()) return {};
   return {.failure = coordinator_.stepped_down_for()};
+}
+
+ChangeResult Changer::change_retention(const Edit& edit, Instant deadline) {
+  if (!news_.await_until(deadline, [&] { return !stepping_; })) {
+    return {.failure = Failure::kBusy, .why = "a change of the members is under way; try again"};
+  }
+  if (!coordinator_.elected()) return {.failure = Failure::kNotElected};
+  HOLDFAST_REQUIRE(w_.members.version() > 0);
+  MemberList next = w_.members.describe();
+  if (std::string why = edit(next.retention); !why.empty()) {
+    return {.failure = Failure::kBadMembers, .why = std::move(why)};
+  }
+  if (next.retention == w_.members.list()->retention) return {};
+  ++next.version;
+  ++next.retention_changes;
+  const Stepping stepping(*this);
+  changes_retention_ = true;
+  return coordinator_.change_members(std::move(next), {});
 }
 
 // The first step, which brings the goal into the log.

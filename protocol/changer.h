@@ -6,6 +6,7 @@
 // Nothing is written before every newcomer has answered.
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -35,6 +36,13 @@ class Changer {
                       std::optional<std::uint64_t> version,
                       Duration patience,
                       OpenGoal open = OpenGoal::kStays);
+
+  // Returns why it refuses; empty: it has made its change.
+  using Edit = std::function<std::string(Retention&)>;
+
+  // For fibers, on the member that coordinates.  Writes a list with the same members and goal,
+  // between two steps of any change.  kBadMembers: `edit` refused.  Requires: the log has a list.
+  ChangeResult change_retention(const Edit& edit, Instant deadline);
 
   // For a fiber of its own: goes on with a goal while this member coordinates.
   void drive();
@@ -70,8 +78,9 @@ class Changer {
   Elector& elector_;
   Newcomers newcomers_;
   Event news_;
-  // Either change() or drive() is taking a step.
+  // Either change(), drive() or change_retention() is taking a step; and it is the last.
   bool stepping_ = false;
+  bool changes_retention_ = false;
   // Members that have not answered since they were asked then.
   std::map<NodeId, Instant> unanswered_since_;
   std::string waits_for_;

@@ -128,6 +128,7 @@ ElectResult Coordinator::elect() {
   state_ = State::kElected;
   ++term_;
   acknowledged_ = end;
+  stamp_ = w_.replica.image().last_stamp();
   open_request();
   last_broadcast_ = w_.scheduler.now();
   w_.ports.tracer.record(EventKind::kElected, {ballot.value, end.value});
@@ -197,13 +198,18 @@ Failure Coordinator::settle(Ballot ballot, Position end) {
 
 // --- writing
 
-WriteResult Coordinator::append(std::uint64_t term, Payload bytes, IdempotencyKey key) {
+WriteResult Coordinator::append(std::uint64_t term,
+                                Payload bytes,
+                                IdempotencyKey key,
+                                std::uint64_t time_ms) {
   HOLDFAST_REQUIRE(bytes != nullptr);
   if (bytes->size() > w_.options.entry_bytes_max) {
     w_.ports.tracer.reach(Point::kAppendTooLarge);
     return {.outcome = Outcome::kFailed, .failure = Failure::kTooLarge};
   }
-  return write(term, Value::append(std::move(bytes), key));
+  Value value = Value::append(std::move(bytes), key);
+  value.stamp.time_ms = time_ms;
+  return write(term, std::move(value));
 }
 
 WriteResult Coordinator::truncate(std::uint64_t term, Position to) {
@@ -273,6 +279,16 @@ void Coordinator::fill_window() {
   }
 }
 
+// Release 0.1.0 refuses stamps, so the first one waits for a list of members, which it refuses as
+// well.  Every entry after a stamped one is stamped.
+void Coordinator::stamp(Value& value) {
+  if (value.type != ValueType::kAppend) return;
+  if (stamp_ || (value.stamp && w_.members.list())) {
+    stamp_ = stamp_.next(value.stamp.time_ms, value.size());
+  }
+  value.stamp = stamp_;
+}
+
 void Coordinator::put(std::shared_ptr<Pending> pending) {
   HOLDFAST_REQUIRE(elected() && window_.size() < w_.options.window, window_.size());
   Slot slot;
@@ -283,7 +299,8 @@ void Coordinator::put(std::shared_ptr<Pending> pending) {
   slot.deadline = waited_ + nap() + w_.options.write_deadline;
   slot.resend = w_.options.resend_min;
   slot.resend_at = now + slot.resend;
-  const Value& value = slot.pending->value;
+  Value& value = slot.pending->value;
+  stamp(value);
   w_.ports.tracer.record(
       EventKind::kProposed,
       {slot.position.value, ballot_.value, event_flags(value, false), value.digest()});

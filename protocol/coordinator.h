@@ -108,7 +108,11 @@ class Coordinator {
   // For fibers.  Waits until the entry is chosen and every earlier one is acknowledged.  Positions
   // rise in the order of the calls.  With a key that the log holds, or that is in flight: no second
   // entry, but the position of the first.
-  WriteResult append(std::uint64_t term, Payload bytes, IdempotencyKey key);
+  // `time_ms` is for its Stamp; 0: the caller has no clock.
+  WriteResult append(std::uint64_t term,
+                     Payload bytes,
+                     IdempotencyKey key,
+                     std::uint64_t time_ms = 0);
 
   // For fibers.  Forgets every position below `to`.
   WriteResult truncate(std::uint64_t term, Position to);
@@ -217,6 +221,7 @@ class Coordinator {
   void open_request();
   void fill_window();
   void put(std::shared_ptr<Pending> pending);
+  void stamp(Value& value);
   bool drain(std::uint64_t term);
   Failure write_list(MemberList next);
   ChangeResult confirm(const MemberList& next, const std::vector<NodeId>& required);
@@ -264,6 +269,8 @@ class Coordinator {
   // Elected only.  The window holds consecutive positions from acknowledged_ + 1.
   Position acknowledged_;
   std::deque<Slot> window_;
+  // Of the last entry in the window, or before it.
+  Stamp stamp_;
   // So many of the last were not sent to anybody yet.
   std::size_t unsent_ = 0;
   std::deque<std::shared_ptr<Pending>> queue_;

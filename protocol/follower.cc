@@ -13,18 +13,6 @@ constexpr Duration kShortestWait = Duration::milliseconds(1);
 // Before the same truncation is reported again, at most.
 constexpr Duration kRepeatAfter = Duration::milliseconds(100);
 
-// Reader::await() will not do for a position that may stay unwritten: it keeps asking the other
-// members, and notices nothing while it waits for a dead one.  The replica's own event is private
-// to Log, and an explicit instantiation may name a private member.
-const Proposer::Wiring& wiring_of(const Log& log);
-
-template <Proposer::Wiring Log::*kWiring>
-struct WiringOf {
-  friend const Proposer::Wiring& wiring_of(const Log& log) { return log.*kWiring; }
-};
-
-template struct WiringOf<&Log::w_>;
-
 }  // namespace
 
 Follower::Batch Follower::next(Duration patience) {
@@ -67,7 +55,9 @@ Follower::Batch Follower::next_until(Instant deadline) {
   const auto has_news = [&] { return image.first_missing(Position{}) > position_; };
   if (!has_news()) {
     const NotedWait wait(scheduler, "for news");
-    if (!wiring_of(node_.log()).replica.progress().await_until(deadline, has_news))
+    // Not Reader::await(), which keeps asking the other members for a position that may stay
+    // unwritten, and notices nothing while it waits for a dead one.
+    if (!node_.log().w_.replica.progress().await_until(deadline, has_news))
       return {.kind = Kind::kNothingYet, .next = position_};
   }
   if (position_ < image.begin().position) return truncated();

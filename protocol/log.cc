@@ -82,7 +82,8 @@ ReadResult<std::vector<Entry>> Log::Reader::do_read(Position from, Position to) 
         return tl::unexpected(ReadError{ReadError::Kind::kTruncated, from});
       }
       if (action.value->type != ValueType::kAppend) continue;
-      entries.push_back({action.position, std::move(action.value->bytes), action.value->key});
+      Value& value = *action.value;
+      entries.push_back({action.position, std::move(value.bytes), value.key, value.stamp});
     }
     HOLDFAST_CHECK(range.upto >= at, range.upto, at);
     if (range.upto >= to) return entries;
@@ -274,12 +275,16 @@ ElectResult Log::Writer::start() {
 }
 
 WriteResult Log::Writer::append(Payload bytes, IdempotencyKey key) {
-  if (!calls_->next_number) return coordinator_->append(term_, std::move(bytes), key);
+  return append_at(0, std::move(bytes), key);
+}
+
+WriteResult Log::Writer::append_at(std::uint64_t time_ms, Payload bytes, IdempotencyKey key) {
+  if (!calls_->next_number) return coordinator_->append(term_, std::move(bytes), key, time_ms);
   Tracer& tracer = calls_->tracer;
   const std::uint64_t op = calls_->next_number();
   tracer.record(EventKind::kAppendCalled,
                 {op, Value::append(bytes, key).digest(), key.client, key.sequence});
-  WriteResult result = coordinator_->append(term_, std::move(bytes), key);
+  WriteResult result = coordinator_->append(term_, std::move(bytes), key, time_ms);
   tracer.record(EventKind::kAppendReturned, {op, word(result.outcome), result.position.value});
   return result;
 }

@@ -22,6 +22,23 @@ struct Entry {
   Position position;
   Payload bytes;
   IdempotencyKey key;
+  Stamp stamp{};
+
+  // Programs of release 0.1 bind three names to an entry.
+  template <std::size_t kField>
+  auto& get() & {
+    return std::get<kField>(std::tie(position, bytes, key));
+  }
+
+  template <std::size_t kField>
+  const auto& get() const& {
+    return std::get<kField>(std::tie(position, bytes, key));
+  }
+
+  template <std::size_t kField>
+  auto&& get() && {
+    return std::move(get<kField>());
+  }
 };
 
 template <typename T>
@@ -144,6 +161,10 @@ class Log {
     // entry is truncated, or lies more than NodeOptions::key_positions below the end.
     WriteResult append(Payload bytes, IdempotencyKey key = {});
 
+    // The same with the present Unix time in milliseconds, for the entry's Stamp.  Entries get
+    // stamps once the log has a list of members (`holdfast upgrade --finish`).
+    WriteResult append_at(std::uint64_t time_ms, Payload bytes, IdempotencyKey key = {});
+
     // Removes every position below `to`.  For valid values of `to` see Failure::kBadTruncate.
     WriteResult truncate(Position to);
 
@@ -190,6 +211,9 @@ class Log {
   }
 
  private:
+  // Waits for the replica's progress.
+  friend class Follower;
+
   Proposer::Wiring w_;
   Proposer& proposer_;
   CatchUp& catchup_;
@@ -199,3 +223,10 @@ class Log {
 };
 
 }  // namespace holdfast
+
+template <>
+struct std::tuple_size<holdfast::Entry> : std::tuple_size<holdfast::EntryFields> {};
+
+template <std::size_t kField>
+struct std::tuple_element<kField, holdfast::Entry>
+    : std::tuple_element<kField, holdfast::EntryFields> {};

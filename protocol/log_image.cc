@@ -14,6 +14,7 @@ void LogImage::restore(Restored restored) {
   HOLDFAST_CHECK(begin_.position == Position{0} || end_->next() >= begin_.position,
                  begin_.position);
   learned_ = std::move(restored.learned);
+  last_stamp_ = restored.last_stamp;
   for (const KeyedPosition& keyed : restored.keys)
     keys_.add(keyed.position, keyed.key);
   for (Action& action : restored.unlearned) {
@@ -78,6 +79,7 @@ void LogImage::learn(const Action& action) {
   HOLDFAST_CHECK(!learned_.contains(action.position), action.position);
   set(action);
   learned_.add(action.position);
+  last_stamp_.note(action.position, action.value->stamp);
   if (action.value->key != IdempotencyKey{}) keys_.add(action.position, action.value->key);
 }
 

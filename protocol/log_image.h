@@ -84,6 +84,9 @@ class LogImage {
   // Where the entry with this key was learned, if that is remembered and not truncated.
   std::optional<Position> find_key(IdempotencyKey key) const;
 
+  // Of the last learned entry that has one.
+  const Stamp& last_stamp() const { return last_stamp_.stamp; }
+
   // Some position above `p` is learned or truncated, or promised to a ballot above `ballot`.
   bool overtaken(Position p, Ballot ballot) const;
 
@@ -115,6 +118,7 @@ class LogImage {
   std::optional<Position> end_;
   IntervalSet learned_;
   KeyTable keys_;
+  LastStamp last_stamp_;
   PositionMap<Entry> entries_;
   // Learned and durable positions that `entries_` still holds, oldest first.
   std::deque<Position> cached_;

@@ -22,6 +22,10 @@ std::uint64_t mix_in(std::uint64_t digest, const std::vector<ListedMember>& memb
 
 }  // namespace
 
+const Retention::Hold* Retention::lowest_hold() const {
+  return holds.empty() ? nullptr : &*std::ranges::min_element(holds, {}, &Hold::from);
+}
+
 const ListedMember* MemberList::find(NodeId id) const {
   const auto at = std::ranges::lower_bound(members, id, {}, &ListedMember::id);
   return at != members.end() && at->id == id ? &*at : nullptr;
@@ -34,6 +38,10 @@ std::uint64_t MemberList::digest() const {
         digest,
         std::uint64_t{member.value} << 32 | std::uint64_t{registered.value} << 16 | voted.value);
   }
+  if (retention_changes == 0) return digest;
+  digest = mix(mix(digest, retention_changes), mix(retention.age_ms, retention.bytes));
+  for (const Retention::Hold& hold : retention.holds)
+    digest = mix(digest, mix(hash_bytes(hold.name), hold.from.value));
   return digest;
 }
 
@@ -44,6 +52,8 @@ std::size_t MemberList::size() const {
       bytes += sizeof(member) + member.address.size() + member.client_address.size() +
                member.http_address.size() + member.grpc_address.size();
   }
+  for (const Retention::Hold& hold : retention.holds)
+    bytes += sizeof(hold) + hold.name.size();
   return bytes;
 }
 

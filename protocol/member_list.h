@@ -37,6 +37,33 @@ struct ListedMember {
   bool operator==(const ListedMember&) const = default;
 };
 
+// What the log keeps (docs/retention.md).  The protocol only carries it; holdfastd carries it out.
+struct Retention {
+  static constexpr std::size_t kHoldsMax = 256;
+  static constexpr std::size_t kNameBytesMax = 64;
+
+  // A reader that still needs the positions from `from` on.
+  struct Hold {
+    std::string name;
+    Position from;
+
+    bool operator==(const Hold&) const = default;
+  };
+
+  // 0: no limit.
+  std::uint64_t age_ms = 0;
+  std::uint64_t bytes = 0;
+  // Ascending by name.
+  std::vector<Hold> holds{};
+
+  bool operator==(const Retention&) const = default;
+
+  bool has_limit() const { return age_ms != 0 || bytes != 0; }
+
+  // The one that holds the lowest position; null: there is none.
+  const Hold* lowest_hold() const;
+};
+
 struct MemberList {
   // 0 is the configured list, which no entry holds.
   std::uint64_t version = 0;
@@ -48,6 +75,13 @@ struct MemberList {
   Incarnations known;
   // Digest of the configured list: names the log in envelopes and directories.
   std::uint64_t founders = 0;
+  // It stands here because a list reaches every member and survives truncations.
+  Retention retention{};
+  // So many versions changed nothing but `retention`.
+  std::uint64_t retention_changes = 0;
+
+  // The version that operators see: it rises only with changes of the members.
+  std::uint64_t members_version() const { return version - retention_changes; }
 
   bool operator==(const MemberList&) const = default;
 

@@ -70,6 +70,63 @@ TEST_F(Members, grow_from_one_to_three) {
   EXPECT_THAT(cluster.trace.disagreements, ElementsAre());
 }
 
+WriteResult append_at(Cluster& cluster, std::uint8_t by, std::uint64_t time_ms) {
+  return cluster.wait(cluster.spawn(by, [time_ms](Node& node) {
+    return node.log().current_writer().append_at(time_ms,
+                                                 std::make_shared<const std::string>("12345"));
+  }));
+}
+
+TEST_F(Members, entries_get_stamps_with_the_first_list_and_these_never_fall) {
+  Cluster cluster(with_newcomers(3, 1));
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(append_at(cluster, 1, 100).ok());
+  ASSERT_TRUE(change(cluster, 1, {1, 2, 3, 4}).ok());
+  ASSERT_TRUE(append_at(cluster, 1, 200).ok());
+  // A clock that is behind, at a member that was started again; then a writer without a clock.
+  cluster.run_for(Duration::seconds(2));
+  cluster.restart(2);
+  ASSERT_TRUE(cluster.elect(2).ok());
+  ASSERT_TRUE(append_at(cluster, 2, 150).ok());
+  ASSERT_TRUE(cluster.elect(3).ok());
+  ASSERT_TRUE(append_at(cluster, 3, 0).ok());
+  const WriteResult last = append_at(cluster, 3, 300);
+  cluster.run_for(Duration::seconds(2));
+  const auto entries = cluster.read(4, 0, last.position.value);
+  std::vector<Stamp> stamps;
+  for (const Entry& entry : entries.value())
+    stamps.push_back(entry.stamp);
+  EXPECT_THAT(stamps,
+              ElementsAre(Stamp{}, Stamp{200, 5}, Stamp{200, 10}, Stamp{200, 15}, Stamp{300, 20}));
+  const auto& [position, bytes, key] = entries->back();
+  EXPECT_EQ(*bytes, "12345") << "as programs of release 0.1 take an entry apart";
+}
+
+TEST_F(Members, retention_survives_changes_truncations_and_restarts) {
+  Cluster cluster(with_newcomers(1, 2));
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(change(cluster, 1, {1, 2}).ok());
+  const std::uint64_t version = cluster.node(1).members().version();
+  const Retention kept{.age_ms = 7, .holds = {{"reader", {3}}}};
+  const auto setting = cluster.spawn(1, [&](Node& node) {
+    const auto edit = [&](Retention& retention) {
+      retention = kept;
+      return "";
+    };
+    return node.change_retention(edit, Instant::never());
+  });
+  // At the same time.
+  ASSERT_TRUE(change(cluster, 1, {1, 2, 3}).ok());
+  ASSERT_TRUE(cluster.wait(setting).ok());
+  ASSERT_TRUE(cluster.truncate(1, cluster.append(1, "last").position).ok());
+  cluster.run_for(Duration::seconds(2));
+  cluster.restart(3);
+  const MemberList list = cluster.node(3).members().describe();
+  EXPECT_EQ(list.retention, kept);
+  EXPECT_GT(list.members_version(), version);
+  EXPECT_EQ(list.members_version(), list.version - 1);
+}
+
 // So that a connection is being made when the first message is sent.
 TEST_F(Members, are_reported_before_they_are_written_to) {
   Cluster cluster(with_newcomers(1, 2));

@@ -112,6 +112,11 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
     return changer_.change(std::move(goal), version, patience, open);
   }
 
+  // For fibers, on the member that coordinates: Changer::change_retention().
+  ChangeResult change_retention(const Changer::Edit& edit, Instant deadline) {
+    return changer_.change_retention(edit, deadline);
+  }
+
   // What an open change of the members waits for, as far as this member takes its steps.
   const std::string& change_waits_for() const { return changer_.waits_for(); }
 

@@ -17,6 +17,7 @@ void LogImage::add_state(StateHash& hash) const {
   add_to(hash, metadata_);
   add_to(hash, begin_);
   hash.add(end_);
+  if (last_stamp()) hash.add(mix(last_stamp().time_ms, last_stamp().total_bytes));
   hash.add(learned_.intervals());
   for (const Interval& run : learned_.list()) {
     hash.add(run.first);
@@ -106,6 +107,7 @@ void Coordinator::add_state(StateHash& hash) const {
   hash.add(acknowledged_);
   hash.add(last_broadcast_);
   hash.add(waited_);
+  if (stamp_) hash.add(mix(stamp_.time_ms, stamp_.total_bytes));
   const auto add_votes = [&](const std::bitset<256>& votes) {
     for (const NodeId id : w_.members.now().members)
       hash.add(std::uint64_t{votes[id.value]});

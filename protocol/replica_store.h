@@ -62,6 +62,8 @@ struct Restored {
   // The keys of learned entries of positions >= begin.position, ascending by position; those of
   // positions <= end - kKeyPositionsMax may be left out.
   std::vector<KeyedPosition> keys;
+  // Of learned entries.
+  LastStamp last_stamp{};
 };
 
 // Changes that become durable together.

@@ -14,6 +14,7 @@ void add_to(StateHash& hash, const Value& value) {
   hash.add(value.key.client);
   hash.add(value.key.sequence);
   hash.add(value.checksum);
+  if (value.stamp) hash.add(mix(value.stamp.time_ms, value.stamp.total_bytes));
   hash.add(value.list ? value.list->digest() : 0);
 }
 

@@ -49,6 +49,7 @@ class ToyStore final : public ReplicaStore {
         restored.learned.add(it->first);
         const IdempotencyKey& key = it->second.value->key;
         if (key != IdempotencyKey{}) restored.keys.push_back({it->first, key});
+        restored.last_stamp.note(it->first, it->second.value->stamp);
       } else {
         restored.unlearned.push_back(it->second);
       }

@@ -45,6 +45,7 @@ std::string entry_text(const Value& value, ValueText as) {
       if (value.key != IdempotencyKey{}) {
         text += " key=" + number(value.key.client) + '.' + number(value.key.sequence);
       }
+      if (value.stamp) text += " time_ms=" + number(value.stamp.time_ms);
       return value.checksum ? text : text + " (no checksum)";
     }
   }

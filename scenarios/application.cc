@@ -110,6 +110,7 @@ void Application::perform(const Operation& operation) {
     case OperationKind::kBlockName:
     case OperationKind::kBlockLog:
     case OperationKind::kStop:
+    case OperationKind::kRetain:
     case OperationKind::kAsk:
     case OperationKind::kStrike:
     case OperationKind::kUpgrade:

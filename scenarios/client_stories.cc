@@ -118,7 +118,8 @@ constexpr Share kShares[] = {{OperationKind::kCall, 70, 12, 100},
                              {OperationKind::kHandOver, 40, 4, 1},
                              {OperationKind::kBlockName, 15, 2, 8000},
                              {OperationKind::kBlockLog, 30, 3, 8000},
-                             {OperationKind::kStop, 25, 3, 1}};
+                             {OperationKind::kStop, 25, 3, 1},
+                             {OperationKind::kRetain, 30, 8, 50}};
 
 KeyedRandom key_of(std::uint64_t seed) {
   return KeyedRandom(seed).at("clients");
@@ -148,6 +149,14 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
            .kind = share.kind,
            .arg = static_cast<std::uint32_t>(sim::log_uniform(one.draw(2), 1, share.arg_max))});
     }
+  }
+  // More readers than a member has places, early enough to keep writers out for a whole bound.
+  if (const KeyedRandom rush = key.at("rush"); sim::chance(rush.draw(0), 50'000)) {
+    operations.push_back(
+        {.at = sim::uniform(rush.draw(1), ms(1), std::max(ms(1), plan.world.length / 8)),
+         .node = sim::node_at(static_cast<unsigned>(sim::below(rush.draw(2), members))),
+         .kind = OperationKind::kTailAt,
+         .arg = static_cast<std::uint32_t>(plan.cluster.clients.connections_max * 5 / 4)});
   }
   std::ranges::stable_sort(operations, {}, &Operation::at);
   return operations;

@@ -25,6 +25,8 @@ constexpr std::int64_t kSilenceParts = 8;
 constexpr std::int64_t kPollParts = 12;
 constexpr std::int64_t kConnectParts = 20;
 constexpr std::int64_t kPauseParts = 60;
+// One in so many writers has members pass its appends on.
+constexpr std::uint64_t kForwardingParts = 3;
 
 Outcome outcome_of(const ClientResult<Position>& result) {
   if (result) return Outcome::kOk;
@@ -35,8 +37,10 @@ Outcome outcome_of(const ClientResult<Position>& result) {
 
 class Crowd::Client final : public real::ClusterClient {
  public:
-  Client(Crowd& crowd, NodeId first)
-      : ClusterClient(crowd.options_for(first), std::make_unique<StreamDialer>(crowd.machine_)) {}
+  Client(Crowd& crowd, real::ClientOptions options)
+      : ClusterClient(std::move(options), std::make_unique<StreamDialer>(crowd.machine_)) {}
+
+  Client(Crowd& crowd, NodeId first) : Client(crowd, crowd.options_for(first)) {}
 
   std::uint64_t connections() { return static_cast<StreamDialer&>(dialer()).opened(); }
 };
@@ -103,6 +107,7 @@ void Crowd::perform(const Operation& operation) {
   if (kind == K::kCallAgain) spawn(1, [=, this] { append_again(node, arg); });
   if (kind == K::kStream) spawn(1, [=, this] { stream(node, arg); });
   if (kind == K::kCallTruncate) spawn(1, [=, this] { truncate(node, arg); });
+  if (kind == K::kRetain) spawn(1, [=, this] { retain(node, arg); });
   if (kind == K::kTail) spawn(arg, [this] { tail(std::nullopt); });
   if (kind == K::kTailAt) spawn(arg, [=, this] { tail(node); });
   if (kind == K::kLeave) readers_gone_ = std::min(readers_gone_ + arg, readers_);
@@ -177,7 +182,9 @@ void Crowd::returned(const Append& append,
 }
 
 bool Crowd::append(NodeId first, const Notebook::Attempt& entry) {
-  Client client(*this, first);
+  real::ClientOptions options = options_for(first);
+  options.forward = entry.key.sequence % kForwardingParts == 0;
+  Client client(*this, std::move(options));
   const Append append = called(entry);
   const auto result = client.append(*entry.bytes, options_.clients.bound / kCallParts, entry.key);
   returned(append, result, client.connections());
@@ -207,7 +214,8 @@ void Crowd::append_again(NodeId first, std::uint32_t count) {
 // As real::AppendStream drives it.
 void Crowd::stream(NodeId first, std::uint32_t count) {
   StreamDialer dialer(machine_);
-  const real::ClientOptions options = options_for(first);
+  real::ClientOptions options = options_for(first);
+  options.forward = count % kForwardingParts == 0;
   real::AppendQueue queue(options, options_.clients.bound / kCallParts, ports_.random);
   for (std::uint32_t i = 0; i < count; ++i) {
     const Append append = called(new_entry());
@@ -223,7 +231,7 @@ void Crowd::stream(NodeId first, std::uint32_t count) {
       auto opened = dialer.open_stream(
           to.address, hello_of(options, to.id), loop_.now() + options.connect_deadline);
       if (opened) channel = std::move(*opened);
-      opened ? queue.on_connected(channel->frame_bytes_max())
+      opened ? queue.on_connected(channel->frame_bytes_max(), channel->version())
              : queue.disconnect(opened.error(), loop_.now());
     }
     if (!queue.is_connected()) {
@@ -244,16 +252,39 @@ void Crowd::stream(NodeId first, std::uint32_t count) {
 }
 
 // Not the entries of appends under way, whose keys must be remembered.
-void Crowd::truncate(NodeId first, std::uint32_t keep) {
+Position Crowd::first_of_last(std::uint32_t count) const {
   const Position last = notebook_.last_acknowledged().value_or(Position{});
-  Position to{last.value - std::min<std::uint64_t>(keep, last.value)};
+  Position to{last.value - std::min<std::uint64_t>(count, last.value)};
   for (const auto& [op, floor] : floors_)
     to = std::min(to, floor);
+  return to;
+}
+
+void Crowd::truncate(NodeId first, std::uint32_t keep) {
+  const Position to = first_of_last(keep);
   const std::uint64_t op = notebook_.ids().next();
   ports_.tracer.record(EventKind::kTruncateCalled, {op, to.value});
   const auto result = Client(*this, first).truncate(to, options_.clients.bound / kCallParts);
   ports_.tracer.record(EventKind::kTruncateReturned,
                        {op, word(outcome_of(result)), result ? result->value : 0});
+}
+
+// For the judges every truncation below the hold is a call that never returns, and so they object
+// to one that goes further.
+void Crowd::retain(NodeId first, std::uint32_t keep) {
+  using Purpose = real::RetentionRequest::Purpose;
+  const Duration patience = options_.clients.bound / kCallParts;
+  Client client(*this, first);
+  if (!client.change_members({.purpose = real::ChangeMembersRequest::Purpose::kFinishUpgrade},
+                             patience))
+    return;
+  const Position from = first_of_last(keep);
+  while (released_ < from) {
+    released_ = released_.next();
+    ports_.tracer.record(EventKind::kTruncateCalled, {notebook_.ids().next(), released_.value});
+  }
+  if (!client.retention({.purpose = Purpose::kHold, .hold = {"crowd", from}}, patience)) return;
+  maybe(client.retention({.purpose = Purpose::kSet, .age_ms = 1000}, patience).has_value());
 }
 
 // --- readers

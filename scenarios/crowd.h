@@ -79,7 +79,9 @@ class Crowd final : public Process {
   bool append(NodeId first, const Notebook::Attempt& entry);
   void append_again(NodeId first, std::uint32_t count);
   void stream(NodeId first, std::uint32_t count);
+  Position first_of_last(std::uint32_t count) const;
   void truncate(NodeId first, std::uint32_t keep);
+  void retain(NodeId first, std::uint32_t keep);
   void tail(std::optional<NodeId> at);
   std::optional<Position> barrier(Client& client, const real::Address& at);
   void record_page(std::optional<Position>& from, const real::Entries& page);
@@ -99,6 +101,8 @@ class Crowd final : public Process {
   std::uint64_t readers_gone_ = 0;
   // For each append under way, a position that its entry is not below.
   std::map<std::uint64_t, Position> floors_;
+  // The judges know that retention may truncate to any position up to this one.
+  Position released_;
 };
 
 }  // namespace holdfast::scenarios

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "protocol/client/codec.h"
+#include "protocol/client/dialer.h"
 #include "protocol/client/health.h"
 #include "protocol/events.h"
 
@@ -13,6 +14,12 @@ namespace {
 
 // Of ClientSettings::bound: a disk that does not answer for so long is silent.
 constexpr std::int64_t kSilenceParts = 6;
+// And a member has so long to welcome another one as its client.
+constexpr std::int64_t kCallParts = 20;
+// What a member calls to be another one's client.
+constexpr std::uint8_t kClientPort = 1;
+// The machine's clock, in Unix time, when the member's shows 0.
+constexpr std::int64_t kWallAtZeroMs = 1'800'000'000'000;
 // Callers that have not said hello yet, and requests of one connection.
 constexpr std::size_t kStrangersMax = 32;
 constexpr std::size_t kRequestsEach = 16;
@@ -25,6 +32,19 @@ int allocate(Files& files, const std::string& path, std::uint64_t bytes) {
   std::unique_ptr<OpenFile> file;
   const int error = files.open(path, Opening::kKeep, &file);
   return error != 0 ? error : file->write(0, std::string(bytes, '\0'));
+}
+
+std::vector<ListedMember> founders_of(const NodeOptions& options) {
+  std::vector<ListedMember> all;
+  for (const NodeId id : options.membership.founders().members) {
+    const std::string address = member_address_of(id).text();
+    all.push_back({.id = id,
+                   .first_life = {},
+                   .directory = {},
+                   .address = address,
+                   .client_address = address});
+  }
+  return all;
 }
 
 }  // namespace
@@ -91,10 +111,16 @@ Front::Front(FrontPorts& ports, Node& node, const ClientSettings& settings, Host
             {.requests_max = static_cast<std::size_t>(settings.requests_max),
              .answers = {.page_bytes = 4 << 10, .page_positions = 64},
              .awaiting_max = static_cast<std::size_t>(settings.awaiting_max),
-             .disk = &gauge_}),
+             .disk = &gauge_,
+             .founders = founders_of(node.options())}),
       reception_options_(reception_options()),
-      reception_(
-          ports.loop(), *this, reception_options_, std::bind_front(&real::Desk::handle, &desk_)),
+      way_(way()),
+      forwarder_(node, desk_, way_, static_cast<std::size_t>(settings.requests_max)),
+      keeper_(node, desk_, way_, *this, settings.bound / kSilenceParts),
+      reception_(ports.loop(),
+                 *this,
+                 reception_options_,
+                 std::bind_front(&real::Forwarder::handle, &forwarder_)),
       departure_(ports.loop(),
                  node,
                  desk_,
@@ -132,7 +158,18 @@ real::NetworkOptions Front::network_options() const {
 
 real::Desk::Host Front::desk_host() {
   return {.step = [](const real::Desk::Host::Body& body) { body(); },
-          .connected = [this] { return mesh_.versions(); }};
+          .connected = [this] { return mesh_.versions(); },
+          .wall_ms = [this] { return kWallAtZeroMs + ports_.loop().now().ns() / 1'000'000; }};
+}
+
+real::ClientLine::Way Front::way() {
+  return {
+      .loop = ports_.loop(),
+      .dial = member_dial(streams_, host_.finds_name_of, kClientPort),
+      .address_of = [](NodeId member) { return member_address_of(member).text(); },
+      .hello = real::hello_of({.cluster = node_.options().cluster, .log = node_.options().log}, {}),
+      .limits = reception_options_.limits,
+      .call_deadline = settings_.bound / kCallParts};
 }
 
 real::ReceptionOptions Front::reception_options() const {
@@ -156,9 +193,10 @@ void Front::start() {
   gauge_.begin();
 }
 
-// Streams have no ports: who calls tells which one is meant.
+// The machine of all clients names no port.
 void Front::accept(real::ConnectionPtr connection) {
-  if (connection->remote_host() != member_address_of(host_.clients).host) {
+  if (connection->remote_host() != member_address_of(host_.clients).host &&
+      sim::Streams::port_of(*connection) != kClientPort) {
     return mesh_.accept(std::move(connection));
   }
   takes_clients_ ? reception_.accept(std::move(connection)) : connection->close();
@@ -206,6 +244,10 @@ std::string Front::excess() const {
   }
   if (const auto max = static_cast<std::size_t>(settings_.requests_max); desk_.requests() > max) {
     return over(desk_.requests(), max, "requests are under way");
+  }
+  if (const auto max = static_cast<std::size_t>(settings_.requests_max);
+      forwarder_.writes() > max) {
+    return over(forwarder_.writes(), max, "writes are being passed on");
   }
   if (const auto max = static_cast<std::size_t>(settings_.awaiting_max); desk_.awaiting() > max) {
     return over(desk_.awaiting(), max, "reads wait");

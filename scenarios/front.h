@@ -17,7 +17,9 @@
 #include "protocol/service/ballast_keeper.h"
 #include "protocol/service/departure.h"
 #include "protocol/service/desk.h"
+#include "protocol/service/forwarder.h"
 #include "protocol/service/reception.h"
+#include "protocol/service/retention_keeper.h"
 
 #include "sim/step_loop.h"
 #include "sim/streams.h"
@@ -120,6 +122,7 @@ class Front final : private real::Journal, private real::LogOutput {
   real::NetworkOptions network_options() const;
   real::Desk::Host desk_host();
   real::ReceptionOptions reception_options() const;
+  real::ClientLine::Way way();
 
   FrontPorts& ports_;
   Node& node_;
@@ -136,6 +139,9 @@ class Front final : private real::Journal, private real::LogOutput {
   real::DiskGauge gauge_;
   real::Desk desk_;
   const real::ReceptionOptions reception_options_;
+  const real::ClientLine::Way way_;
+  real::Forwarder forwarder_;
+  real::RetentionKeeper keeper_;
   real::Reception reception_;
   real::Departure departure_;
 };

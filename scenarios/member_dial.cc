@@ -37,14 +37,16 @@ real::Address member_address_of(NodeId machine) {
   return {"node" + std::to_string(int{machine.value}), machine.value};
 }
 
-real::Dial member_dial(sim::Streams& streams, std::function<bool(NodeId)> finds_name_of) {
-  return [&streams, finds_name_of = std::move(finds_name_of)](
+real::Dial member_dial(sim::Streams& streams,
+                       std::function<bool(NodeId)> finds_name_of,
+                       std::uint8_t port) {
+  return [&streams, port, finds_name_of = std::move(finds_name_of)](
              const real::Address& to,
              const real::Connection::Limits& limits,
              real::Connection::Events events) -> real::ConnectionPtr {
     const NodeId machine{static_cast<std::uint8_t>(to.port)};
     if (!finds_name_of(machine)) return std::make_shared<HangingCall>();
-    return streams.dial(machine, limits, std::move(events));
+    return streams.dial(machine, limits, std::move(events), port);
   };
 }
 

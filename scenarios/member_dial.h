@@ -16,7 +16,9 @@ real::Address member_address_of(NodeId machine);
 
 // Connects by `streams`, which outlives it.  A call to a machine whose name is not found at that
 // moment is never answered.
-real::Dial member_dial(sim::Streams& streams, std::function<bool(NodeId)> finds_name_of);
+real::Dial member_dial(sim::Streams& streams,
+                       std::function<bool(NodeId)> finds_name_of,
+                       std::uint8_t port = 0);
 
 // The hello and the founders of a member with these options.
 real::NetworkOptions mesh_options(const NodeOptions& node);

@@ -18,7 +18,7 @@ struct KindName {
   std::string_view name;
 };
 
-constexpr std::array<KindName, 28> kKindNames{{
+constexpr std::array<KindName, 29> kKindNames{{
     {OperationKind::kElect, "elect"},
     {OperationKind::kAppend, "append"},
     {OperationKind::kTruncate, "truncate"},
@@ -47,6 +47,7 @@ constexpr std::array<KindName, 28> kKindNames{{
     {OperationKind::kStrike, "strike"},
     {OperationKind::kUpgrade, "upgrade"},
     {OperationKind::kDowngrade, "downgrade"},
+    {OperationKind::kRetain, "retain"},
 }};
 
 std::string_view name_of(OperationKind kind) {

@@ -56,6 +56,10 @@ enum class OperationKind : std::uint8_t {
   // its next start on; unless `arg` is 0, its process is ended now.
   kUpgrade = 27,
   kDowngrade = 28,
+
+  // Only where there are clients.  One finishes the upgrade, holds the last `arg` acknowledged
+  // positions, and has the log keep entries for a second.
+  kRetain = 29,
 };
 
 struct Operation {

@@ -11,7 +11,7 @@ namespace {
 std::string validate_guest(const RunPlan& plan) {
   if (const GuestKind* const guest = guest_of(plan)) return guest->validate(plan);
   const bool asks = std::ranges::any_of(plan.operations, [](const Operation& operation) {
-    return operation.kind >= OperationKind::kAsk && !changes_release(operation);
+    return operation.kind == OperationKind::kAsk || operation.kind == OperationKind::kStrike;
   });
   if (!asks && !plays_guests()) return "";
   return "this program has no simulation '" + plan.scenario +

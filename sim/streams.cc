@@ -21,6 +21,8 @@ constexpr Duration kResendMin = Duration::milliseconds(30);
 constexpr Duration kResendMax = Duration::milliseconds(200);
 // An idle connection asks whether the other side is still there.
 constexpr Duration kProbeAfter = Duration::milliseconds(700);
+// Where the number of a stream has the port.
+constexpr int kPortShift = 24;
 
 enum class Kind : std::uint16_t { kOpen, kData, kFinish, kAck, kProbe, kReset };
 
@@ -97,6 +99,8 @@ class Streams::End final : public real::Connection, public std::enable_shared_fr
   std::string remote_host() const override { return "node" + std::to_string(int{other_.value}); }
 
   NodeId other() const { return other_; }
+
+  std::uint8_t port() const { return static_cast<std::uint8_t>(stream_ >> kPortShift); }
 
   void call() { say(Kind::kOpen, 0); }
 
@@ -246,14 +250,21 @@ void Streams::listen(const real::Connection::Limits& limits, Accepted accepted) 
 
 real::ConnectionPtr Streams::dial(NodeId to,
                                   const real::Connection::Limits& limits,
-                                  real::Connection::Events events) {
-  const std::uint64_t stream = std::uint64_t{self_.value} << 56 | life_ << 32 | ++dialled_;
+                                  real::Connection::Events events,
+                                  std::uint8_t port) {
+  HOLDFAST_CHECK(dialled_ + 1 < 1 << kPortShift, dialled_);
+  const std::uint64_t stream = std::uint64_t{self_.value} << 56 | life_ << 32 |
+                               std::uint64_t{port} << kPortShift | ++dialled_;
   auto end = std::make_shared<End>(*this, to, stream, 0);
   ends_.emplace(stream, end);
   end->set_limits(limits);
   end->start(std::move(events));
   end->call();
   return end;
+}
+
+std::uint8_t Streams::port_of(const real::Connection& connection) {
+  return static_cast<const End&>(connection).port();
 }
 
 void Streams::transmit(NodeId to, Head head, std::string_view payload) {

@@ -37,7 +37,11 @@ class Streams {
   void listen(const real::Connection::Limits& limits, Accepted accepted);
   real::ConnectionPtr dial(NodeId to,
                            const real::Connection::Limits& limits,
-                           real::Connection::Events events);
+                           real::Connection::Events events,
+                           std::uint8_t port = 0);
+
+  // Which port its caller named.  Requires: `accepted` got it.
+  static std::uint8_t port_of(const real::Connection& connection);
 
   // The frame of a connection that this carries, empty for an acknowledgement and the like; none:
   // it is of no stream, or damaged.

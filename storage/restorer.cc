@@ -106,6 +106,7 @@ void Restorer::add_learned(const Action& action) {
     run_ = Interval{action.position, action.position};
   }
   if (action.value->key != IdempotencyKey{}) add_key(action);
+  restored_.last_stamp.note(action.position, action.value->stamp);
   if (const auto begin = begin_from(action)) raise_begin(action, *begin);
 }
 

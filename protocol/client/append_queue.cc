@@ -65,7 +65,9 @@ std::optional<std::string> AppendQueue::next_frame(Instant now) {
     std::string frame =
         encode({.id = at->first,
                 .patience = std::max(pending.deadline - now, Duration::milliseconds(1)),
-                .body = AppendRequest{pending.entry, pending.key}});
+                .body = AppendRequest{pending.entry, pending.key},
+                .forward = route_.options().forward},
+               version_);
     if (frame.size() > *frame_bytes_max_) {
       fail(at->first,
            {.kind = ErrorKind::kTooLarge,

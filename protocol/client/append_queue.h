@@ -40,7 +40,10 @@ class AppendQueue {
   // It is time to connect to the route's target; one of the next two says how that went.
   bool is_due_to_connect(Instant now) const;
 
-  void on_connected(std::size_t frame_bytes_max) { frame_bytes_max_ = frame_bytes_max; }
+  void on_connected(std::size_t frame_bytes_max, std::uint16_t version) {
+    frame_bytes_max_ = frame_bytes_max;
+    version_ = version;
+  }
 
   // Also for a connection that ended: all that is outstanding will be sent again.
   void disconnect(const Failed& why, Instant now);
@@ -92,6 +95,7 @@ class AppendQueue {
   Instant connect_at_;
   // What the member reads in one frame; none: there is no connection.
   std::optional<std::size_t> frame_bytes_max_;
+  std::uint16_t version_ = 0;
   // Since when a reply is due: since the last reply, or the first request after it.  Expired
   // requests count as well.
   std::optional<Instant> silent_since_;

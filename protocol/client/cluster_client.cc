@@ -190,6 +190,19 @@ ClientResult<Followed> ClusterClient::read_on(const Address& at, Position from, 
   return Followed{.kind = Kind::kEntries, .entries = std::move(page->entries), .next = next};
 }
 
+ClientResult<Position> ClusterClient::find(const Address& at,
+                                           std::uint64_t since_ms,
+                                           Duration patience) {
+  const auto found = answer_of<Found>(ask(at, {.body = FindRequest{since_ms}}, patience));
+  if (!found) return tl::unexpected(found.error());
+  return found->position;
+}
+
+ClientResult<RetentionReport> ClusterClient::retention(const RetentionRequest& request,
+                                                       Duration patience) {
+  return ask_coordinator<RetentionReport>({.body = request}, patience);
+}
+
 ClientResult<Branch> ClusterClient::listeners(const Address& at, Duration patience) {
   return answer_of<Branch>(ask(at, {.body = ListenersRequest{}}, patience));
 }
@@ -215,6 +228,7 @@ ClientResult<Response> ClusterClient::ask(const Address& at,
   const auto open = channel(at, deadline);
   if (!open) return tl::unexpected(open.error());
   request.id = ++last_id_;
+  request.forward = options().forward;
   auto response = exchange(**open, std::move(request), dialer_->now() + grace, deadline);
   if (!response && response.error().kind == ErrorKind::kBroken) channels_.erase(at.text());
   return response;

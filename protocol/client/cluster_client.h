@@ -72,6 +72,13 @@ class ClusterClient {
   ClientResult<std::optional<Position>> catchup(const Address& at, Duration patience);
   ClientResult<Followed> follow(const Address& at, Position from, Duration patience);
 
+  // Where the entries begin that were appended at this Unix time or later, by what that machine
+  // has learned.
+  ClientResult<Position> find(const Address& at, std::uint64_t since_ms, Duration patience);
+
+  // Shows or changes what the log keeps.  After kUnknown, repeating it is harmless.
+  ClientResult<RetentionReport> retention(const RetentionRequest& request, Duration patience);
+
   // From whom a machine learns the log, and who learns it there.
   ClientResult<Branch> listeners(const Address& at, Duration patience);
   // Sends the listener at `address` away from `at`, for a minute.

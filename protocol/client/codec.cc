@@ -195,6 +195,45 @@ void print(const ResetUpstreamsRequest& in, client::Request& out) {
     reset.add_upstreams(upstream);
 }
 
+void print(const FindRequest& in, client::Request& out) {
+  out.mutable_find()->set_since_ms(in.since_ms);
+}
+
+void print_hold(const Retention::Hold& in, client::Hold& out) {
+  out.set_name(in.name);
+  out.set_from(in.from.value);
+}
+
+bool parse_hold(const client::Hold& in, Retention::Hold& out) {
+  out = {in.name(), Position{in.from()}};
+  return whole(in) && is_position(in.from());
+}
+
+void print(const RetentionRequest& in, client::Request& out) {
+  client::RetentionRequest& retention = *out.mutable_retention();
+  retention.set_purpose(static_cast<std::uint32_t>(in.purpose));
+  if (in.age_ms) retention.set_age_ms(*in.age_ms);
+  if (in.bytes) retention.set_bytes(*in.bytes);
+  if (in.hold != Retention::Hold{}) print_hold(in.hold, *retention.mutable_hold());
+  if (in.now_ms != 0) retention.set_now_ms(in.now_ms);
+}
+
+bool parse(const client::FindRequest& in, Request& out) {
+  out.body = FindRequest{in.since_ms()};
+  return whole(in);
+}
+
+bool parse(const client::RetentionRequest& in, Request& out) {
+  using Purpose = RetentionRequest::Purpose;
+  if (!whole(in) || in.purpose() > static_cast<std::uint32_t>(Purpose::kCarryOut)) return false;
+  RetentionRequest request{.purpose = static_cast<Purpose>(in.purpose()), .now_ms = in.now_ms()};
+  if (in.has_age_ms()) request.age_ms = in.age_ms();
+  if (in.has_bytes()) request.bytes = in.bytes();
+  if (in.has_hold() && !parse_hold(in.hold(), request.hold)) return false;
+  out.body = std::move(request);
+  return true;
+}
+
 bool are_addresses(const google::protobuf::RepeatedPtrField<std::string>& in) {
   return in.size() <= kMembersMax && std::ranges::all_of(in, [](const std::string& address) {
            return address.size() <= kAddressMax;
@@ -279,6 +318,7 @@ void print(const Entries& in, client::Response& out) {
     one.set_position(entry.position.value);
     one.set_entry(*entry.bytes);
     set_key(entry.key, one);
+    if (entry.time_ms != 0) one.set_time_ms(entry.time_ms);
   }
   if (in.next) entries.set_next(in.next->value);
 }
@@ -297,6 +337,9 @@ void print(const MemberStatus& in, client::Response& out) {
   if (!in.waits_for.empty()) status.set_waits_for(in.waits_for.substr(0, kTextMax));
   status.set_uptime_ms(static_cast<std::uint64_t>(in.uptime.ns() / 1'000'000));
   if (in.refuses_appends) status.set_refuses_appends(true);
+  if (!in.version.empty()) status.set_version(in.version);
+  if (in.certificate_expires) status.set_certificate_expires(*in.certificate_expires);
+  if (in.clock_ms != 0) status.set_clock_ms(in.clock_ms);
   if (!in.disk) return;
   client::DiskStatus& disk = *status.mutable_disk();
   disk.set_free_bytes(in.disk->free_bytes);
@@ -380,6 +423,43 @@ bool parse(const client::Branch& in, Response& out) {
   return true;
 }
 
+void print(const Found& in, client::Response& out) {
+  out.mutable_found()->set_position(in.position.value);
+}
+
+void print(const RetentionReport& in, client::Response& out) {
+  client::RetentionReport& report = *out.mutable_retention();
+  report.set_age_ms(in.retention.age_ms);
+  report.set_bytes_max(in.retention.bytes);
+  for (const Retention::Hold& hold : in.retention.holds)
+    print_hold(hold, *report.add_holds());
+  report.set_has_times(in.has_times);
+  report.set_begin(in.begin.value);
+  report.set_bytes(in.bytes);
+  report.set_oldest_ms(in.oldest_ms);
+  report.set_keep_from(in.keep_from.value);
+  report.set_bytes_to_go(in.bytes_to_go);
+  report.set_is_due(in.is_due);
+  if (!in.held_by.empty()) report.set_held_by(in.held_by);
+}
+
+bool parse(const client::RetentionReport& in, Response& out) {
+  RetentionReport report{.retention = {.age_ms = in.age_ms(), .bytes = in.bytes_max()},
+                         .has_times = in.has_times(),
+                         .begin = Position{in.begin()},
+                         .bytes = in.bytes(),
+                         .oldest_ms = in.oldest_ms(),
+                         .keep_from = Position{in.keep_from()},
+                         .bytes_to_go = in.bytes_to_go(),
+                         .is_due = in.is_due(),
+                         .held_by = in.held_by()};
+  for (const client::Hold& hold : in.holds())
+    if (!parse_hold(hold, report.retention.holds.emplace_back())) return false;
+  out.body = std::move(report);
+  return whole(in) && is_position(in.begin()) && is_position(in.keep_from()) &&
+         in.age_ms() <= kRetentionAgeMaxMs;
+}
+
 bool parse(const client::Failed& in, Response& out) {
   if (!whole(in) || in.kind() < 1 || in.kind() > static_cast<std::uint32_t>(kLastSentError) ||
       in.text().size() > kTextMax || !is_position(in.position())) {
@@ -410,7 +490,8 @@ bool parse(client::Entries& in, Response& out) {
     entries.entries.push_back(
         {position,
          std::make_shared<const std::string>(std::move(*entry.mutable_entry())),
-         key_of(entry)});
+         key_of(entry),
+         entry.time_ms()});
   }
   if (in.has_next()) entries.next = Position{in.next()};
   out.body = std::move(entries);
@@ -428,12 +509,12 @@ bool parse(const client::DiskStatus& in, MemberStatus& out) {
 
 bool parse(const client::MemberStatus& in, Response& out) {
   // A machine that never voted may have no id.
-  const bool known = whole(in) && in.member() <= 255 && in.status() >= 1 && in.status() <= 4 &&
-                     in.role() >= 1 && in.role() <= 2 && in.incarnation() <= 0xffff &&
-                     is_position(in.begin()) && is_position(in.end()) &&
-                     is_position(in.learned()) &&
-                     (!in.has_coordinator() || is_member(in.coordinator())) &&
-                     in.uptime_ms() < kMillisecondsMax && in.waits_for().size() <= kTextMax;
+  const bool known =
+      whole(in) && in.member() <= 255 && in.status() >= 1 && in.status() <= 4 && in.role() >= 1 &&
+      in.role() <= 2 && in.incarnation() <= 0xffff && is_position(in.begin()) &&
+      is_position(in.end()) && is_position(in.learned()) &&
+      (!in.has_coordinator() || is_member(in.coordinator())) && in.uptime_ms() < kMillisecondsMax &&
+      in.waits_for().size() <= kTextMax && in.version().size() <= kTextMax;
   if (!known) return false;
   MemberStatus status{.member = NodeId{static_cast<std::uint8_t>(in.member())},
                       .status = static_cast<Status>(in.status()),
@@ -449,6 +530,9 @@ bool parse(const client::MemberStatus& in, Response& out) {
     status.coordinator = NodeId{static_cast<std::uint8_t>(in.coordinator())};
   }
   status.refuses_appends = in.refuses_appends();
+  status.version = in.version();
+  if (in.has_certificate_expires()) status.certificate_expires = in.certificate_expires();
+  status.clock_ms = in.clock_ms();
   if (in.has_disk() && !parse(in.disk(), status)) return false;
   out.body = std::move(status);
   return true;
@@ -470,7 +554,7 @@ bool parse_body(client::Request& in, Request& out) {
   const int carried = in.has_append() + in.has_read() + in.has_truncate() + in.has_status() +
                       in.has_catchup() + in.has_hand_over() + in.has_members() +
                       in.has_change_members() + in.has_listeners() + in.has_kick_listener() +
-                      in.has_reset_upstreams();
+                      in.has_reset_upstreams() + in.has_find() + in.has_retention();
   if (carried != 1) return false;
   if (in.has_append()) return parse(*in.mutable_append(), out);
   if (in.has_read()) return parse(in.read(), out);
@@ -483,6 +567,8 @@ bool parse_body(client::Request& in, Request& out) {
   if (in.has_change_members()) return parse(in.change_members(), out);
   if (in.has_kick_listener()) return parse(in.kick_listener(), out);
   if (in.has_reset_upstreams()) return parse(in.reset_upstreams(), out);
+  if (in.has_find()) return parse(in.find(), out);
+  if (in.has_retention()) return parse(in.retention(), out);
   if (in.has_listeners()) {
     out.body = ListenersRequest{};
     return whole(in.listeners());
@@ -498,7 +584,7 @@ bool parse_body(client::Request& in, Request& out) {
 bool parse_body(client::Response& in, Response& out) {
   const int carried = in.has_failed() + in.has_written() + in.has_entries() + in.has_status() +
                       in.has_caught_up() + in.has_handed_over() + in.has_member_list() +
-                      in.has_branch();
+                      in.has_branch() + in.has_found() + in.has_retention();
   if (carried != 1) return false;
   if (in.has_failed()) return parse(in.failed(), out);
   if (in.has_written()) return parse(in.written(), out);
@@ -507,17 +593,50 @@ bool parse_body(client::Response& in, Response& out) {
   if (in.has_handed_over()) return parse(in.handed_over(), out);
   if (in.has_member_list()) return parse(in.member_list(), out);
   if (in.has_branch()) return parse(in.branch(), out);
+  if (in.has_retention()) return parse(in.retention(), out);
+  if (in.has_found()) {
+    out.body = Found{Position{in.found().position()}};
+    return whole(in.found()) && is_position(in.found().position());
+  }
   return parse(in.caught_up(), out);
+}
+
+// A client of release 0.1.0 refuses what it does not know.
+void leave_out_news(client::Response& message) {
+  if (message.has_status()) {
+    client::MemberStatus& status = *message.mutable_status();
+    status.clear_version();
+    status.clear_certificate_expires();
+    status.clear_clock_ms();
+  } else if (message.has_failed()) {
+    client::Failed& failed = *message.mutable_failed();
+    failed.clear_members();
+    if (failed.kind() == static_cast<std::uint32_t>(ErrorKind::kNotAllowed)) {
+      failed.set_kind(static_cast<std::uint32_t>(ErrorKind::kBadRequest));
+    }
+  } else if (message.has_entries()) {
+    for (client::Entry& entry : *message.mutable_entries()->mutable_entries())
+      entry.clear_time_ms();
+  }
 }
 
 }  // namespace
 
-std::string encode(const Request& request) {
+std::optional<Failed> too_new_for(std::uint16_t version, const Request& request) {
+  const bool is_new = request.body.index() >= Request{.body = MembersRequest{}}.body.index();
+  if (!is_new || version >= kMembersVersion) return std::nullopt;
+  return Failed{
+      .kind = ErrorKind::kRefused,
+      .text = "this member runs an older release, which does not support this request: upgrade it"};
+}
+
+std::string encode(const Request& request, std::uint16_t version) {
   const std::int64_t ms = request.patience.ns() / 1'000'000;
   HOLDFAST_REQUIRE(ms > 0 && ms <= std::numeric_limits<std::uint32_t>::max(), ms);
   client::Request& message = scratch<client::Request>();
   message.set_id(request.id);
   message.set_patience_ms(static_cast<std::uint32_t>(ms));
+  if (request.forward && version >= kMembersVersion) message.set_forward(true);
   std::visit([&](const auto& body) { print(body, message); }, request.body);
   return frame_of(message);
 }
@@ -531,7 +650,7 @@ std::string encode(const Response& response, std::uint16_t version) {
     message.mutable_status()->clear_disk();
     message.mutable_status()->clear_refuses_appends();
   }
-  if (version < kMembersVersion && message.has_failed()) message.mutable_failed()->clear_members();
+  if (version < kMembersVersion) leave_out_news(message);
   return frame_of(message);
 }
 
@@ -547,6 +666,7 @@ tl::expected<Request, std::string> decode_request(std::string_view frame) {
   Request out;
   out.id = message.id();
   out.patience = Duration::milliseconds(message.patience_ms());
+  out.forward = message.forward();
   if (!parse_body(message, out)) return refuse("request", "must have exactly one valid body");
   return out;
 }

@@ -18,8 +18,11 @@ namespace holdfast::real {
 // What a frame holds besides the entry it carries, at most.
 inline constexpr std::size_t kClientOverheadBytes = 4096;
 
-std::string encode(const Request& request);
-// As a connection of `version` understands it (kClientVersion).
+// None: the other end of a connection of `version` (kClientVersion) knows such requests.
+std::optional<Failed> too_new_for(std::uint16_t version, const Request& request);
+
+// As a connection of `version` understands them.
+std::string encode(const Request& request, std::uint16_t version = kClientVersion);
 std::string encode(const Response& response, std::uint16_t version = kClientVersion);
 
 tl::expected<Request, std::string> decode_request(std::string_view frame);

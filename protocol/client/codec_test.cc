@@ -125,6 +125,37 @@ TEST(ClientCodec, AnswersAreReadAsTheyAreWritten) {
   EXPECT_EQ(out.next, Position{4});
 }
 
+TEST(ClientCodec, times_and_retention_are_read_as_they_are_written) {
+  const Request find = read_back({.id = 1, .body = FindRequest{77}, .forward = true});
+  EXPECT_EQ(std::get<FindRequest>(find.body).since_ms, 77u);
+  EXPECT_TRUE(find.forward);
+  const RetentionRequest wanted{RetentionRequest::Purpose::kHold, 0, std::nullopt, {"r", {5}}, 9};
+  const auto got = std::get<RetentionRequest>(read_back({.id = 1, .body = wanted}).body);
+  EXPECT_EQ(std::tie(got.purpose, got.age_ms, got.bytes, got.hold, got.now_ms),
+            std::tie(wanted.purpose, wanted.age_ms, wanted.bytes, wanted.hold, wanted.now_ms));
+  const RetentionReport report{{1, 2, {{"r", {3}}}}, true, {4}, 5, 6, {7}, 8, true, "r"};
+  EXPECT_EQ(std::get<RetentionReport>(read_back(Response{1, report}).body), report);
+  EXPECT_EQ(std::get<Found>(read_back(Response{1, Found{{4}}}).body), Found{{4}});
+}
+
+TEST(ClientCodec, release_0_1_gets_nothing_that_it_would_refuse) {
+  const auto for_old = [](const Response& response) {
+    return decode_response(encode(response, kMembersVersion - 1))->body;
+  };
+  const Response page{1, Entries{{{Position{1}, payload("a"), {}, 99}}, {}}};
+  EXPECT_EQ(std::get<Entries>(read_back(page).body).entries[0].time_ms, 99u);
+  EXPECT_EQ(std::get<Entries>(for_old(page)).entries[0].time_ms, 0u);
+  const MemberStatus status{
+      .member = {1}, .version = "0.2", .certificate_expires = 5, .clock_ms = 6};
+  EXPECT_EQ(std::get<MemberStatus>(read_back(Response{1, status}).body), status);
+  EXPECT_EQ(std::get<MemberStatus>(for_old({1, status})), MemberStatus{.member = {1}});
+  EXPECT_EQ(std::get<Failed>(for_old({1, Failed{ErrorKind::kNotAllowed, "why"}})),
+            (Failed{ErrorKind::kBadRequest, "why"}));
+  const Request truncate{.body = TruncateRequest{}, .forward = true};
+  EXPECT_FALSE(decode_request(encode(truncate, kMembersVersion - 1))->forward);
+  EXPECT_TRUE(too_new_for(kMembersVersion - 1, {.body = FindRequest{}}));
+}
+
 TEST(ClientCodec, what_is_said_of_members_is_read_as_it_is_written) {
   using Purpose = ChangeMembersRequest::Purpose;
   const auto change = std::get<ChangeMembersRequest>(

@@ -23,16 +23,10 @@ Hello hello_of(const ClientOptions& options, NodeId receiver) {
 }
 
 ClientResult<Response> exchange(Channel& channel, Request request, Instant now, Instant deadline) {
-  // What follows is newer than release 0.1.0.
-  const bool is_new = request.body.index() >= Request{.body = MembersRequest{}}.body.index();
-  if (is_new && channel.version() < kMembersVersion) {
-    return tl::unexpected(failed(
-        ErrorKind::kRefused,
-        "this member runs an older release, which does not support this request: upgrade it"));
-  }
+  if (auto refusal = too_new_for(channel.version(), request)) return tl::unexpected(*refusal);
   request.patience =
       std::clamp(deadline - now, Duration::milliseconds(1), Duration::seconds(86'400));
-  const std::string bytes = encode(request);
+  const std::string bytes = encode(request, channel.version());
   if (bytes.size() > channel.frame_bytes_max()) {
     return tl::unexpected(failed(ErrorKind::kTooLarge,
                                  "request too large: " + std::to_string(bytes.size()) +

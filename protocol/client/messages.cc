@@ -50,6 +50,8 @@ std::string_view error_name(ErrorKind kind) {
       return "change_refused";
     case ErrorKind::kNewcomerWaits:
       return "newcomer_waits";
+    case ErrorKind::kNotAllowed:
+      return "not_allowed";
     case ErrorKind::kUnreachable:
       return "unreachable";
     case ErrorKind::kRefused:

@@ -3,6 +3,7 @@
 // Messages between clients and members, as plain structs; codec.h encodes them.
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,6 +13,7 @@
 #include "protocol/env/time.h"
 
 #include "protocol/action.h"
+#include "protocol/link/peer.h"
 #include "protocol/text.h"
 #include "protocol/types.h"
 
@@ -51,13 +53,16 @@ enum class ErrorKind : std::uint8_t {
   kChangeRefused = 21,  // it cannot be done as it was asked for
   kNewcomerWaits = 22,  // a machine that is to join is not ready yet; ask again
 
+  // The client's certificate lacks the role; nothing was done.
+  kNotAllowed = 23,
+
   // Errors of the client library; members never send them.
   kUnreachable = 101,  // no connection; nothing was sent
   kRefused = 102,      // another cluster, or not a holdfast member
   kBroken = 103,       // invalid reply, or none: the request may have been carried out
 };
 
-inline constexpr ErrorKind kLastSentError = ErrorKind::kNewcomerWaits;
+inline constexpr ErrorKind kLastSentError = ErrorKind::kNotAllowed;
 
 // The name of the kind, for programs: "not_coordinator".
 std::string_view error_name(ErrorKind kind);
@@ -158,6 +163,33 @@ struct ResetUpstreamsRequest {
   std::vector<std::string> upstreams;
 };
 
+// Asks where the entries begin that were appended at this Unix time or later.
+struct FindRequest {
+  std::uint64_t since_ms = 0;
+};
+
+// A hundred years.
+inline constexpr std::uint64_t kRetentionAgeMaxMs = std::uint64_t{36'500} * 86'400'000;
+
+// Asks the coordinator what the log keeps, or to change that (docs/retention.md).
+struct RetentionRequest {
+  enum class Purpose : std::uint8_t {
+    kShow = 0,      // as if the limits were those given; changes nothing
+    kSet = 1,       // the limits given
+    kHold = 2,      // adds or moves `hold`
+    kRelease = 3,   // the hold with that name
+    kCarryOut = 4,  // truncates what is due at `now_ms`; the coordinator asks this of itself
+  };
+
+  Purpose purpose = Purpose::kShow;
+  // None: as it is.  0: no limit.
+  std::optional<std::uint64_t> age_ms{};
+  std::optional<std::uint64_t> bytes{};
+  Retention::Hold hold{};
+  // 0: not known, so that nothing goes by its age.
+  std::uint64_t now_ms = 0;
+};
+
 struct Request {
   // Chosen by the client, unique on its connection; the reply has the same id.
   std::uint64_t id = 0;
@@ -173,8 +205,15 @@ struct Request {
                ChangeMembersRequest,
                ListenersRequest,
                KickListenerRequest,
-               ResetUpstreamsRequest>
+               ResetUpstreamsRequest,
+               FindRequest,
+               RetentionRequest>
       body;
+  // Of an append or a truncation: a member that does not coordinate passes it on to the one that
+  // does, instead of refusing it.
+  bool forward = false;
+  // Not sent: the member fills in who asks.  Null: the member itself.
+  std::shared_ptr<const Peer> peer{};
 };
 
 struct Written {
@@ -187,6 +226,24 @@ struct ReadEntry {
   Position position;
   Payload bytes;
   IdempotencyKey key;
+  // Unix time in milliseconds by the coordinator's clock; 0: the entry has none.
+  std::uint64_t time_ms = 0;
+
+  // Programs of release 0.1 bind three names to an entry.
+  template <std::size_t kField>
+  auto& get() & {
+    return std::get<kField>(std::tie(position, bytes, key));
+  }
+
+  template <std::size_t kField>
+  const auto& get() const& {
+    return std::get<kField>(std::tie(position, bytes, key));
+  }
+
+  template <std::size_t kField>
+  auto&& get() && {
+    return std::move(get<kField>());
+  }
 };
 
 struct Entries {
@@ -237,6 +294,12 @@ struct MemberStatus {
   // The member coordinates but refuses appends: its disk is nearly full, and no other member can
   // take over.
   bool refuses_appends = false;
+  // Of its program; empty: release 0.1.0, which reports none of these three.
+  std::string version{};
+  // In Unix seconds; none: it has no certificate.
+  std::optional<std::int64_t> certificate_expires{};
+  // What its machine's clock shows, in Unix milliseconds.
+  std::uint64_t clock_ms = 0;
 
   bool operator==(const MemberStatus&) const = default;
 };
@@ -305,10 +368,53 @@ struct Branch {
   bool operator==(const Branch&) const = default;
 };
 
+// The answer to a FindRequest.  It may lie behind the last entry.
+struct Found {
+  Position position;
+
+  bool operator==(const Found&) const = default;
+};
+
+// The answer to a RetentionRequest.  Entries without a stamp count for no bytes.
+struct RetentionReport {
+  Retention retention{};
+  // The upgrade is finished, so new entries get a time.
+  bool has_times = false;
+  Position begin{};
+  std::uint64_t bytes = 0;
+  // Of the first entry with a time; 0: there is none.
+  std::uint64_t oldest_ms = 0;
+  // What lies below is to go, or has just gone (kCarryOut).
+  Position keep_from{};
+  std::uint64_t bytes_to_go = 0;
+  // Enough is to go to be worth a truncation.
+  bool is_due = false;
+  // The hold without which more would go; empty: none.
+  std::string held_by{};
+
+  bool operator==(const RetentionReport&) const = default;
+};
+
 struct Response {
   std::uint64_t id = 0;
-  std::variant<Failed, Written, Entries, MemberStatus, CaughtUp, HandedOver, ListOfMembers, Branch>
+  std::variant<Failed,
+               Written,
+               Entries,
+               MemberStatus,
+               CaughtUp,
+               HandedOver,
+               ListOfMembers,
+               Branch,
+               Found,
+               RetentionReport>
       body;
 };
 
 }  // namespace holdfast::real
+
+template <>
+struct std::tuple_size<holdfast::real::ReadEntry> : std::tuple_size<holdfast::EntryFields> {};
+
+template <std::size_t kField>
+struct std::tuple_element<kField, holdfast::real::ReadEntry>
+    : std::tuple_element<kField, holdfast::EntryFields> {};

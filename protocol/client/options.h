@@ -42,6 +42,10 @@ struct ClientOptions {
   // The pause before the next attempt after a temporary refusal: a random time between half of
   // this and all of it.
   Duration pause = Duration::milliseconds(100);
+
+  // The client talks to `members` only, and these pass its writes on to the coordinator: for
+  // clients behind a tunnel or a load balancer.  A member may have the id 0: any machine.
+  bool forward = false;
 };
 
 template <typename T>

@@ -34,6 +34,7 @@ bool is_passing(ErrorKind kind) {
     case ErrorKind::kDiskLow:
     case ErrorKind::kChangeRefused:
     case ErrorKind::kNewcomerWaits:
+    case ErrorKind::kNotAllowed:
     case ErrorKind::kBroken:
       return false;
   }
@@ -85,7 +86,7 @@ Route::Route(ClientOptions options) : options_(std::move(options)) {
 
 bool Route::follow(const std::vector<ListedClient>& list) {
   const NodeId before = target().id;
-  if (!follow_list(options_, list)) return false;
+  if (options_.forward || !follow_list(options_, list)) return false;
   target_ = place_of(options_, before);
   return true;
 }

@@ -39,7 +39,7 @@ class Route {
 
   const ClientOptions::Member& target() const { return options_.members[target_]; }
 
-  // As follow_list(); the target stays, unless it has left.
+  // As follow_list(); the target stays, unless it has left.  Not with ClientOptions::forward.
   bool follow(const std::vector<ListedClient>& list);
 
   // The target has refused, or did not answer, for the `refusals`-th time in a row.  Chooses the

@@ -75,6 +75,7 @@ inline Value pick_value(Position at) {
       key.sequence = pick_number();
       Value value = Value::append(std::move(bytes), key);
       if (pick_bool()) value.checksum.reset();
+      if (pick_bool()) value.stamp = {pick_number() | 1, pick_number()};
       return value;
     }
   }

@@ -23,6 +23,10 @@ MemberListPtr pick_list() {
                           .client_address = {},
                           .grpc_address = *rc::gen::arbitrary<std::string>()});
   list.goal.push_back({.id = pick_member()});
+  if (list.version > 1 && pick_bool()) {
+    list.retention_changes = list.version - 1;
+    list.retention = {pick_number(), pick_number(), {{"a", pick_position()}, {"b", {}}}};
+  }
   return MemberListPtr(std::move(list));
 }
 

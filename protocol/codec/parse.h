@@ -70,6 +70,7 @@ class Parser {
   bool mark(const log::Record& in, const Action& action, RecordMark& out);
   bool known(const KnownField& in, std::string_view where, Incarnations& out);
   bool listed(const log::Member& in, std::string_view where, ListedMember& out);
+  bool retention(const log::Retention& in, std::string_view where, MemberList& out);
   bool list(const log::MemberList& in, std::string_view where, MemberListPtr& out);
   bool append(log::Append& in, std::string_view where, Value& out);
   bool nop(const log::Nop& in, std::string_view where, Value& out);

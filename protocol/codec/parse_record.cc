@@ -51,6 +51,10 @@ bool Parser::nop(const log::Nop& in, std::string_view where, Value& out) {
 bool Parser::append(log::Append& in, std::string_view where, Value& out) {
   if (!understood(in, where) || !present(in.has_bytes(), where, "append.bytes")) return false;
   out.key = {in.client(), in.sequence()};
+  out.stamp = {in.time_ms(), in.total_bytes()};
+  if (!out.stamp && (in.has_time_ms() || in.has_total_bytes())) {
+    return fail(where, "append.time_ms", "is 0 or missing in a stamp");
+  }
   if (in.has_checksum()) out.checksum = in.checksum();
   // A frame has a checksum of its own, and readers verify this one end to end.
   if (origin_ == Origin::kDisk && out.checksum && hash_bytes(in.bytes()) != *out.checksum) {
@@ -141,6 +145,30 @@ bool Parser::listed(const log::Member& in, std::string_view where, ListedMember&
   return in.id() == 0 || member(in.id(), where, "list.id", out.id);
 }
 
+bool Parser::retention(const log::Retention& in, std::string_view where, MemberList& out) {
+  if (!understood(in, where)) return false;
+  if (in.changes() == 0 || in.changes() >= out.version) {
+    return fail(where, "retention.changes", "is 0, or not below the list's version");
+  }
+  out.retention_changes = in.changes();
+  out.retention = {.age_ms = in.age_ms(), .bytes = in.bytes()};
+  std::vector<Retention::Hold>& holds = out.retention.holds;
+  for (const log::Hold& hold : in.hold()) {
+    Position from;
+    if (!understood(hold, where) || !present(hold.has_from(), where, "hold.from") ||
+        !position(hold.from(), where, "hold.from", from)) {
+      return false;
+    }
+    if (hold.name().empty() || hold.name().size() > Retention::kNameBytesMax ||
+        holds.size() == Retention::kHoldsMax ||
+        (!holds.empty() && hold.name() <= holds.back().name)) {
+      return fail(where, "retention.hold", "has a wrong name, or there are too many");
+    }
+    holds.push_back({hold.name(), from});
+  }
+  return true;
+}
+
 bool Parser::list(const log::MemberList& in, std::string_view where, MemberListPtr& out) {
   MemberList read{.version = in.version(), .founders = in.founders()};
   if (!understood(in, where) || !known(in.known(), where, read.known)) return false;
@@ -156,6 +184,7 @@ bool Parser::list(const log::MemberList& in, std::string_view where, MemberListP
   }
   for (const log::Member& member : in.goal())
     if (!listed(member, where, read.goal.emplace_back())) return false;
+  if (in.has_retention() && !retention(in.retention(), where, read)) return false;
   out = MemberListPtr(std::move(read));
   return true;
 }

@@ -13,6 +13,9 @@ void print_append(const Value& value, log::Append& out) {
   if (value.checksum) out.set_checksum(*value.checksum);
   if (value.key.client != 0) out.set_client(value.key.client);
   if (value.key.sequence != 0) out.set_sequence(value.key.sequence);
+  if (!value.stamp) return;
+  out.set_time_ms(value.stamp.time_ms);
+  out.set_total_bytes(value.stamp.total_bytes);
 }
 
 // `Holder` is a message with a field known.
@@ -46,6 +49,16 @@ void print_list(const MemberList& list, log::MemberList& out) {
   for (const ListedMember& member : list.goal)
     print_member(member, *out.add_goal());
   print_known(list.known, out);
+  if (list.retention_changes == 0) return;
+  log::Retention& retention = *out.mutable_retention();
+  retention.set_changes(list.retention_changes);
+  if (list.retention.age_ms != 0) retention.set_age_ms(list.retention.age_ms);
+  if (list.retention.bytes != 0) retention.set_bytes(list.retention.bytes);
+  for (const Retention::Hold& hold : list.retention.holds) {
+    log::Hold& added = *retention.add_hold();
+    added.set_name(hold.name);
+    added.set_from(hold.from.value);
+  }
 }
 
 // `Slot` is a message with the fields type, nop, append and truncate.

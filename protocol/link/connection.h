@@ -10,6 +10,8 @@
 
 #include "protocol/env/network.h"
 
+#include "protocol/link/peer.h"
+
 namespace holdfast::real {
 
 // All calls, in both directions, are made on the loop's thread.
@@ -62,6 +64,9 @@ class Connection {
   virtual std::string remote() const = 0;
   // The same without the port: who is at the other end, however often it calls.
   virtual std::string remote_host() const = 0;
+
+  // Known once a frame has come.
+  virtual Peer peer() const { return {}; }
 };
 
 using ConnectionPtr = std::shared_ptr<Connection>;

@@ -25,7 +25,7 @@ inline constexpr std::uint16_t kProvenVersion = 2;
 inline constexpr std::uint16_t kListsVersion = 3;
 
 // What clients and members say to each other; from kDiskStatusVersion on a member's status tells of
-// its disk, and from kMembersVersion on clients can ask for the list of members.
+// its disk, and from kMembersVersion on there is all else that release 0.1.0 lacks.
 inline constexpr std::uint16_t kClientVersion = 4;
 inline constexpr std::uint16_t kDiskStatusVersion = 3;
 inline constexpr std::uint16_t kMembersVersion = 4;

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -36,6 +37,8 @@ struct NetworkOptions {
   Hello hello;
   // All members, and this machine, also if it is none: its address is where it listens.
   std::vector<MemberAddress> members;
+  // Where it listens instead of that.
+  std::optional<Address> listen{};
   // Members are not called before follow() says that this machine is one.
   bool is_newcomer = false;
 

@@ -19,8 +19,10 @@ constexpr Unit kTimes[] = {{"us", 1'000},
                            {"ms", 1'000'000},
                            {"s", 1'000'000'000},
                            {"m", 60'000'000'000},
-                           {"h", 3'600'000'000'000}};
-constexpr Unit kSizes[] = {{"B", 1}, {"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}};
+                           {"h", 3'600'000'000'000},
+                           {"d", 86'400'000'000'000}};
+constexpr Unit kSizes[] = {
+    {"B", 1}, {"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}, {"TiB", std::int64_t{1} << 40}};
 
 tl::expected<std::int64_t, std::string> parse(std::string_view text,
                                               std::span<const Unit> units,
@@ -49,14 +51,14 @@ std::string write(std::int64_t number, std::span<const Unit> units) {
 
 tl::expected<Duration, std::string> parse_duration(std::string_view text) {
   const auto ns = parse(
-      text, kTimes, "a whole number with the unit us, ms, s, m or h, like \"250ms\" or \"10s\"");
+      text, kTimes, "a whole number with the unit us, ms, s, m, h or d, like \"250ms\" or \"10s\"");
   if (!ns) return tl::unexpected(ns.error());
   return Duration::nanoseconds(*ns);
 }
 
 tl::expected<std::uint64_t, std::string> parse_size(std::string_view text) {
   const auto bytes =
-      parse(text, kSizes, "a whole number with the unit B, KiB, MiB or GiB, like \"512KiB\"");
+      parse(text, kSizes, "a whole number with the unit B, KiB, MiB, GiB or TiB, like \"512KiB\"");
   if (!bytes) return tl::unexpected(bytes.error());
   return static_cast<std::uint64_t>(*bytes);
 }

@@ -12,8 +12,8 @@
 
 namespace holdfast::real {
 
-// "250ms", "2s", "5m", "1h": a whole number and a unit (us, ms, s, m, h).  The error says what is
-// wrong and how it is written.
+// "250ms", "2s", "5m", "1h": a whole number and a unit (us, ms, s, m, h, d).  The error says what
+// is wrong and how it is written.
 tl::expected<Duration, std::string> parse_duration(std::string_view text);
 
 // "512B", "256KiB", "4MiB", "1GiB": a whole number and a unit.

@@ -7,6 +7,7 @@
 #include "protocol/link/address.h"
 #include "protocol/link/units.h"
 #include "protocol/service/wanted_members.h"
+#include "protocol/service/wanted_retention.h"
 
 namespace holdfast::real {
 namespace {
@@ -44,6 +45,22 @@ Failed failed_read(const ReadError& error, Position begin) {
   return {.kind = kind_of(error.kind), .text = std::move(text), .position = error.position};
 }
 
+Failed too_many_reads() {
+  return {.kind = ErrorKind::kOverloaded,
+          .text = "too many reads in progress on this member; retry"};
+}
+
+// A search that a truncation overtakes begins again.
+template <typename Search>
+auto despite_truncation(const Search& search) {
+  constexpr int kAttempts = 8;
+  for (int attempt = 1;; ++attempt) {
+    auto found = search();
+    if (found || found.error().kind != ReadError::Kind::kTruncated || attempt == kAttempts)
+      return found;
+  }
+}
+
 // Counts one while it lives, also when a cancelled fiber unwinds through it.
 class Counted {
  public:
@@ -73,8 +90,8 @@ void Answers::begin(std::vector<Asked> asked) {
   for (std::size_t i = 0; i < all->size(); ++i) {
     node_.scheduler().spawn([this, all, i] {
       const Asked one = std::move((*all)[i]);
-      Answer answered = std::visit([&](const auto& body) { return answer(body, one.deadline); },
-                                   one.request.body);
+      Answer answered =
+          std::visit([&](const auto& body) { return answer(body, one); }, one.request.body);
       // Who asks the wrong member, or one that was left out, may have an old list.
       auto* const failed = std::get_if<Failed>(&answered);
       if (failed != nullptr && node_.members().list()) failed->members = members().members;
@@ -108,7 +125,8 @@ Answers::Answer Answers::write(Instant deadline, const Write& write) {
   }
 }
 
-Answers::Answer Answers::answer(const AppendRequest& request, Instant deadline) {
+Answers::Answer Answers::answer(const AppendRequest& request, const Asked& asked) {
+  const Instant deadline = asked.deadline;
   // Refused before an election is run for it.
   const std::size_t bytes_max = node_.options().entry_bytes_max;
   if (request.entry->size() > bytes_max) {
@@ -129,8 +147,9 @@ Answers::Answer Answers::answer(const AppendRequest& request, Instant deadline) 
                           " is free on its disk, and no other member can take over; free space "
                           "there, or truncate the log"};
   }
-  return write(deadline,
-               [&](Log::Writer& writer) { return writer.append(request.entry, request.key); });
+  return write(deadline, [&](Log::Writer& writer) {
+    return writer.append_at(asked.wall_ms, request.entry, request.key);
+  });
 }
 
 // Until another member takes over, what is kept back on the disk is enough.
@@ -139,7 +158,27 @@ bool Answers::refuses_appends(std::optional<std::uint64_t> wanted_bytes) const {
 }
 
 Answers::Answer Answers::answer(const TruncateRequest& request, Instant deadline) {
-  return write(deadline, [&](Log::Writer& writer) { return writer.truncate(request.to); });
+  std::optional<Failed> refusal;
+  // With no wait between the look at the holds and the write.
+  Answer written = write(deadline, [&](Log::Writer& writer) {
+    refusal = refusal_of_truncation(request.to);
+    return refusal ? WriteResult{.failure = Failure::kBadTruncate, .position = {}}
+                   : writer.truncate(request.to);
+  });
+  return refusal ? *refusal : written;
+}
+
+std::optional<Failed> Answers::refusal_of_truncation(Position to) const {
+  const auto refuse = [](const std::string& why) {
+    return Failed{.kind = ErrorKind::kBadTruncate, .text = "nothing written: " + why};
+  };
+  const Retention kept = retention();
+  if (const Retention::Hold* const hold = kept.lowest_hold(); hold != nullptr && hold->from < to) {
+    return refuse("the reader " + hold->name + " holds the positions from " +
+                  std::to_string(hold->from.value) +
+                  " on; truncate less, or run `holdfast retention release " + hold->name + "`");
+  }
+  return std::nullopt;
 }
 
 Answers::Answer Answers::answer(const HandOverRequest& request, Instant deadline) {
@@ -166,7 +205,7 @@ Answers::Answer Answers::answer(const HandOverRequest& request, Instant deadline
 
 ListOfMembers Answers::members() const {
   const MemberList now = node_.members().describe();
-  return {.version = now.version,
+  return {.version = now.members_version(),
           .members = listed_clients(now.version == 0 ? world_.founders : now.members),
           .goal = listed_clients(now.goal),
           .waits_for = node_.change_waits_for(),
@@ -256,10 +295,7 @@ Answers::Answer Answers::answer(const ResetUpstreamsRequest& request, Instant) {
 // --- reads
 
 Answers::Answer Answers::answer(const ReadRequest& request, Instant) {
-  if (reads_ >= limits_.reads_max) {
-    return Failed{.kind = ErrorKind::kOverloaded,
-                  .text = "too many reads in progress on this member; retry"};
-  }
+  if (reads_ >= limits_.reads_max) return too_many_reads();
   const Counted counted(reads_);
   const Position from = request.from.value_or(reader_.beginning());
   const auto end = reader_.learned();
@@ -282,7 +318,8 @@ Answers::Answer Answers::read(Position from, Position to) {
         return page;
       }
       bytes += entry.bytes->size();
-      page.entries.push_back({entry.position, std::move(entry.bytes), entry.key});
+      page.entries.push_back(
+          {entry.position, std::move(entry.bytes), entry.key, entry.stamp.time_ms});
     }
     if (last >= to) return page;
     at = last.next();
@@ -305,7 +342,7 @@ Answers::Answer Answers::answer(const StatusRequest&, Instant) {
 
 MemberStatus Answers::status() const {
   const LogImage& image = node_.image();
-  return MemberStatus{
+  MemberStatus status{
       .member = node_.options().self,
       .status = image.metadata().status,
       .role = node_.coordinating() ? MemberRole::kCoordinator : MemberRole::kFollower,
@@ -319,6 +356,93 @@ MemberStatus Answers::status() const {
       .waits_for = image.metadata().status == Status::kVoting ? "" : node_.recovery().text(),
       .disk = world_.disk ? world_.disk() : std::nullopt,
       .refuses_appends = node_.coordinating() && refuses_appends(world_.wanted_bytes())};
+  if (world_.describe) world_.describe(status);
+  return status;
+}
+
+// --- times and retention
+
+Retention Answers::retention() const {
+  const MemberListPtr& list = node_.members().list();
+  return list ? list->retention : Retention();
+}
+
+LearnedLog Answers::learned_log() {
+  return {.begin = reader_.beginning(),
+          .end = node_.image().first_missing(Position{}),
+          .last = node_.image().last_stamp(),
+          .read = [this](Position from, Position to) { return reader_.read(from, to); }};
+}
+
+Answers::Answer Answers::answer(const FindRequest& request, Instant) {
+  if (reads_ >= limits_.reads_max) return too_many_reads();
+  const Counted counted(reads_);
+  const auto found =
+      despite_truncation([&] { return find_since(learned_log(), request.since_ms); });
+  if (!found) return failed_read(found.error(), reader_.beginning());
+  return Found{*found};
+}
+
+Answers::Answer Answers::answer(const RetentionRequest& request, const Asked& asked) {
+  using Purpose = RetentionRequest::Purpose;
+  if (auto failed = leadership_.lead(asked.deadline)) return std::move(*failed);
+  const bool carries_out = request.purpose == Purpose::kCarryOut;
+  if (request.purpose != Purpose::kShow && !carries_out) {
+    if (auto failed = change_retention(request, asked.deadline)) return std::move(*failed);
+  }
+  Retention kept = retention();
+  if (request.purpose == Purpose::kShow) {
+    std::string why = apply(request, kept);
+    if (!why.empty()) return Failed{.kind = ErrorKind::kBadRequest, .text = std::move(why)};
+  }
+  const std::uint64_t now_ms = carries_out ? request.now_ms : asked.wall_ms;
+  auto report = despite_truncation([&] { return plan_retention(learned_log(), kept, now_ms); });
+  if (!report) return failed_read(report.error(), reader_.beginning());
+  report->has_times = node_.members().list() || node_.image().last_stamp();
+  if (!carries_out || !report->is_due) return std::move(*report);
+  // The plan took time, in which a limit may have been raised.
+  if (const Retention now = retention(); now.age_ms != kept.age_ms || now.bytes != kept.bytes) {
+    return Failed{.kind = ErrorKind::kChangeRefused, .text = "the limits have just changed"};
+  }
+  Answer written = answer(TruncateRequest{report->keep_from}, asked.deadline);
+  return std::holds_alternative<Failed>(written) ? written : std::move(*report);
+}
+
+std::optional<Failed> Answers::change_retention(const RetentionRequest& request, Instant deadline) {
+  const auto refuse = [](ErrorKind kind, std::string why) {
+    return Failed{.kind = kind, .text = std::move(why)};
+  };
+  if (!node_.members().list()) {
+    return refuse(ErrorKind::kChangeRefused,
+                  "the members' directories still have the format of release 0.1.0, which knows "
+                  "no retention: run `holdfast upgrade --finish` once; after that 0.1.0 cannot "
+                  "open them");
+  }
+  const bool holds = request.purpose == RetentionRequest::Purpose::kHold;
+  const auto too_late = [&](const char* rest) {
+    Failed failed =
+        failed_read({ReadError::Kind::kTruncated, request.hold.from}, reader_.beginning());
+    failed.text += rest;
+    return failed;
+  };
+  if (holds && request.hold.from < reader_.beginning()) return too_late("; nothing was changed");
+  const ChangeResult changed =
+      node_.change_retention([&](Retention& kept) { return apply(request, kept); }, deadline);
+  if (changed.failure == Failure::kBadMembers) return refuse(ErrorKind::kBadRequest, changed.why);
+  if (!changed.ok()) {
+    // It may have been written; asking again does no harm.
+    const std::string why =
+        changed.why.empty() ? std::string(failure_text(changed.failure)) : changed.why;
+    return refuse(ErrorKind::kDeadline, "the change is not confirmed; repeat it: " + why);
+  }
+  if (!holds) return std::nullopt;
+  // A truncation that was under way did not know of the hold.
+  if (const auto upto = reader_.barrier(deadline - node_.scheduler().now()); !upto) {
+    return refuse(ErrorKind::kDeadline,
+                  "the hold is not confirmed; repeat it: " + upto.error().text());
+  }
+  if (request.hold.from < reader_.beginning()) return too_late("; the hold keeps the rest");
+  return std::nullopt;
 }
 
 }  // namespace holdfast::real

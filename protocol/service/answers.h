@@ -12,6 +12,7 @@
 #include "protocol/client/messages.h"
 #include "protocol/node.h"
 #include "protocol/service/leadership.h"
+#include "protocol/service/stamp_search.h"
 
 namespace holdfast::real {
 
@@ -20,6 +21,8 @@ struct Asked {
   Request request;
   Instant deadline;
   std::function<void(Response)> reply;
+  // The machine's clock when it began, in Unix milliseconds; 0: there is none.
+  std::uint64_t wall_ms = 0;
 };
 
 class Answers {
@@ -41,6 +44,8 @@ class Answers {
     std::function<std::optional<DiskStatus>()> disk = {};
     // Those that founded the log, as the configuration has them.
     std::vector<ListedMember> founders = {};
+    // Adds what only the process knows: version, certificate, clock.  May be empty.
+    std::function<void(MemberStatus&)> describe = {};
   };
 
   // The node outlives it, and the node's fibers end before it.
@@ -59,7 +64,15 @@ class Answers {
  private:
   using Answer = decltype(Response::body);
 
-  Answer answer(const AppendRequest& request, Instant deadline);
+  // Most need no clock.
+  template <typename Body>
+  Answer answer(const Body& request, const Asked& asked) {
+    return answer(request, asked.deadline);
+  }
+
+  Answer answer(const AppendRequest& request, const Asked& asked);
+  Answer answer(const RetentionRequest& request, const Asked& asked);
+  Answer answer(const FindRequest& request, Instant deadline);
   Answer answer(const TruncateRequest& request, Instant deadline);
   Answer answer(const ReadRequest& request, Instant deadline);
   Answer answer(const StatusRequest& request, Instant deadline);
@@ -77,6 +90,11 @@ class Answers {
   template <typename Write>
   Answer write(Instant deadline, const Write& write);
   Answer read(Position from, Position to);
+
+  Retention retention() const;
+  LearnedLog learned_log();
+  std::optional<Failed> change_retention(const RetentionRequest& request, Instant deadline);
+  std::optional<Failed> refusal_of_truncation(Position to) const;
 
   Node& node_;
   Limits limits_;

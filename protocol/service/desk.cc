@@ -33,7 +33,12 @@ Answers::World Desk::world() {
                 return limits_.disk == nullptr ? std::nullopt
                                                : std::optional(limits_.disk->status());
               },
-          .founders = limits_.founders};
+          .founders = limits_.founders,
+          .describe =
+              [this](MemberStatus& status) {
+                status.clock_ms = wall_ms();
+                if (limits_.describe) limits_.describe(status);
+              }};
 }
 
 // Why the members cannot change for the first time, which all of them have to understand; empty:
@@ -204,17 +209,20 @@ void Desk::look_at_awaiting() {
 
 void Desk::begin_all(std::vector<Waiting> all) {
   std::vector<Asked> asked;
+  const std::uint64_t now_ms = wall_ms();
   for (Waiting& one : all) {
     const bool append = std::holds_alternative<AppendRequest>(one.request.body);
     if (append) ++appends_;
     asked.push_back({.request = std::move(one.request),
                      .deadline = {},
                      // One that is cancelled takes the service with it.
-                     .reply = [this, append, reply = std::move(one.reply)](Response response) {
-                       --requests_;
-                       if (append) --appends_;
-                       reply(std::move(response));
-                     }});
+                     .reply =
+                         [this, append, reply = std::move(one.reply)](Response response) {
+                           --requests_;
+                           if (append) --appends_;
+                           reply(std::move(response));
+                         },
+                     .wall_ms = now_ms});
   }
   const auto begin = [&] { node_.act([&] { answers_.begin(std::move(asked)); }); };
   host_.step([&] {

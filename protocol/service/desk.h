@@ -37,6 +37,7 @@ class Desk {
     const DiskGauge* disk = nullptr;
     // As Answers::World has them.
     std::vector<ListedMember> founders = {};
+    std::function<void(MemberStatus&)> describe = {};
   };
 
   // The machine that the node runs on.
@@ -51,6 +52,8 @@ class Desk {
     std::function<void(
         std::vector<Asked>&, std::optional<std::uint64_t> wanted_bytes, const Body& begin)>
         record = {};
+    // The machine's clock in Unix milliseconds; empty: entries get no time.
+    std::function<std::uint64_t()> wall_ms = {};
   };
 
   // All outlive it; the node's fibers end before it.
@@ -80,6 +83,8 @@ class Desk {
   ListOfMembers members() const { return answers_.members(); }
 
   Branch branch() const { return answers_.branch(); }
+
+  std::uint64_t wall_ms() const { return host_.wall_ms ? host_.wall_ms() : 0; }
 
   // Not from inside a step.  All that come in one turn of the loop begin in one step, so that their
   // writes are synced together; appends wait for a moment for others (gathering.h).

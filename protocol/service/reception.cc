@@ -57,6 +57,8 @@ class Reception::Caller {
     say_farewell(why);
   }
 
+  const std::shared_ptr<const Peer>& peer() const { return peer_; }
+
   bool has_written() const { return has_written_; }
 
   void wrote() { has_written_ = true; }
@@ -78,6 +80,7 @@ class Reception::Caller {
     if (verdict == Verdict::kWelcome) {
       stranger_ = false;
       version_ = welcome.version;
+      peer_ = std::make_shared<const Peer>(connection_->peer());
       deadline_.cancel();
       connection_->set_limits(port_.options_.limits);
       return;
@@ -99,6 +102,7 @@ class Reception::Caller {
   Reception& port_;
   std::uint64_t number_;
   ConnectionPtr connection_;
+  std::shared_ptr<const Peer> peer_;
   bool stranger_ = true;
   bool has_written_ = false;
   std::uint16_t version_ = kWireVersionMin;
@@ -177,6 +181,7 @@ void Reception::take(Caller& caller, const Frame& frame) {
         "too many readers at this member: read from another one, or raise its limit of open files";
     return caller.dismiss({request->id, Failed{.kind = ErrorKind::kOverloaded, .text = why}}, why);
   }
+  request->peer = caller.peer();
   caller.asked();
   ++waiting_;
   const std::uint64_t id = request->id;

@@ -100,7 +100,7 @@ Wanted with_changes(const MemberList& now, const ChangeMembersRequest& request) 
 Wanted wanted_members(const MemberList& now,
                       const ChangeMembersRequest& request,
                       const std::vector<ListedMember>& founders) {
-  if (request.version && *request.version != now.version) {
+  if (request.version && *request.version != now.members_version()) {
     return refuse(
         "the members have changed since you looked: run `holdfast member list`, and "
         "decide again");

@@ -65,6 +65,7 @@ BackupResult<void> BackupWriter::add(const ReadEntry& entry) {
     added.set_key_client(entry.key.client);
     added.set_key_sequence(entry.key.sequence);
   }
+  if (entry.time_ms != 0) added.set_time_ms(entry.time_ms);
   return out_->add(record);
 }
 
@@ -122,7 +123,8 @@ BackupResult<std::optional<ReadEntry>> BackupReader::next() {
   last_ = position;
   return ReadEntry{position,
                    std::make_shared<const std::string>(std::move(*entry.mutable_entry())),
-                   {.client = entry.key_client(), .sequence = entry.key_sequence()}};
+                   {.client = entry.key_client(), .sequence = entry.key_sequence()},
+                   entry.time_ms()};
 }
 
 // --- a new cluster
@@ -162,7 +164,10 @@ class Restorer {
 
   StoreResult<void> add(const ReadEntry& entry) {
     if (auto filled = fill_below(entry.position); !filled) return filled;
-    return put(entry.position, Value::append(entry.bytes, entry.key));
+    Value value = Value::append(entry.bytes, entry.key);
+    if (stamp_ || entry.time_ms != 0) stamp_ = stamp_.next(entry.time_ms, value.size());
+    value.stamp = stamp_;
+    return put(entry.position, std::move(value));
   }
 
   // Ends with the record that makes it a member's.
@@ -202,6 +207,7 @@ class Restorer {
 
   ReplicaStore& store_;
   Position next_;
+  Stamp stamp_;
   WriteBatch batch_;
   std::size_t bytes_ = 0;
 };

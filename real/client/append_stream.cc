@@ -72,7 +72,7 @@ void AppendStream::connect() {
   if (!opened) return queue_.disconnect(opened.error(), monotonic_now());
   socket_ = std::move(*opened);
   ++connections_;
-  queue_.on_connected(socket_->frame_bytes_max());
+  queue_.on_connected(socket_->frame_bytes_max(), socket_->version());
 }
 
 void AppendStream::break_off(const std::string& why) {

@@ -34,7 +34,7 @@ std::string ConfigError::to_text() const {
 
 tl::expected<ClientOptions, std::string> ClusterConfig::client_options() const {
   ClientOptions options{.cluster = cluster, .log = log};
-  if (tls) {
+  if (tls && tls->mode != TlsMode::kAllow) {
     auto loaded = Tls::load(tls->files);
     if (!loaded) return tl::unexpected(std::move(loaded.error()));
     options.tls = std::move(*loaded);

@@ -52,6 +52,7 @@ struct ClusterConfig {
     TlsFiles files;
     // Of those who sign the clients.
     std::string client_authority;
+    TlsMode mode = TlsMode::kRequire;
   };
 
   std::string name;

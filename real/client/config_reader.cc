@@ -208,7 +208,7 @@ void ConfigReader::read_tls() {
   const auto* const tls = table("tls", Need::kOptional);
   if (tls == nullptr) return;
   enter("tls");
-  known(*tls, {"certificate", "key", "authority", "client_authority"});
+  known(*tls, {"certificate", "key", "authority", "client_authority", "mode"});
   const auto path = [&](const char* key, Need need) {
     const std::string type = "a string: the path of a PEM file";
     const auto written = text(*tls, key, type, need);
@@ -220,6 +220,15 @@ void ConfigReader::read_tls() {
                                              .authority = path("authority", Need::kRequired)},
                                    .client_authority = path("client_authority", Need::kOptional)};
   if (security.client_authority.empty()) security.client_authority = security.files.authority;
+  const std::string modes = "\"allow\", \"prefer\" or \"require\"";
+  const auto mode = text(*tls, "mode", modes, Need::kOptional);
+  if (mode == "allow") {
+    security.mode = TlsMode::kAllow;
+  } else if (mode == "prefer") {
+    security.mode = TlsMode::kPrefer;
+  } else if (mode && *mode != "require") {
+    fail(*tls->get("mode"), "tls.mode", "must be " + modes);
+  }
   cluster_.tls = std::move(security);
 }
 

@@ -26,7 +26,7 @@ class ConfigReader {
   static constexpr std::size_t kMembersMax = 255;
   // The keys that a file may have.
   static inline const std::vector<std::string_view> kTables{
-      "cluster", "log", "member", "members", "store", "tls", "tunables"};
+      "cluster", "listen", "log", "member", "members", "roles", "store", "tls", "tunables"};
 
   // Both outlive it.
   ConfigReader(const toml::table& root, const std::string& file) : root_(root), file_(file) {}

@@ -42,6 +42,8 @@ class Loader : public ConfigReader {
     if (const auto* member = table("member", Need::kOptional)) load_self(*member);
     if (const auto* store = table("store", Need::kOptional)) load_store(*store);
     read_tls();
+    if (const auto* listen = table("listen", Need::kOptional)) load_listen(*listen);
+    if (const auto* roles = table("roles", Need::kOptional)) load_roles(*roles);
     if (const auto* log = table("log", Need::kOptional)) load_log(*log);
     if (const auto* tunables = table("tunables", Need::kOptional)) load_tunables(*tunables);
     if (errors().empty()) finish();
@@ -145,6 +147,51 @@ class Loader : public ConfigReader {
         Config::Self{.id = {},
                      .data_directory = absolute(directory),
                      .reached = {{}, *address, *client_address, http_address, grpc_address}};
+  }
+
+  void load_listen(const toml::table& listen) {
+    enter("listen");
+    known(listen, {"address", "client_address", "http_address", "grpc_address"});
+    std::vector<Address> taken;
+    const auto read = [&](const char* key) -> std::optional<Address> {
+      auto address = parsed(listen, key, "a string HOST:PORT", Need::kOptional, Address::parse);
+      if (!address) return std::nullopt;
+      if (address->port == 0) fail(*listen.get(key), full(key), "must have a port from 1 to 65535");
+      if (std::ranges::count(taken, *address) != 0) {
+        fail(*listen.get(key),
+             full(key),
+             address->text() + " is used twice; every port needs an address of its own");
+      }
+      return taken.emplace_back(std::move(*address));
+    };
+    const Config::Self::Listen read_all{
+        read("address"), read("client_address"), read("http_address"), read("grpc_address")};
+    if (config_.self) config_.self->listen = read_all;
+  }
+
+  void load_roles(const toml::table& roles) {
+    enter("roles");
+    known(roles, {kRoleNames.begin(), kRoleNames.end()});
+    const std::string type = "a list of the common names of certificates, or [\"*\"] for all";
+    config_.roles.emplace();
+    for (std::size_t role = 0; role < kRoleNames.size(); ++role) {
+      const std::string key(kRoleNames[role]);
+      const auto* const names = array(roles, key, type, Need::kOptional);
+      if (names == nullptr) continue;
+      for (const toml::node& entry : *names) {
+        std::string name = entry.value_exact<std::string>().value_or("");
+        if (name.empty()) fail(entry, full(key), "must be " + type);
+        config_.roles->grant(static_cast<Role>(role), std::move(name));
+      }
+    }
+    // A client may have a copy of a member's file, with a [tls] of its own.
+    if (!root().contains("member")) return;
+    const auto& tls = cluster().tls;
+    if (!tls) {
+      fail(roles, "roles", "needs [tls], since clients are known by their certificates");
+    } else if (tls->mode != TlsMode::kRequire) {
+      fail(roles, "roles", "needs tls.mode = \"require\": finish the change to TLS first");
+    }
   }
 
   void load_store(const toml::table& store) {
@@ -280,6 +327,14 @@ const Config::Member& Config::member(NodeId id) const {
       members.begin(), members.end(), [id](const Member& member) { return member.id == id; });
   HOLDFAST_REQUIRE(found != members.end(), id);
   return *found;
+}
+
+Config::Member Config::Self::listens() const {
+  return {.id = id,
+          .address = listen.address.value_or(reached.address),
+          .client_address = listen.client_address.value_or(reached.client_address),
+          .http_address = listen.http_address ? listen.http_address : reached.http_address,
+          .grpc_address = listen.grpc_address ? listen.grpc_address : reached.grpc_address};
 }
 
 std::vector<ListedMember> Config::founders() const {

@@ -9,6 +9,7 @@
 
 #include <tl/expected.hpp>
 
+#include "protocol/client/roles.h"
 #include "protocol/member_list.h"
 #include "protocol/options.h"
 
@@ -37,12 +38,25 @@ struct Config {
     std::string data_directory;
     // Its addresses: of its [[members]] table or, of a machine that may join, of [member].
     Member reached{};
+
+    // From [listen]: where it listens instead.
+    struct Listen {
+      std::optional<Address> address, client_address, http_address, grpc_address;
+    };
+
+    Listen listen{};
+
+    // `reached`, with what `listen` has.
+    Member listens() const;
   };
 
   std::optional<Self> self;
 
   // None: plain text.
   std::optional<Security> tls;
+
+  // None: every client may do everything.
+  std::optional<Roles> roles;
 
   LogOptions logging;
 

@@ -23,12 +23,18 @@ constexpr std::size_t kLastEvents = 20;
 
 tl::expected<Security, std::string> load_security(const Config& config) {
   if (!config.tls) return Security{};
-  auto members = Tls::load(config.tls->files);
+  auto members = Tls::load(config.tls->files, config.tls->mode, "");
   if (!members) return tl::unexpected(members.error());
   TlsFiles files = config.tls->files;
   files.authority = config.tls->client_authority;
-  auto clients = Tls::load(files);
+  auto clients = Tls::load(files, config.tls->mode, config.tls->files.authority);
   if (!clients) return tl::unexpected(clients.error());
+  if (config.roles && (*clients)->knows_members_only()) {
+    return tl::unexpected(
+        files.authority +
+        ": the members' authority vouches for all clients, so each could act as a "
+        "member; [roles] needs an authority of the clients' own in tls.client_authority");
+  }
   return Security{std::move(*members), std::move(*clients)};
 }
 
@@ -143,6 +149,7 @@ MachineOptions Member::machine_options(ClockRate clock_rate) {
   }
   options.network.limits.frame_bytes_max = config_.member_frame_bytes_max();
   options.network.limits.queue_bytes_max = config_.member_queue_bytes_max();
+  options.network.listen = config_.self->listen.address;
   options.network.tls = security_.members;
   options.network.kind_of = frame_kind;
   options.network.version_of = version_of_kind;
@@ -261,13 +268,17 @@ std::vector<MemberAddress> Member::listed() const {
 
 void Member::on_members() {
   const Members& members = node_.members();
+  // Only the retention has changed.
+  if (std::exchange(members_version_, members.list()->members_version()) ==
+      members.list()->members_version())
+    return;
   std::string ids;
   for (const NodeId id : members.now().members)
     ids += (ids.empty() ? "" : ",") + std::to_string(int{id.value});
   const bool is_open = !members.list()->goal.empty();
   journal_.say(Level::kInfo,
                "members",
-               {{"version", std::to_string(members.version())},
+               {{"version", std::to_string(members_version_)},
                 {"members", ids},
                 {"change", is_open ? "under way" : "none"}});
   follow_members();

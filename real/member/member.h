@@ -154,6 +154,8 @@ class Member {
   Callbacks callbacks_;
   std::optional<StoreError> failure_;
   std::optional<NodeId> invited_;
+  // Of the last list that was reported.
+  std::uint64_t members_version_ = 0;
   bool ended_ = false;
   EventLoop loop_;
   const std::unique_ptr<Recording> recording_;

@@ -15,7 +15,8 @@
 
 namespace holdfast::real {
 
-// Calls `to`.  `connected` or `closed` follows.  With `tls`, `connected` comes after its handshake.
+// Calls `to`.  `connected` or `closed` follows.  With `tls`, unless its mode is kAllow,
+// `connected` comes after its handshake.
 ConnectionPtr dial(EventLoop& loop,
                    const Address& to,
                    const Connection::Limits& limits,
@@ -29,8 +30,8 @@ class Listener {
   using Failed = std::function<void(const std::string& why)>;
 
   // Connections come with `limits`, and not yet started.  With `tls` they begin with its handshake
-  // then, and whoever does not take part in it is gone.  The error names the address and says what
-  // to do.
+  // then; in mode kRequire a caller that does not take part in it is gone.  The error names the
+  // address and says what to do.
   static tl::expected<std::unique_ptr<Listener>, std::string> open(EventLoop& loop,
                                                                    const Address& at,
                                                                    const Connection::Limits& limits,

@@ -37,7 +37,7 @@ void warn_of_loopback(const Address& own, const NetworkOptions& options, Journal
               {{"address", own.text()},
                {"next",
                 "on this machine the name stands for a loopback address, which no other machine "
-                "reaches: correct /etc/hosts, or configure an IP address"}});
+                "reaches: set the addresses in [listen], or correct /etc/hosts"}});
 }
 
 }  // namespace
@@ -62,14 +62,14 @@ tl::expected<void, std::string> MemberNetwork::open() {
   HOLDFAST_REQUIRE(own != options().members.end(), self);
   auto listener = Listener::open(
       event_loop_,
-      own->address,
+      options().listen.value_or(own->address),
       kStrangerLimits,
       [this](ConnectionPtr connection) { accept(std::move(connection)); },
       options().tls);
   if (!listener) return tl::unexpected(listener.error());
   listener_ = std::move(*listener);
   listener_->tell_failures([this](const std::string& why) { note_deaf(why); });
-  warn_of_loopback(own->address, options(), warnings_);
+  if (!options().listen) warn_of_loopback(own->address, options(), warnings_);
   begin();
   return {};
 }

@@ -1,5 +1,6 @@
 #include "real/ports/screened_port.h"
 
+#include <algorithm>
 #include <chrono>
 #include <list>
 #include <utility>
@@ -65,7 +66,7 @@ class Caller : public std::enable_shared_from_this<Caller> {
   asio::steady_timer late_;
   const Address from_;
   Port* port_;
-  // As long as the greeting, of which the first `read_` bytes have come.
+  // As long as the longer greeting, of which the first `read_` bytes have come.
   std::string text_;
   std::size_t read_ = 0;
 };
@@ -150,7 +151,7 @@ class Port final : public ScreenedPort {
 };
 
 void Caller::begin() {
-  text_.resize(port_->limits().greeting.size());
+  text_.resize(std::max(port_->limits().greeting.size(), port_->limits().other_greeting.size()));
   late_.expires_after(std::chrono::nanoseconds(port_->limits().patience.ns()));
   late_.async_wait([self = shared_from_this()](const error_code& cancelled) {
     if (cancelled || self->port_ == nullptr) return;
@@ -170,10 +171,13 @@ void Caller::on_read(const error_code& error, std::size_t bytes) {
   if (error) return port_->refuse(*this, "silence", "it disconnected: " + error.message());
   read_ += bytes;
   const std::string_view came(text_.data(), read_);
-  if (!port_->limits().greeting.starts_with(came)) {
+  const ScreenedPort::Limits& limits = port_->limits();
+  const std::string& greeting =
+      limits.other_greeting.starts_with(came.front()) ? limits.other_greeting : limits.greeting;
+  if (!greeting.starts_with(came.substr(0, greeting.size()))) {
     return port_->refuse(*this, "garbage", "it uses another protocol");
   }
-  if (read_ < text_.size()) return read();
+  if (read_ < greeting.size()) return read();
   port_->take(*this, socket_, came);
 }
 

@@ -31,6 +31,8 @@ class ScreenedPort {
     std::size_t waiting_max = 64;
     // Connections that were handed over and are still open.  One more is refused.
     std::size_t taken_max = 1024;
+    // What callers may send instead of `greeting`; it begins with another byte.  Empty: nothing.
+    std::string other_greeting = {};
   };
 
   // `descriptor` belongs to who is called, who closes it, and does not block; `read` is what came

@@ -38,6 +38,8 @@ constexpr std::size_t kGatherBytes = 256 << 10;
 constexpr std::size_t kSmallBytes = 4 << 10;
 // What a queued frame costs besides its bytes, at least.
 constexpr std::size_t kFrameOverhead = 64;
+// The first byte of a call by TLS.  No hello is as short as that.
+constexpr char kTlsHandshake = 22;
 constexpr std::chrono::seconds kLinger(1);
 // Of a name with several addresses, one that says nothing for so long gives way to the next.
 constexpr std::chrono::seconds kAddressPatience(1);
@@ -103,7 +105,8 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
     HOLDFAST_REQUIRE(!started_);
     events_ = std::make_shared<Events>(std::move(events));
     started_ = true;
-    if (tls_ != nullptr) secured_.emplace(tls_->new_session(Tls::Side::kCalled));
+    may_be_clear_ = tls_ != nullptr && tls_->mode() != TlsMode::kRequire;
+    if (tls_ != nullptr && !may_be_clear_) secured_.emplace(tls_->new_session(Tls::Side::kCalled));
     read();
   }
 
@@ -156,6 +159,8 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
   std::string remote() const override { return Address{remote_host(), endpoint_.port()}.text(); }
 
   std::string remote_host() const override { return endpoint_.address().to_string(); }
+
+  Peer peer() const override { return secured_ ? secured_->peer() : Peer(); }
 
  private:
   void fail(const error_code& error) {
@@ -213,7 +218,7 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
 
   void on_connected() {
     tune(socket_);
-    if (tls_ != nullptr) {
+    if (tls_ != nullptr && tls_->mode() != TlsMode::kAllow) {
       secured_.emplace(tls_->new_session(Tls::Side::kCaller));
       if (open({}, loop_.read_buffer())) read();
       return;
@@ -247,8 +252,26 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
                        });
   }
 
+  // By the caller's first byte, which in clear text is the length of a hello.
+  void choose_kind() {
+    char first = 0;
+    error_code error;
+    socket_.receive(asio::buffer(&first, 1), tcp::socket::message_peek, error);
+    if (error == asio::error::would_block) return read();
+    if (error) return fail(error);
+    may_be_clear_ = false;
+    if (first == kTlsHandshake) {
+      secured_.emplace(tls_->new_session(Tls::Side::kCalled));
+    } else {
+      stand();
+    }
+    has_more_ = true;
+    read();
+  }
+
   // Into a buffer that all connections of the loop share: most of them have nothing to read.
   void receive() {
+    if (may_be_clear_) return choose_kind();
     std::span<char> buffer = loop_.read_buffer();
     // With TLS what it says needs the rest.
     std::span<char> said;
@@ -416,6 +439,8 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
   // None once closed, or on the way there.
   std::shared_ptr<Events> events_;
   FrameDecoder decoder_;
+  // It was called, takes both kinds of calls, and has not heard anything yet.
+  bool may_be_clear_ = false;
   bool connected_ = false;
   bool started_ = false;
   bool closed_ = false;

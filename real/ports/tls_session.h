@@ -38,6 +38,9 @@ class TlsSession {
   // The other side's certificate is good.  A caller may hear later that its own is not.
   bool established() const;
 
+  // Requires: established().
+  Peer peer() const { return Tls::peer_of(session_.get()); }
+
   // Adds to what is to be sent.  Only when established.
   tl::expected<void, std::string> seal(std::string_view bytes);
 

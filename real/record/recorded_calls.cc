@@ -74,6 +74,10 @@ void set_restored(recording::Call& call, Codec& codec, const Restored& restored)
     key.set_client(keyed.key.client);
     key.set_sequence(keyed.key.sequence);
   }
+  if (!restored.last_stamp.stamp) return;
+  all.set_stamp_at(restored.last_stamp.position.value);
+  all.set_stamp_time_ms(restored.last_stamp.stamp.time_ms);
+  all.set_stamp_total_bytes(restored.last_stamp.stamp.total_bytes);
 }
 
 void set_records(recording::Call& call, Codec& codec, const std::vector<Action>& actions) {
@@ -111,6 +115,7 @@ tl::expected<Restored, std::string> restored_in(const recording::Call& call, Cod
     restored.keys.push_back({.position = Position{key.position()},
                              .key = {.client = key.client(), .sequence = key.sequence()}});
   }
+  restored.last_stamp = {Position{all.stamp_at()}, {all.stamp_time_ms(), all.stamp_total_bytes()}};
   return restored;
 }
 
@@ -164,6 +169,9 @@ std::uint64_t digest_of_answer(const Response& response) {
     MemberStatus of_node = *status;
     of_node.connected = 0;
     of_node.disk.reset();
+    of_node.version.clear();
+    of_node.certificate_expires.reset();
+    of_node.clock_ms = 0;
     return hash_bytes(encode(Response{response.id, of_node}));
   }
   return hash_bytes(encode(response));

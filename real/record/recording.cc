@@ -274,6 +274,7 @@ void Recording::requests(std::vector<Asked>& asked,
     recording::Asked& each = *given.mutable_requests()->add_asked();
     each.set_request(encode(one.request));
     each.set_deadline(one.deadline.ns());
+    each.set_wall_ms(one.wall_ms);
     one.reply = [impl = impl_.get(), reply = std::move(one.reply)](Response response) {
       if (impl->writer) impl->came.add_answered(digest_of_answer(response));
       reply(std::move(response));

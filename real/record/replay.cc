@@ -450,7 +450,8 @@ class Replay {
         return comparison_.differs("a request cannot be understood: " + request.error());
       asked.push_back({.request = std::move(*request),
                        .deadline = Instant::at(one.deadline()),
-                       .reply = [this](const Response& response) { world_.answer(response); }});
+                       .reply = [this](const Response& response) { world_.answer(response); },
+                       .wall_ms = one.wall_ms()});
     }
     node_->act([&] { answers_->begin(std::move(asked)); });
   }

@@ -13,8 +13,12 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/client/dialer.h"
+#include "protocol/client/health.h"
 #include "protocol/link/refusal_log.h"
 #include "protocol/service/departure.h"
+#include "protocol/service/forwarder.h"
+#include "protocol/service/retention_keeper.h"
 
 #include "real/config/descriptors.h"
 #include "real/disk/ballast.h"
@@ -111,7 +115,18 @@ class Daemon {
         service_(member.node(),
                  member.loop(),
                  member.machine(),
-                 {.disk = &disk_, .recording = member.recording(), .founders = config.founders()}),
+                 {.disk = &disk_,
+                  .recording = member.recording(),
+                  .founders = config.founders(),
+                  .describe =
+                      [this](MemberStatus& status) {
+                        status.version = options_.extras.build.version;
+                        status.certificate_expires = certificate_expires();
+                      }}),
+        way_(way()),
+        forwarder_(member.node(), service_, way_),
+        keeper_(member.node(), service_, way_, journal_),
+        roles_(config.roles),
         client_port_(member.loop(),
                      journal_,
                      client_port_options(),
@@ -133,6 +148,7 @@ class Daemon {
     });
     disk_.tell([this] {
       if (const auto is_short = service_.news_of_space()) member_.set_short_of_space(*is_short);
+      if (door_ != nullptr) door_->set_ready(is_ready());
     });
   }
 
@@ -176,9 +192,25 @@ class Daemon {
                                  Duration ran) { metrics_.job_ended(lane, waited, ran); }};
   }
 
+  bool is_ready() const {
+    return member_.node().is_ready() && why_unready(service_.status(), service_.branch()).empty();
+  }
+
+  ClientLine::Way way() {
+    return {.loop = member_.loop(),
+            .dial =
+                [this](const Address& to, const auto& limits, Connection::Events events) {
+                  return dial(
+                      member_.loop(), to, limits, std::move(events), member_.security().members);
+                },
+            .address_of = [this](NodeId id) { return client_address_in(service_.members(), id); },
+            .hello = hello_of({.cluster = config_.cluster, .log = config_.log}, {}),
+            .limits = ReceptionOptions().limits};
+  }
+
   ClientPortOptions client_port_options() const {
     ClientPortOptions options;
-    options.address = config_.self->reached.client_address;
+    options.address = config_.self->listens().client_address;
     options.hello = {.party = Party::kClient,
                      .version_max = kClientVersion,
                      .cluster = config_.cluster,
@@ -193,7 +225,7 @@ class Daemon {
   }
 
   tl::expected<void, std::string> open_http_port() {
-    const auto& address = config_.self->reached.http_address;
+    const auto address = config_.self->listens().http_address;
     if (!address) return {};
     auto port = HttpPort::open(member_.loop(),
                                *address,
@@ -222,17 +254,31 @@ class Daemon {
   void handle(Request request, ClientPort::Reply reply) {
     const Instant came = member_.loop().now();
     const std::size_t kind = request.body.index();
-    service_.handle(std::move(request),
-                    [this, came, kind, reply = std::move(reply)](const Response& response) {
-                      metrics_.answered(kind, response, member_.loop().now() - came);
-                      reply(response);
-                    });
+    if (auto refusal = roles_ ? roles_->refusal_of(request) : std::nullopt) {
+      return refuse(request, std::move(*refusal), reply);
+    }
+    forwarder_.handle(std::move(request),
+                      [this, came, kind, reply = std::move(reply)](const Response& response) {
+                        metrics_.answered(kind, response, member_.loop().now() - came);
+                        reply(response);
+                      });
+  }
+
+  void refuse(const Request& request, Failed why, const ClientPort::Reply& reply) {
+    if (const Instant now = member_.loop().now(); now >= next_refusal_line_) {
+      next_refusal_line_ = now + OncePerMinute::kMinute;
+      journal_.say(Level::kWarning, "request_refused", {{"why", why.text}});
+    }
+    const Response response{request.id, std::move(why)};
+    metrics_.answered(request.body.index(), response, Duration());
+    reply(response);
   }
 
   MetricsMoment moment() const {
+    const MemberListPtr& list = member_.node().members().list();
     return {.status = service_.status(),
             .members = member_.node().members().count(),
-            .members_version = member_.node().members().version(),
+            .members_version = list ? list->members_version() : 0,
             .members_change = has_open_change(),
             .branch = service_.branch(),
             .network = member_.machine().network().counters(),
@@ -245,7 +291,11 @@ class Daemon {
             .requests_waiting = requests_waiting(),
             .jobs_pending = member_.machine().jobs_pending(),
             .disk_free_bytes = disk_.free_bytes(),
-            .disk_is_low = disk_.is_low()};
+            .disk_is_low = disk_.is_low(),
+            .forwarded = forwarder_.forwarded(),
+            .retention = list ? list->retention : Retention(),
+            .kept = keeper_.report(),
+            .removed_bytes = keeper_.removed_bytes()};
   }
 
   bool has_open_change() const {
@@ -262,11 +312,12 @@ class Daemon {
     return client_port_.waiting() + (door_ == nullptr ? 0 : door_->waiting());
   }
 
-  // Certificates are read again; connections that stand keep theirs.
+  // Roles and certificates are read again; connections that stand keep theirs.
   void reload() {
     const auto config = load_config(config_.file);
     if (config) {
       if (options_.reread) options_.reread(*config);
+      take_roles(*config);
     } else {
       for (const ConfigError& error : config.error())
         journal_.say(Level::kError, "configuration_refused", {{"why", error.to_text()}});
@@ -289,8 +340,25 @@ class Daemon {
     }
   }
 
+  // They apply to connections that stand as well.  [tls] stays as it was at the start.
+  void take_roles(const Config& now) {
+    if (!now.roles && !roles_) return;
+    const TlsPtr& tls = member_.security().clients;
+    if (now.roles &&
+        (tls == nullptr || tls->mode() != TlsMode::kRequire || tls->knows_members_only())) {
+      journal_.say(Level::kError,
+                   "configuration_refused",
+                   {{"why",
+                     "roles: this member runs without required TLS, or without an authority of the "
+                     "clients' own; set both, and restart it"}});
+      return;
+    }
+    roles_ = now.roles;
+    journal_.say(Level::kInfo, "roles_read", {{"roles", roles_ ? "on" : "off"}});
+  }
+
   void on_ready() {
-    const Config::Member& member = config_.self->reached;
+    const Config::Member member = config_.self->listens();
     journal_.say(Level::kInfo,
                  "ready",
                  {{"member", std::to_string(int{member.id.value})},
@@ -334,6 +402,11 @@ class Daemon {
   Ballast ballast_;
   DiskWatch disk_;
   Service service_;
+  const ClientLine::Way way_;
+  Forwarder forwarder_;
+  RetentionKeeper keeper_;
+  std::optional<Roles> roles_;
+  Instant next_refusal_line_;
   ClientPort client_port_;
   Surveyor surveyor_;
   HttpPages pages_;

@@ -54,7 +54,7 @@ double seconds(Duration time) {
 }
 
 // By the alternatives of Request::body.
-constexpr std::array<const char*, 11> kRequests{"append",
+constexpr std::array<const char*, 13> kRequests{"append",
                                                 "read",
                                                 "truncate",
                                                 "status",
@@ -64,7 +64,9 @@ constexpr std::array<const char*, 11> kRequests{"append",
                                                 "change_members",
                                                 "listeners",
                                                 "kick_listener",
-                                                "reset_upstreams"};
+                                                "reset_upstreams",
+                                                "find",
+                                                "retention"};
 static_assert(kRequests.size() == std::variant_size_v<decltype(Request::body)>);
 
 constexpr std::array<Status, 4> kStatuses{
@@ -149,6 +151,50 @@ void add_disk(const AddGauge& gauge, const MetricsMoment& now) {
   gauge("holdfast_disk_jobs_pending",
         "Disk jobs that wait or run",
         static_cast<double>(now.jobs_pending));
+}
+
+void add_retention(prometheus::Registry& moment,
+                   const prometheus::Labels& labels,
+                   const AddGauge& gauge,
+                   const MetricsMoment& now) {
+  const auto counter = [&](const char* name, const char* help, std::uint64_t value) {
+    prometheus::BuildCounter()
+        .Name(name)
+        .Help(help)
+        .Labels(labels)
+        .Register(moment)
+        .Add({})
+        .Increment(static_cast<double>(value));
+  };
+  counter("holdfast_forwarded_total",
+          "Writes that this member passed on to the coordinator",
+          now.forwarded);
+  counter("holdfast_retention_removed_bytes_total",
+          "Bytes of entries that this member truncated to keep the log's limits",
+          now.removed_bytes);
+  gauge("holdfast_retention_age_seconds",
+        "How long the log keeps entries; 0: no limit",
+        static_cast<double>(now.retention.age_ms) / 1e3);
+  gauge("holdfast_retention_bytes",
+        "How many bytes of entries the log keeps; 0: no limit",
+        static_cast<double>(now.retention.bytes));
+  gauge("holdfast_retention_held",
+        "1 while this member coordinates, and a reader holds back entries that would go",
+        now.kept && !now.kept->held_by.empty() ? 1 : 0);
+  auto& holds = prometheus::BuildGauge()
+                    .Name("holdfast_hold_position")
+                    .Help("The first position that this reader holds")
+                    .Labels(labels)
+                    .Register(moment);
+  for (const Retention::Hold& hold : now.retention.holds)
+    holds.Add({{"reader", hold.name}}).Set(static_cast<double>(hold.from.value));
+  if (!now.kept) return;
+  gauge("holdfast_log_bytes",
+        "Bytes of the entries that have a time; at the coordinator of a log with a limit",
+        static_cast<double>(now.kept->bytes));
+  gauge("holdfast_oldest_entry_seconds",
+        "The earliest time of an entry, in seconds since 1970; 0: none; at that coordinator",
+        static_cast<double>(now.kept->oldest_ms) / 1e3);
 }
 
 void add_process(prometheus::Registry& moment, const prometheus::Labels& labels) {
@@ -242,7 +288,8 @@ struct Metrics::Impl {
 
   void count_events() {
     for (std::size_t kind = 0; kind < event_counts.size(); ++kind) {
-      if (event_counts[kind] == 0) continue;
+      // Those that are logged exist from the start.
+      if (event_counts[kind] == 0 && !is_for_operators(static_cast<EventKind>(kind))) continue;
       const std::string name(event_name(static_cast<EventKind>(kind)));
       Counter& counter = events.Add({{"event", name}});
       counter.Increment(static_cast<double>(event_counts[kind]) - counter.Value());
@@ -258,7 +305,7 @@ struct Metrics::Impl {
   prometheus::Labels labels;
   std::map<std::pair<std::size_t, ErrorKind>, Histogram*> requests_known;
   // By kind; put into `events` when somebody asks: some are recorded with every append.
-  std::vector<std::uint64_t> event_counts;
+  std::vector<std::uint64_t> event_counts = std::vector<std::uint64_t>(256);
   std::optional<Instant> election_began;
 };
 
@@ -284,8 +331,16 @@ Metrics::Metrics(std::string_view cluster, NodeId member, const Build& build)
                                   ErrorKind::kDeadline,
                                   ErrorKind::kUnknown,
                                   ErrorKind::kTooFewVoters,
-                                  ErrorKind::kOverloaded}) {
+                                  ErrorKind::kOverloaded,
+                                  ErrorKind::kLostElection,
+                                  ErrorKind::kDiskLow,
+                                  ErrorKind::kNotAllowed}) {
     impl_->request(append, outcome);
+  }
+  for (const Request& request : {Request{.body = ReadRequest{}},
+                                 Request{.body = TruncateRequest{}},
+                                 Request{.body = CatchupRequest{}}}) {
+    impl_->request(request.body.index(), ErrorKind{});
   }
 }
 
@@ -374,6 +429,7 @@ std::string Metrics::text(const MetricsMoment& now) const {
           static_cast<double>(*now.certificate_expires));
   }
   add_disk(gauge, now);
+  add_retention(moment, impl_->labels, gauge, now);
   auto& statuses = prometheus::BuildGauge()
                        .Name("holdfast_status")
                        .Help("1 for the member's current status (docs/operations.md)")

@@ -48,6 +48,12 @@ struct MetricsMoment {
   std::size_t jobs_pending = 0;
   std::uint64_t disk_free_bytes = 0;
   bool disk_is_low = false;
+  // Writes passed on to the coordinator.
+  std::uint64_t forwarded = 0;
+  Retention retention{};
+  // As RetentionKeeper has them.
+  std::optional<RetentionReport> kept{};
+  std::uint64_t removed_bytes = 0;
 };
 
 // By what the member's tracer was told.

@@ -90,7 +90,8 @@ std::string look_at_addresses(const Config::Member& own) {
                                                 own.grpc_address}) {
     if (!address || !is_elsewhere(*address)) continue;
     return "; warning: " + address->host +
-           " is not an address of this machine now, so the member could not listen there";
+           " is not an address of this machine now, so the member could not listen there; behind "
+           "NAT, set [listen]";
   }
   return "";
 }
@@ -134,7 +135,7 @@ Said look_before_start(const Config& config) {
   if (!certificates) return certificates;
   const Said directory = look_at_directory(config);
   if (!directory) return directory;
-  return *certificates + "; " + *directory + look_at_addresses(config.self->reached);
+  return *certificates + "; " + *directory + look_at_addresses(config.self->listens());
 }
 
 }  // namespace holdfast::real

@@ -27,6 +27,9 @@ class ClientDoor {
   // What it complained of so far: callers that were none of ours, and the like.
   virtual std::uint64_t refused() const = 0;
   virtual void close() = 0;
+
+  // What it tells those who ask for the member's health; at first: not ready.
+  virtual void set_ready(bool is_ready) = 0;
 };
 
 // Opens it where the configuration says; null: nowhere.  What is given outlives it; the error says

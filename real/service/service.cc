@@ -1,5 +1,7 @@
 #include "real/service/service.h"
 
+#include <algorithm>
+#include <chrono>
 #include <functional>
 #include <utility>
 
@@ -9,6 +11,11 @@ namespace {
 Desk::Host host_of(Machine& machine, Recording* recording) {
   Desk::Host host{.step = [&machine](const Desk::Host::Body& body) { machine.step(body); },
                   .connected = [&machine] { return machine.network().versions(); }};
+  host.wall_ms = [] {
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    return std::max<std::int64_t>(
+        std::chrono::duration_cast<std::chrono::milliseconds>(now).count(), 0);
+  };
   if (recording != nullptr) host.record = std::bind_front(&Recording::requests, recording);
   return host;
 }
@@ -23,6 +30,7 @@ Service::Service(Node& node, EventLoop& loop, Machine& machine, Limits limits)
             .answers = limits.answers,
             .awaiting_max = limits.awaiting_max,
             .disk = limits.disk,
-            .founders = std::move(limits.founders)}) {}
+            .founders = std::move(limits.founders),
+            .describe = std::move(limits.describe)}) {}
 
 }  // namespace holdfast::real

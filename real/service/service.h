@@ -3,6 +3,7 @@
 // The desk of a member on this machine.
 
 #include <cstddef>
+#include <functional>
 #include <vector>
 
 #include "protocol/service/desk.h"
@@ -25,6 +26,7 @@ class Service : public Desk {
     // Hears of every request that begins; null: nobody writes it down.
     Recording* recording = nullptr;
     std::vector<ListedMember> founders = {};
+    std::function<void(MemberStatus&)> describe = {};
   };
 
   // All outlive it; the node's fibers end before it.

@@ -72,7 +72,52 @@ tl::unexpected<std::string> refuse(const std::string& file, const std::string& w
   return tl::unexpected(file + ": " + what + ": " + (is_readable ? why : system_text(errno)));
 }
 
-tl::expected<std::shared_ptr<SSL_CTX>, std::string> read(const TlsFiles& files) {
+// Where a context keeps a store with the members' authority alone.
+int members_slot() {
+  static const int slot = SSL_CTX_get_ex_new_index(
+      0, nullptr, nullptr, nullptr, [](void*, void* store, CRYPTO_EX_DATA*, int, long, void*) {
+        ::X509_STORE_free(static_cast<X509_STORE*>(store));
+      });
+  return slot;
+}
+
+bool trust_members(SSL_CTX* context, const std::string& authority) {
+  X509_STORE* const store = ::X509_STORE_new();
+  HOLDFAST_CHECK(store != nullptr && ::SSL_CTX_set_ex_data(context, members_slot(), store) == 1);
+  return ::X509_STORE_load_file(store, authority.c_str()) == 1 &&
+         ::SSL_CTX_load_verify_file(context, authority.c_str()) == 1;
+}
+
+// Whatever the date is.
+bool is_of_members(SSL_CTX* context, X509* certificate, STACK_OF(X509) * chain) {
+  auto* const store = static_cast<X509_STORE*>(::SSL_CTX_get_ex_data(context, members_slot()));
+  if (store == nullptr) return false;
+  const std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)> check(::X509_STORE_CTX_new(),
+                                                                         ::X509_STORE_CTX_free);
+  HOLDFAST_CHECK(check != nullptr &&
+                 ::X509_STORE_CTX_init(check.get(), store, certificate, chain) == 1);
+  ::X509_VERIFY_PARAM_set_flags(::X509_STORE_CTX_get0_param(check.get()),
+                                X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_NO_CHECK_TIME);
+  const bool trusted = ::X509_verify_cert(check.get()) == 1;
+  ::ERR_clear_error();
+  return trusted;
+}
+
+std::string common_name_of(const X509* certificate) {
+  const X509_NAME* const subject = ::X509_get_subject_name(certificate);
+  const int at = ::X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+  if (at < 0) return "";
+  unsigned char* bytes = nullptr;
+  const int size =
+      ::ASN1_STRING_to_UTF8(&bytes, ::X509_NAME_ENTRY_get_data(::X509_NAME_get_entry(subject, at)));
+  if (size < 0) return "";
+  std::string name(bytes, bytes + size);
+  OPENSSL_free(bytes);
+  return name;
+}
+
+tl::expected<std::shared_ptr<SSL_CTX>, std::string> read(const TlsFiles& files,
+                                                         const std::string& members_authority) {
   ::ERR_clear_error();
   const std::shared_ptr<SSL_CTX> context(::SSL_CTX_new(::TLS_method()), ::SSL_CTX_free);
   HOLDFAST_CHECK(context != nullptr);
@@ -88,6 +133,9 @@ tl::expected<std::shared_ptr<SSL_CTX>, std::string> read(const TlsFiles& files) 
       context.get(), SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, note_rejection);
   if (::SSL_CTX_load_verify_file(context.get(), files.authority.c_str()) != 1) {
     return refuse(files.authority, "cannot be read as the certificates (PEM) of an authority");
+  }
+  if (!members_authority.empty() && !trust_members(context.get(), members_authority)) {
+    return refuse(members_authority, "cannot be read as the certificates (PEM) of an authority");
   }
   if (::SSL_CTX_use_certificate_chain_file(context.get(), files.certificate.c_str()) != 1) {
     return refuse(files.certificate, "cannot be read as a certificate (PEM)");
@@ -137,9 +185,17 @@ std::string Tls::why_distrusted(SSL_CTX* now) const {
 }
 
 tl::expected<std::shared_ptr<Tls>, std::string> Tls::load(const TlsFiles& files) {
-  auto context = read(files);
+  return load(files, TlsMode::kRequire, "");
+}
+
+tl::expected<std::shared_ptr<Tls>, std::string> Tls::load(const TlsFiles& files,
+                                                          TlsMode mode,
+                                                          const std::string& members_authority) {
+  auto context = read(files, members_authority);
   if (!context) return tl::unexpected(std::move(context.error()));
   std::shared_ptr<Tls> tls(new Tls(files));
+  tls->mode_ = mode;
+  tls->members_authority_ = members_authority;
   tls->context_ = std::move(*context);
   return tls;
 }
@@ -147,7 +203,7 @@ tl::expected<std::shared_ptr<Tls>, std::string> Tls::load(const TlsFiles& files)
 tl::expected<void, std::string> Tls::reload(std::span<const std::shared_ptr<Tls>> all) {
   std::vector<std::shared_ptr<SSL_CTX>> contexts;
   for (const auto& tls : all) {
-    auto context = read(tls->files_);
+    auto context = read(tls->files_, tls->members_authority_);
     if (!context) return tl::unexpected(std::move(context.error()));
     if (auto why = tls->why_distrusted(context->get()); !why.empty()) {
       return tl::unexpected(std::move(why));
@@ -163,6 +219,24 @@ std::optional<std::int64_t> Tls::expires() const {
   const X509* const certificate = ::SSL_CTX_get0_certificate(context_.get());
   HOLDFAST_CHECK(certificate != nullptr);
   return seconds_of(::X509_get0_notAfter(certificate));
+}
+
+Peer Tls::peer_of(ssl_st* session) {
+  X509* const certificate = ::SSL_get0_peer_certificate(session);
+  if (certificate == nullptr) return {};
+  return {.name = common_name_of(certificate),
+          .is_member = is_of_members(
+              ::SSL_get_SSL_CTX(session), certificate, ::SSL_get_peer_cert_chain(session))};
+}
+
+bool Tls::knows_members_only() const {
+  const STACK_OF(X509_OBJECT)* const trusted =
+      ::X509_STORE_get0_objects(::SSL_CTX_get_cert_store(context_.get()));
+  for (int i = 0; i < sk_X509_OBJECT_num(trusted); ++i) {
+    X509* const authority = ::X509_OBJECT_get0_X509(sk_X509_OBJECT_value(trusted, i));
+    if (authority != nullptr && !is_of_members(context_.get(), authority, nullptr)) return false;
+  }
+  return true;
 }
 
 ssl_st* Tls::new_session(Side side) const {

@@ -50,6 +50,7 @@ ExitCode code_of(ErrorKind kind) {
     case ErrorKind::kDiskLow:
     case ErrorKind::kChangeRefused:
     case ErrorKind::kNewcomerWaits:
+    case ErrorKind::kNotAllowed:
     case ErrorKind::kRefused:
       return ExitCode::kRefused;
   }

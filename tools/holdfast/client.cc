@@ -33,7 +33,11 @@ using real::ErrorKind;
 using real::ExitCode;
 using real::Failed;
 
-struct AppendArguments : CommonArguments {
+struct WriteArguments : CommonArguments {
+  std::string at;
+};
+
+struct AppendArguments : WriteArguments {
   std::string entry;
   std::string lines;
   std::string file;
@@ -41,7 +45,7 @@ struct AppendArguments : CommonArguments {
   std::size_t in_flight = 1;
 };
 
-struct TruncateArguments : CommonArguments {
+struct TruncateArguments : WriteArguments {
   std::uint64_t to = 0;
 };
 
@@ -59,6 +63,26 @@ constexpr const char* kHandOverFooter =
     "prefers another member, that one takes over again after it has been healthy for a while.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no coordinator, or no\n"
     "answer in time, 8 outcome unknown: `holdfast status` shows which member coordinates.";
+
+std::optional<Call> prepare_write(const WriteArguments& arguments) {
+  auto call = prepare(arguments);
+  if (!call || arguments.at.empty()) return call;
+  auto at = real::Address::parse(arguments.at);
+  if (!at) {
+    complain("--at: " + at.error(), ExitCode::kUsage);
+    return std::nullopt;
+  }
+  call->client.members = {{NodeId{}, std::move(*at)}};
+  call->client.forward = true;
+  return call;
+}
+
+void add_place(CLI::App& command, WriteArguments& arguments) {
+  command.add_option("--at",
+                     arguments.at,
+                     "Call only the member with this client_address, as through a tunnel; it "
+                     "passes the write on to the coordinator");
+}
 
 // --- append
 
@@ -146,7 +170,7 @@ int append_file(Appender& appender, const AppendArguments& arguments) {
 }
 
 int append(const AppendArguments& arguments, const CLI::App& command, Output& output) {
-  const auto call = prepare(arguments);
+  const auto call = prepare_write(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
   const auto key = command.count("--key") == 0 ? new_key() : parse_key(arguments.key);
   if (!key) {
@@ -173,7 +197,7 @@ int append(const AppendArguments& arguments, const CLI::App& command, Output& ou
 // --- truncate
 
 int truncate(const TruncateArguments& arguments) {
-  const auto call = prepare(arguments);
+  const auto call = prepare_write(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
   if (Position{arguments.to} > Position::max()) {
     return complain("--to: not a valid position", ExitCode::kUsage);
@@ -252,6 +276,7 @@ void add_append(CLI::App& app, Output& output, const std::function<void(int)>& d
       ->excludes(file);
   entry->excludes(lines)->excludes(file);
   lines->excludes(file);
+  add_place(*command, *arguments);
   command->footer(kWriteFooter);
   command->callback([=, &output] { done(append(*arguments, *command, output)); });
 }
@@ -260,6 +285,7 @@ void add_truncate(CLI::App& app, const std::function<void(int)>& done) {
   const auto arguments = std::make_shared<TruncateArguments>();
   CLI::App* command = add_command(app, "truncate", "Remove the beginning of the log", *arguments);
   command->add_option("--to", arguments->to, "The first position to keep")->required();
+  add_place(*command, *arguments);
   command->footer(kWriteFooter);
   command->callback([=] { done(truncate(*arguments)); });
 }

@@ -24,10 +24,11 @@
 #include "tools/holdfast/load.h"
 #include "tools/holdfast/members.h"
 #include "tools/holdfast/mistyped.h"
-#include "tools/holdfast/new_cluster.h"
 #include "tools/holdfast/output.h"
 #include "tools/holdfast/read.h"
 #include "tools/holdfast/rescue.h"
+#include "tools/holdfast/retention.h"
+#include "tools/holdfast/setup/new_cluster.h"
 
 namespace {
 
@@ -55,6 +56,10 @@ holdfast::tools::Manual manual() {
           {"Look for what is wrong or soon will be:", "holdfast doctor"},
           {"Append the lines of a file, many at a time:",
            "holdfast append --lines events.txt --in-flight 256"},
+          {"Print what was appended since 02:10, with times:",
+           "holdfast read --since 02:10 --times"},
+          {"See what would go if the log kept seven days:",
+           "holdfast retention set --age 7d --dry-run"},
           {"Let a new machine take the place of member 3:", "holdfast member replace 3 db4:7001"},
           {"Back the log up through a pipe:",
            "holdfast backup --output - | gzip > orders.backup.gz"},
@@ -79,6 +84,7 @@ int main(int argc, char** argv) {
   holdfast::tools::add_client_commands(app, output, done);
   holdfast::tools::add_read_commands(app, output, done);
   holdfast::tools::add_catchup_command(app, done);
+  holdfast::tools::add_retention_commands(app, done);
   holdfast::tools::add_member_commands(app, done);
   holdfast::tools::add_listener_commands(app, done);
   holdfast::tools::add_bench_command(app, done);

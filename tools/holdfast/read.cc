@@ -17,6 +17,7 @@
 #include "tools/common/interrupt.h"
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/status.h"
+#include "tools/holdfast/times.h"
 
 namespace holdfast::tools {
 namespace {
@@ -26,6 +27,11 @@ using real::Client;
 using real::ErrorKind;
 using real::ExitCode;
 using real::Failed;
+
+struct TimeArguments {
+  std::string since;
+  bool shown = false;
+};
 
 constexpr const char* kReadFooter =
     "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no member answered in time,\n"
@@ -40,10 +46,12 @@ constexpr const char* kTailFooter =
 struct ReadArguments : Reading {
   std::uint64_t to = 0;
   bool local = false;
+  TimeArguments time;
 };
 
 struct TailArguments : Reading {
   std::string poll = "200ms";
+  TimeArguments time;
 };
 
 const Address& address_of(const real::ClientOptions& options, NodeId member) {
@@ -53,17 +61,48 @@ const Address& address_of(const real::ClientOptions& options, NodeId member) {
 struct Printer {
   Output& output;
   bool json;
+  bool with_times;
+  // Entries are chosen by their time, and none without one has come yet.
+  bool warns_of_untimed;
 
-  void print(const real::ReadEntry& entry) const {
+  void print(const real::ReadEntry& entry) {
+    if (entry.time_ms == 0 && std::exchange(warns_of_untimed, false)) {
+      complain("entries from before `holdfast upgrade --finish` have no time, and are included",
+               ExitCode::kDone);
+    }
     if (json) {
       std::puts(entry_json(entry).c_str());
       return;
     }
     std::printf("%" PRIu64 "\t", entry.position.value);
+    if (with_times)
+      std::printf("%s\t", entry.time_ms == 0 ? "-" : time_text(entry.time_ms).c_str());
     std::fwrite(entry.bytes->data(), 1, entry.bytes->size(), stdout);
     std::fputc('\n', stdout);
   }
 };
+
+// False: --since is not a time, which was said.
+bool read_since(const TimeArguments& time,
+                const CLI::App& command,
+                std::optional<std::uint64_t>& since_ms) {
+  if (command.count("--since") == 0) return true;
+  const auto parsed = parse_time(time.since, wall_ms());
+  if (parsed) since_ms = *parsed;
+  if (!parsed) complain("--since: " + parsed.error(), ExitCode::kUsage);
+  return parsed.has_value();
+}
+
+// After --from.
+void add_times(CLI::App& command, TimeArguments& time) {
+  command
+      .add_option("--since",
+                  time.since,
+                  "Begin with what was appended then: 90m (ago), 02:10 or \"2026-03-01 02:10\" "
+                  "(local time), or 2026-03-01T02:10:00Z")
+      ->excludes("--from");
+  command.add_flag("--times", time.shown, "Print the time of each entry after its position");
+}
 
 // --- read
 
@@ -81,11 +120,8 @@ int complain_of(Client& client, const Address& at, const Call& call, const Faile
 }
 
 // Prints page after page, until the end of the range or until standard output is closed.
-int read_all(Client& client,
-             const Address& at,
-             real::ReadRequest range,
-             const Call& call,
-             const Printer& printer) {
+int read_all(
+    Client& client, const Address& at, real::ReadRequest range, const Call& call, Printer printer) {
   while (true) {
     const auto page = client.read(at, range, call.patience);
     if (!page) return complain_of(client, at, call, page.error());
@@ -105,6 +141,8 @@ int read(const ReadArguments& arguments, const CLI::App& command, Output& output
   if (std::max(arguments.from, arguments.to) > Position::max().value) {
     return complain("--from, --to: not a valid position", ExitCode::kUsage);
   }
+  std::optional<std::uint64_t> since_ms;
+  if (!read_since(arguments.time, command, since_ms)) return static_cast<int>(ExitCode::kUsage);
   std::optional<Address> at;
   if (!find_wanted(arguments, command, *call, at)) return static_cast<int>(ExitCode::kUsage);
   Client client(call->client);
@@ -117,7 +155,17 @@ int read(const ReadArguments& arguments, const CLI::App& command, Output& output
     const auto upto = client.catchup(*at, call->patience);
     if (!upto) return complain(upto.error());
   }
-  return read_all(client, *at, range, *call, {output, arguments.json});
+  if (since_ms) {
+    const auto found = client.find(*at, *since_ms, call->patience);
+    if (!found) return complain(found.error());
+    if (range.to && *range.to < *found) return 0;
+    range.from = *found;
+  }
+  return read_all(client,
+                  *at,
+                  range,
+                  *call,
+                  {output, arguments.json, arguments.time.shown, since_ms.has_value()});
 }
 
 // --- tail
@@ -132,8 +180,9 @@ class Tail {
         poll_(poll),
         printer_(printer) {}
 
-  // None: behind all that was acknowledged to anybody.
-  int run(std::optional<Position> from) {
+  // With neither: behind all that was acknowledged to anybody.
+  int run(std::optional<Position> from, std::optional<std::uint64_t> since_ms) {
+    since_ms_ = since_ms;
     Instant answered = real::monotonic_now();
     while (interrupt_signal() == 0) {
       const auto worked = follow(from);
@@ -142,7 +191,8 @@ class Tail {
       if (worked) {
         answered = real::monotonic_now();
         if (*worked) continue;
-      } else if (worked.error().kind == ErrorKind::kTruncated) {
+      } else if (worked.error().kind == ErrorKind::kTruncated ||
+                 worked.error().kind == ErrorKind::kNotAllowed) {
         return complain_of(client_, *at_, call_, worked.error());
       } else {
         at_.reset();
@@ -172,7 +222,11 @@ class Tail {
     if (!from) {
       const auto upto = client_.catchup(*at_, call_.patience);
       if (!upto) return tl::unexpected(upto.error());
-      from = *upto ? (*upto)->next() : Position{};
+      const auto first = since_ms_
+                             ? client_.find(*at_, *since_ms_, call_.patience)
+                             : real::ClientResult<Position>(*upto ? (*upto)->next() : Position{});
+      if (!first) return tl::unexpected(first.error());
+      from = *first;
     }
     const auto page = client_.read(*at_, {.from = from}, call_.patience);
     // It has not come as far yet.
@@ -191,7 +245,8 @@ class Tail {
   std::optional<Address> wanted_;
   std::optional<Address> at_;
   Duration poll_;
-  const Printer printer_;
+  std::optional<std::uint64_t> since_ms_;
+  Printer printer_;
 };
 
 int tail(const TailArguments& arguments, const CLI::App& command, Output& output) {
@@ -207,8 +262,11 @@ int tail(const TailArguments& arguments, const CLI::App& command, Output& output
     return complain("--from: not a valid position", ExitCode::kUsage);
   std::optional<Address> at;
   if (!find_wanted(arguments, command, *call, at)) return static_cast<int>(ExitCode::kUsage);
+  std::optional<std::uint64_t> since_ms;
+  if (!read_since(arguments.time, command, since_ms)) return static_cast<int>(ExitCode::kUsage);
   note_interrupts();
-  return Tail(*call, at, *poll, {output, arguments.json}).run(from);
+  const Printer printer{output, arguments.json, arguments.time.shown, since_ms.has_value()};
+  return Tail(*call, at, *poll, printer).run(from, since_ms);
 }
 
 void add_read(CLI::App& app, Output& output, const std::function<void(int)>& done) {
@@ -217,6 +275,7 @@ void add_read(CLI::App& app, Output& output, const std::function<void(int)>& don
       add_command(app, "read", "Print entries: position, tab, bytes, newline", *arguments);
   command->add_option("--from", arguments->from, "The first position (default: the beginning)");
   command->add_option("--to", arguments->to, "The last position (default: the last one learned)");
+  add_times(*command, arguments->time);
   add_places(*command, *arguments, "the first voting member that answers");
   command->add_flag("--local",
                     arguments->local,
@@ -233,6 +292,7 @@ void add_tail(CLI::App& app, Output& output, const std::function<void(int)>& don
       add_command(app, "tail", "Print new entries as they are appended", *arguments);
   command->add_option(
       "--from", arguments->from, "The first position (default: the next new entry)");
+  add_times(*command, arguments->time);
   add_places(
       *command, *arguments, "any machine that has the log; the coordinator if there is no other");
   command->add_option("--poll", arguments->poll, "How long to wait when there are no new entries")

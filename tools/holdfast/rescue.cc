@@ -197,7 +197,7 @@ int copy(Rescue& rescue, BackupWriter& out) {
     if (!*next) break;
     const auto& [position, certainty, value] = **next;
     if (value.type != ValueType::kAppend) continue;
-    const auto added = out.add({position, value.bytes, value.key});
+    const auto added = out.add({position, value.bytes, value.key, value.stamp.time_ms});
     if (!added) return complain_of_output(added.error());
     if (line.is_due())
       line.show(fmt::format("rescue: position {} of {}", position.value, rescue.end()->value));

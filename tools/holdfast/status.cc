@@ -17,6 +17,7 @@
 #include "real/config/exit_code.h"
 #include "real/server/status_json.h"
 
+#include "tools/holdfast/times.h"
 #include "tools/holdfast/wrapped.h"
 
 namespace holdfast::tools {
@@ -127,10 +128,13 @@ int watch_status(const Call& call, bool json, Output& output) {
 
 std::string entry_json(const real::ReadEntry& entry) {
   ordered_json out = {{"position", entry.position.value}};
+  if (entry.time_ms != 0) out["time"] = time_text(entry.time_ms);
   try {
-    return ordered_json({{"position", entry.position.value}, {"text", *entry.bytes}}).dump();
+    out["text"] = *entry.bytes;
+    return out.dump();
   } catch (const nlohmann::json::type_error&) {
     // Not UTF-8.
+    out.erase("text");
     std::string digits;
     for (const char byte : *entry.bytes)
       digits += fmt::format("{:02x}", static_cast<unsigned char>(byte));

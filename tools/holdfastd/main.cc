@@ -31,8 +31,8 @@ namespace {
 using holdfast::real::ExitCode;
 
 constexpr const char* kFooter =
-    "SIGTERM and SIGINT end it cleanly; SIGHUP reloads certificates and the log level.  Log\n"
-    "lines go to stderr.\n"
+    "SIGTERM and SIGINT end it cleanly; SIGHUP reloads certificates, roles and the log\n"
+    "level.  Log lines go to stderr.\n"
     "Exit codes: 0 ended by a signal, 2 bad usage or configuration, 3 damaged directory, 4\n"
     "directory of another member, 5 directory in use, 9 cannot listen, 10 the disk failed, 11\n"
     "the disk is full, 12 its log differs from the other members' logs.\n"

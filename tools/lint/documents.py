@@ -10,7 +10,7 @@ from tree import Finding, Tree
 
 COLUMNS_MAX = 100
 # Of all pages together.
-WORDS_MAX = 34_000
+WORDS_MAX = 37_000
 
 _MONTH = ("(?:January|February|March|April|May|June|July|August|September|October|November"
           "|December)")

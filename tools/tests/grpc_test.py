@@ -90,7 +90,8 @@ def test_writes(clients):
     first = stub.Append(entry("one", 5, 1), timeout=PATIENCE).position
     check(stub.Append(entry("one again", 5, 1), timeout=PATIENCE).position == first, "a key is known")
     other = next(member for member in ALL if member != leader)
-    failure = failure_of(lambda: clients.stubs[other].Append(entry("x"), timeout=PATIENCE),
+    check(clients.stubs[other].Append(entry("one more", 5, 1), timeout=PATIENCE).position == first, "at any member")
+    failure = failure_of(lambda: clients.stubs[other].ChangeMembers(api.ChangeMembersRequest(), timeout=PATIENCE),
                          grpc.StatusCode.FAILED_PRECONDITION)
     check(failure.kind == "not_coordinator" and failure.coordinator == leader
           and failure.coordinator_address == clients.addresses[leader - 1], f"it says who coordinates: {failure}")

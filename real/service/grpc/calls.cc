@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <chrono>
 
+#include <grpc/grpc_security_constants.h>
+
 namespace holdfast::real::grpc_api {
 namespace {
 
@@ -21,6 +23,17 @@ Duration until(std::chrono::system_clock::time_point deadline) {
   const auto milliseconds = std::chrono::duration_cast<std::chrono::milliseconds>(left).count();
   return Duration::milliseconds(
       std::clamp<std::int64_t>(milliseconds, 1, kPatienceMax.ns() / 1'000'000));
+}
+
+// Members do not call by gRPC.
+std::shared_ptr<const Peer> peer_of(const grpc::CallbackServerContext& context,
+                                    const Config& config) {
+  Peer peer;
+  if (const auto known = config.tls ? context.auth_context() : nullptr) {
+    const auto names = known->FindPropertyValues(GRPC_X509_CN_PROPERTY_NAME);
+    if (!names.empty()) peer.name.assign(names.front().data(), names.front().size());
+  }
+  return std::make_shared<const Peer>(std::move(peer));
 }
 
 }  // namespace
@@ -61,6 +74,8 @@ void Calls::ask(const std::shared_ptr<Call>& call,
   const bool writes = std::holds_alternative<AppendRequest>(request.body) ||
                       std::holds_alternative<TruncateRequest>(request.body);
   waiting_ += writes ? 1 : 0;
+  request.forward = true;
+  request.peer = call->peer();
   handle_(std::move(request),
           [this, writes, weak = std::weak_ptr(call), answered = std::move(answered)](
               const Response& response) {
@@ -68,6 +83,11 @@ void Calls::ask(const std::shared_ptr<Call>& call,
             if (const auto alive = weak.lock()) answered(response);
           });
 }
+
+Call::Call(Calls& calls, grpc::CallbackServerContext& context)
+    : calls_(calls),
+      context_(context),
+      peer_(peer_of(context, calls.config())) {}
 
 void Call::end(const grpc::Status& status) {
   if (std::exchange(ended_, true)) return;
@@ -123,9 +143,19 @@ void ReadCall::await_first() {
 }
 
 void ReadCall::catch_up_first() {
-  if (!reading_.linearizable) return choose_range();
+  if (!reading_.linearizable) return find_first();
   ask(CatchupRequest{}, [this](const Response& response) {
     if (const auto* failed = std::get_if<Failed>(&response.body)) return fail(*failed);
+    find_first();
+  });
+}
+
+void ReadCall::find_first() {
+  if (!reading_.since_ms) return choose_range();
+  ask(FindRequest{*reading_.since_ms}, [this](const Response& response) {
+    if (const auto* failed = std::get_if<Failed>(&response.body)) return fail(*failed);
+    reading_.from = std::get<Found>(response.body).position;
+    if (reading_.to && *reading_.to < *reading_.from) return end(grpc::Status::OK);
     choose_range();
   });
 }

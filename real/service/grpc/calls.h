@@ -71,7 +71,7 @@ class Calls {
 
 class Call : public std::enable_shared_from_this<Call> {
  public:
-  Call(Calls& calls, grpc::CallbackServerContext& context) : calls_(calls), context_(context) {}
+  Call(Calls& calls, grpc::CallbackServerContext& context);
 
   virtual ~Call() = default;
 
@@ -86,6 +86,8 @@ class Call : public std::enable_shared_from_this<Call> {
   void fail(const Failed& failed);
 
   bool ended() const { return ended_; }
+
+  const std::shared_ptr<const Peer>& peer() const { return peer_; }
 
  protected:
   // Once.
@@ -124,6 +126,7 @@ class Call : public std::enable_shared_from_this<Call> {
  private:
   Calls& calls_;
   grpc::CallbackServerContext& context_;
+  const std::shared_ptr<const Peer> peer_;
   bool ended_ = false;
 };
 
@@ -192,6 +195,8 @@ struct Reading {
   std::optional<Position> from;
   std::optional<Position> to;
   std::optional<Position> await;
+  // Instead of `from`.
+  std::optional<std::uint64_t> since_ms = std::nullopt;
   bool linearizable = false;
   // On and on.
   bool follow = false;
@@ -208,6 +213,7 @@ class ReadCall final : public WriterCall<grpc::ServerWriteReactor<v1::Page>> {
  private:
   void await_first();
   void catch_up_first();
+  void find_first();
   void choose_range();
   void take_range(const MemberStatus& status);
   void read_on();

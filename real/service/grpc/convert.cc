@@ -49,6 +49,8 @@ grpc::StatusCode code_of(ErrorKind kind) {
       return grpc::StatusCode::OUT_OF_RANGE;
     case ErrorKind::kDiskLow:
       return grpc::StatusCode::RESOURCE_EXHAUSTED;
+    case ErrorKind::kNotAllowed:
+      return grpc::StatusCode::PERMISSION_DENIED;
     case ErrorKind::kUnreachable:
     case ErrorKind::kRefused:
     case ErrorKind::kBroken:
@@ -79,6 +81,7 @@ void fill(v1::Page& out, const Entries& page) {
     v1::Entry& added = *out.add_entries();
     added.set_position(entry.position.value);
     added.set_entry(*entry.bytes);
+    added.set_time_ms(entry.time_ms);
     if (entry.key == IdempotencyKey{}) continue;
     added.mutable_key()->set_client(entry.key.client);
     added.mutable_key()->set_sequence(entry.key.sequence);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <grpcpp/grpcpp.h>
+#include <grpcpp/health_check_service_interface.h>
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/security/tls_certificate_provider.h>
 #include <grpcpp/security/tls_credentials_options.h>
@@ -34,6 +35,10 @@ void fill_truncated(v1::TruncateResponse& out, const Written& written, const Con
   out.set_position(written.position.value);
 }
 
+void fill_held(v1::HoldResponse& out, const RetentionReport& report, const Config&) {
+  out.set_begin(report.begin.value);
+}
+
 void fill_caught_up(v1::CatchUpResponse& out, const CaughtUp& caught_up, const Config&) {
   if (caught_up.upto) out.set_upto(caught_up.upto->value);
 }
@@ -47,13 +52,21 @@ std::optional<Position> position_of(bool is_there, std::uint64_t value, Reading&
   return Position{value};
 }
 
-// What a client sends first, whatever it wants: the beginning of a TLS handshake, or of HTTP/2.
-std::string greeting_of(const Config& config) {
-  return config.tls ? "\x16\x03" : "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+template <typename In>
+void take_start(const In& in, Reading& reading) {
+  reading.from = position_of(in.has_from(), in.from(), reading);
+  if (in.has_since_ms()) reading.since_ms = in.since_ms();
+  if (reading.from && reading.since_ms) {
+    reading.wrong = Failed{.kind = ErrorKind::kBadRequest, .text = "set either from or since_ms"};
+  }
 }
 
+// What a client sends first, whatever it wants: the beginning of a TLS handshake, or of HTTP/2.
+constexpr const char* kTlsGreeting = "\x16\x03";
+constexpr const char* kClearGreeting = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+
+// Requires: the configuration has [tls].
 std::shared_ptr<grpc::ServerCredentials> credentials_of(const Config& config) {
-  if (!config.tls) return grpc::InsecureServerCredentials();
   namespace experimental = grpc::experimental;
   experimental::TlsServerCredentialsOptions options(
       std::make_shared<experimental::FileWatcherCertificateProvider>(config.tls->files.key,
@@ -78,10 +91,17 @@ class GrpcDoor final : public ClientDoor, private v1::Log::CallbackService {
 
   // The error says what to do.
   tl::expected<void, std::string> open() {
+    grpc::EnableDefaultHealthCheckService(true);
     grpc::ServerBuilder builder;
-    calls_in_ = builder.experimental().AddExternalConnectionAcceptor(
-        grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
-        credentials_of(config_));
+    const auto acceptor = [&builder](std::shared_ptr<grpc::ServerCredentials> credentials) {
+      return builder.experimental().AddExternalConnectionAcceptor(
+          grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
+          std::move(credentials));
+    };
+    if (config_.tls) tls_calls_ = acceptor(credentials_of(config_));
+    if (!config_.tls || config_.tls->mode != TlsMode::kRequire) {
+      clear_calls_ = acceptor(grpc::InsecureServerCredentials());
+    }
     builder.RegisterService(this);
     builder.SetMaxReceiveMessageSize(static_cast<int>(
         std::min<std::size_t>(config_.client_frame_bytes_max(), std::size_t{1} << 30)));
@@ -98,10 +118,19 @@ class GrpcDoor final : public ClientDoor, private v1::Log::CallbackService {
     if (server_ == nullptr) {
       return tl::unexpected<std::string>("gRPC did not start; see its messages in the log");
     }
+    say_health();
     return listen();
   }
 
-  void wind_down() override { calls_.wind_down(); }
+  void wind_down() override {
+    calls_.wind_down();
+    // Later words are ignored.
+    if (server_ != nullptr) server_->GetHealthCheckService()->Shutdown();
+  }
+
+  void set_ready(bool is_ready) override {
+    if (std::exchange(is_ready_, is_ready) != is_ready && server_ != nullptr) say_health();
+  }
 
   std::size_t waiting() const override { return calls_.waiting(); }
 
@@ -118,16 +147,22 @@ class GrpcDoor final : public ClientDoor, private v1::Log::CallbackService {
  private:
   using Context = grpc::CallbackServerContext;
 
+  void say_health() {
+    for (const char* const service : {"", v1::Log::service_full_name()})
+      server_->GetHealthCheckService()->SetServingStatus(service, is_ready_);
+  }
+
   // The port is ours, and not gRPC's, which does not tell whom it refuses.
   tl::expected<void, std::string> listen() {
     const Crowd crowd = crowd_for(descriptor_limit());
     auto port = ScreenedPort::open(
         loop_,
-        *config_.self->reached.grpc_address,
-        {.greeting = greeting_of(config_),
+        *config_.self->listens().grpc_address,
+        {.greeting = tls_calls_ ? kTlsGreeting : kClearGreeting,
          .patience = GrpcLog::kHandshakeMax,
          .waiting_max = crowd.strangers,
-         .taken_max = crowd.grpc},
+         .taken_max = crowd.grpc,
+         .other_greeting = tls_calls_ && clear_calls_ ? kClearGreeting : ""},
         {.taken = [this](int descriptor,
                          std::string_view read,
                          const Address& from) { hand_over(descriptor, read, from); },
@@ -146,7 +181,7 @@ class GrpcDoor final : public ClientDoor, private v1::Log::CallbackService {
     grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
     connection.fd = descriptor;
     connection.read_buffer = grpc::ByteBuffer(&slice, 1);
-    calls_in_->HandleNewConnection(&connection);
+    (read.starts_with(kTlsGreeting) ? tls_calls_ : clear_calls_)->HandleNewConnection(&connection);
   }
 
   // Begins on the loop's thread, and is kept until gRPC has done with it.
@@ -188,7 +223,7 @@ class GrpcDoor final : public ClientDoor, private v1::Log::CallbackService {
 
   grpc::ServerWriteReactor<v1::Page>* Read(Context* context, const v1::ReadRequest* in) override {
     Reading reading;
-    reading.from = position_of(in->has_from(), in->from(), reading);
+    take_start(*in, reading);
     reading.to = position_of(in->has_to(), in->to(), reading);
     reading.await = position_of(in->has_await(), in->await(), reading);
     reading.linearizable = in->level() == v1::LINEARIZABLE;
@@ -197,7 +232,7 @@ class GrpcDoor final : public ClientDoor, private v1::Log::CallbackService {
 
   grpc::ServerWriteReactor<v1::Page>* Tail(Context* context, const v1::TailRequest* in) override {
     Reading reading{.follow = true};
-    reading.from = position_of(in->has_from(), in->from(), reading);
+    take_start(*in, reading);
     return begin(std::make_shared<ReadCall>(calls_, *context, reading));
   }
 
@@ -207,6 +242,16 @@ class GrpcDoor final : public ClientDoor, private v1::Log::CallbackService {
     // No log is as long; further than that a request cannot say.
     const Position to{std::min(in->to(), Position::max().value)};
     return ask<v1::TruncateResponse, Written>(context, TruncateRequest{to}, out, fill_truncated);
+  }
+
+  grpc::ServerUnaryReactor* Hold(Context* context,
+                                 const v1::HoldRequest* in,
+                                 v1::HoldResponse* out) override {
+    using Purpose = RetentionRequest::Purpose;
+    const RetentionRequest request{
+        .purpose = in->has_from() ? Purpose::kHold : Purpose::kRelease,
+        .hold = {in->name(), Position{std::min(in->from(), Position::max().value)}}};
+    return ask<v1::HoldResponse, RetentionReport>(context, request, out, fill_held);
   }
 
   grpc::ServerUnaryReactor* CatchUp(Context* context,
@@ -237,7 +282,10 @@ class GrpcDoor final : public ClientDoor, private v1::Log::CallbackService {
   const Config& config_;
   GrpcLog log_;
   Calls calls_;
-  std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> calls_in_;
+  bool is_ready_ = false;
+  // Null: such calls are not taken.
+  std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> tls_calls_;
+  std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> clear_calls_;
   std::unique_ptr<grpc::Server> server_;
   std::unique_ptr<ScreenedPort> port_;
 };
@@ -248,7 +296,7 @@ tl::expected<std::unique_ptr<ClientDoor>, std::string> open_grpc_door(EventLoop&
                                                                       Journal& journal,
                                                                       const Config& config,
                                                                       ClientPort::Handle handle) {
-  if (!config.self->reached.grpc_address) return nullptr;
+  if (!config.self->listens().grpc_address) return nullptr;
   auto door = std::make_unique<GrpcDoor>(loop, journal, config, std::move(handle));
   if (const auto opened = door->open(); !opened) return tl::unexpected(opened.error());
   return door;

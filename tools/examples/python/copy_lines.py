@@ -33,7 +33,7 @@ def failure_of(error):
 
 
 class Log:
-    """Calls whoever coordinates, as far as it is known."""
+    """Calls one member, which passes appends on to the coordinator; another one if that fails."""
 
     def __init__(self, addresses):
         self.addresses = list(addresses)
@@ -46,7 +46,7 @@ class Log:
         return stubs.LogStub(self.channels[address])
 
     def turn(self, failure):
-        """To the coordinator, if it was named, or else to the next member."""
+        """To the next member, or to the coordinator if this one could not pass appends on to it."""
         if failure is not None and failure.coordinator_address:
             self.target = failure.coordinator_address
             return

@@ -16,3 +16,21 @@ add_test(NAME operator_day2
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/day2_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 set_tests_properties(operator_day2 PROPERTIES
   LABELS long TIMEOUT 1800 SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
+
+add_library(clock_ahead MODULE clock_ahead.cc)
+target_link_libraries(clock_ahead PRIVATE holdfast_warnings)
+target_compile_options(clock_ahead PRIVATE -fno-sanitize=all)
+target_link_options(clock_ahead PRIVATE -fno-sanitize=all)
+set_target_properties(clock_ahead PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
+
+# Debian's python3, because that is whose gRPC is there.
+set(access_cases roles tls_change behind_nat no_redirects)
+set(retention_cases times size_and_holds age_and_clocks)
+foreach(topic access retention)
+  foreach(case IN LISTS ${topic}_cases)
+    add_test(NAME ${topic}_${case}
+      COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${case})
+    set_tests_properties(${topic}_${case} PROPERTIES
+      LABELS real TIMEOUT 600 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
+  endforeach()
+endforeach()

@@ -1,4 +1,4 @@
-#include "tools/holdfast/new_cluster.h"
+#include "tools/holdfast/setup/new_cluster.h"
 
 #include <algorithm>
 #include <cerrno>
@@ -16,8 +16,8 @@
 #include "real/wire/os_random.h"
 #include "real/wire/system_text.h"
 
-#include "tools/holdfast/authority.h"
 #include "tools/holdfast/call.h"
+#include "tools/holdfast/setup/authority.h"
 
 namespace holdfast::tools {
 namespace {
@@ -42,7 +42,21 @@ struct Arguments {
   std::string data = "/var/lib/holdfast";
   unsigned port = 7001;
   bool tls = false;
+  // NAME:ROLE,ROLE
+  std::vector<std::string> clients;
 };
+
+std::string name_in(const std::string& client) {
+  return client.substr(0, client.find(':'));
+}
+
+// At least one, which may be empty.
+std::vector<std::string> roles_in(const std::string& client) {
+  std::vector<std::string> roles(1);
+  for (const char c : client.substr(std::min(name_in(client).size() + 1, client.size())))
+    c == ',' ? void(roles.emplace_back()) : roles.back().push_back(c);
+  return roles;
+}
 
 struct File {
   fs::path path;
@@ -55,6 +69,23 @@ bool consists_of(const std::string& text, std::string_view others) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
            others.find(c) != std::string_view::npos;
   });
+}
+
+std::string problem_of_clients(const std::vector<std::string>& clients) {
+  for (const std::string& client : clients) {
+    const std::string name = name_in(client);
+    if (!consists_of(name, "_-") || name.size() > 40)
+      return "--client: '" + name + "' is not a name; use at most 40 letters, digits, _ and -";
+    if (std::ranges::count(clients, name, name_in) > 1)
+      return "--client: " + name + " is named twice; list its roles with commas";
+    for (const std::string& role : roles_in(client)) {
+      if (std::ranges::count(real::kRoleNames, role) != 0) continue;
+      return fmt::format("--client: '{}' is not NAME:ROLE,ROLE; the roles are {}",
+                         client,
+                         fmt::join(real::kRoleNames, ", "));
+    }
+  }
+  return "";
 }
 
 // All of them go into files and commands as they are.
@@ -73,7 +104,7 @@ std::string problem_of(const Arguments& arguments) {
       return "'" + host +
              "' cannot be called; give the address at which the others reach the machine";
   }
-  return "";
+  return problem_of_clients(arguments.clients);
 }
 
 class Layout {
@@ -94,8 +125,18 @@ class Layout {
 
   static fs::path folder_of(std::size_t i) { return fmt::format("member{}", i + 1); }
 
+  // The administrator's first.
+  std::vector<std::pair<fs::path, std::string>> folders_and_names_of_clients() const {
+    std::vector<std::pair<fs::path, std::string>> all{{"client", name_ + " client"}};
+    for (const std::string& client : arguments_.clients)
+      all.emplace_back("client-" + name_in(client), name_in(client));
+    return all;
+  }
+
   std::vector<File> configurations() const {
-    std::vector<File> files{{"client/" + name_ + "-client.toml", client_text()}};
+    std::vector<File> files;
+    for (const auto& [folder, client] : folders_and_names_of_clients())
+      files.push_back({folder / (name_ + "-client.toml"), client_text()});
     for (std::size_t i = 0; i < members(); ++i) {
       files.push_back({folder_of(i) / (stem_of(i) + ".toml"), member_text(i)});
     }
@@ -117,15 +158,15 @@ class Layout {
     };
     add("authorities/members", of_members->own(), true);
     add("authorities/clients", of_clients->own(), true);
-    add("client/" + name_ + "-members", of_members->own(), false);
-    add("client/" + name_ + "-client", of_clients->sign(name_ + " client"), true);
+    for (const auto& [folder, client] : folders_and_names_of_clients()) {
+      add(folder / (name_ + "-members"), of_members->own(), false);
+      add(folder / (name_ + "-client"), of_clients->sign(client), true);
+    }
     for (std::size_t i = 0; i < members(); ++i) {
       const fs::path folder = folder_of(i);
       const std::string member = fmt::format("{} member {}", name_, i + 1);
       add(folder / (name_ + "-members"), of_members->own(), false);
       add(folder / (name_ + "-clients"), of_clients->own(), false);
-      // A member's certificate also serves for commands on its machine, and for its status page.
-      if (problem.empty()) files.back().text += files[files.size() - 2].text;
       add(folder / stem_of(i), of_members->sign(member, arguments_.hosts[i]), true);
     }
     if (!problem.empty()) return tl::unexpected(problem);
@@ -166,6 +207,20 @@ class Layout {
         name_);
   }
 
+  std::string roles_text() const {
+    if (arguments_.clients.empty()) return "";
+    std::string text = "\n[roles]\n";
+    for (const std::string_view role : real::kRoleNames) {
+      std::vector<std::string> names;
+      if (role == "administer") names.push_back('"' + name_ + " client\"");
+      for (const std::string& client : arguments_.clients)
+        if (std::ranges::count(roles_in(client), role) != 0)
+          names.push_back('"' + name_in(client) + '"');
+      text += fmt::format("{} = [{}]\n", role, fmt::join(names, ", "));
+    }
+    return text;
+  }
+
   std::string client_text() const {
     return cluster_text() + tls_text(name_ + "-client") + members_text();
   }
@@ -176,7 +231,7 @@ class Layout {
            fmt::format("\n[member]\nid = {}\ndata_directory = \"{}\"\n", i + 1, data) +
            tls_text(stem_of(i)) +
            (arguments_.tls ? "client_authority = \"" + name_ + "-clients.pem\"\n" : "") +
-           members_text();
+           roles_text() + members_text();
   }
 
   const Arguments& arguments_;
@@ -252,8 +307,17 @@ std::string steps_of(const Arguments& arguments, const Layout& layout, const fs:
                         arguments.hosts[i],
                         layout.stem_of(i));
   }
-  text += fmt::format("\nThen run `holdfast status` on any of them. Other clients need {}.\n",
+  text +=
+      "\nThen run `holdfast status` on any of them. `holdfast upgrade --finish` there turns\n"
+      "on times of entries, retention and changes of the members.\n";
+  text += fmt::format("{} need {}.\n",
+                      arguments.clients.empty() ? "Other clients" : "Administrators elsewhere",
                       (folder / "client").string());
+  for (const std::string& client : arguments.clients) {
+    text += fmt::format("The client {} needs {}.\n",
+                        name_in(client),
+                        (folder / ("client-" + name_in(client))).string());
+  }
   if (arguments.tls) {
     text += fmt::format(
         "The certificates expire in {} days. Keep {} in a safe place: it signs new ones.\n",
@@ -301,7 +365,15 @@ void add_new_cluster_command(CLI::App& app, const std::function<void(int)>& done
       ->required();
   command->add_option("--name", arguments->name, "The cluster's name")->capture_default_str();
   command->add_option("--output", arguments->output, "The folder to create (default: the name)");
-  command->add_flag("--tls", arguments->tls, "Also make certificates, for mutual TLS");
+  CLI::Option* const tls =
+      command->add_flag("--tls", arguments->tls, "Also make certificates, for mutual TLS");
+  command
+      ->add_option("--client",
+                   arguments->clients,
+                   "NAME:ROLE,ROLE: also make a client with only these of the roles read, append, "
+                   "truncate and administer; may be repeated")
+      ->allow_extra_args(false)
+      ->needs(tls);
   command->add_option("--port", arguments->port, "The first port")
       ->check(CLI::Range(1, 65'300))
       ->capture_default_str();

@@ -1,4 +1,4 @@
-#include "tools/holdfast/authority.h"
+#include "tools/holdfast/setup/authority.h"
 
 #include <array>
 #include <utility>

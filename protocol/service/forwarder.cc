@@ -1,0 +1,241 @@
+#include "protocol/service/forwarder.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace holdfast::real {
+namespace {
+
+// What is left of a client's patience when it gets its answer; the desk leaves as much.
+constexpr int kPatienceParts = 8;
+// Of a heartbeat interval: between two looks, and before refused writes are sent again.
+constexpr int kPauseParts = 8;
+// After so many election timeouts, in which a dead coordinator would have been replaced, clients
+// are sent to one that this member cannot call.
+constexpr int kCallingTimeouts = 3;
+
+bool is_write(const Request& request) {
+  return std::holds_alternative<AppendRequest>(request.body) ||
+         std::holds_alternative<TruncateRequest>(request.body) ||
+         std::holds_alternative<RetentionRequest>(request.body);
+}
+
+// Nothing was written, and another coordinator is to come.  What this member says of its own state
+// is for the client, which may know a better one.
+bool is_worth_another_try(ErrorKind kind, bool is_local) {
+  if (kind == ErrorKind::kNotCoordinator || kind == ErrorKind::kLostElection) return true;
+  return !is_local && (kind == ErrorKind::kStopping || kind == ErrorKind::kNotReady ||
+                       kind == ErrorKind::kNotVoting);
+}
+
+template <typename Map, typename Wanted>
+std::vector<std::uint64_t> numbers_of(const Map& writes, const Wanted& wanted) {
+  std::vector<std::uint64_t> numbers;
+  for (const auto& [number, write] : writes)
+    if (wanted(number, write)) numbers.push_back(number);
+  return numbers;
+}
+
+}  // namespace
+
+Forwarder::Forwarder(const Node& node,
+                     Desk& desk,
+                     const ClientLine::Way& way,
+                     std::size_t writes_max)
+    : node_(node),
+      desk_(desk),
+      way_(way),
+      writes_max_(writes_max),
+      target_(node.options().self),
+      timer_(way.loop, [this] { look(); }) {}
+
+void Forwarder::handle(Request request, Desk::Reply reply) {
+  if (!request.forward || !is_write(request))
+    return desk_.handle(std::move(request), std::move(reply));
+  if (writes_.size() >= writes_max_) {
+    return reply({request.id,
+                  Failed{.kind = ErrorKind::kOverloaded,
+                         .text = "too many requests in progress on this member; retry"}});
+  }
+  const Instant deadline = way_.loop.now() + (request.patience - request.patience / kPatienceParts);
+  request.forward = false;
+  writes_.emplace_hint(
+      writes_.end(), ++last_, Write{std::move(request), std::move(reply), deadline});
+  advance();
+}
+
+void Forwarder::look_at(Instant then) {
+  if (timer_.is_set() && look_at_ <= then) return;
+  timer_.set(look_at_ = then);
+}
+
+void Forwarder::look() {
+  expire();
+  advance();
+}
+
+// The desk keeps its own deadlines.
+void Forwarder::expire() {
+  const Instant now = way_.loop.now();
+  const auto is_late = [&](std::uint64_t, const Write& write) {
+    return write.deadline <= now && !(write.is_sent && is_local());
+  };
+  for (const std::uint64_t number : numbers_of(writes_, is_late)) {
+    const Write& write = writes_.at(number);
+    finish(
+        number,
+        write.is_sent
+            ? unknown("no answer in time")
+            : write.refusal.value_or(Failed{
+                  .kind = ErrorKind::kDeadline,
+                  .text = "nothing written: this member did not reach the coordinator in time"}));
+  }
+}
+
+void Forwarder::advance() {
+  if (writes_.empty()) return;
+  const NodeOptions& options = node_.options();
+  const Instant now = way_.loop.now();
+  look_at(now + options.heartbeat_interval / kPauseParts);
+  // The desk waits for a coordinator if there is none, and then names it.
+  const NodeId wanted = node_.coordinator().value_or(options.self);
+  if (wanted != target_ && !is_local() && now >= heard_at_ + options.election_timeout) {
+    hang_up("it has stopped answering");
+  }
+  if (wanted != target_ || is_refused_) {
+    if (unanswered_ > 0) return;
+    begin_again();
+  }
+  if (wanted != target_) {
+    target_ = wanted;
+    line_ = nullptr;
+    calling_since_.reset();
+    resume_at_ = now;
+  }
+  if (!is_reached() || now < resume_at_) return;
+  // Answers may come at once, and remove writes.
+  for (auto at = writes_.lower_bound(next_); at != writes_.end() && !is_refused_;
+       at = writes_.lower_bound(next_)) {
+    const std::uint64_t number = at->first;
+    if (!send(number, at->second)) return;
+    next_ = number + 1;
+  }
+}
+
+// With the refused ones, as far as that keeps the order.
+void Forwarder::begin_again() {
+  const auto is_overtaken = [this](std::uint64_t number, const Write&) {
+    return number < last_written_;
+  };
+  for (const std::uint64_t number : numbers_of(writes_, is_overtaken)) {
+    finish(number,
+           Failed{.kind = ErrorKind::kLostElection,
+                  .text = "nothing written: the coordinator changed; retry"});
+  }
+  next_ = 0;
+  if (std::exchange(is_refused_, false)) {
+    resume_at_ = way_.loop.now() + node_.options().heartbeat_interval / kPauseParts;
+  }
+}
+
+bool Forwarder::is_reached() {
+  if (is_local() || (line_ != nullptr && line_->is_up())) return true;
+  const Instant now = way_.loop.now();
+  const Duration patience = node_.options().election_timeout * kCallingTimeouts;
+  if (line_ == nullptr && now >= resume_at_) {
+    if (!calling_since_ || now > called_at_ + way_.call_deadline + patience) calling_since_ = now;
+    called_at_ = now;
+    line_ = std::make_unique<ClientLine>(
+        way_,
+        target_,
+        ClientLine::Events{.up =
+                               [this] {
+                                 calling_since_.reset();
+                                 advance();
+                               },
+                           .answered =
+                               [this](Response response) {
+                                 const std::uint64_t number = response.id;
+                                 on_answer(number, std::move(response));
+                               },
+                           .ended = [this](const std::string& why) { hang_up(why); }});
+  }
+  if (!calling_since_ || now < *calling_since_ + patience) return false;
+  const Failed redirect{
+      .kind = ErrorKind::kNotCoordinator,
+      .text = "nothing written: member " + std::to_string(int{target_.value}) +
+              " coordinates, and this member cannot call its client address: " + trouble_,
+      .coordinator = target_,
+      .members = node_.members().list() ? desk_.members().members : std::vector<ListedClient>()};
+  while (!writes_.empty())
+    finish(writes_.begin()->first, redirect);
+  return false;
+}
+
+// False: the line is full.
+bool Forwarder::send(std::uint64_t number, Write& write) {
+  const Instant now = way_.loop.now();
+  Request request = write.request;
+  request.id = number;
+  request.patience = std::max(write.deadline - now, Duration::milliseconds(1));
+  if (!is_local()) {
+    const auto sent = line_->send(request);
+    if (!sent) finish(number, sent.error());
+    if (!sent || !*sent) return !sent;
+    ++forwarded_;
+  }
+  write.is_sent = true;
+  if (unanswered_++ == 0) heard_at_ = now;
+  if (!is_local()) return true;
+  request.patience = request.patience + request.patience / (kPatienceParts - 1);
+  desk_.handle(std::move(request),
+               [this, number](Response response) { on_answer(number, std::move(response)); });
+  return true;
+}
+
+// May be inside a step of the node, so the rest is for the timer.
+void Forwarder::on_answer(std::uint64_t number, Response response) {
+  heard_at_ = way_.loop.now();
+  const auto found = writes_.find(number);
+  if (found == writes_.end() || !found->second.is_sent) return;
+  auto* const failed = std::get_if<Failed>(&response.body);
+  if (failed != nullptr && is_worth_another_try(failed->kind, is_local())) {
+    found->second.is_sent = false;
+    found->second.refusal = std::move(*failed);
+    --unanswered_;
+    is_refused_ = true;
+  } else {
+    finish(number, std::move(response.body));
+  }
+  if (unanswered_ == 0 && !writes_.empty()) look_at(way_.loop.now());
+}
+
+void Forwarder::hang_up(const std::string& why) {
+  trouble_ = why;
+  line_ = nullptr;
+  resume_at_ = way_.loop.now() + node_.options().heartbeat_interval / 2;
+  const auto is_sent = [](std::uint64_t, const Write& write) { return write.is_sent; };
+  for (const std::uint64_t number : numbers_of(writes_, is_sent))
+    finish(number, unknown(trouble_));
+}
+
+void Forwarder::finish(std::uint64_t number, decltype(Response::body) answer) {
+  const Write write = std::move(writes_.extract(number).mapped());
+  if (write.is_sent) --unanswered_;
+  const auto* const failed = std::get_if<Failed>(&answer);
+  if (failed == nullptr || failed->kind == ErrorKind::kUnknown)
+    last_written_ = std::max(last_written_, number);
+  write.reply({write.request.id, std::move(answer)});
+}
+
+Failed Forwarder::unknown(const std::string& why) const {
+  return {.kind = ErrorKind::kUnknown,
+          .text =
+              "outcome unknown: the entry may already be in the log, or may still be added: it "
+              "was passed on to member " +
+              std::to_string(int{target_.value}) + ": " + why};
+}
+
+}  // namespace holdfast::real

@@ -1,0 +1,91 @@
+#pragma once
+
+// Takes writes at any member to the one that coordinates, for clients that follow no redirects.
+//
+// Writes that succeed are in the log in the order in which they came here: all go to one member at
+// a time, the next one gets nothing until that has answered them all, and a refused write is sent
+// again only if no later one may have been written.  A write whose outcome is unknown is never sent
+// again; its client decides.  Nothing is passed on twice, so there are no circles.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "protocol/node.h"
+#include "protocol/service/client_line.h"
+#include "protocol/service/desk.h"
+
+namespace holdfast::real {
+
+class Forwarder {
+ public:
+  // What is given by reference outlives it; the node's fibers end before it.
+  Forwarder(const Node& node,
+            Desk& desk,
+            const ClientLine::Way& way,
+            std::size_t writes_max = Desk::Limits().requests_max);
+
+  // As Desk::handle(), which gets all but the writes with Request::forward.
+  void handle(Request request, Desk::Reply reply);
+
+  std::size_t writes() const { return writes_.size(); }
+
+  // How many were sent to other members so far.
+  std::uint64_t forwarded() const { return forwarded_; }
+
+ private:
+  struct Write {
+    Request request;
+    Desk::Reply reply;
+    Instant deadline;
+    bool is_sent = false;
+    // The last one, which the client gets at the deadline.
+    std::optional<Failed> refusal{};
+  };
+
+  bool is_local() const { return target_ == node_.options().self; }
+
+  void look();
+  void look_at(Instant then);
+  void expire();
+  void advance();
+  void begin_again();
+  bool is_reached();
+  bool send(std::uint64_t number, Write& write);
+  void on_answer(std::uint64_t number, Response response);
+  void hang_up(const std::string& why);
+  void finish(std::uint64_t number, decltype(Response::body) answer);
+  Failed unknown(const std::string& why) const;
+
+  const Node& node_;
+  Desk& desk_;
+  const ClientLine::Way& way_;
+  const std::size_t writes_max_;
+  // By the order in which they came.
+  std::map<std::uint64_t, Write> writes_;
+  std::uint64_t last_ = 0;
+  // Those below were sent to `target_`, and so many of them are not answered.
+  std::uint64_t next_ = 1;
+  std::size_t unanswered_ = 0;
+  // The last one that may be in the log.
+  std::uint64_t last_written_ = 0;
+  // The target has refused one: nothing more is sent until all are answered.
+  bool is_refused_ = false;
+  Instant resume_at_;
+  NodeId target_;
+  std::unique_ptr<ClientLine> line_;
+  // When the target last answered, or began to owe an answer.
+  Instant heard_at_;
+  // Of the calls in a row that did not get through: the first, the last, and why.
+  std::optional<Instant> calling_since_;
+  Instant called_at_;
+  std::string trouble_;
+  std::uint64_t forwarded_ = 0;
+  Instant look_at_;
+  Timer timer_;
+};
+
+}  // namespace holdfast::real

@@ -1,0 +1,164 @@
+#include "tools/holdfast/times.h"
+
+#include <algorithm>
+#include <chrono>
+#include <ctime>
+#include <optional>
+#include <string_view>
+
+#include <fmt/format.h>
+
+#include "protocol/link/units.h"
+
+namespace holdfast::tools {
+namespace {
+
+class Cursor {
+ public:
+  explicit Cursor(std::string_view text) : rest_(text) {}
+
+  bool is_at_end() const { return rest_.empty(); }
+
+  bool has_failed() const { return has_failed_; }
+
+  // Takes one of these characters, if it comes next.
+  bool takes(std::string_view any) {
+    if (rest_.empty() || any.find(rest_.front()) == std::string_view::npos) return false;
+    rest_.remove_prefix(1);
+    return true;
+  }
+
+  void expect(std::string_view any) { has_failed_ |= !takes(any); }
+
+  // Of `least` to `most` digits, and at most `max`.
+  int number(std::size_t least, std::size_t most, int max) {
+    int value = 0;
+    std::size_t count = 0;
+    for (; count < most && is_digit(); ++count)
+      value = 10 * value + take_digit();
+    has_failed_ |= count < least || value > max;
+    return value;
+  }
+
+  // What follows a decimal point.
+  int thousandths() {
+    has_failed_ |= !is_digit();
+    int value = 0;
+    for (int unit = 100; is_digit(); unit /= 10)
+      value += unit * take_digit();
+    return value;
+  }
+
+ private:
+  bool is_digit() const { return !rest_.empty() && rest_.front() >= '0' && rest_.front() <= '9'; }
+
+  int take_digit() {
+    const int digit = rest_.front() - '0';
+    rest_.remove_prefix(1);
+    return digit;
+  }
+
+  std::string_view rest_;
+  bool has_failed_ = false;
+};
+
+struct Written {
+  std::tm fields{};
+  int milliseconds = 0;
+  bool has_date = false;
+  // Seconds east of UTC; none: local time.
+  std::optional<int> offset{};
+};
+
+void read_clock(Cursor& in, Written& out) {
+  out.fields.tm_hour = in.number(1, 2, 23);
+  in.expect(":");
+  out.fields.tm_min = in.number(2, 2, 59);
+  if (in.takes(":")) {
+    out.fields.tm_sec = in.number(2, 2, 60);
+    if (in.takes(".,")) out.milliseconds = in.thousandths();
+  }
+  if (in.takes("Zz")) {
+    out.offset = 0;
+  } else if (const bool east = in.takes("+"); east || in.takes("-")) {
+    const int hours = in.number(2, 2, 23);
+    in.takes(":");
+    out.offset = (east ? 60 : -60) * (60 * hours + in.number(2, 2, 59));
+  }
+}
+
+std::optional<Written> read(std::string_view text) {
+  Cursor in(text);
+  Written out{.has_date = text.find('-') < text.find(':')};
+  if (out.has_date) {
+    const int year = in.number(4, 4, 9999);
+    in.expect("-");
+    const int month = in.number(2, 2, 12);
+    in.expect("-");
+    const int day = in.number(2, 2, 31);
+    if (!(std::chrono::year(year) / month / day).ok()) return std::nullopt;
+    out.fields.tm_year = year - 1900;
+    out.fields.tm_mon = month - 1;
+    out.fields.tm_mday = day;
+  }
+  if (!out.has_date || in.takes("Tt ")) read_clock(in, out);
+  return in.has_failed() || !in.is_at_end() ? std::nullopt : std::optional(out);
+}
+
+std::int64_t ms_of(Written time) {
+  time.fields.tm_isdst = -1;
+  const std::int64_t seconds =
+      time.offset ? ::timegm(&time.fields) - *time.offset : std::mktime(&time.fields);
+  return 1000 * seconds + time.milliseconds;
+}
+
+// With today's date or, if that is still to come, yesterday's.
+Written with_date(Written time, std::int64_t now_ms) {
+  const std::time_t now = now_ms / 1000 + time.offset.value_or(0);
+  std::tm today{};
+  time.offset ? ::gmtime_r(&now, &today) : ::localtime_r(&now, &today);
+  time.fields.tm_year = today.tm_year;
+  time.fields.tm_mon = today.tm_mon;
+  time.fields.tm_mday = today.tm_mday;
+  if (ms_of(time) > now_ms) --time.fields.tm_mday;
+  return time;
+}
+
+}  // namespace
+
+std::string time_text(std::uint64_t ms) {
+  const auto seconds = static_cast<std::time_t>(ms / 1000);
+  std::tm time{};
+  ::gmtime_r(&seconds, &time);
+  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z",
+                     time.tm_year + 1900,
+                     time.tm_mon + 1,
+                     time.tm_mday,
+                     time.tm_hour,
+                     time.tm_min,
+                     time.tm_sec,
+                     ms % 1000);
+}
+
+tl::expected<std::uint64_t, std::string> parse_time(const std::string& text, std::uint64_t now_ms) {
+  const auto now = static_cast<std::int64_t>(now_ms);
+  std::int64_t ms = 0;
+  if (const auto ago = real::parse_duration(text)) {
+    ms = now - ago->ns() / 1'000'000;
+  } else if (const auto time = read(text)) {
+    ms = ms_of(time->has_date ? *time : with_date(*time, now));
+  } else {
+    return tl::unexpected("\"" + text +
+                          "\" is not a time; write how long ago (90m, 2d), a local time (02:10, "
+                          "\"2026-03-01 02:10\"), or 2026-03-01T02:10:00Z");
+  }
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(ms, 0));
+}
+
+std::uint64_t wall_ms() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return static_cast<std::uint64_t>(
+      std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
+}
+
+}  // namespace holdfast::tools
