@@ -162,7 +162,9 @@ TEST(WantedRetention, holds_are_sorted_moved_released_and_limited) {
   const auto hold = [&](const std::string& name, std::uint64_t from) {
     return apply({.purpose = Purpose::kHold, .hold = {name, {from}}}, kept);
   };
-  EXPECT_EQ(hold("b", 1) + hold("a", 9) + hold("b", 4), "");
+  EXPECT_EQ(hold("b", 1), "");
+  EXPECT_EQ(hold("a", 9), "");
+  EXPECT_EQ(hold("b", 4), "");
   EXPECT_EQ(kept.holds, (std::vector<Retention::Hold>{{"a", {9}}, {"b", {4}}}));
   for (int twice = 0; twice < 2; ++twice)
     EXPECT_EQ(apply({.purpose = Purpose::kRelease, .hold = {"b", {}}}, kept), "");
