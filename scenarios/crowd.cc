@@ -103,7 +103,11 @@ void Crowd::perform(const Operation& operation) {
   const OperationKind kind = operation.kind;
   if (node.value > host_.members) return;
   using K = OperationKind;
-  if (kind == K::kCall) spawn(arg, [=, this] { append(node, new_entry()); });
+  if (kind == K::kCall)
+    spawn(arg, [=, this] {
+      const bool forward = forwards();
+      append(node, new_entry(), forward);
+    });
   if (kind == K::kCallAgain) spawn(1, [=, this] { append_again(node, arg); });
   if (kind == K::kStream) spawn(1, [=, this] { stream(node, arg); });
   if (kind == K::kCallTruncate) spawn(1, [=, this] { truncate(node, arg); });
@@ -181,9 +185,13 @@ void Crowd::returned(const Append& append,
                        {append.op, word(outcome), result ? result->value : 0});
 }
 
-bool Crowd::append(NodeId first, const Notebook::Attempt& entry) {
+bool Crowd::forwards() {
+  return ports_.random.below(RandomStream::kWorkload, kForwardingParts) == 0;
+}
+
+bool Crowd::append(NodeId first, const Notebook::Attempt& entry, bool forward) {
   real::ClientOptions options = options_for(first);
-  options.forward = entry.key.sequence % kForwardingParts == 0;
+  options.forward = forward;
   Client client(*this, std::move(options));
   const Append append = called(entry);
   const auto result = client.append(*entry.bytes, options_.clients.bound / kCallParts, entry.key);
@@ -192,8 +200,11 @@ bool Crowd::append(NodeId first, const Notebook::Attempt& entry) {
 }
 
 void Crowd::probe() {
+  // One way for the whole run, so that the other cannot hide that it is blocked.
+  const bool forward = forwards();
   while (!is_closed_) {
-    const bool acknowledged = append(any_member(), new_entry());
+    const NodeId first = any_member();
+    const bool acknowledged = append(first, new_entry(), forward);
     std::vector<ClientResult<real::MemberStatus>> all;
     for (int i = 0; i < host_.members; ++i) {
       const NodeId id = sim::node_at(i);
@@ -207,7 +218,7 @@ void Crowd::probe() {
 void Crowd::append_again(NodeId first, std::uint32_t count) {
   for (std::uint32_t i = 0; i < count; ++i) {
     const auto entry = notebook_.pick(ports_.random.draw(RandomStream::kWorkload));
-    if (entry) append(first, *entry);
+    if (entry) append(first, *entry, forwards());
   }
 }
 
@@ -215,7 +226,7 @@ void Crowd::append_again(NodeId first, std::uint32_t count) {
 void Crowd::stream(NodeId first, std::uint32_t count) {
   StreamDialer dialer(machine_);
   real::ClientOptions options = options_for(first);
-  options.forward = count % kForwardingParts == 0;
+  options.forward = forwards();
   real::AppendQueue queue(options, options_.clients.bound / kCallParts, ports_.random);
   for (std::uint32_t i = 0; i < count; ++i) {
     const Append append = called(new_entry());
@@ -306,7 +317,9 @@ void Crowd::tail(std::optional<NodeId> at) {
       where = *chosen;
     }
     if (is_first) from = barrier(client, *where);
-    const auto page = client.read(*where, {.from = from, .await = from}, poll * 2);
+    // Those of one member poll, as `holdfast tail` does, and so keep their connections.
+    const auto page =
+        client.read(*where, {.from = from, .await = at ? std::nullopt : from}, poll * 2);
     if (page) {
       record_page(from, *page);
     } else if (page.error().kind == ErrorKind::kTruncated) {

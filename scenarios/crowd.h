@@ -76,7 +76,8 @@ class Crowd final : public Process {
                 std::uint64_t sent);
 
   void probe();
-  bool append(NodeId first, const Notebook::Attempt& entry);
+  bool forwards();
+  bool append(NodeId first, const Notebook::Attempt& entry, bool forward);
   void append_again(NodeId first, std::uint32_t count);
   void stream(NodeId first, std::uint32_t count);
   Position first_of_last(std::uint32_t count) const;
