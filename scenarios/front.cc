@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "protocol/client/codec.h"
-#include "protocol/client/dialer.h"
 #include "protocol/client/health.h"
 #include "protocol/events.h"
 
@@ -23,6 +22,8 @@ constexpr std::int64_t kWallAtZeroMs = 1'800'000'000'000;
 // Callers that have not said hello yet, and requests of one connection.
 constexpr std::size_t kStrangersMax = 32;
 constexpr std::size_t kRequestsEach = 16;
+// What a member takes beyond its limit from other members.
+constexpr std::size_t kMembersLinesMax = 16;
 // What a frame has for each entry besides its bytes, at most.
 constexpr std::size_t kEntryOverheadBytes = 256;
 // To ClientSettings::reserve_bytes about as production's is to its reserve.
@@ -163,13 +164,12 @@ real::Desk::Host Front::desk_host() {
 }
 
 real::ClientLine::Way Front::way() {
-  return {
-      .loop = ports_.loop(),
-      .dial = member_dial(streams_, host_.finds_name_of, kClientPort),
-      .address_of = [](NodeId member) { return member_address_of(member).text(); },
-      .hello = real::hello_of({.cluster = node_.options().cluster, .log = node_.options().log}, {}),
-      .limits = reception_options_.limits,
-      .call_deadline = settings_.bound / kCallParts};
+  return {.loop = ports_.loop(),
+          .dial = member_dial(streams_, host_.finds_name_of, kClientPort),
+          .address_of = [](NodeId member) { return member_address_of(member).text(); },
+          .hello = reception_options_.hello,
+          .limits = reception_options_.limits,
+          .call_deadline = settings_.bound / kCallParts};
 }
 
 real::ReceptionOptions Front::reception_options() const {
@@ -238,7 +238,8 @@ std::string Front::excess() const {
     return std::to_string(count) + " " + what + "; the limit is " + std::to_string(max);
   };
   if (log_has_blocked_) return "it waits for the reader of its log";
-  const std::size_t connections = reception_options_.connections_max + kStrangersMax;
+  const std::size_t connections =
+      reception_options_.connections_max + kStrangersMax + kMembersLinesMax;
   if (reception_.connections() > connections) {
     return over(reception_.connections(), connections, "clients are connected");
   }

@@ -1,11 +1,16 @@
 #include "protocol/service/reception.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "protocol/client/codec.h"
 
 namespace holdfast::real {
 namespace {
+
+// Members that pass writes on name themselves in their hellos.  Their connections stand for long,
+// so this many of them take none of the places that are kept for writers.
+constexpr std::size_t kMembersLinesMax = 16;
 
 Frame frame_of(std::string bytes) {
   return std::make_shared<const std::string>(std::move(bytes));
@@ -59,6 +64,8 @@ class Reception::Caller {
 
   const std::shared_ptr<const Peer>& peer() const { return peer_; }
 
+  bool says_it_is_member() const { return says_it_is_member_; }
+
   bool has_written() const { return has_written_; }
 
   void wrote() { has_written_ = true; }
@@ -71,6 +78,7 @@ class Reception::Caller {
   void on_frame(const Frame& frame) {
     if (!stranger_) return port_.take(*this, frame);
     const auto hello = decode_hello(*frame);
+    says_it_is_member_ = hello && hello->sender != NodeId{};
     const Verdict verdict = port_.admit(number_, hello);
     const auto version = hello ? common_version(*hello, port_.options_.hello) : std::nullopt;
     const Welcome welcome{verdict,
@@ -104,6 +112,7 @@ class Reception::Caller {
   ConnectionPtr connection_;
   std::shared_ptr<const Peer> peer_;
   bool stranger_ = true;
+  bool says_it_is_member_ = false;
   bool has_written_ = false;
   std::uint16_t version_ = kWireVersionMin;
   std::size_t waiting_ = 0;
@@ -153,7 +162,13 @@ Verdict Reception::admit(std::uint64_t number, const std::optional<Hello>& hello
   if (!hello) return Verdict::kGarbage;
   const Verdict verdict = judge(*hello, options_.hello);
   if (verdict != Verdict::kWelcome) return verdict;
-  if (callers_.size() - strangers_.size() >= options_.connections_max) return Verdict::kFull;
+  if (const std::size_t clients = callers_.size() - strangers_.size();
+      clients >= options_.connections_max) {
+    const auto lines = std::ranges::count_if(
+        callers_, [](const auto& caller) { return caller.second->says_it_is_member(); });
+    if (clients >= options_.connections_max + std::min<std::size_t>(lines, kMembersLinesMax))
+      return Verdict::kFull;
+  }
   strangers_.erase(number);
   return verdict;
 }

@@ -13,7 +13,6 @@
 
 #include "protocol/env/check.h"
 
-#include "protocol/client/dialer.h"
 #include "protocol/client/health.h"
 #include "protocol/link/refusal_log.h"
 #include "protocol/service/departure.h"
@@ -204,7 +203,7 @@ class Daemon {
                       member_.loop(), to, limits, std::move(events), member_.security().members);
                 },
             .address_of = [this](NodeId id) { return client_address_in(service_.members(), id); },
-            .hello = hello_of({.cluster = config_.cluster, .log = config_.log}, {}),
+            .hello = client_port_options().hello,
             .limits = ReceptionOptions().limits};
   }
 
