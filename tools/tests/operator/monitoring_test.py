@@ -22,6 +22,13 @@ MINUTE, HOUR, DAY = 60, 3600, 86400
 LISTENER = 4
 ONE = {"member": "1", "instance": "db1"}
 TWO = {"member": "2", "instance": "db2"}
+# What depends on the machine that runs this test, and on its load.
+CALM = {
+    "holdfast_disk_free_bytes": 1e11,
+    "holdfast_disk_silent_seconds": 0,
+    "holdfast_election_seconds_count": 1,
+    "holdfast_listening_age_seconds": 0,
+}
 
 
 def scrape_states(programs, folder):
@@ -243,10 +250,9 @@ def main():
     with tempfile.TemporaryDirectory(prefix="holdfast-monitoring-") as folder:
         folder = pathlib.Path(folder)
         states = scrape_states(sys.argv[1], folder)
-        # Others write to this machine's disk meanwhile, and a start may take two elections.
         for scraped in filter(None, states.values()):
-            scraped.update(dict.fromkeys(select(scraped, "holdfast_disk_free_bytes"), 1e11))
-            scraped.update(dict.fromkeys(select(scraped, "holdfast_election_seconds_count"), 1))
+            for metric, value in CALM.items():
+                scraped.update(dict.fromkeys(select(scraped, metric), value))
         check_alerts(states, folder)
         check_dashboard(states, folder)
 

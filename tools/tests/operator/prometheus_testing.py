@@ -1,6 +1,7 @@
 """What Prometheus would make of the metrics of real members, asked through promtool."""
 
 import json
+import os
 import re
 import subprocess
 import urllib.request
@@ -93,7 +94,10 @@ class Story:
 
 
 def promtool(*arguments):
-    done = subprocess.run(["promtool", *map(str, arguments)], capture_output=True, text=True)
+    # It makes and syncs a database for each case.
+    environment = os.environ | ({"TMPDIR": "/dev/shm"} if os.access("/dev/shm", os.W_OK) else {})
+    command = ["promtool", *map(str, arguments)]
+    done = subprocess.run(command, capture_output=True, text=True, env=environment)
     check(done.returncode == 0, f"promtool agrees:\n{done.stdout}{done.stderr}")
 
 
