@@ -74,6 +74,14 @@ groups:
         annotations:
           summary: "the disk of member {{ $labels.member }} of {{ $labels.cluster }} is full within a day"
           runbook: "day-2.md, A disk is full"
+      - alert: HoldfastRetentionHeld
+        # Only the coordinator knows; an election does not begin the six hours again.
+        expr: max by (cluster) (max_over_time(holdfast_retention_held[5m])) == 1
+        for: 6h
+        labels: {severity: ticket}
+        annotations:
+          summary: "a reader of {{ $labels.cluster }} has kept entries beyond the log's limits for six hours: the disks fill up"
+          runbook: "retention.md, Holds; holdfast retention show names the reader"
       - alert: HoldfastDiskSlow
         expr: histogram_quantile(0.99, sum by (cluster, member, le) (rate(holdfast_disk_seconds_bucket{lane="commit"}[5m]))) > 0.25
         for: 10m

@@ -8,12 +8,13 @@ is written into the series of the healthy one.
 import json
 import pathlib
 import re
+import subprocess
 import sys
 import tempfile
 
 import yaml
 from cluster_growing import FOUNDERS, Growing
-from cluster_testing import DONE, Authority, Log, check, wait_until
+from cluster_testing import DONE, PATIENCE, Authority, Log, check, wait_until
 from prometheus_testing import Story, labels_of, metrics_in, play, promtool, scrape, select
 
 DOCS = pathlib.Path(__file__).resolve().parents[3] / "docs"
@@ -40,6 +41,12 @@ def scrape_states(programs, folder):
     addresses[f"db{LISTENER}"] = cluster.http[LISTENER]
     states = {}
 
+    def call(*words, stdin=""):
+        line = [f"{programs}/holdfast", *map(str, words), "--deadline", f"{PATIENCE}s"]
+        line += ["--config", cluster.client_config]
+        done = subprocess.run(line, input=stdin, capture_output=True, text=True)
+        check(done.returncode == DONE, f"{words} is done", cluster, done)
+
     def reach(name, **sums):
         def is_reached():
             states[name] = scrape(addresses)
@@ -54,8 +61,14 @@ def scrape_states(programs, folder):
     try:
         cluster.start_all()
         cluster.start(LISTENER)
-        Log(cluster).append(3)
-        reach("well", link_up=6, coordinating=1, listening_depth=1)
+        Log(cluster).append(1)
+        call("upgrade", "--finish")
+        call("retention", "hold", "billing", "--from", 1)
+        call("retention", "set", "--size", "1MiB")
+        call("append", stdin=3 * ("x" * 499_999 + "\n"))
+        reach("held", link_up=6, coordinating=1, listening_depth=1, retention_held=1)
+        call("retention", "set", "--size", "1GiB")
+        reach("well", link_up=6, listening_depth=1, retention_held=0, log_bytes=3 * 499_999)
         cluster.kill(3)
         reach("one down", link_up=2, coordinating=1, listening_depth=1)
         cluster.kill(2)
@@ -112,6 +125,7 @@ def real_outages(alerts):
     alerts.story("all down for hours", stopped, 12 * HOUR, "all down")
     alone = [("ListenerIsOld", {"member": "0", "instance": "db4"})]
     alerts.story("listener alone", stopped + alone, 15 * MINUTE, "listener alone")
+    alerts.story("held", [("RetentionHeld", {})], 7 * HOUR, "held", quiet=5 * HOUR)
     full = alerts.states["full"]
     refusing = next(s for s in select(full, "holdfast_appends_refused") if full[s] == 1)
     coordinator = {name: labels_of(refusing)[name] for name in ONE}
@@ -233,6 +247,7 @@ def check_dashboard(states, folder):
     value_of = {option["text"]: int(value) for value, option in shown.items()}
     for state, says, voters in (
         ("well", "Work", 3),
+        ("held", "Work", 3),
         ("one down", "Work; one more failure stops them", 2),
         ("two down", "Stopped: no coordinator or no quorum", 1),
         ("listener alone", "Stopped: no coordinator or no quorum", 0),
