@@ -123,7 +123,9 @@ def install(machine, programs):
 
 
 def begin(site):
-    site.hosts["admin"].must(f"holdfast new-cluster --name orders --tls {' '.join(FOUNDERS)}")
+    site.hosts["admin"].must(
+        "holdfast new-cluster --name orders --tls --client shop:append db1 db2 db3"
+    )
     for member, name in enumerate(FOUNDERS, 1):
         site.copy("admin", f"/srv/orders/member{member}/*", name, "/etc/holdfast")
         # So that gRPC, too, starts under the unit's restrictions.
@@ -132,6 +134,7 @@ def begin(site):
         site.hosts[name].must(f"holdfast init --config {CONFIG}")
     for name in FOUNDERS:
         site.hosts[name].must(f"systemctl enable --now {UNIT}")
+    site.db1.must("holdfast upgrade --finish --deadline 60s")
     pid = site.db1.must(f"systemctl show --value --property=MainPID {UNIT}").strip()
     process = site.db1.must(f"cat /proc/{pid}/status").expandtabs(1)
     for restriction in ("Seccomp: 2", "NoNewPrivs: 1", "CapBnd: 0000000000000000"):
