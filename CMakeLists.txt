@@ -72,6 +72,7 @@ if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
 
+add_subdirectory(scenarios/releases)
 add_subdirectory(real/service/grpc)
 # With sanitizers its files compile a quarter faster so, and simulations spend their time elsewhere.
 if(CMAKE_BUILD_TYPE STREQUAL "Debug")

@@ -37,7 +37,10 @@ class Rollout::Life final : public Process {
     machine_.member = member_.get();
   }
 
-  ~Life() override { machine_.member = nullptr; }
+  ~Life() override {
+    if (member_->needs_upgrade()) machine_.has_earlier = false;
+    machine_.member = nullptr;
+  }
 
   void start() override { member_->start(); }
 

@@ -31,6 +31,10 @@ class EarlierMember : public Process {
 
   virtual Standing standing() const = 0;
 
+  // It has refused its directory, by a fault of its release that is known and has been corrected.
+  // The judges see a crash, and the machine is upgraded: today's code has to open the directory.
+  virtual bool needs_upgrade() const = 0;
+
   // Each is a step, and does what the function of Application with the same name does.
   virtual void perform(const Operation& operation) = 0;
   virtual void catch_up_then(std::function<void()> done) = 0;

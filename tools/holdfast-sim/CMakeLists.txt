@@ -20,6 +20,7 @@ holdfast_layer(sim_cli PARSED tool
 
 add_subdirectory(own)
 add_subdirectory(protocols)
+add_subdirectory(upgrades)
 
 add_executable(holdfast-sim main.cc)
 target_link_libraries(holdfast-sim PRIVATE holdfast::sim_cli holdfast_warnings)

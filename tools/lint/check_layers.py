@@ -68,6 +68,7 @@ PROGRAMS = {
 }
 PROGRAMS["tools/holdfast-sim"] = list(PROGRAMS)
 PROGRAMS["tools/holdfast-sim/own"] = list(PROGRAMS)
+PROGRAMS["tools/holdfast-sim/upgrades"] = list(PROGRAMS)
 PROGRAMS["tools/holdfast-sim/protocols"] = ["tools/common", "tools/holdfast-sim/base", "tools/holdfast-sim/picture"]
 PROGRAMS["real/api/testing"] = ["tools/holdfast-sim/own", "tools/holdfast-sim/protocols"]
 ALLOWED |= {room: [*ALLOWED, *theirs] for room, theirs in PROGRAMS.items()}

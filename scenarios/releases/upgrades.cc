@@ -1,0 +1,102 @@
+#include "scenarios/releases/upgrades.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <vector>
+
+#include "protocol/env/hash.h"
+
+#include "sim/keyed_random.h"
+
+#include "scenarios/catalog.h"
+#include "scenarios/rollout.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+using sim::FaultKind;
+using sim::KeyedRandom;
+
+constexpr std::int64_t kChangesMax = 40;
+
+// A change of the members ends the time in which a cluster can go back.
+RunPlan draw_without_changes(std::uint64_t seed, sim::Profile profile) {
+  RunPlan plan = draw_members_only(seed, profile);
+  for (std::uint64_t attempt = 1; plan.cluster.newcomers != 0; ++attempt)
+    plan = draw_members_only(mix(seed, attempt), profile);
+  plan.world.seed = seed;
+  return plan;
+}
+
+// Half of the changes are restarts.  In the others the release is installed and the machine
+// crashes, so that the other release opens what the crash has left.
+void change_release(RunPlan& plan, Operation change, const KeyedRandom& key, Duration every) {
+  constexpr std::array kCrashes{FaultKind::kCrashLost,
+                                FaultKind::kCrashPrefix,
+                                FaultKind::kCrashTorn,
+                                FaultKind::kCrashSectors,
+                                FaultKind::kCrashStretched};
+  if (sim::chance(key.at("crash").draw(), 500'000)) {
+    change.arg = 0;
+    plan.faults.push_back({.kind = kCrashes[sim::below(key.at("kind").draw(), kCrashes.size())],
+                           .at = change.at,
+                           .duration = sim::uniform(key.at("down").draw(), every / 100, every),
+                           .target = change.node,
+                           .arg = sim::uniform(key.at("steps").draw(), 0, 3)});
+  }
+  plan.operations.push_back(change);
+}
+
+}  // namespace
+
+RunPlan draw_upgrades(std::string scenario, std::uint64_t seed, sim::Profile profile) {
+  RunPlan plan = draw_without_changes(seed, profile);
+  plan.scenario = std::move(scenario);
+  plan.cluster.store = StoreKind::kLevelDb;
+  const KeyedRandom key = KeyedRandom(seed).at("upgrades");
+  const auto nodes = static_cast<std::uint64_t>(plan.world.nodes);
+  std::vector<bool> upgraded(nodes);
+  const auto next_of = [&](std::uint64_t index, Duration at) {
+    upgraded[index] = !upgraded[index];
+    return Operation{.at = at,
+                     .node = sim::node_at(static_cast<unsigned>(index)),
+                     .kind = upgraded[index] ? OperationKind::kUpgrade : OperationKind::kDowngrade};
+  };
+
+  // Most clusters are founded by the earlier release, some by today's, and some by both.
+  constexpr std::array<std::int64_t, 5> kFoundersUpgradedPpm{0, 0, 0, 500'000, 1'000'000};
+  const std::int64_t share =
+      kFoundersUpgradedPpm[sim::below(key.at("founders").draw(), kFoundersUpgradedPpm.size())];
+  for (std::uint64_t index = 0; index < nodes; ++index) {
+    if (!sim::chance(key.at("founder").draw(index), share)) continue;
+    plan.operations.push_back(next_of(index, Duration()));
+    plan.operations.back().arg = 0;
+  }
+
+  // In turns, as the manual says, or in any order.  The last change leaves most clusters mixed, and
+  // so they must make progress when they are healed.
+  const bool in_turns = sim::chance(key.at("turns").draw(), 500'000);
+  const std::uint64_t first = sim::below(key.at("first").draw(), nodes);
+  const std::int64_t changes = sim::log_uniform(key.at("changes").draw(), 2, kChangesMax);
+  const Duration every = plan.world.length / changes;
+  for (std::int64_t i = 0; i < changes; ++i) {
+    const auto number = static_cast<std::uint64_t>(i);
+    const KeyedRandom one = key.at("change").at(number);
+    const std::uint64_t index =
+        in_turns ? (first + number) % nodes : sim::below(one.draw(0), nodes);
+    const Duration at = every * i + sim::uniform(one.draw(1), every / 10, every * 9 / 10);
+    change_release(plan, next_of(index, at), one, every);
+  }
+  std::ranges::stable_sort(plan.operations, {}, &Operation::at);
+  std::ranges::stable_sort(plan.faults, {}, &sim::Fault::at);
+  return plan;
+}
+
+RunPlan draw_without_upgrades(std::uint64_t seed, sim::Profile profile) {
+  RunPlan plan = draw_upgrades("today", seed, profile);
+  std::erase_if(plan.operations, changes_release);
+  return plan;
+}
+
+}  // namespace holdfast::scenarios

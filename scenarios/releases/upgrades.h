@@ -1,0 +1,19 @@
+#pragma once
+
+// Runs in which members go from an earlier release to today's code and back.
+
+#include <cstdint>
+#include <string>
+
+#include "scenarios/run_plan.h"
+
+namespace holdfast::scenarios {
+
+// A run of the swarm, on LevelDB and with members that stay the same, in which an operator changes
+// their releases one at a time.  `scenario` names one with an earlier release.
+RunPlan draw_upgrades(std::string scenario, std::uint64_t seed, sim::Profile profile);
+
+// The same run with today's code on every machine: what fails here is no incompatibility.
+RunPlan draw_without_upgrades(std::uint64_t seed, sim::Profile profile);
+
+}  // namespace holdfast::scenarios

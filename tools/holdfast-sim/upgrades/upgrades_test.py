@@ -1,0 +1,93 @@
+"""holdfast-upgrades with one earlier release: upgrades_test.py PROGRAM VERSION."""
+
+import json
+import pathlib
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+PROGRAM, VERSION = sys.argv[1:3]
+SEEDS = 200
+
+
+class Upgrades(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def play(self, *arguments, code=0, program=PROGRAM):
+        done = subprocess.run(
+            [program, *map(str, arguments)], cwd=self.folder, capture_output=True, text=True
+        )
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def test_mixed_clusters_keep_every_promise(self):
+        self.play("run", VERSION, "--seed", 1, "--seeds", SEEDS, "--json", "run.json")
+        totals = json.loads((self.folder / "run.json").read_text())["totals"]
+        self.assertEqual(totals["seeds"], SEEDS)
+        self.assertLess(totals["undecided"], SEEDS // 10)
+
+    def test_each_release_votes_on_a_directory_that_the_other_voted_on(self):
+        changes = set()
+        for seed in range(1, 20):
+            trace = self.play("replay", seed, "--scenario", VERSION, "--trace")
+            runs, voted = {}, {}
+            for node, event in re.findall(
+                r"(?m)^ *\S+s +(\d+)  (booted|accepted|noted|wiped)", trace
+            ):
+                if event == "accepted":
+                    changes.add((voted.get(node), runs[node]))
+                    voted[node] = runs[node]
+                elif event == "wiped":
+                    voted.pop(node, None)
+                else:
+                    runs[node] = VERSION if event == "noted" else "today"
+            if changes >= {(VERSION, "today"), ("today", VERSION)}:
+                return
+        self.fail(f"only {changes}")
+
+    def test_a_failure_replays_from_what_was_printed(self):
+        # The canary's bug is in today's members only.
+        flags = ("--set", "canary=1", "--failures", 1, "--no-shrink", "--json", "run.json")
+        told = self.play("run", VERSION, "--seed", 1, "--seeds", 1000, *flags, code=12)
+        failure = json.loads((self.folder / "run.json").read_text())["failures"][0]
+        self.assertIn(failure["replay"], told)
+        for arguments in (shlex.split(failure["replay"])[1:], ["replay", failure["file"]]):
+            self.assertIn(failure["violations"][0]["property"], self.play(*arguments, code=12))
+
+    def test_the_checker_exhausts_every_mixture(self):
+        def states(*flags):
+            told = self.play("explore", VERSION, *flags)
+            return [int(n.replace(",", "")) for n in re.findall(r"exhausted: (\S+) states", told)]
+
+        every = states()
+        self.assertEqual(len(every), 8)
+        [one_way] = states("--upgraded", "none", "--budget", "downgrade=0")
+        [neither] = states("--upgraded", "none", "--budget", "upgrade=0")
+        self.assertTrue(neither < one_way < every[0], (neither, one_way, every))
+
+    def test_bad_usage_is_refused(self):
+        for arguments, text in (
+            (("explore", "0.0.9"), "is not a release"),
+            (("explore", "--upgraded", "4"), "members from 1 to 3"),
+            (("explore", "--budget", "upgrade"), "needs a number"),
+            (("explore", "--budget", "change=1"), "cannot change"),
+            (("explore", "--links"), "has no value"),
+            (("run", VERSION, "--seed", 1, "--set", "store=memory"), "set store to leveldb"),
+        ):
+            with self.subTest(arguments):
+                self.assertIn(text, self.play(*arguments, code=2))
+
+    def test_a_missing_plug_in_names_its_commit(self):
+        (self.folder / "bin").mkdir()
+        alone = shutil.copy(PROGRAM, self.folder / "bin")
+        told = self.play("run", code=2, program=alone)
+        self.assertRegex(told, r"commit [0-9a-f]{7,}.*git fetch --unshallow")
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
