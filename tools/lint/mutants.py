@@ -32,6 +32,11 @@ class Mutant:
     flags: tuple
     test: tuple  # the program and its filter; empty: the simulator finds it
 
+    @property
+    def is_incompatibility(self) -> bool:
+        """Its scenario is a release: it shows only beside that one, in holdfast-upgrades."""
+        return self.scenario[:1].isdigit()
+
 
 def fields_of(text):
     """{field: value} of what stands above the diff; a line that begins with a blank goes on."""

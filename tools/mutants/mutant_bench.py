@@ -46,6 +46,8 @@ class Bench(SourceCopy):
 
     @staticmethod
     def target_of(mutant):
+        if mutant.is_incompatibility:
+            return ("bin/holdfast-upgrades",)
         return (f"test/{mutant.test[0]}",) if mutant.test else ()
 
 

@@ -4,7 +4,8 @@
 A mutant is a patch of a few lines in properties/mutants/, with a header that says what it breaks, where
 such a bug was seen, and which properties must catch it.  Each is built in a copy of the sources, hunted
 from seed 1 on, shrunk, replayed by the line that was printed, and exported as a regression, which must
-fail with the mutant and pass without.
+fail with the mutant and pass without.  One whose scenario is a release is hunted with holdfast-upgrades, and
+must do no harm while all members run today's code.
 
 exit codes: 0 every mutant was found as its header says; 1 some were not; 2 bad usage, or a patch that does
 not apply or build; 130 interrupted
@@ -29,6 +30,7 @@ from source_copy import Failed
 FIRST_SEED = 1
 SHRINK_BUDGET_S = 40
 FOUND_SOON_S = 60
+CONTROL_SEEDS = 50
 MISSING = {"members": None, "faults": None, "operations": None, "events": None}
 
 
@@ -130,6 +132,16 @@ def check_story(mutant, program, result):
     return None
 
 
+def check_harmless_alone(mutant, program, result):
+    """An incompatibility needs two releases; otherwise it is an ordinary bug.  What is wrong, or None."""
+    for first, count in ((result["seed"], 1), (FIRST_SEED, CONTROL_SEEDS)):
+        alone = play(program, "run", "today", "--seed", first, "--seeds", count, "--jobs", 1, "--no-shrink",
+                     cwd=WORK / mutant.name)
+        if alone.returncode != 0:
+            return f"it fails without the earlier release, too: run today --seed {first} --seeds {count}"
+    return None
+
+
 def run_test(bench, mutant):
     """A mutant that a test finds: it fails with the bug, and passes without."""
     program, name = bench.plant(mutant), mutant.test[1]
@@ -146,12 +158,16 @@ def run_test(bench, mutant):
     return result
 
 
-def check_regressions(program, results):
+def check_regressions(bench, chosen, results):
     """With the bugs taken out, every regression must pass."""
-    for name, result in sorted(results.items()):
+    programs = {}
+    for mutant in chosen:
+        name, result, target = mutant.name, results[mutant.name], bench.target_of(mutant)
         if result.get("problem") or result.get("regression_passes"):
             continue
-        replayed = play(program, "replay", result["regression"], cwd=WORK)
+        if target not in programs:
+            programs[target] = bench.without(mutant)
+        replayed = play(programs[target], "replay", result["regression"], cwd=WORK)
         result["regression_passes"] = replayed.returncode == 0
         if replayed.returncode != 0:
             result["problem"] = f"its regression fails without it, too (exit {replayed.returncode})"
@@ -248,6 +264,8 @@ def examine(bench, mutant, arguments):
         result = hunt(mutant, program, arguments)
         if not result.get("problem"):
             result["problem"] = check_story(mutant, program, result)
+        if not result.get("problem") and mutant.is_incompatibility:
+            result["problem"] = check_harmless_alone(mutant, program, result)
         return result
     except Failed as problem:
         return {"problem": str(problem)}
@@ -271,7 +289,7 @@ def hunt_all(bench, chosen, arguments):
         say(mutant.name, result)
         ledger.put(mutant.name, result)
     results = {m.name: ledger.found(m) for m in chosen}
-    check_regressions(bench.build(), results)
+    check_regressions(bench, chosen, results)
     for name, result in results.items():
         ledger.put(name, result)
     return results

@@ -310,7 +310,9 @@ def main():
     arguments = parse_arguments()
     if arguments.write and arguments.names:
         raise Failed("--write needs the results of all mutants: omit their names")
-    chosen = choose(arguments.names)
+    chosen = [m for m in choose(arguments.names) if not m.is_incompatibility]
+    if not chosen:
+        raise Failed("these mutants show only beside an earlier release; use ./dev mutants")
     known = {m.name for m in choose([])}
     if strangers := UNFIT.keys() - known:
         raise Failed(f"UNFIT names {', '.join(sorted(strangers))}, which is no mutant")
