@@ -9,6 +9,7 @@
 #include <utility>
 
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/http.hpp>
@@ -25,6 +26,9 @@ using asio::ip::tcp;
 using boost::system::error_code;
 
 class Port;
+
+// Between two questions for an answer that is not there yet.
+constexpr std::chrono::milliseconds kAskAgain(10);
 
 // What came is no request, and not only the end of a connection.
 bool is_nonsense(const error_code& error) {
@@ -53,7 +57,10 @@ std::string http_date() {
 // One connection; it lives as long as something of it is under way.
 class Exchange : public std::enable_shared_from_this<Exchange> {
  public:
-  Exchange(tcp::socket socket, Port& port) : stream_(std::move(socket)), port_(&port) {}
+  Exchange(tcp::socket socket, Port& port)
+      : stream_(std::move(socket)),
+        pause_(stream_.get_executor()),
+        port_(&port) {}
 
   void read();
 
@@ -61,6 +68,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   void close() {
     port_ = nullptr;
     stream_.close();
+    pause_.cancel();
   }
 
   // No request has begun to come.
@@ -68,10 +76,13 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
 
  private:
   void on_read(const error_code& error);
+  void await(HttpAnswer first, Instant since);
+  void write(HttpAnswer answer, bool keep_alive);
   void on_written(const error_code& error, bool keep_alive);
   void end();
 
   beast::tcp_stream stream_;
+  asio::steady_timer pause_;
   Port* port_;
   bool idle_ = true;
   beast::flat_buffer buffer_;
@@ -178,10 +189,30 @@ void Exchange::on_read(const error_code& error) {
   idle_ = false;
   const auto& request = parser_->get();
   const std::string_view target(request.target().data(), request.target().size());
-  if (!is_get) port_->refuse(stream_.socket(), "only GET and HEAD are supported");
-  HttpAnswer answer = is_get
-                          ? port_->answer(target.substr(0, target.find('?')))
-                          : HttpAnswer{.status = 405, .body = "only GET and HEAD are supported\n"};
+  if (!is_get) {
+    port_->refuse(stream_.socket(), "only GET and HEAD are supported");
+    return write({.status = 405, .body = "only GET and HEAD are supported\n"},
+                 request.keep_alive() && !has_body);
+  }
+  await(port_->answer(target.substr(0, target.find('?'))), monotonic_now());
+}
+
+void Exchange::await(HttpAnswer first, Instant since) {
+  if (port_ == nullptr) return;
+  const auto& request = parser_->get();
+  if (!first.instead) return write(std::move(first), request.keep_alive());
+  const std::string_view target(request.target().data(), request.target().size());
+  const std::size_t mark = target.find('?');
+  const std::string_view query = mark == std::string_view::npos ? "" : target.substr(mark + 1);
+  if (auto answer = first.instead(query, monotonic_now() - since))
+    return write(std::move(*answer), request.keep_alive());
+  pause_.expires_after(kAskAgain);
+  pause_.async_wait([self = shared_from_this(), first = std::move(first), since](
+                        const error_code&) mutable { self->await(std::move(first), since); });
+}
+
+void Exchange::write(HttpAnswer answer, bool keep_alive) {
+  const auto& request = parser_->get();
   response_ =
       http::response<http::string_body>(http::int_to_status(answer.status), request.version());
   response_.set(http::field::content_type, answer.content_type);
@@ -189,18 +220,18 @@ void Exchange::on_read(const error_code& error) {
   response_.set(http::field::cache_control, "no-store");
   // A page of one member shows what the others say.
   response_.set(http::field::access_control_allow_origin, "*");
-  if (!is_get) response_.set(http::field::allow, "GET, HEAD");
-  const bool keep = request.keep_alive() && !has_body;
-  response_.keep_alive(keep);
+  if (answer.status == 405) response_.set(http::field::allow, "GET, HEAD");
+  response_.keep_alive(keep_alive);
   response_.body() = std::move(answer.body);
   response_.prepare_payload();
   // The same header, and no body.
   if (request.method() == http::verb::head) response_.body().clear();
   stream_.expires_after(std::chrono::nanoseconds(port_->limits().patience.ns()));
-  http::async_write(
-      stream_, response_, [self = shared_from_this(), keep](const error_code& wrong, std::size_t) {
-        self->on_written(wrong, keep);
-      });
+  http::async_write(stream_,
+                    response_,
+                    [self = shared_from_this(), keep_alive](const error_code& wrong, std::size_t) {
+                      self->on_written(wrong, keep_alive);
+                    });
 }
 
 void Exchange::on_written(const error_code& error, bool keep_alive) {

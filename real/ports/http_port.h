@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -23,6 +24,10 @@ struct HttpAnswer {
   unsigned status = 200;
   std::string content_type = "text/plain; charset=utf-8";
   std::string body;
+  // If set, the port sends what this returns instead.  It asks at once, with the query of the
+  // request, and then every few milliseconds until there is an answer; so there must be one in
+  // time.
+  std::function<std::optional<HttpAnswer>(std::string_view query, Duration waited)> instead = {};
 };
 
 class HttpPort {

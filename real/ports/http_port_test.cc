@@ -22,6 +22,12 @@ class HttpPortTest : public ::testing::Test {
     auto opened = HttpPort::open(loop_, {"127.0.0.1", 0}, limits, [this](std::string_view path) {
       ++asked_;
       if (path == "/there") return HttpAnswer{.body = "it is\n"};
+      if (path == "/later") {
+        return HttpAnswer{.instead = [](std::string_view query, Duration waited) {
+          const HttpAnswer answer{.body = "at last: " + std::string(query) + "\n"};
+          return waited < Duration::milliseconds(30) ? std::nullopt : std::optional(answer);
+        }};
+      }
       return HttpAnswer{.status = 404, .body = "it is not\n"};
     });
     ASSERT_TRUE(opened.has_value()) << opened.error();
@@ -58,6 +64,14 @@ TEST_F(HttpPortTest, AnswersWhatThereIs) {
               ::testing::ContainsRegex("Date: [A-Z].., [0-3]. [A-Z].. 2... ..:..:.. GMT\r\n"));
   EXPECT_THAT(heard, HasSubstr("\r\n\r\nit is\n"));
   EXPECT_THAT(ask("GET /else HTTP/1.0\r\n\r\n"), StartsWith("HTTP/1.0 404 Not Found\r\n"));
+}
+
+TEST_F(HttpPortTest, AnAnswerMayComeLaterAndKnowsTheQuery) {
+  open();
+  const std::string heard =
+      ask("GET /later?x=1 HTTP/1.1\r\nHost: a\r\n\r\n"
+          "GET /there HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
+  EXPECT_THAT(heard, ::testing::ContainsRegex("at last: x=1\n.*it is\n"));
 }
 
 TEST_F(HttpPortTest, AHeadHasNoBody) {
