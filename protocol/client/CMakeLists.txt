@@ -12,8 +12,8 @@ set_source_files_properties(${base}.cc ${base}.h PROPERTIES COMPILE_OPTIONS -w)
 
 # The client protocol, and all that a client decides.
 holdfast_layer(calls
-  HEADERS append_queue.h cluster_client.h codec.h dialer.h health.h messages.h options.h outlook.h readers.h roles.h route.h successor.h survey.h write_call.h
-  SOURCES append_queue.cc cluster_client.cc codec.cc dialer.cc health.cc messages.cc outlook.cc readers.cc roles.cc route.cc successor.cc survey.cc write_call.cc
+  HEADERS append_queue.h cluster_client.h codec.h dialer.h health.h messages.h notices.h options.h outlook.h readers.h roles.h route.h successor.h survey.h write_call.h
+  SOURCES append_queue.cc cluster_client.cc codec.cc dialer.cc health.cc messages.cc notices.cc outlook.cc readers.cc roles.cc route.cc successor.cc survey.cc write_call.cc
           ${base}.cc ${base}.h
   DEPS model link
   LIBS protobuf::libprotobuf-lite)

@@ -4,16 +4,19 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/client/health.h"
+
 namespace holdfast::real {
 namespace {
 
 using Level = Outlook::Level;
 using Ids = std::vector<NodeId>;
 
-// Each member is in one of the first five.
+// Each member is in one of the first six.
 struct Groups {
   Ids voting;
   Ids down;
+  Ids starting;
   Ids stalled;
   Ids recovering;
   Ids empty;
@@ -24,9 +27,9 @@ struct Groups {
 
 Groups groups_of(std::span<const SeenMember> members) {
   Groups groups;
-  for (const auto& [id, status] : members) {
+  for (const auto& [id, status, is_starting] : members) {
     if (!status) {
-      groups.down.push_back(id);
+      (is_starting ? groups.starting : groups.down).push_back(id);
       continue;
     }
     if (status->disk && status->disk->silent != Duration()) {
@@ -59,7 +62,8 @@ std::string disks_are_full(const Ids& ids) {
                          : "the disks of " + named(ids) + " are nearly full";
 }
 
-constexpr const char* kMakeSpace = "Free space there, or run `holdfast truncate`.";
+constexpr const char* kMakeSpace =
+    "Free space there, or delete old entries for good with `holdfast truncate`.";
 
 // For the members that cast no votes.  Requires: there are some.
 std::string step_for_absent(const Groups& groups, bool has_quorum) {
@@ -70,6 +74,8 @@ std::string step_for_absent(const Groups& groups, bool has_quorum) {
   }
   if (!groups.stalled.empty())
     return "Check the disk and the kernel's log of " + named(groups.stalled) + ".";
+  if (!groups.starting.empty())
+    return "Wait for " + named(groups.starting) + " to finish starting, and stop no other member.";
   if (groups.voting.empty() && groups.recovering.empty()) {
     return "If this cluster is new, stop each member, run `holdfast init` there, and start it "
            "again. If it is not, its disks are lost: restore a backup.";
@@ -133,6 +139,26 @@ Outlook outlook_of(std::span<const SeenMember> members) {
   // That is how it was set up, and no news.
   if (votes == quorum) return {Level::kWell, "Appends work; any failure stops them.", ""};
   return {Level::kWell, "Appends work.", ""};
+}
+
+Outlook outlook_alone(const MemberStatus& own, std::size_t members) {
+  constexpr const char* kAsk = "Run `holdfast status`, which asks all members.";
+  if (own.status != Status::kVoting)
+    return {Level::kAtRisk, "This machine does not vote, and cannot tell if appends work.", kAsk};
+  if (own.refuses_appends)
+    return {Level::kRefused, "Appends are refused: " + disks_are_full({}) + ".", kMakeSpace};
+  if (!own.coordinator)
+    return {Level::kStopped, "Appends do not seem to work: no coordinator is known here.", kAsk};
+  const std::size_t reached = std::size_t{own.connected} + 1;
+  const std::string links = "this member reaches " + std::to_string(own.connected) + " of the " +
+                            std::to_string(members - 1) + " others.";
+  if (reached < members / 2 + 1)
+    return {Level::kStopped, "Appends do not seem to work: " + links, kAsk};
+  if (reached < members) return {Level::kAtRisk, "Appends seem to work, but " + links, kAsk};
+  if (const std::string trouble = own.disk ? trouble_of(*own.disk) : ""; !trouble.empty())
+    return {
+        Level::kAtRisk, "Appends may work, but this member is in trouble: " + trouble + ".", kAsk};
+  return {Level::kWell, "Appends seem to work.", ""};
 }
 
 }  // namespace holdfast::real

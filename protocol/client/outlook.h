@@ -2,6 +2,7 @@
 
 // The first thing an operator wants to know of a cluster: do appends work, and what is to be done?
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -16,6 +17,8 @@ struct SeenMember {
   NodeId id;
   // None: it does not answer.
   std::optional<MemberStatus> status;
+  // It runs, and says only that it is not ready yet.
+  bool is_starting = false;
 };
 
 struct Outlook {
@@ -37,5 +40,8 @@ std::string_view name_of(Outlook::Level level);
 
 // From all members.  It agrees with health_of() on whether a quorum votes and appends are refused.
 Outlook outlook_of(std::span<const SeenMember> members);
+
+// What one machine of a cluster with so many members can tell without asking the others.
+Outlook outlook_alone(const MemberStatus& own, std::size_t members);
 
 }  // namespace holdfast::real

@@ -5,12 +5,22 @@
 namespace holdfast::real {
 namespace {
 
-std::uint64_t first_unlearned(const MemberStatus& status) {
-  return std::max(status.begin.value, status.learned ? status.learned->next().value : 0);
+constexpr std::size_t kListenersMax = 100;
+constexpr Duration kListenersTime = Duration::seconds(2);
+constexpr Duration kListenerTime = Duration::seconds(1);
+constexpr std::int64_t kNsPerMs = 1'000'000;
+
+Position first_unlearned(Position begin, std::optional<Position> learned) {
+  return std::max(begin, learned ? learned->next() : Position{});
+}
+
+std::uint64_t lag_of(const Survey& found, Position begin, std::optional<Position> learned) {
+  return found.next.value - std::min(found.next, first_unlearned(begin, learned)).value;
 }
 
 std::string change_text(const ListOfMembers& list) {
-  if (list.goal.empty()) return "";
+  if (list.goal.empty())
+    return list.waits_for.empty() ? "" : "A change of the members waits: " + list.waits_for + ".";
   std::string goal;
   for (const ListedClient& member : list.goal) {
     goal += goal.empty() ? "" : ", ";
@@ -20,23 +30,102 @@ std::string change_text(const ListOfMembers& list) {
          (list.waits_for.empty() ? "" : ": " + list.waits_for) + ".";
 }
 
+Survey::Row ask(ClusterClient& client, const ClientOptions::Member& member, Duration patience) {
+  const Instant asked = client.dialer().now();
+  Survey::Row row{member, client.status(member.id, patience)};
+  if (!row.status || row.status->clock_ms == 0) return row;
+  const std::int64_t half_ms = (client.dialer().now() - asked).ns() / 2 / kNsPerMs;
+  // Far beyond any date, and far from an overflow.
+  const auto shown =
+      static_cast<std::int64_t>(std::min(row.status->clock_ms, std::uint64_t{1} << 56));
+  row.clock = {.offset_ms = shown - asked.ns() / kNsPerMs - half_ms, .doubt_ms = half_ms + 1};
+  return row;
+}
+
+// Finds the listeners, from the members down.
+class Descent {
+ public:
+  Descent(ClusterClient& client, Survey& found, Duration patience)
+      : client_(client),
+        found_(found),
+        deadline_(client.dialer().now() + std::min(patience, kListenersTime)) {}
+
+  void run() {
+    for (const Survey::Row& row : found_.rows) {
+      // Release 0.1.0 has no listeners, and does not know the question.
+      if (!row.status || !row.status->disk || !has_time()) continue;
+      if (const auto branch = client_.listeners(row.member.address, kListenerTime))
+        descend(*branch, "member " + std::to_string(int{row.member.id.value}), 1);
+    }
+  }
+
+ private:
+  bool has_time() {
+    const bool has = client_.dialer().now() < deadline_ && found_.listeners.size() < kListenersMax;
+    found_.has_more_listeners |= !has && !found_.listeners.empty();
+    return has;
+  }
+
+  void descend(const Branch& above, const std::string& name, std::uint32_t depth) {
+    for (const Branch::Fed& fed : above.listeners) {
+      // One that moves while it is looked at may be met twice.
+      if (std::ranges::count(found_.listeners, fed.address, &Survey::Listener::address) != 0)
+        continue;
+      if (!has_time()) return;
+      const auto at = Address::parse(fed.client_address);
+      const ClientResult<Branch> branch =
+          at ? client_.listeners(*at, kListenerTime)
+             : tl::unexpected(Failed{.kind = ErrorKind::kUnreachable,
+                                     .text = "it does not say where clients reach it"});
+      if (branch && branch->votes) continue;
+      const std::uint64_t lag = branch ? lag_of(found_, found_.begin, branch->learned) : 0;
+      found_.listeners.push_back({fed.address, name, depth, branch, lag});
+      if (branch) descend(*branch, fed.address, depth + 1);
+    }
+  }
+
+  ClusterClient& client_;
+  Survey& found_;
+  const Instant deadline_;
+};
+
 }  // namespace
 
 Survey survey(ClusterClient& client, Duration patience) {
   Survey found;
   if (const auto list = client.members(patience)) found.change = change_text(*list);
-  std::vector<SeenMember> seen;
-  std::uint64_t furthest = 0;
   for (const auto& member : std::vector(client.options().members)) {
-    const auto status = client.status(member.id, patience);
-    found.rows.push_back({member, status});
-    seen.push_back({member.id, status ? std::optional(*status) : std::nullopt});
-    if (status) furthest = std::max(furthest, first_unlearned(*status));
+    const auto& status = found.rows.emplace_back(ask(client, member, patience)).status;
+    if (!status) continue;
+    found.begin = std::max(found.begin, status->begin);
+    found.next = std::max(found.next, first_unlearned(status->begin, status->learned));
   }
-  for (Survey::Row& row : found.rows)
-    if (row.status) row.lag = furthest - first_unlearned(*row.status);
+  std::vector<SeenMember> seen;
+  for (Survey::Row& row : found.rows) {
+    const auto lag = [&] {
+      return row.status ? lag_of(found, row.status->begin, row.status->learned) : 0;
+    };
+    // It may only have been asked before the others.
+    if (lag() > kFarBehind) row = ask(client, row.member, patience);
+    row.lag = lag();
+    // Only the coordinator knows what a change waits for.
+    if (row.status && row.status->role == MemberRole::kCoordinator && row.status->disk) {
+      if (const auto list = client.members(row.member.id, patience))
+        found.change = change_text(*list);
+    }
+    seen.push_back({.id = row.member.id,
+                    .status = row.status ? std::optional(*row.status) : std::nullopt,
+                    .is_starting = !row.status && row.status.error().kind == ErrorKind::kNotReady});
+  }
   found.outlook = outlook_of(seen);
+  Descent(client, found, patience).run();
   return found;
+}
+
+std::uint64_t percent_learned(const Survey& found, std::uint64_t lag) {
+  const std::uint64_t all = found.next.value - found.begin.value;
+  if (lag == 0) return 100;
+  return lag >= all ? 0 : 100 * (all - lag) / all;
 }
 
 }  // namespace holdfast::real

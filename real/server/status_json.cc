@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "protocol/client/notices.h"
+
 namespace holdfast::real {
 namespace {
 
@@ -34,12 +36,16 @@ ordered_json status_json(const MemberStatus& status) {
           {"uptime_ms", status.uptime.ns() / 1'000'000},
           {"waits_for", status.waits_for},
           {"refuses_appends", status.refuses_appends},
-          {"disk", disk_json(status.disk)}};
+          {"disk", disk_json(status.disk)},
+          {"version", version_of(status)},
+          {"certificate_expires",
+           status.certificate_expires ? ordered_json(*status.certificate_expires) : nullptr},
+          {"clock_ms", status.clock_ms != 0 ? ordered_json(status.clock_ms) : nullptr}};
 }
 
 namespace {
 
-ordered_json row_json(const Survey::Row& row) {
+ordered_json row_json(const Survey& found, const Survey::Row& row) {
   ordered_json out = {{"member", row.member.id.value},
                       {"client_address", row.member.address.text()},
                       {"reachable", row.status.has_value()}};
@@ -50,6 +56,28 @@ ordered_json row_json(const Survey::Row& row) {
   }
   out.update(status_json(*row.status));
   out["lag"] = row.lag;
+  out["percent_learned"] = percent_learned(found, row.lag);
+  return out;
+}
+
+ordered_json listener_json(const Survey& found, const Survey::Listener& listener) {
+  ordered_json out = {{"address", listener.address},
+                      {"upstream", listener.upstream},
+                      {"depth", listener.depth},
+                      {"reachable", listener.branch.has_value()},
+                      {"trouble", trouble_of(found, listener)}};
+  if (!listener.branch) return out;
+  out["lag"] = listener.lag;
+  out["percent_learned"] = percent_learned(found, listener.lag);
+  out["age_ms"] = listener.branch->age.ns() / 1'000'000;
+  return out;
+}
+
+ordered_json notices_json(const Survey& found) {
+  ordered_json out = ordered_json::array();
+  for (const Notice& notice : notices_of(found))
+    out.push_back(
+        {{"topic", notice.topic}, {"text", notice.text}, {"next_step", notice.next_step}});
   return out;
 }
 
@@ -63,14 +91,23 @@ ordered_json survey_json(const Survey& found, const std::string& cluster) {
                       {"answer", outlook.answer},
                       {"next_step", outlook.next_step},
                       {"level", name_of(outlook.level)},
+                      {"notices", notices_json(found)},
                       {"change", found.change},
                       {"cluster", cluster},
                       {"quorum_votes", outlook.level != Outlook::Level::kStopped},
                       {"appends_refused", refused},
-                      {"members", ordered_json::array()}};
+                      {"members", ordered_json::array()},
+                      {"listeners", ordered_json::array()},
+                      {"has_more_listeners", found.has_more_listeners}};
   for (const Survey::Row& row : found.rows)
-    out["members"].push_back(row_json(row));
+    out["members"].push_back(row_json(found, row));
+  for (const Survey::Listener& listener : found.listeners)
+    out["listeners"].push_back(listener_json(found, listener));
   return out;
+}
+
+std::string json_text(const ordered_json& json, int indent) {
+  return json.dump(indent, ' ', false, ordered_json::error_handler_t::replace) + "\n";
 }
 
 std::string_view role_name(MemberRole role) {

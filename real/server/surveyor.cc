@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "real/wire/monotonic.h"
-#include "real/wire/tls_care.h"
 
 namespace holdfast::real {
 namespace {
@@ -14,24 +13,18 @@ namespace {
 constexpr Duration kPatience = Duration::seconds(1);
 // However many look, the others are asked at most so often.
 constexpr std::chrono::milliseconds kPause(500);
+// And so much longer for each listener.
+constexpr std::chrono::milliseconds kPausePerListener(10);
 // After so long without a look, the connections are closed.
 constexpr std::chrono::seconds kIdle(10);
 // An older survey says nothing about the present.
 constexpr Duration kAgeMax = Duration::seconds(15);
 
-// The others would refuse, and log, every attempt with a certificate that is no client's.
+// With a member that is silent, there is still time to ask another one for the list of members.
 tl::expected<ClientOptions, std::string> options_of(const Config& config) {
-  if (config.tls && config.tls->client_authority != config.tls->files.authority) {
-    TlsFiles as_client = config.tls->files;
-    as_client.authority = config.tls->client_authority;
-    const auto tls = Tls::load(as_client);
-    if (!tls || !why_members_refuse(**tls).empty()) {
-      return tl::unexpected<std::string>(
-          "its certificate is not a client's; append the members' authority to the file "
-          "tls.client_authority on all members");
-    }
-  }
-  return config.client_options();
+  auto options = config.client_options();
+  if (options) options->silence = kPatience / 2;
+  return options;
 }
 
 }  // namespace
@@ -87,7 +80,8 @@ void Surveyor::work() {
     lock.lock();
     latest_ = std::move(found);
     made_ = monotonic_now();
-    changed_.wait_for(lock, kPause, [this] { return is_over_; });
+    const auto listeners = static_cast<int>(latest_ ? latest_->listeners.size() : 0);
+    changed_.wait_for(lock, kPause + listeners * kPausePerListener, [this] { return is_over_; });
   }
 }
 

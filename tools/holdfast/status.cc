@@ -4,6 +4,8 @@
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
+#include <map>
+#include <vector>
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -11,6 +13,7 @@
 #include <unistd.h>
 
 #include "protocol/client/health.h"
+#include "protocol/client/notices.h"
 #include "protocol/client/survey.h"
 #include "protocol/link/units.h"
 
@@ -30,13 +33,10 @@ using real::Survey;
 using Level = real::Outlook::Level;
 using Row = Survey::Row;
 
-std::string uptime_text(Duration uptime) {
-  const std::int64_t seconds = uptime.ns() / 1'000'000'000;
-  if (seconds < 120) return fmt::format("{} s", seconds);
-  if (seconds < 7200) return fmt::format("{} min", seconds / 60);
-  return seconds < 172'800 ? fmt::format("{} h", seconds / 3600)
-                           : fmt::format("{} d", seconds / 86'400);
-}
+// When each member last answered.
+using LastSeen = std::map<NodeId, std::time_t>;
+
+constexpr std::size_t kColumns = 80;
 
 std::string coloured(const std::string& text, Level level) {
   const char* const refusal = std::getenv("NO_COLOR");
@@ -45,53 +45,141 @@ std::string coloured(const std::string& text, Level level) {
   return fmt::format("\033[1;{}m{}\033[0m", colour, text);
 }
 
-std::string notes_of(const Row& row) {
+std::string notes_of(const Row& row, const LastSeen& seen) {
   const std::string member = fmt::format("member {}: ", row.member.id.value);
-  if (!row.status) return wrapped(member, row.status.error().text, 2);
+  if (!row.status) {
+    const auto last = seen.find(row.member.id);
+    const std::string since =
+        last == seen.end() ? "" : fmt::format("; last seen {:%T} UTC", fmt::gmtime(last->second));
+    return wrapped(member, row.status.error().text + since, 2);
+  }
   const MemberStatus& status = *row.status;
   const std::string trouble = status.disk ? real::trouble_of(*status.disk) : "";
   return (status.waits_for.empty() ? "" : wrapped(member, status.waits_for, 2)) +
          (trouble.empty() ? "" : wrapped(member, trouble, 2));
 }
 
-std::string text_of(const Survey& found, const std::string& cluster) {
-  constexpr const char* kFormat = "{:<7}{:<11}{:<12}{:>8}{:>11}{:>8}  {}\n";
+struct Column {
+  // The heading, and a cell for each member.
+  std::vector<std::string> cells;
+  bool is_number = false;
+};
+
+using Table = std::vector<Column>;
+
+std::string lines_of(const Table& table) {
+  std::vector<std::string> lines(table.front().cells.size());
+  for (const Column& column : table) {
+    const std::size_t width = std::ranges::max(column.cells, {}, &std::string::size).size();
+    for (std::size_t i = 0; i < lines.size(); ++i) {
+      lines[i] += column.is_number ? fmt::format("{:>{}}  ", column.cells[i], width)
+                                   : fmt::format("{:<{}}  ", column.cells[i], width);
+    }
+  }
+  std::string text;
+  for (const std::string& line : lines)
+    text += line.substr(0, line.find_last_not_of(' ') + 1) + '\n';
+  return text;
+}
+
+Column column_of(const Survey& found, const char* heading, std::string (*cell)(const Row&)) {
+  Column column{{heading}};
+  for (const Row& row : found.rows)
+    column.cells.push_back(cell(row));
+  return column;
+}
+
+// "-" for the members that do not answer.
+Column answers_of(const Survey& found, const char* heading, std::string (*cell)(const Row&)) {
+  Column column{{heading}};
+  for (const Row& row : found.rows)
+    column.cells.push_back(row.status ? cell(row) : "-");
+  return column;
+}
+
+Column numbers(Column column) {
+  column.is_number = true;
+  return column;
+}
+
+std::string state_of(const Row& row) {
+  if (row.status) return std::string(real::status_name(row.status->status));
+  return row.status.error().kind == real::ErrorKind::kNotReady ? "not ready" : "no answer";
+}
+
+std::string disk_of(const Row& row) {
+  return row.status->disk ? real::size_text(row.status->disk->free_bytes) : "-";
+}
+
+std::string certificate_of(const Row& row) {
+  const auto left = real::certificate_seconds_left(*row.status);
+  if (!left) return "-";
+  return *left < 0 ? "expired" : real::seconds_text(*left) + " left";
+}
+
+// One table, or two if that is too wide.
+std::string tables_of(const Survey& found) {
+  const Column ids = column_of(
+      found, "member", [](const Row& row) { return std::to_string(int{row.member.id.value}); });
+  Table state{
+      ids,
+      column_of(found, "status", state_of),
+      answers_of(found,
+                 "role",
+                 [](const Row& row) { return std::string(real::role_name(row.status->role)); }),
+      numbers(answers_of(found, "lag", [](const Row& row) { return std::to_string(row.lag); })),
+      numbers(answers_of(found, "disk free", disk_of)),
+      numbers(answers_of(found, "up", [](const Row& row) {
+        return real::seconds_text(row.status->uptime.ns() / 1'000'000'000);
+      }))};
+  Table setup{ids, answers_of(found, "version", [](const Row& row) {
+                return real::version_of(*row.status);
+              })};
+  if (std::ranges::any_of(
+          found.rows, [](const Row& row) { return row.status && row.status->certificate_expires; }))
+    setup.push_back(answers_of(found, "certificate", certificate_of));
+  setup.push_back(
+      column_of(found, "address", [](const Row& row) { return row.member.address.text(); }));
+  Table both = state;
+  both.insert(both.end(), setup.begin() + 1, setup.end());
+  const std::string wide = lines_of(both);
+  bool fits = true;
+  for (std::size_t at = 0; at < wide.size(); at = wide.find('\n', at) + 1)
+    fits &= wide.find('\n', at) - at <= kColumns;
+  return fits ? wide : lines_of(state) + '\n' + lines_of(setup);
+}
+
+std::string summary_of(const Survey& found, const std::string& cluster) {
+  std::string text;
+  if (found.begin < found.next) {
+    text = fmt::format(
+        "{} log of {} has the positions {} to {}. ",
+        found.outlook.level == Level::kStopped ? "As far as is known without a quorum, the" : "The",
+        cluster,
+        found.begin.value,
+        found.next.value - 1);
+  }
+  if (const std::size_t count = found.listeners.size(); count > 0) {
+    text += fmt::format("{}{} {} the log without a vote; see `holdfast listeners`.",
+                        found.has_more_listeners ? "At least " : "",
+                        count,
+                        count == 1 ? "listener learns" : "listeners learn");
+  }
+  return text.empty() ? "" : wrapped("", text, 0);
+}
+
+std::string text_of(const Survey& found, const std::string& cluster, const LastSeen& seen) {
   std::string text = coloured(wrapped("", found.outlook.answer, 0), found.outlook.level);
   if (!found.outlook.next_step.empty()) text += wrapped("", found.outlook.next_step, 0);
-  if (!found.change.empty()) text += wrapped("", found.change, 0);
-  text +=
-      '\n' + fmt::format(kFormat, "member", "status", "role", "lag", "disk free", "up", "address");
+  for (const real::Notice& notice : real::notices_of(found)) {
+    text += '\n' + coloured(wrapped("", notice.text, 0), Level::kAtRisk) +
+            wrapped("", notice.next_step, 0);
+  }
   std::string notes;
-  // Of the member that knows most.
-  const MemberStatus* best = nullptr;
-  for (const Row& row : found.rows) {
-    const int id = row.member.id.value;
-    const std::string address = row.member.address.text();
-    notes += notes_of(row);
-    if (!row.status) {
-      text += fmt::format(kFormat, id, "no answer", "-", "-", "-", "-", address);
-      continue;
-    }
-    const MemberStatus& status = *row.status;
-    text += fmt::format(kFormat,
-                        id,
-                        real::status_name(status.status),
-                        real::role_name(status.role),
-                        row.lag,
-                        status.disk ? real::size_text(status.disk->free_bytes) : "-",
-                        uptime_text(status.uptime),
-                        address);
-    if (row.lag == 0 && status.learned) best = &status;
-  }
-  if (best != nullptr) {
-    notes += wrapped("",
-                     fmt::format("The log of {} has the positions {} to {}.",
-                                 cluster,
-                                 best->begin.value,
-                                 best->learned->value),
-                     0);
-  }
-  return text + (notes.empty() ? "" : "\n") + notes;
+  for (const Row& row : found.rows)
+    notes += notes_of(row, seen);
+  notes += summary_of(found, cluster);
+  return text + '\n' + tables_of(found) + (notes.empty() ? "" : "\n") + notes;
 }
 
 }  // namespace
@@ -101,7 +189,7 @@ int show_status(const Call& call, bool json) {
   const Survey found = survey(client, call.patience);
   const std::string& cluster = call.config.cluster_name;
   const std::string text =
-      json ? survey_json(found, cluster).dump(2) + "\n" : text_of(found, cluster);
+      json ? real::json_text(survey_json(found, cluster), 2) : text_of(found, cluster, {});
   std::fwrite(text.data(), 1, text.size(), stdout);
   if (found.outlook.level == Level::kStopped) return static_cast<int>(ExitCode::kNoAnswer);
   return static_cast<int>(found.outlook.level == Level::kRefused ? ExitCode::kRefused
@@ -112,13 +200,16 @@ int watch_status(const Call& call, bool json, Output& output) {
   real::Client client(call.client);
   const std::string& cluster = call.config.cluster_name;
   const char* const fresh = ::isatty(STDOUT_FILENO) == 1 ? "\033[H\033[2J" : "";
+  LastSeen seen;
   while (true) {
     const Survey found = survey(client, call.patience);
+    for (const Row& row : found.rows)
+      if (row.status) seen[row.member.id] = std::time(nullptr);
     // With the time, so that a screen that stands still does not pass for a healthy cluster.
-    const std::string text = json ? survey_json(found, cluster).dump() + "\n"
+    const std::string text = json ? real::json_text(survey_json(found, cluster))
                                   : fmt::format("{}{}As of {:%T} UTC.\n\n",
                                                 fresh,
-                                                text_of(found, cluster),
+                                                text_of(found, cluster, seen),
                                                 fmt::gmtime(std::time(nullptr)));
     std::fwrite(text.data(), 1, text.size(), stdout);
     if (!output.flush()) return static_cast<int>(ExitCode::kDone);

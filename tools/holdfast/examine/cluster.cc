@@ -1,16 +1,20 @@
 #include <algorithm>
-#include <optional>
+#include <chrono>
 #include <set>
+#include <string_view>
 
 #include <fmt/format.h>
 #include <netdb.h>
 #include <netinet/in.h>
 
 #include "protocol/client/health.h"
+#include "protocol/client/notices.h"
 #include "protocol/client/survey.h"
 
 #include "real/wire/monotonic.h"
+#include "real/wire/tls_care.h"
 
+#include "tools/common/build.h"
 #include "tools/holdfast/examine/findings.h"
 
 namespace holdfast::tools {
@@ -20,8 +24,6 @@ using real::Survey;
 using enum Finding::Level;
 
 constexpr Duration kSlowLookUp = Duration::seconds(1);
-// Members are asked one after the other, so under load each seems a little behind the next.
-constexpr std::uint64_t kLagMax = 100'000;
 
 bool is_loopback(const addrinfo& found) {
   if (found.ai_family == AF_INET6)
@@ -67,35 +69,80 @@ void examine_member(const Survey::Row& row, std::size_t answering, Findings& fin
   const auto add = [&](Finding::Level level, const std::string& text, std::string step) {
     findings.push_back({level, "members", fmt::format("member {}: {}", id, text), std::move(step)});
   };
+  if (!row.status && row.status.error().kind == real::ErrorKind::kNotReady)
+    return add(kWarning, row.status.error().text, "Look again in a minute.");
   if (!row.status) return add(kProblem, row.status.error().text, "Read its log, and start it.");
   const real::MemberStatus& status = *row.status;
   if (!status.waits_for.empty()) add(kWarning, status.waits_for, "Look again in a minute.");
   if (const std::string trouble = status.disk ? real::trouble_of(*status.disk) : "";
       !trouble.empty())
     add(kProblem, trouble, "Run `holdfast doctor` on that machine.");
+  if (real::certificate_seconds_left(status).value_or(0) < 0)
+    add(kProblem, "accepts no new connections", "Replace its certificate, which has expired.");
   if (status.connected + 1 < answering) {
     add(kWarning,
         fmt::format(
             "is connected to {} of the {} others that answer", status.connected, answering - 1),
         "Its log says why (member_unreachable): look for a firewall, or a wrong certificate.");
   }
-  if (row.lag > kLagMax)
-    add(kWarning,
-        fmt::format("is {} positions behind", row.lag),
-        "Replace no other disk until it has caught up.");
 }
 
-// Members of release 0.1.0 are known by not reporting their disk.
-std::optional<Finding> examine_versions(const Survey& found) {
-  std::string old;
+bool has_topic(const std::vector<real::Notice>& notices, std::string_view topic) {
+  return std::ranges::count(notices, topic, &real::Notice::topic) != 0;
+}
+
+// Requires: those that answer run the same one.
+Finding examine_version(const std::string& theirs) {
+  const std::string text = "the members that answer run " + theirs;
+  if (theirs == version()) return {kFine, "versions", text + ", like this program"};
+  return {kWarning,
+          "versions",
+          text + ", and this program is " + version(),
+          "Upgrade the older side; until then some commands may be refused."};
+}
+
+// This machine's clock against that of a member.
+Finding examine_own_clock(const Survey::Row& middle) {
+  using std::chrono::milliseconds;
+  const auto shown = std::chrono::system_clock::now().time_since_epoch() / milliseconds(1);
+  const real::ClockReading own{.offset_ms = shown - real::monotonic_now().ns() / 1'000'000};
+  const std::string difference = real::difference_of(own, *middle.clock);
+  const int id = middle.member.id.value;
+  if (difference.empty()) return {kFine, "clock", fmt::format("agrees with that of member {}", id)};
+  return {kWarning,
+          "clock",
+          fmt::format("this machine's is {} that of member {}", difference, id),
+          "Run a time service on both, such as systemd-timesyncd or chrony."};
+}
+
+// Versions, clocks and certificates of all members, and whatever else `status` remarks on.
+void compare_members(const Survey& found, Findings& findings) {
+  const std::vector<real::Notice> notices = real::notices_of(found);
+  for (const real::Notice& notice : notices)
+    findings.push_back({kWarning, notice.topic, notice.text, notice.next_step});
+  const real::MemberStatus* any = nullptr;
+  // The one whose certificate expires first.
+  const real::MemberStatus* first = nullptr;
   for (const Survey::Row& row : found.rows) {
-    if (row.status && !row.status->disk) old += fmt::format(" {}", row.member.id.value);
+    if (!row.status) continue;
+    any = &*row.status;
+    if (any->certificate_expires &&
+        (first == nullptr || any->certificate_expires < first->certificate_expires))
+      first = any;
   }
-  if (old.empty()) return std::nullopt;
-  return Finding{kWarning,
-                 "versions",
-                 "release 0.1.0 runs on these members:" + old,
-                 "Upgrade them one at a time; until then the members cannot be changed."};
+  if (any != nullptr && !has_topic(notices, "versions"))
+    findings.push_back(examine_version(real::version_of(*any)));
+  if (const Survey::Row* const middle = real::middle_clock(found)) {
+    findings.push_back(examine_own_clock(*middle));
+    if (!has_topic(notices, "clock"))
+      findings.push_back({kFine, "clock", "those of the members that answer agree"});
+  }
+  if (first != nullptr && !has_topic(notices, "certificate")) {
+    findings.push_back({kFine,
+                        "certificate",
+                        "those of the members that answer are valid until " +
+                            real::date_text(*first->certificate_expires) + " or later"});
+  }
 }
 
 bool lists_same_members(const real::Config& config, const Survey& found) {
@@ -115,11 +162,8 @@ void examine_answers(const real::Config& config, const Survey& found, Findings& 
       std::ranges::count_if(found.rows, [](const auto& row) { return !!row.status; });
   for (const Survey::Row& row : found.rows)
     examine_member(row, static_cast<std::size_t>(answering), findings);
-  if (const auto versions = examine_versions(found)) findings.push_back(*versions);
-  if (!found.change.empty()) {
-    findings.push_back(
-        {kWarning, "members", found.change, "Wait, or run `holdfast member cancel`."});
-  } else if (found.rows.size() % 2 == 0) {
+  compare_members(found, findings);
+  if (found.change.empty() && found.rows.size() % 2 == 0) {
     findings.push_back(
         {kWarning,
          "members",

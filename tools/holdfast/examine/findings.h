@@ -31,7 +31,7 @@ using Findings = std::vector<Finding>;
 // without a name a few dozen times, and changes nothing.
 Findings examine_machine(const real::Config& config);
 
-// Names, and what the members say.
+// Names, and what the members say: also their versions, clocks and certificates.
 Findings examine_cluster(const real::Config& config, Duration patience);
 
 }  // namespace holdfast::tools

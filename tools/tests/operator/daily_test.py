@@ -130,6 +130,11 @@ def first_cluster(folder):
                 "doctor finds nothing",
                 None,
             )
+        compared = " ".join(holdfast("doctor", config=here, code=None).stdout.split())
+        for words in ("like this program", "that answer agree", "that answer are valid until"):
+            check(words in compared, f"doctor compares the members: '{words}' in {compared}")
+        shown = holdfast("status", config=here)
+        check(shown.stdout.count(" d left") == 3, "status has the certificates", result=shown)
         (here / "orders.key").chmod(0o644)
         check("orders.key" in findings(here)["permissions"], "a key that all can read")
         members[3].kill()

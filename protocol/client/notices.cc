@@ -1,0 +1,158 @@
+#include "protocol/client/notices.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <map>
+
+namespace holdfast::real {
+namespace {
+
+using Notices = std::vector<Notice>;
+
+constexpr std::int64_t kDay = 86'400;
+constexpr std::int64_t kRenewalTime = 30 * kDay;
+constexpr std::int64_t kClocksApartMs = 2000;
+constexpr Duration kOldNews = Duration::seconds(10);
+// Further ones are only counted.
+constexpr std::size_t kListenersNamed = 3;
+
+std::string id_of(const Survey::Row& row) {
+  return std::to_string(int{row.member.id.value});
+}
+
+std::string behind_text(const Survey& found, std::uint64_t lag) {
+  return "is " + std::to_string(lag) + (lag == 1 ? " position" : " positions") +
+         " behind (it has " + std::to_string(percent_learned(found, lag)) + "% of the log)";
+}
+
+void note_lags(const Survey& found, Notices& notices) {
+  for (const Survey::Row& row : found.rows) {
+    if (!row.status) continue;
+    const bool recovers = row.status->status == Status::kRecovering && row.lag > 0;
+    const bool follows = row.status->status == Status::kVoting && row.lag > kFarBehind;
+    if (!recovers && !follows) continue;
+    notices.push_back({"members",
+                       "Member " + id_of(row) + (recovers ? " recovers, and " : " ") +
+                           behind_text(found, row.lag) + ".",
+                       "It catches up by itself; replace no other disk until then."});
+  }
+}
+
+void note_listeners(const Survey& found, Notices& notices) {
+  std::size_t troubled = 0;
+  for (const Survey::Listener& listener : found.listeners) {
+    const std::string trouble = trouble_of(found, listener);
+    if (trouble.empty() || ++troubled > kListenersNamed) continue;
+    notices.push_back({"listeners",
+                       "Listener " + listener.address + " " + trouble + ".",
+                       listener.branch
+                           ? "Its readers wait or see old entries. If this lasts, check its disk "
+                             "and its link to " +
+                                 listener.upstream + "."
+                           : "Check that it runs, and that its client_address can be reached."});
+  }
+  if (troubled <= kListenersNamed) return;
+  notices.push_back({"listeners",
+                     std::to_string(troubled) + " listeners in all are behind or do not answer.",
+                     "Run `holdfast listeners`."});
+}
+
+void note_certificates(const Survey& found, Notices& notices) {
+  for (const Survey::Row& row : found.rows) {
+    const auto left = row.status ? certificate_seconds_left(*row.status) : std::nullopt;
+    if (!left || *left >= kRenewalTime) continue;
+    notices.push_back({"certificate",
+                       "The certificate of member " + id_of(row) +
+                           (*left < 0 ? " expired " + seconds_text(-*left) + " ago."
+                                      : " expires in " + seconds_text(*left) + "."),
+                       "Replace it, and send that member SIGHUP."});
+  }
+}
+
+void note_versions(const Survey& found, Notices& notices) {
+  std::map<std::string, std::string> members;
+  for (const Survey::Row& row : found.rows) {
+    if (!row.status) continue;
+    std::string& ids = members[version_of(*row.status)];
+    ids += (ids.empty() ? "" : ", ") + id_of(row);
+  }
+  if (members.size() < 2) return;
+  std::string list;
+  for (const auto& [version, ids] : members)
+    list += (list.empty() ? "" : "; ") + version + " on " + ids;
+  notices.push_back({"versions",
+                     "The members run different versions: " + list + ".",
+                     "Upgrade the rest, one at a time."});
+}
+
+void note_clocks(const Survey& found, Notices& notices) {
+  const Survey::Row* const middle = middle_clock(found);
+  for (const Survey::Row& row : found.rows) {
+    const std::string difference = row.clock ? difference_of(*row.clock, *middle->clock) : "";
+    if (difference.empty()) continue;
+    notices.push_back({"clock",
+                       "The clock of member " + id_of(row) + " is " + difference +
+                           " that of member " + id_of(*middle) + ".",
+                       "Run a time service on both: the times of entries, retention by age and "
+                       "certificates depend on it."});
+  }
+}
+
+}  // namespace
+
+Notices notices_of(const Survey& found) {
+  Notices notices;
+  if (!found.change.empty()) {
+    notices.push_back({"change",
+                       found.change,
+                       "It goes on once it can. To give it up, stop the command that waits for it "
+                       "and run `holdfast member cancel`."});
+  }
+  note_lags(found, notices);
+  note_certificates(found, notices);
+  note_listeners(found, notices);
+  note_clocks(found, notices);
+  note_versions(found, notices);
+  return notices;
+}
+
+std::string version_of(const MemberStatus& status) {
+  return status.version.empty() ? "0.1.0" : status.version;
+}
+
+std::optional<std::int64_t> certificate_seconds_left(const MemberStatus& status) {
+  if (!status.certificate_expires || status.clock_ms == 0) return std::nullopt;
+  return std::max<std::int64_t>(*status.certificate_expires, 0) -
+         static_cast<std::int64_t>(status.clock_ms / 1000);
+}
+
+std::string trouble_of(const Survey& found, const Survey::Listener& listener) {
+  if (!listener.branch) return "does not answer: " + listener.branch.error().text;
+  if (listener.lag > kFarBehind) return behind_text(found, listener.lag);
+  if (listener.branch->upstream && listener.branch->age > kOldNews)
+    return "has had no news for " + seconds_text(listener.branch->age.ns() / 1'000'000'000);
+  return "";
+}
+
+std::string difference_of(const ClockReading& one, const ClockReading& other) {
+  const std::int64_t ahead_ms = one.offset_ms - other.offset_ms;
+  if (std::abs(ahead_ms) - one.doubt_ms - other.doubt_ms < kClocksApartMs) return "";
+  return seconds_text(std::abs(ahead_ms) / 1000) + (ahead_ms > 0 ? " ahead of" : " behind");
+}
+
+const Survey::Row* middle_clock(const Survey& found) {
+  std::vector<const Survey::Row*> rows;
+  for (const Survey::Row& row : found.rows)
+    if (row.clock) rows.push_back(&row);
+  std::ranges::stable_sort(rows, {}, [](const Survey::Row* row) { return row->clock->offset_ms; });
+  return rows.empty() ? nullptr : rows[(rows.size() - 1) / 2];
+}
+
+std::string seconds_text(std::int64_t seconds) {
+  if (seconds < 120) return std::to_string(seconds) + " s";
+  if (seconds < 7200) return std::to_string(seconds / 60) + " min";
+  return seconds < 2 * kDay ? std::to_string(seconds / 3600) + " h"
+                            : std::to_string(seconds / kDay) + " d";
+}
+
+}  // namespace holdfast::real
