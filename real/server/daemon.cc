@@ -25,6 +25,7 @@
 #include "real/member/member.h"
 #include "real/record/flight_record.h"
 #include "real/server/http_pages.h"
+#include "real/server/lookout.h"
 #include "real/server/metrics.h"
 #include "real/server/watchdog.h"
 #include "real/service/client_port.h"
@@ -409,6 +410,7 @@ class Daemon {
   ClientPort client_port_;
   Surveyor surveyor_;
   HttpPages pages_;
+  Lookout lookout_{member_, service_, journal_, surveyor_, pages_};
   RefusalLog http_refusals_{member_.loop(), journal_, "http"};
   std::unique_ptr<HttpPort> http_port_;
   std::unique_ptr<ClientDoor> door_;

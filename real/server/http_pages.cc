@@ -1,11 +1,13 @@
 #include "real/server/http_pages.h"
 
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "protocol/client/health.h"
+#include "protocol/client/notices.h"
 
 #include "real/server/status_json.h"
 #include "real/server/status_page.h"
@@ -16,6 +18,31 @@ namespace {
 using nlohmann::ordered_json;
 
 constexpr std::string_view kPaths = "/, /metrics, /healthz, /readyz, /status.json, /cluster.json";
+
+// A page waits for a new survey if the last one is older.
+constexpr Duration kFresh = Duration::seconds(2);
+// How long it waits.  /status.json is polled by programs that expect it at once.
+constexpr Duration kStatusPatience = Duration::milliseconds(250);
+constexpr Duration kClusterPatience = Duration::seconds(4);
+// Beyond this age, what the member knows itself is the better answer.
+constexpr Duration kStale = Duration::seconds(5);
+
+std::int64_t ms_of(Duration time) {
+  return time.ns() / 1'000'000;
+}
+
+bool is_verbose(std::string_view query) {
+  const std::string all = fmt::format("&{}&", query);
+  return all.find("&verbose&") != std::string::npos || all.find("&verbose=") != std::string::npos;
+}
+
+ordered_json events_json(const Chronicle* chronicle) {
+  ordered_json all = ordered_json::array();
+  if (chronicle == nullptr) return all;
+  for (const Chronicle::Event& event : chronicle->events())
+    all.push_back({{"time_ms", event.time_ms}, {"text", event.text}});
+  return all;
+}
 
 // Null: the members stay as they are.
 ordered_json change_json(const ListOfMembers& list) {
@@ -31,7 +58,7 @@ ordered_json learns_json(const Branch& branch) {
   if (branch.votes || (!branch.upstream && branch.waits_for.empty())) return nullptr;
   return {{"upstream", branch.upstream ? ordered_json(*branch.upstream) : ordered_json(nullptr)},
           {"depth", branch.depth},
-          {"age_ms", branch.age.ns() / 1'000'000},
+          {"age_ms", ms_of(branch.age)},
           {"waits_for", branch.waits_for}};
 }
 
@@ -66,15 +93,50 @@ HttpAnswer HttpPages::answer(std::string_view path) const {
   }
   // Whoever gets an answer at all knows that the loop turns.
   if (path == "/healthz") return {.body = "ok\n"};
-  if (path == "/readyz") return ready();
-  if (path == "/status.json") {
-    return {.content_type = "application/json", .body = status_json()};
+  if (path == "/readyz") {
+    HttpAnswer plain = ready();
+    // A probe causes no question to the others.
+    plain.instead = [this](std::string_view query, Duration waited) -> std::optional<HttpAnswer> {
+      if (!is_verbose(query)) return ready();
+      return when_asked(&HttpPages::ready_in_words, kClusterPatience, waited);
+    };
+    return plain;
   }
-  if (path == "/cluster.json") return cluster_json();
+  if (path == "/status.json") return awaiting(&HttpPages::status_json, kStatusPatience);
+  if (path == "/cluster.json") return awaiting(&HttpPages::cluster_json, kClusterPatience);
   if (path == "/") {
     return {.content_type = "text/html; charset=utf-8", .body = std::string(kStatusPage)};
   }
   return {.status = 404, .body = fmt::format("page not found; try {}\n", kPaths)};
+}
+
+HttpPages::Asked HttpPages::ask_others() const {
+  if (!sources_.survey) return tl::unexpected<std::string>("it is not set up to");
+  Asked asked = sources_.survey();
+  if (asked && asked->age > kStale) return tl::unexpected(std::string());
+  return asked;
+}
+
+// None: it is worth waiting longer.
+std::optional<HttpAnswer> HttpPages::when_asked(Page page,
+                                                Duration patience,
+                                                Duration waited) const {
+  const Asked asked = ask_others();
+  const bool is_final = asked ? asked->age <= kFresh : !asked.error().empty();
+  if (!is_final && waited < patience) return std::nullopt;
+  return (this->*page)(asked);
+}
+
+HttpAnswer HttpPages::awaiting(Page page, Duration patience) const {
+  if (auto now = when_asked(page, patience, Duration())) return std::move(*now);
+  return {.instead = [=, this](std::string_view, Duration waited) {
+    return when_asked(page, patience, waited);
+  }};
+}
+
+Outlook HttpPages::outlook(const Asked& asked) const {
+  if (asked) return asked->survey.outlook;
+  return outlook_alone(sources_.status(), sources_.members().members.size());
 }
 
 HttpAnswer HttpPages::ready() const {
@@ -83,30 +145,44 @@ HttpAnswer HttpPages::ready() const {
   return {.status = 503, .body = why + "\n"};
 }
 
-HttpAnswer HttpPages::cluster_json() const {
-  const auto found =
-      sources_.survey ? sources_.survey() : tl::unexpected<std::string>("it is not set up to");
-  if (!found && found.error().empty())
-    return {.status = 503, .body = "the members are being asked; try again in a second\n"};
-  if (!found)
-    return {.status = 502, .body = "this member cannot ask the others: " + found.error() + "\n"};
-  ordered_json out = survey_json(found->survey, config_.cluster_name);
-  out["age_ms"] = found->age.ns() / 1'000'000;
-  // What another machine has said need not be UTF-8.
-  return {.content_type = "application/json",
-          .body = out.dump(-1, ' ', false, ordered_json::error_handler_t::replace) + "\n"};
+HttpAnswer HttpPages::ready_in_words(const Asked& asked) const {
+  const Outlook found = outlook(asked);
+  std::string text = found.answer + "\n" + (found.next_step.empty() ? "" : found.next_step + "\n");
+  for (const Notice& notice : asked ? notices_of(asked->survey) : std::vector<Notice>())
+    text += notice.text + " " + notice.next_step + "\n";
+  const HttpAnswer plain = ready();
+  text +=
+      plain.status == 200 ? "This machine is ready.\n" : "This machine is not ready: " + plain.body;
+  return {.status = plain.status, .body = std::move(text)};
 }
 
-std::string HttpPages::status_json() const {
+HttpAnswer HttpPages::cluster_json(const Asked& asked) const {
+  if (!asked && asked.error().empty())
+    return {.status = 503, .body = "the members are being asked; try again in a second\n"};
+  if (!asked)
+    return {.status = 502, .body = "this member cannot ask the others: " + asked.error() + "\n"};
+  ordered_json out = survey_json(asked->survey, config_.cluster_name);
+  out["age_ms"] = ms_of(asked->age);
+  return {.content_type = "application/json", .body = json_text(out)};
+}
+
+HttpAnswer HttpPages::status_json(const Asked& asked) const {
   const MemberStatus status = sources_.status();
   const ListOfMembers list = sources_.members();
   ordered_json members = ordered_json::array();
   for (const ListedClient& member : list.members) {
+    const auto seen = chronicle_ == nullptr ? std::nullopt : chronicle_->last_seen_ms(member.id);
     members.push_back({{"member", member.id.value},
                        {"client_address", member.client_address},
-                       {"http_address", http_address_of(member)}});
+                       {"http_address", http_address_of(member)},
+                       {"last_seen_ms", seen ? ordered_json(*seen) : nullptr}});
   }
+  const Outlook found = outlook(asked);
   ordered_json out{{"schema", "holdfast/member/1"},
+                   {"answer", found.answer},
+                   {"next_step", found.next_step},
+                   {"level", name_of(found.level)},
+                   {"others_asked", asked.has_value()},
                    {"cluster", config_.cluster_name},
                    {"member", status.member.value}};
   out.update(real::status_json(status));
@@ -116,7 +192,8 @@ std::string HttpPages::status_json() const {
   const Branch branch = sources_.branch();
   out["learns_from"] = learns_json(branch);
   out["listeners"] = listeners_json(branch);
-  return out.dump() + "\n";
+  out["events"] = events_json(chronicle_);
+  return {.content_type = "application/json", .body = json_text(out)};
 }
 
 }  // namespace holdfast::real

@@ -4,6 +4,7 @@
 // page for people.
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -13,6 +14,7 @@
 
 #include "real/config/config.h"
 #include "real/ports/http_port.h"
+#include "real/server/chronicle.h"
 #include "real/server/surveyor.h"
 
 namespace holdfast::real {
@@ -31,16 +33,30 @@ class HttpPages {
   // `config` outlives it, and has a `self`.
   HttpPages(const Config& config, Sources sources);
 
+  // What the answer holds is valid for as long as this object lives.
   HttpAnswer answer(std::string_view path) const;
 
+  // Where /status.json has its events from; null: there are none.
+  void show(const Chronicle* chronicle) { chronicle_ = chronicle; }
+
  private:
+  // What the others said, or why there is nothing: empty if they are still being asked.
+  using Asked = tl::expected<AgedSurvey, std::string>;
+  using Page = HttpAnswer (HttpPages::*)(const Asked&) const;
+
+  Asked ask_others() const;
+  std::optional<HttpAnswer> when_asked(Page page, Duration patience, Duration waited) const;
+  HttpAnswer awaiting(Page page, Duration patience) const;
+  Outlook outlook(const Asked& asked) const;
   HttpAnswer ready() const;
-  std::string status_json() const;
-  HttpAnswer cluster_json() const;
+  HttpAnswer ready_in_words(const Asked& asked) const;
+  HttpAnswer status_json(const Asked& asked) const;
+  HttpAnswer cluster_json(const Asked& asked) const;
   nlohmann::ordered_json http_address_of(const ListedClient& listed) const;
 
   const Config& config_;
   Sources sources_;
+  const Chronicle* chronicle_ = nullptr;
 };
 
 }  // namespace holdfast::real

@@ -92,6 +92,67 @@ TEST_F(HttpPagesTest, those_that_learn_from_it_are_listed) {
   EXPECT_TRUE(json["listeners"][1]["http_address"].is_null());
 }
 
+// The same member, which can ask the others.
+class AskingPagesTest : public HttpPagesTest {
+ protected:
+  // As the port asks; none: it would go on waiting.
+  std::optional<HttpAnswer> get(std::string_view path, std::string_view query, Duration waited) {
+    const HttpAnswer first = asking_.answer(path);
+    return first.instead ? first.instead(query, waited) : first;
+  }
+
+  void others_answered(Duration ago) {
+    Survey found;
+    found.outlook = {Outlook::Level::kAtRisk, "Appends work, just.", "Start member 2."};
+    asked_ = AgedSurvey{found, ago};
+  }
+
+  int looks_ = 0;
+  tl::expected<AgedSurvey, std::string> asked_ = tl::unexpected(std::string());
+  HttpPages asking_{config_,
+                    {.status = [this] { return status_; },
+                     .members = [this] { return members_; },
+                     .branch = [this] { return branch_; },
+                     .metrics = [] { return ""; },
+                     .survey =
+                         [this] {
+                           ++looks_;
+                           return asked_;
+                         }}};
+};
+
+TEST_F(AskingPagesTest, ProbesAskNobody) {
+  EXPECT_EQ(get("/readyz", "", {})->body, "ready\n");
+  EXPECT_EQ(get("/readyz", "unverbose", {})->body, "ready\n");
+  EXPECT_EQ(get("/healthz", "verbose", {})->body, "ok\n");
+  EXPECT_EQ(get("/metrics", "", {})->status, 200u);
+  EXPECT_EQ(looks_, 0);
+}
+
+TEST_F(AskingPagesTest, VerboseReadinessBeginsWithTheAnswerAndKeepsTheStatus) {
+  EXPECT_FALSE(get("/readyz", "verbose", {}));
+  others_answered({});
+  EXPECT_EQ(get("/readyz", "verbose", {})->body,
+            "Appends work, just.\nStart member 2.\nThis machine is ready.\n");
+  status_.coordinator.reset();
+  const auto unready = get("/readyz", "a=b&verbose=1", {});
+  EXPECT_EQ(unready->status, 503u);
+  EXPECT_THAT(unready->body, HasSubstr("\nThis machine is not ready: no coordinator is known"));
+}
+
+TEST_F(AskingPagesTest, StatusWaitsBrieflyForTheOthersAndNeverGivesAnOldAnswer) {
+  status_.connected = 1;
+  others_answered(Duration::seconds(10));
+  EXPECT_FALSE(get("/status.json", "", {}));
+  auto json = nlohmann::json::parse(get("/status.json", "", Duration::milliseconds(250))->body);
+  EXPECT_EQ(json["answer"], "Appends seem to work.");
+  EXPECT_EQ(json["others_asked"], false);
+  others_answered({});
+  json = nlohmann::json::parse(get("/status.json", "", {})->body);
+  EXPECT_EQ(json["answer"], "Appends work, just.");
+  EXPECT_EQ(json["others_asked"], true);
+}
+
 TEST_F(HttpPagesTest, OtherPathsAreNamed) {
   EXPECT_EQ(pages_.answer("/metrics").body, "m 1\n");
   EXPECT_THAT(pages_.answer("/").body, HasSubstr("<!doctype html>"));

@@ -1,0 +1,58 @@
+#include "real/server/progress_log.h"
+
+#include <string>
+
+namespace holdfast::real {
+namespace {
+
+constexpr Duration kFirstLine = Duration::seconds(2);
+constexpr Duration kNextLine = Duration::seconds(5);
+// While it makes no progress.
+constexpr Duration kSameLine = Duration::seconds(60);
+// Without a fetch for so long, what follows is another catch-up.
+constexpr Duration kLull = Duration::seconds(3);
+constexpr Duration kAskAgain = Duration::seconds(60);
+
+}  // namespace
+
+void ProgressLog::note(const Moment& moment) {
+  const bool fetches = std::exchange(fetches_, moment.fetches) != moment.fetches;
+  if (!said_ && !moment.recovers_to && !(fetches && moment.now >= asks_again_)) {
+    if (moment.now - busy_ > kLull) since_.reset();
+    return;
+  }
+  busy_ = moment.now;
+  if (!since_) since_ = moment.now;
+  if (moment.now - *since_ < kFirstLine) return;
+  const std::optional<Position> goal = moment.recovers_to ? moment.recovers_to : ask_();
+  if (!goal) return;
+  if (moment.next >= *goal) return end(moment);
+  if (said_ && moment.now - *said_ < (moment.next == said_at_ ? kSameLine : kNextLine)) return;
+  say(moment, *goal);
+}
+
+void ProgressLog::say(const Moment& moment, Position goal) {
+  said_ = moment.now;
+  said_at_ = moment.next;
+  const std::uint64_t learned = moment.next.value - moment.begin.value;
+  const std::uint64_t all = goal.value - moment.begin.value;
+  journal_.say(Level::kInfo,
+               "catching_up",
+               {{"learned", std::to_string(learned)},
+                {"of", std::to_string(all)},
+                {"percent", std::to_string(100 * learned / all)},
+                {"recovers", moment.recovers_to ? "yes" : "no"}});
+}
+
+void ProgressLog::end(const Moment& moment) {
+  if (said_) {
+    const std::int64_t seconds = (moment.now - *since_).ns() / 1'000'000'000;
+    journal_.say(Level::kInfo, "caught_up", {{"took", std::to_string(seconds) + "s"}});
+  }
+  said_.reset();
+  since_.reset();
+  // Under load a listener never stops fetching, and there may be hundreds of them.
+  asks_again_ = moment.listens ? Instant::never() : moment.now + kAskAgain;
+}
+
+}  // namespace holdfast::real
