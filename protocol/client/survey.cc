@@ -18,16 +18,31 @@ std::uint64_t lag_of(const Survey& found, Position begin, std::optional<Position
   return found.next.value - std::min(found.next, first_unlearned(begin, learned)).value;
 }
 
+// What the change waits for, with members under their ids: the views show other addresses of them.
+std::string obstacle_of(const ListOfMembers& list) {
+  std::string text = " " + list.waits_for + " ";
+  for (const ListedClient& member : list.members) {
+    for (const char* const after : {" ", ","}) {
+      const std::string word = " " + member.address + after;
+      const std::size_t at = member.address.empty() ? std::string::npos : text.find(word);
+      if (at == std::string::npos) continue;
+      text.replace(at, word.size(), " member " + std::to_string(int{member.id.value}) + after);
+    }
+  }
+  return text.substr(1, text.size() - 2);
+}
+
 std::string change_text(const ListOfMembers& list) {
   if (list.goal.empty())
-    return list.waits_for.empty() ? "" : "A change of the members waits: " + list.waits_for + ".";
+    return list.waits_for.empty() ? ""
+                                  : "A change of the members waits: " + obstacle_of(list) + ".";
   std::string goal;
   for (const ListedClient& member : list.goal) {
     goal += goal.empty() ? "" : ", ";
     goal += member.id == NodeId{} ? member.address : std::to_string(int{member.id.value});
   }
   return "The members are changing to " + goal +
-         (list.waits_for.empty() ? "" : ": " + list.waits_for) + ".";
+         (list.waits_for.empty() ? "" : ", but that waits: " + obstacle_of(list)) + ".";
 }
 
 Survey::Row ask(ClusterClient& client, const ClientOptions::Member& member, Duration patience) {

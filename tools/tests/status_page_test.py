@@ -306,7 +306,7 @@ def change_under_way(cluster, operator):
         return "changing" in json.loads(cluster.call("status", "--json").stdout)["change"]
 
     operator.until(has_begun, "the change begins")
-    waits = "The members are changing to .*: the next list would have no quorum"
+    waits = f"The members are changing to .*, but that waits: .* not voting: member {down}"
     operator.finds("Appends work; one more failure stops them.", "at_risk", notice=waits)
     operator.reads("events", "A change of the members began.")
     operator.photographs("6-change-under-way")
