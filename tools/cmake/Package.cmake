@@ -76,7 +76,8 @@ holdfast_pkg_config(member "a member of the replicated log holdfast, inside a pr
   LAYERS ${member_layers} REQUIRES "holdfast-client = ${PROJECT_VERSION}" protobuf-lite fmt LIBS -lleveldb -lboost_context)
 
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/examples/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libholdfast-dev/examples COMPONENT dev)
-install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libholdfast-dev RENAME copyright COMPONENT dev)
+install(FILES ${from}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libholdfast-dev COMPONENT dev)
+install(FILES ${from}/lintian-overrides-dev DESTINATION ${CMAKE_INSTALL_DATADIR}/lintian/overrides RENAME libholdfast-dev COMPONENT dev)
 
 # --- the Debian packages holdfast and libholdfast-dev
 set(CPACK_GENERATOR DEB)
