@@ -52,8 +52,15 @@ void run_wipe(Theatre& theatre, const Command& command) {
                                        .target = node,
                                        .group = {},
                                        .arg = 0}};
+    const auto wipes = [&] { return stage.world().counters().injected_of(sim::FaultKind::kWipe); };
+    const std::uint64_t before = wipes();
     stage.world().schedule(faults);
     stage.run(kBootTime * 2);
+    if (wipes() == before) {
+      throw ScriptError(name_of(node) +
+                        " keeps its disk: too few others vote for the log to survive the loss; let "
+                        "them recover first, or add profile=beyond to the cluster");
+    }
   }
 }
 

@@ -111,6 +111,7 @@ TEST(ScriptTest, WhatMakesNoSenseIsRefusedByLine) {
   EXPECT_THAT(error_of("cluster nodes=999\n----\n"), HasSubstr("cluster nodes=999"));
   EXPECT_THAT(error_of("cluster speed=9\n----\n"), HasSubstr("unknown option"));
   EXPECT_THAT(error_of("cluster\ncrash n1\nelect n1\n----\n"), HasSubstr("n1 is down"));
+  EXPECT_THAT(error_of("cluster\ncrash n1\nwipe n2 n3\n----\n"), HasSubstr("n3 keeps its disk"));
   EXPECT_THAT(error_of("cluster\nhold n1 -> n2 letters\n----\n"),
               HasSubstr("not a kind of message"));
   EXPECT_THAT(error_of("cluster\nread n1 from=1\n----\n"), HasSubstr("read needs to=NUMBER"));
