@@ -78,9 +78,8 @@ class Cluster::Member final : public Process {
                     ports_.random,
                     ports_.tracer,
                     &lines_},
-              front_ports_
-                  ? store_with_ballast(files, std::bind_front(&Cluster::make_store, &cluster, id))
-                  : cluster.make_store(id, files),
+              front_ports_ ? store_with_ballast(files, std::bind_front(&Member::make_store, this))
+                           : make_store(files),
               {.ready = [this] { on_ready(); },
                .stopped = [this](const StoreError&) { cluster_.world_->end_process(id_); },
                .elected = [this](std::uint64_t) { on_term(true); },
@@ -129,7 +128,22 @@ class Cluster::Member final : public Process {
 
   Application& application() { return application_; }
 
+  // What its store left out when it was opened.
+  std::string store_notes() const {
+    std::string text;
+    if (cluster_.options_.store != StoreKind::kLevelDb) return text;
+    for (const std::string& note : static_cast<const storage::LevelDbStore*>(store_)->notes())
+      text += (text.empty() ? "" : "; ") + note;
+    return text;
+  }
+
  private:
+  std::shared_ptr<ReplicaStore> make_store(Files& files) {
+    auto store = cluster_.make_store(id_, files);
+    store_ = store.get();
+    return store;
+  }
+
   void on_ready() {
     cluster_.on_ready(id_);
     if (host_) host_->ready();
@@ -190,6 +204,8 @@ class Cluster::Member final : public Process {
   Ports ports_;
   EagerDisk eager_disk_;
   sim::FrameLines lines_;
+  // The node owns it.
+  const ReplicaStore* store_ = nullptr;
   Node node_;
   Application application_;
   const std::unique_ptr<Front> front_;
@@ -509,7 +525,17 @@ void Cluster::on_event(const sim::TraceEvent& event) {
     note_status(event.node, *event.words.begin());
   }
   if (options_.newcomers != 0) note_list(event);
-  if (watcher_ != nullptr) watcher_->on_event(event);
+  const Member* const opened =
+      event.kind == EventKind::kRestored ? machine(event.node).member : nullptr;
+  if (watcher_ != nullptr && opened != nullptr) {
+    // For people: no judge and no fingerprint depends on it.
+    const std::string notes = opened->store_notes();
+    sim::TraceEvent told = event;
+    told.bytes = notes;
+    watcher_->on_event(told);
+  } else if (watcher_ != nullptr) {
+    watcher_->on_event(event);
+  }
   if (guests_ != nullptr) guests_->on_event(event);
   if (!beyond_promise_.empty()) return;
   panel_.on_event({.seq = event.sequence,

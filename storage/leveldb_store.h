@@ -54,6 +54,9 @@ class LevelDbStore : public ReplicaStore {
   // its log, which is how Database tells it from damage.
   StoreResult<std::size_t> erase_below(Position bound, std::size_t records_max) override;
 
+  // What open() left out as unfinished writes, a sentence each.  Requires: it has succeeded.
+  const std::vector<std::string>& notes() const { return database_->notes(); }
+
  private:
   struct Erasing;
 

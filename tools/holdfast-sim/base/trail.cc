@@ -4,6 +4,8 @@
 
 #include "protocol/env/hash.h"
 
+#include "protocol/events.h"
+
 #include "tools/holdfast-sim/base/event_text.h"
 #include "tools/holdfast-sim/base/text.h"
 
@@ -14,7 +16,9 @@ char byte_of(const sim::TraceEvent& event) {
   std::uint64_t hash = mix(static_cast<std::uint64_t>(event.kind), event.node.value);
   for (const std::uint64_t word : event.words)
     hash = mix(hash, word);
-  return static_cast<char>(mix(hash, hash_bytes(event.bytes)) & 0xff);
+  // What a store says of its files is for people, and may be worded anew.
+  const std::string_view bytes = event.kind == EventKind::kRestored ? "" : event.bytes;
+  return static_cast<char>(mix(hash, hash_bytes(bytes)) & 0xff);
 }
 
 }  // namespace
