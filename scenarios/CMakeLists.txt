@@ -1,9 +1,9 @@
 holdfast_layer(scenarios
-  HEADERS application.h catalog.h client_events.h client_stories.h cluster.h cluster_options.h conditions.h crowd.h disk_stories.h eager_disk.h elector_stories.h listener_stories.h member_stories.h mesos_stories.h
+  HEADERS application.h catalog.h client_events.h client_stories.h close_calls.h cluster.h cluster_options.h conditions.h crowd.h disk_stories.h eager_disk.h elector_stories.h listener_stories.h member_stories.h mesos_stories.h
           front.h guest.h member_dial.h older_copies.h operations.h
           plan_file.h plan_items.h rare_stories.h recovery_stories.h rollout.h run.h run_plan.h shrink.h stranger.h stream_dialer.h
           wanted_members.h wipes.h
-  SOURCES application.cc catalog.cc client_stories.cc cluster.cc cluster_clients.cc cluster_options.cc conditions.cc crowd.cc disk_stories.cc elector_stories.cc listener_stories.cc member_stories.cc mesos_stories.cc older_copies.cc operations.cc
+  SOURCES application.cc catalog.cc client_stories.cc close_calls.cc cluster.cc cluster_clients.cc cluster_options.cc conditions.cc crowd.cc disk_stories.cc elector_stories.cc listener_stories.cc member_stories.cc mesos_stories.cc older_copies.cc operations.cc
           front.cc guest.cc member_dial.cc plan_file.cc plan_items.cc rare_stories.cc recovery_stories.cc rollout.cc run.cc run_plan.cc shrink.cc stranger.cc stream_dialer.cc wipes.cc
   DEPS env fiber model codec protocol calls service storage sim properties)
 
@@ -42,7 +42,7 @@ holdfast_test(mesos_directory_test
   LIBS leveldb::leveldb nlohmann_json::nlohmann_json)
 
 holdfast_test(elector_stories_test SOURCES elector_stories_test.cc DEPS scenarios)
-holdfast_test(rare_stories_test SOURCES rare_stories_test.cc DEPS scenarios)
+holdfast_test(rare_stories_test SOURCES close_calls_test.cc rare_stories_test.cc DEPS scenarios)
 holdfast_test(standby_test SOURCES standby_test.cc DEPS scenarios)
 holdfast_test(member_stories_test SOURCES member_stories_test.cc DEPS scenarios)
 holdfast_test(client_stories_test SOURCES client_stories_test.cc mesh_test.cc DEPS scenarios)

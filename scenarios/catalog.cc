@@ -7,6 +7,7 @@
 #include "sim/schedule.h"
 
 #include "scenarios/client_stories.h"
+#include "scenarios/close_calls.h"
 #include "scenarios/disk_stories.h"
 #include "scenarios/elector_stories.h"
 #include "scenarios/listener_stories.h"
@@ -326,7 +327,7 @@ constexpr std::array kOfChanges{Point::kListLearned,
 constexpr std::array kOfOldCopies{Point::kStaleDirectory};
 constexpr std::array kOfTruncation{Point::kStepDownTruncated};
 
-constexpr std::array<Scenario, 42> kScenarios{{
+constexpr std::array<Scenario, 45> kScenarios{{
     {"swarm", "everything drawn from the seed", draw_swarm},
     {"wipes",
      "short runs, dense in lost disks and recoveries, for a million seeds",
@@ -412,6 +413,15 @@ constexpr std::array<Scenario, 42> kScenarios{{
     {"first_start",
      "empty members initialise a log through staggered boots, crashes and lost messages",
      draw_first_start},
+    {"first_start_lost_disk",
+     "disks are lost during a first start, before every member has been up",
+     draw_first_start_lost_disk},
+    {"last_witness",
+     "members recover while the only other holder of an entry is cut off, then elect without it",
+     draw_last_witness},
+    {"late_fill",
+     "the notice that a position was filled arrives after the log was truncated past it",
+     draw_late_fill},
     {"recovery_all_disks", "every disk is lost: nobody makes up a log", draw_recovery_all_disks},
     {"wipe_hour",
      "one of five members loses its disk every minute, for an hour",

@@ -364,6 +364,10 @@ std::vector<NodeId> Cluster::with_role(sim::Role role) {
 // It takes a quorum of others that vote to bring a member back, in every list that may still be
 // gone by.  What the next one is, is open while it is written.
 bool Cluster::may_wipe(NodeId id) {
+  // A first start takes every founder: until each has been up, no disk may hold anything.
+  const auto never_up = [&](NodeId each) { return panel_.facts().replica(each).restores == 0; };
+  const bool from_nothing = options_.auto_initialise == AutoInitialise::kOn;
+  if (from_nothing && std::ranges::any_of(ids_of(lists_.at(0).members), never_up)) return true;
   const sim::NodeSet others = voting_ - sim::NodeSet::of(id);
   return std::ranges::all_of(lists_in_use(), [&](const List& list) {
     if (!list.members.contains(id)) return true;
