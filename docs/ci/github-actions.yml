@@ -41,6 +41,9 @@ jobs:
         id: packages
         run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git sudo
       - uses: actions/checkout@v4
+        with:
+          # The commit before; that of a pull request's merge is its base.
+          fetch-depth: 2
       - name: Build
         id: build
         run: ./dev build
@@ -56,7 +59,10 @@ jobs:
           find ci/capsules -name '*.plan' -exec cp -t past {} +
           find holdfast-failures -name '*.plan' ! -name '*.small.plan' -exec cp -t past {} +
           touch ci/quarantine.txt
-          "$SIM" run "$SCENARIO" --commit ci --seeds 1000 --budget 10m --shrink --first past --quarantine ci/quarantine.txt \
+          # A first commit has none before it.
+          git -c safe.directory="$PWD" diff --name-only HEAD^ HEAD > changed.txt || : > changed.txt
+          "$SIM" run "$SCENARIO" --commit ci --seeds 1000 --budget 10m --shrink --changed changed.txt \
+            --first past --quarantine ci/quarantine.txt \
             --junit "holdfast-$SCENARIO.xml" --json "holdfast-$SCENARIO.json" --summary-markdown "$GITHUB_STEP_SUMMARY"
       - name: Failures for later runs of this branch
         # actions/cache would keep nothing of a job that failed.

@@ -150,6 +150,22 @@ void add_shrink_wish(CLI::App& run, RunCommand& command) {
       ->type_name("T");
 }
 
+void add_steering(CLI::App& run, RunCommand& command) {
+  CLI::Option* toward =
+      run.add_option("--toward",
+                     command.toward,
+                     "after the first seeds, play of each 16 only the one whose settings have most "
+                     "often led to this point, or to those of this source file; may be repeated")
+          ->type_name("FILE|POINT")
+          ->allow_extra_args(false);
+  run.add_option("--changed",
+                 command.changed,
+                 "steer a fifth of the seeds to the files that this file lists, one on a line, as "
+                 "git diff --name-only does")
+      ->type_name("FILE")
+      ->excludes(toward);
+}
+
 }  // namespace
 
 void add_run(CLI::App& app, RunCommand& command, Later& later) {
@@ -159,19 +175,25 @@ void add_run(CLI::App& app, RunCommand& command, Later& later) {
   Seeds& seeds = campaign.seeds;
   add_campaign(run, "SCENARIO", campaign, later);
   add_seeds(run, seeds, "default: drawn, and printed", "default 1000, or 1 with --seed");
-  later.push_back([&run, &seeds] {
+  later.push_back([&run, &seeds, &command] {
     if (!run.parsed()) return;
     const bool given = run.count("--seed") != 0;
     if (!given && seeds.commit.empty()) seeds.first = random_seed();
-    if (run.count("--seeds") == 0) seeds.count = given ? 1 : kSeedsOfRun;
+    const bool single = given && command.toward.empty();
+    if (run.count("--seeds") == 0) seeds.count = single ? 1 : kSeedsOfRun;
     check_range(seeds);
   });
+  add_steering(run, command);
   add_settings(run, campaign.choice);
   add_failures(run, campaign);
   add_shrink_wish(run, command);
   run.add_flag("--gate-points",
                command.gate_points,
                "fail with 15 if a point that is not tagged rare is not reached");
+  run.add_flag(
+      "--gate-faults",
+      command.gate_faults,
+      "fail with 15 if a kind of fault, or a class of them aimed at a role, never strikes");
   run.add_flag_callback(
       "--verbose",
       [&command] { command.detail = Detail::kWhole; },
@@ -208,6 +230,10 @@ void add_soak(CLI::App& app, SoakCommand& command, Later& later) {
       },
       "how many (default: until the budget is used up, or Ctrl-C)")
       ->type_name("N");
+  soak.add_flag("--in-order",
+                command.in_order,
+                "do not steer the second half of --seeds or --budget to the points that the first "
+                "has missed");
   add_failures(soak, campaign);
   soak.add_option("--ledger", command.ledger, "the file to continue")
       ->type_name("FILE")

@@ -549,6 +549,12 @@ class Mutants(unittest.TestCase):
         self.assert_wrong(self.HEADER + long, "changes 19 lines")
         self.assert_wrong(self.HEADER + self.DIFF, "only patches", name="miscount.txt")
 
+    def test_a_gate_is_for_the_testbed(self):
+        header = self.HEADER.replace("Caught-by: agreement", "Gate: 1000")
+        self.assert_wrong(header + self.DIFF, "with a Gate breaks the testbed")
+        self.assert_wrong(header.replace("1000", "many") + self.DIFF, "needs a number of seeds")
+        self.assert_wrong(self.HEADER + "Gate: 1000\n" + self.DIFF, "needs either")
+
     def test_sources_that_moved_on(self):
         moved = CLEAN["storage/shelf.cc"].replace("tick(", "tick(1 + ")
         self.assert_wrong(self.HEADER + self.DIFF, "does not apply any more", **{"storage/shelf.cc": moved})

@@ -10,10 +10,11 @@ from dataclasses import dataclass
 from tree import Finding
 
 FOLDER = "properties/mutants/"
-FIELDS = ("Breaks", "Seen", "Caught-by", "Scenario", "Flags", "Test")
+FIELDS = ("Breaks", "Seen", "Caught-by", "Scenario", "Flags", "Test", "Gate")
 REQUIRED = FIELDS[:2]
 CHANGED_LINES_MAX = 16
 PRODUCT = ("protocol/", "storage/")
+TESTBED = ("sim/", "scenarios/")
 
 
 class Refused(Exception):
@@ -31,6 +32,7 @@ class Mutant:
     scenario: str
     flags: tuple
     test: tuple  # the program and its filter; empty: the simulator finds it
+    gate: str  # of a bug in the testbed: so many seeds miss a point or a fault; else empty
 
     @property
     def is_incompatibility(self) -> bool:
@@ -56,7 +58,7 @@ def parse(path, text):
                   seen=fields.get("Seen", ""),
                   caught_by=tuple(re.findall(r"[a-z_]+", fields.get("Caught-by", ""))),
                   scenario=fields.get("Scenario", "swarm"), flags=tuple(fields.get("Flags", "").split()),
-                  test=tuple(fields.get("Test", "").split()))
+                  test=tuple(fields.get("Test", "").split()), gate=fields.get("Gate", ""))
 
 
 def load(tree):
@@ -90,8 +92,10 @@ def wrong_in_header(mutant, tree):
         return f"there is no field {', '.join(unknown)}; there are {', '.join(FIELDS)}"
     if missing := [f for f in REQUIRED if not fields.get(f)]:
         return f"the header lacks {', '.join(missing)}"
-    if bool(mutant.caught_by) == bool(mutant.test):
-        return "the header needs either Caught-by, for the simulator, or Test"
+    if sum(map(bool, (mutant.caught_by, mutant.test, mutant.gate))) != 1:
+        return "the header needs either Caught-by, for the simulator, or Test, or Gate"
+    if mutant.gate and not re.fullmatch(r"[1-9][0-9]*", mutant.gate):
+        return "Gate: needs a number of seeds, as in: Gate: 1000"
     if mutant.test and len(mutant.test) != 2:
         return "Test: needs a program of build/release/test and one of its tests, as in: Test: members_test Members.grow_from_one_to_three"
     if unknown := [p for p in mutant.caught_by if f'.name = "{p}"' not in properties_of(tree)]:
@@ -109,8 +113,9 @@ def wrong_in_diff(mutant):
     files = re.findall(r"^\+\+\+ b/(\S+)", mutant.text, re.M)
     if not files:
         return "there is no diff"
-    if outside := [f for f in files if not f.startswith(PRODUCT)]:
-        return f"changes {', '.join(outside)}; a mutant breaks the product: {', '.join(PRODUCT)}"
+    what, folders = ("with a Gate breaks the testbed", TESTBED) if mutant.gate else ("breaks the product", PRODUCT)
+    if outside := [f for f in files if not f.startswith(folders)]:
+        return f"changes {', '.join(outside)}; a mutant {what}: {', '.join(folders)}"
     changed = [line for line in mutant.text.splitlines() if re.match(r"[+-](?!\+\+ |-- )", line)]
     if len(changed) > CHANGED_LINES_MAX:
         return f"changes {len(changed)} lines; a mutant is a slip of a few, {CHANGED_LINES_MAX} at most"

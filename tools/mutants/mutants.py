@@ -31,6 +31,7 @@ FIRST_SEED = 1
 SHRINK_BUDGET_S = 40
 FOUND_SOON_S = 60
 CONTROL_SEEDS = 50
+EXIT_MISSED = 15
 MISSING = {"members": None, "faults": None, "operations": None, "events": None}
 
 
@@ -158,6 +159,25 @@ def run_test(bench, mutant):
     return result
 
 
+def run_gate(bench, mutant, arguments):
+    """A mutant of the testbed: the same seeds miss a point or a fault with the bug, and none without."""
+    command = ("run", mutant.scenario, "--seed", FIRST_SEED, "--seeds", mutant.gate, "--jobs", arguments.jobs,
+               "--no-double-runs", "--gate-points", "--gate-faults", *mutant.flags)
+    program = bench.plant(mutant)
+    began = time.monotonic()
+    broken = play(program, *command, cwd=WORK)
+    seconds = time.monotonic() - began
+    if broken.returncode == 130:
+        raise KeyboardInterrupt
+    if broken.returncode != EXIT_MISSED:
+        return {"problem": f"{mutant.gate} seeds end with exit {broken.returncode}, not {EXIT_MISSED}"}
+    if (whole := play(bench.without(mutant), *command, cwd=WORK)).returncode != 0:
+        return {"problem": f"without the bug {mutant.gate} seeds end with exit {whole.returncode}"}
+    missed = broken.stdout.partition("which is a failure:\n")[2].splitlines()[0].strip()
+    return {"property": missed, "seeds": int(mutant.gate), "seed": "-", "found_s": seconds, "story_s": seconds,
+            "small": MISSING, "regression_passes": True}
+
+
 def check_regressions(bench, chosen, results):
     """With the bugs taken out, every regression must pass."""
     programs = {}
@@ -190,6 +210,8 @@ def say(name, result):
 
 def medians(results):
     small = [r["small"] for r in results if r["small"]["members"] is not None]
+    if not small:
+        return None
     return {key: statistics.median(s[key] for s in small) for key in MISSING}
 
 
@@ -200,6 +222,8 @@ def summary_of(results):
         return text
     within = lambda key: sum(r[key] <= FOUND_SOON_S for r in found)  # noqa: E731
     middle = medians(found)
+    if middle is None:
+        return text
     return (f"{text}, {within('found_s')} within {FOUND_SOON_S} s; story within {FOUND_SOON_S} s: {within('story_s')}; "
             f"medians of the shrunk runs: {middle['members']:g} members, {middle['faults']:g} faults, "
             f"{middle['operations']:g} operations, {middle['events']:g} events")
@@ -250,7 +274,7 @@ class Ledger:
     def found(self, mutant):
         """What is known of it; that another property caught it is a problem also afterwards."""
         row = self.rows[mutant.name]
-        if not mutant.test and not row.get("problem") and row["property"] not in mutant.caught_by:
+        if mutant.caught_by and not row.get("problem") and row["property"] not in mutant.caught_by:
             row["problem"] = f"caught by {row['property']}, not by {', '.join(mutant.caught_by)}"
         return row
 
@@ -260,6 +284,8 @@ def examine(bench, mutant, arguments):
     try:
         if mutant.test:
             return run_test(bench, mutant)
+        if mutant.gate:
+            return run_gate(bench, mutant, arguments)
         program = bench.plant(mutant)
         result = hunt(mutant, program, arguments)
         if not result.get("problem"):
@@ -274,7 +300,8 @@ def examine(bench, mutant, arguments):
 def digest_of(core, mutant):
     """Of what decides how its hunt goes."""
     diff = mutant.text.partition("\n--- ")[2]
-    return hashlib.sha256("\0".join((core, diff, mutant.scenario, *mutant.flags, *mutant.test)).encode()).hexdigest()
+    parts = (core, diff, mutant.scenario + mutant.gate, *mutant.flags, *mutant.test)
+    return hashlib.sha256("\0".join(parts).encode()).hexdigest()
 
 
 def hunt_all(bench, chosen, arguments):
@@ -300,7 +327,7 @@ def main():
     chosen = choose(arguments.names)
     if arguments.list:
         for mutant in chosen:
-            print(f"{mutant.name}: {mutant.breaks} ({', '.join(mutant.caught_by or mutant.test)})")
+            print(f"{mutant.name}: {mutant.breaks} ({', '.join(mutant.caught_by or mutant.test) or 'the gates'})")
         return 0
     if arguments.write and arguments.names:
         raise Failed("--write needs the results of all mutants: omit their names")

@@ -90,6 +90,8 @@ def replay(folder):
         again = call("replay", seed, "--scenario", scenario, cwd=folder)
         expect_exit(again, 0)
         check(fingerprint_of(run) == fingerprint_of(again), f"{scenario} {seed}: run and replay agree", again)
+    traces = (call("replay", seed, "--scenario", "broken_disks", "--trace", "--no-frames", cwd=folder) for seed in range(1, 41))
+    check(any("as an unfinished write" in each.stdout for each in traces), "a trace says what a store left out")
     traced = call("replay", 3, "--scenario", "duel", "--trace", "--save-events", "events", cwd=folder)
     expect_exit(traced, 0)
     same = call("replay", 3, "--scenario", "duel", "--compare-events", "events", cwd=folder)
@@ -236,7 +238,8 @@ def soak(folder):
 
 def points(folder):
     """A run of this length takes every path that is not tagged rare, and one that is too tame is refused."""
-    expect_exit(call("run", "--seed", 1, "--seeds", 1000, "--no-double-runs", "--gate-points", cwd=folder), 0)
+    expect_exit(call("run", "--seed", 1, "--seeds", 1000, "--no-double-runs", "--gate-points", "--gate-faults",
+                     cwd=folder), 0)
     tame = call("run", "duel", "--seed", 1, "--seeds", 2, "--gate-points", cwd=folder)
     expect_exit(tame, 15)
     missed = tame.stdout.split("points missed, which is a failure:\n")[1]

@@ -1,10 +1,26 @@
+# Which file has which points, for `run --toward`.
+file(GLOB_RECURSE taking_points CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/protocol/*.cc)
+list(FILTER taking_points EXCLUDE REGEX "_(test|bench|fuzz)\\.cc$")
+list(TRANSFORM taking_points PREPEND ${PROJECT_SOURCE_DIR}/ OUTPUT_VARIABLE read_for_points)
+set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
+add_custom_command(
+  OUTPUT ${generated}/point_places.h
+  COMMAND ${CMAKE_COMMAND} -D ROOT=${PROJECT_SOURCE_DIR} -D "FILES=${taking_points}"
+          -D HEADER=${generated}/point_places.h -P ${CMAKE_CURRENT_SOURCE_DIR}/PointPlaces.cmake
+  DEPENDS PointPlaces.cmake ${read_for_points}
+  VERBATIM
+  COMMENT "Finding the points")
+
 # Many runs, and their account for people and for CI.
 holdfast_layer(sim_run PARSED tool
-  HEADERS account.h campaign.h date.h ledger.h past.h points.h quarantine.h report.h run.h script.h seeds.h soak.h
+  HEADERS
+    account.h campaign.h date.h forecast.h guide.h ledger.h past.h points.h quarantine.h report.h run.h script.h seeds.h
+    soak.h strikes.h targets.h
   SOURCES
-    account.cc campaign.cc date.cc ledger.cc past.cc points.cc quarantine.cc report.cc report_text.cc run.cc
-    run_report.cc script.cc seeds.cc soak.cc
+    account.cc campaign.cc date.cc forecast.cc guide.cc ledger.cc past.cc points.cc quarantine.cc report.cc
+    report_text.cc run.cc run_report.cc script.cc seeds.cc soak.cc strikes.cc targets.cc ${generated}/point_places.h
   DEPS sim_explain script
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
+set_source_files_properties(targets.cc PROPERTIES INCLUDE_DIRECTORIES ${generated})
 
-holdfast_test(sim_run_test SOURCES ledger_test.cc points_test.cc quarantine_test.cc DEPS sim_run)
+holdfast_test(sim_run_test SOURCES guide_test.cc ledger_test.cc points_test.cc quarantine_test.cc DEPS sim_run)

@@ -1,5 +1,6 @@
 #include "tools/holdfast-sim/run/campaign.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <optional>
@@ -18,7 +19,9 @@
 #include "tools/holdfast-sim/base/capsule.h"
 #include "tools/holdfast-sim/base/pool.h"
 #include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/run/guide.h"
 #include "tools/holdfast-sim/run/report.h"
+#include "tools/holdfast-sim/run/strikes.h"
 
 namespace holdfast::tools {
 namespace {
@@ -49,12 +52,8 @@ class Loop {
   Loop(const Campaign& campaign, Account before)
       : campaign_(campaign),
         range_(campaign.seeds.left()),
-        player_(campaign.choice, campaign.repeats),
-        account_(std::move(before)),
-        pool_(
-            {.count = range_.count, .jobs = campaign.jobs, .here = is_debugged()},
-            [this](std::uint64_t index, Pool::Desk& desk) { return play(index, desk); },
-            [this](const Pool::Death& death) { return bury(death); }) {}
+        player_(campaign.choice, campaign.repeats, std::bind_front(&Loop::watch, this)),
+        account_(std::move(before)) {}
 
   CampaignResult run() {
     account_.fingerprint = fingerprint_.value();
@@ -64,21 +63,37 @@ class Loop {
   }
 
  private:
+  // Workers know what the guide knew when they were forked, so each stretch has its own.
   End play_all() {
     End end = End::kAll;
-    while (!pool_.over()) {
+    while (end == End::kAll && before_stretch_ < range_.count) {
+      std::uint64_t count = range_.count - before_stretch_;
+      if (campaign_.guide != nullptr) count = std::min(count, campaign_.guide->begin_stretch());
+      pool_.emplace(
+          Pool::Options{.count = count, .jobs = campaign_.jobs, .here = is_debugged()},
+          [this](std::uint64_t index, Pool::Desk& desk) { return play(index, desk); },
+          [this](const Pool::Death& death) { return bury(death); });
+      end = play_stretch();
+      before_stretch_ += count;
+    }
+    return end;
+  }
+
+  End play_stretch() {
+    End end = End::kAll;
+    while (!pool_->over()) {
       if (interrupt_signal() != 0 && end != End::kInterrupted) {
         end = End::kInterrupted;
-        pool_.stop();
-        if (campaign_.on_interrupt == Campaign::OnInterrupt::kDropRuns) pool_.interrupt();
+        pool_->stop();
+        if (campaign_.on_interrupt == Campaign::OnInterrupt::kDropRuns) pool_->interrupt();
       }
       const auto& budget = campaign_.seeds.budget;
       if (end == End::kAll && budget && real_ns() >= budget->ns()) {
         end = End::kBudget;
-        pool_.stop();
+        pool_->stop();
       }
-      if (pool_.over()) break;
-      if (auto record = pool_.next(kTick)) {
+      if (pool_->over()) break;
+      if (auto record = pool_->next(kTick)) {
         if (!record->invalid.empty()) {
           problem_ = record->invalid;
           return End::kInvalid;
@@ -89,25 +104,43 @@ class Loop {
       if (line_->is_due()) line_->show(progress_text(so_far().account));
       if (!keep() && end == End::kAll) {
         end = End::kStopped;
-        pool_.stop();
+        pool_->stop();
       }
     }
     return end;
   }
 
+  std::uint64_t seed_of(std::uint64_t index) const {
+    const std::uint64_t run = before_stretch_ + index;
+    const Guide* const guide = campaign_.guide;
+    return guide == nullptr ? range_.first + run : guide->seed_of(run, range_.first);
+  }
+
   // Called in a worker.
   SeedRecord play(std::uint64_t index, Pool::Desk& desk) {
-    return player_.play(range_.first + index,
-                        {.interrupted = hooks_of(desk).interrupted,
-                         .begins_run = [&desk] { desk.begins_run(); },
-                         .at_violation = hooks_of(desk).at_violation});
+    SeedRecord record = player_.play(seed_of(index),
+                                     {.interrupted = hooks_of(desk).interrupted,
+                                      .begins_run = [&desk] { desk.begins_run(); },
+                                      .at_violation = hooks_of(desk).at_violation});
+    record.telling = watcher_.take();
+    return record;
+  }
+
+  scenarios::RunResult watch(const scenarios::RunPlan& plan,
+                             StackPool& stacks,
+                             scenarios::RunHooks hooks) {
+    if (campaign_.strikes != nullptr) hooks.watcher = &watcher_;
+    return scenarios::run(plan, stacks, hooks);
   }
 
   SeedRecord bury(const Pool::Death& death) const {
-    SeedRecord record =
-        record_of_death(range_.first + death.index,
-                        death.in_run ? death.text : "while its plan was drawn: " + death.text,
-                        death.found);
+    // What has killed a worker must not be drawn here.
+    const std::uint64_t seed =
+        death.in_run || campaign_.guide == nullptr
+            ? seed_of(death.index)
+            : campaign_.guide->first_seed_of(before_stretch_ + death.index, range_.first);
+    SeedRecord record = record_of_death(
+        seed, death.in_run ? death.text : "while its plan was drawn: " + death.text, death.found);
     record.has_plan = death.in_run;
     return record;
   }
@@ -134,6 +167,8 @@ class Loop {
       std::fprintf(
           stderr, "seed %s wrote:\n%s", std::to_string(record.seed).c_str(), record.output.c_str());
     }
+    if (campaign_.guide != nullptr) campaign_.guide->note(record);
+    if (campaign_.strikes != nullptr) campaign_.strikes->add(record.telling);
     const std::uint64_t fingerprint = record.figures.fingerprint;
     figures_.add(record.figures);
     fingerprint_.fold(record.seed);
@@ -215,8 +250,12 @@ class Loop {
   sim::Fingerprint fingerprint_;
   End end_ = End::kAll;
   std::string problem_;
+  // Runs.
+  std::uint64_t before_stretch_ = 0;
+  // Of the run in a worker.
+  Strikes watcher_;
   // Its workers have copies of the above.
-  Pool pool_;
+  std::optional<Pool> pool_;
 };
 
 }  // namespace

@@ -20,6 +20,8 @@
 
 namespace holdfast::tools {
 
+class Guide;
+class Strikes;
 struct CampaignResult;
 
 struct Campaign {
@@ -46,6 +48,11 @@ struct Campaign {
   // null.
   std::function<bool(const CampaignResult&)> keep;
   Duration keep_every = Duration::seconds(30);
+  // Hears of every run, and may have seeds skipped: `seeds.count` is then the number of runs.  May
+  // be null.
+  Guide* guide = nullptr;
+  // Is told which faults have struck.  May be null.
+  Strikes* strikes = nullptr;
   // Where decision files go.
   std::string out = "holdfast-failures";
   // As this program was called.

@@ -21,6 +21,8 @@ constexpr std::string_view kCoreHeading = "## Core ";
 constexpr std::string_view kRunsHead =
     "| date | core | scenario | profile | first seed | seeds | events | simulated s | result |\n"
     "|---|---|---|---|---:|---:|---:|---:|---|\n";
+// After the result, before SoakRange::among.
+constexpr std::string_view kSteered = "; steered, one seed in ";
 constexpr std::string_view kFaultsHead = "| fault | injected |\n|---|---:|\n";
 constexpr std::string_view kPreface =
     "# Soak\n"
@@ -70,7 +72,12 @@ std::string read_range(const std::vector<std::string>& cells, SoakRange& range) 
   range.date = cells[0];
   range.scenario = cells[2];
   range.profile = cells[3];
-  range.result = cells[8];
+  const std::size_t steered = cells[8].find(kSteered);
+  range.result = cells[8].substr(0, steered);
+  if (steered != std::string::npos &&
+      !read_number(cells[8].substr(steered + kSteered.size()), range.among)) {
+    return "'" + cells[8] + "' does not end with a number";
+  }
   if (!read_number("0x" + cells[1], range.core)) return "'" + cells[1] + "' is not a core hash";
   const std::pair<std::size_t, std::uint64_t*> numbers[] = {
       {4, &range.first}, {5, &range.seeds}, {6, &range.events}, {7, &range.simulated_s}};
@@ -84,7 +91,7 @@ bool is_like(const SoakRange& a, const SoakRange& b) {
 }
 
 std::string format_range(const SoakRange& range) {
-  return fmt::format("| {} | {} | {} | {} | {} | {} | {} | {} | {} |\n",
+  return fmt::format("| {} | {} | {} | {} | {} | {} | {} | {} | {}{} |\n",
                      range.date,
                      hex16(range.core),
                      range.scenario,
@@ -93,7 +100,8 @@ std::string format_range(const SoakRange& range) {
                      range.seeds,
                      range.events,
                      range.simulated_s,
-                     range.result);
+                     range.result,
+                     range.among == 1 ? "" : fmt::format("{}{}", kSteered, range.among));
 }
 
 // Where in the file a line is.
@@ -194,7 +202,7 @@ SoakTotal Ledger::total(const SoakRange& like) const {
 std::uint64_t Ledger::next_seed(const SoakRange& like) const {
   std::uint64_t next = first_seed_of(like.core);
   for (const SoakRange& range : ranges_)
-    if (is_like(range, like)) next = std::max(next, range.first + range.seeds);
+    if (is_like(range, like)) next = std::max(next, range.first + range.seeds * range.among);
   return next;
 }
 

@@ -15,7 +15,8 @@
 
 namespace holdfast::tools {
 
-// Seeds `first` to `first` + `seeds` - 1, without a gap.
+// Seeds `first` to `first` + `seeds` - 1, without a gap; or, if they were steered, one of each
+// `among` in a row from `first` on.
 struct SoakRange {
   // "2026-11-22", UTC.
   std::string date;
@@ -29,6 +30,7 @@ struct SoakRange {
   std::uint64_t simulated_s = 0;
   // "passed", or what failed where.
   std::string result;
+  std::uint64_t among = 1;
 
   bool operator==(const SoakRange&) const = default;
 };

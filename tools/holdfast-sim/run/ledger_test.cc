@@ -117,5 +117,17 @@ TEST(Ledger, NamesTheLineItCannotRead) {
   EXPECT_THAT(error_of(replaced(text, "## Core 0", "## Core x")), HasSubstr("names no core"));
 }
 
+TEST(Ledger, GoesOnAfterTheSeedsThatASteeredRangeSkipped) {
+  SoakRange steered = range_of(7, Ledger::first_seed_of(7), 100);
+  steered.among = 16;
+  Ledger ledger;
+  ledger.add(steered, {});
+  const auto read = Ledger::parse(ledger.format());
+  ASSERT_TRUE(read.has_value()) << read.error();
+  EXPECT_EQ(read->ranges(), ledger.ranges());
+  EXPECT_EQ(read->next_seed(steered), steered.first + 1600);
+  EXPECT_EQ(read->total(steered).seeds, 100);
+}
+
 }  // namespace
 }  // namespace holdfast::tools

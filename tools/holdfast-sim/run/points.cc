@@ -111,9 +111,18 @@ std::string missed_points(const Counts& points) {
 }
 
 std::string missed_points(const Counts& points, const scenarios::Scenario& scenario) {
-  return missed(points, [&](Point point) {
-    return is_default(scenario) ? !of_another(point) : contains(scenario.reaches, point);
-  });
+  const Targets targets = points_to_reach(points, scenario);
+  return missed(points, [&](Point point) { return targets.contains(point); });
+}
+
+Targets points_to_reach(const Counts& points, const scenarios::Scenario& scenario) {
+  Targets targets;
+  for (std::size_t i = 0; i < holdfast::points().size(); ++i) {
+    const auto point = static_cast<Point>(i);
+    const bool own = is_default(scenario) ? !of_another(point) : contains(scenario.reaches, point);
+    if (own && number_of(points, holdfast::points()[i].name) == 0) targets.insert(point);
+  }
+  return targets;
 }
 
 std::uint64_t seeds_to_reach(const scenarios::Scenario& scenario) {

@@ -11,6 +11,7 @@
 
 #include "scenarios/catalog.h"
 #include "tools/holdfast-sim/run/account.h"
+#include "tools/holdfast-sim/run/targets.h"
 
 namespace holdfast::tools {
 
@@ -20,6 +21,9 @@ std::string missed_points(const Counts& points);
 // The same of those that a soak of the scenario must reach, the rare ones too.  The swarm: every
 // point but those that another scenario is there for.  A user's simulation: none.
 std::string missed_points(const Counts& points, const scenarios::Scenario& scenario);
+
+// The same as targets.
+Targets points_to_reach(const Counts& points, const scenarios::Scenario& scenario);
 
 // From so many seeds of it on they are expected.
 std::uint64_t seeds_to_reach(const scenarios::Scenario& scenario);

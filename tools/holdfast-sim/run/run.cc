@@ -1,7 +1,9 @@
 #include "tools/holdfast-sim/run/run.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <limits>
 #include <set>
 #include <utility>
 
@@ -14,8 +16,10 @@
 #include "tools/holdfast-sim/explain/replay.h"
 #include "tools/holdfast-sim/explain/story.h"
 #include "tools/holdfast-sim/run/date.h"
+#include "tools/holdfast-sim/run/guide.h"
 #include "tools/holdfast-sim/run/points.h"
 #include "tools/holdfast-sim/run/quarantine.h"
+#include "tools/holdfast-sim/run/strikes.h"
 
 namespace holdfast::tools {
 namespace {
@@ -25,6 +29,35 @@ using End = CampaignResult::End;
 std::string seeds_text(const Seeds& seeds) {
   if (seeds.count == 1) return fmt::format("seed {}", seeds.first);
   return fmt::format("seeds {} to {}", seeds.first, seeds.first + seeds.count - 1);
+}
+
+tl::expected<Course, std::string> course_toward(const RunCommand& command) {
+  constexpr std::uint64_t kSeedsMin = 100;
+  const std::uint64_t count = command.campaign.seeds.count;
+  Course course{.targets = {}, .learning = std::min(count / 2, Guide::kLearning)};
+  for (const std::string& name : command.toward) {
+    auto targets = find_target(name);
+    if (!targets) return tl::unexpected(fmt::format("--toward: '{}' {}", name, targets.error()));
+    course.targets.merge(*targets);
+  }
+  if (count >= kSeedsMin) return course;
+  return tl::unexpected(fmt::format(
+      "--toward learns from its first seeds, and {} in all are too few; use --seeds {} or more",
+      count,
+      kSeedsMin));
+}
+
+// Most changes have files without points, and many have no others.
+tl::expected<Course, std::string> course_of_change(const RunCommand& command) {
+  const auto list = read_file(command.changed);
+  if (!list) return tl::unexpected("--changed: " + list.error());
+  const std::uint64_t count = command.campaign.seeds.count;
+  Course course{.targets = {}, .learning = std::min(count / 2, Guide::kLearning), .one_in = 5};
+  for (std::string path : split_lines(*list)) {
+    path.erase(path.find_last_not_of(" \t\r") + 1);
+    course.targets.merge(points_of_file(path));
+  }
+  return course;
 }
 
 // How a run ended that did not play all its seeds.
@@ -85,7 +118,11 @@ void shrink_failures(const RunCommand& command, std::vector<FailedSeed>& failure
 // One run of the program: past capsules, seeds, account.
 class Session {
  public:
-  explicit Session(const RunCommand& command) : command_(command), campaign_(command.campaign) {
+  explicit Session(const RunCommand& command)
+      : command_(command),
+        campaign_(command.campaign),
+        guide_(campaign_.choice) {
+    if (command.gate_faults) campaign_.strikes = &strikes_;
     campaign_.excuse = [this](const SeedRecord& record) {
       return quarantine_.excuse({.scenario = campaign_.choice.scenario->name,
                                  .capsule = decision_file_name(campaign_.choice, record.seed),
@@ -98,6 +135,7 @@ class Session {
     const auto first = plan_of(campaign_.choice, campaign_.seeds.first);
     if (!first) return first.error();
     first_plan_ = *first;
+    if (std::string problem = set_course(); !problem.empty()) return problem;
     if (!command_.quarantine.empty()) {
       const auto text = read_file(command_.quarantine);
       if (!text) return "--quarantine: " + text.error();
@@ -113,9 +151,7 @@ class Session {
   }
 
   int run() {
-    print_banner(campaign_, seeds_text(campaign_.seeds));
-    if (!campaign_.seeds.commit.empty())
-      fmt::print("seeds drawn from commit {}\n", campaign_.seeds.commit);
+    print_seeds();
     if (campaign_.choice.scenario->planted) {
       fmt::print("this scenario has a bug planted in it: it is expected to fail\n");
     }
@@ -132,6 +168,32 @@ class Session {
   }
 
  private:
+  std::string set_course() {
+    if (command_.toward.empty() && command_.changed.empty()) return "";
+    auto course = command_.toward.empty() ? course_of_change(command_) : course_toward(command_);
+    if (!course) return course.error();
+    if (course->targets.empty()) return "";
+    const Seeds& seeds = campaign_.seeds;
+    if (seeds.count > (std::numeric_limits<std::uint64_t>::max() - seeds.first) / Guide::kAmong) {
+      return "steering skips seeds, and would go beyond the last; use fewer, or a lower --seed";
+    }
+    guide_.set(std::move(*course));
+    campaign_.guide = &guide_;
+    return "";
+  }
+
+  void print_seeds() const {
+    const Seeds& seeds = campaign_.seeds;
+    print_banner(campaign_,
+                 campaign_.guide == nullptr
+                     ? seeds_text(seeds)
+                     : fmt::format("{} of the seeds from {} on", seeds.count, seeds.first));
+    if (!seeds.commit.empty()) fmt::print("seeds drawn from commit {}\n", seeds.commit);
+    if (campaign_.guide == nullptr && !command_.changed.empty()) {
+      fmt::print("no file in {} has points: no seed is steered\n", command_.changed);
+    }
+  }
+
   bool play_capsules() {
     if (command_.first.empty()) return true;
     auto past =
@@ -172,15 +234,20 @@ class Session {
     int code = heavier_exit(exit_code_of(past_), account.exit_code());
     if (code == kExitPassed) code = result.exit_code();
     const std::string missed = command_.gate_points ? missed_points(account.points) : std::string();
-    if (code == kExitPassed && !missed.empty()) code = kExitPoints;
+    const Choice& choice = campaign_.choice;
+    const std::string idle =
+        command_.gate_faults ? strikes_.missed(*choice.scenario, choice.profile) : std::string();
+    if (code == kExitPassed && !(missed.empty() && idle.empty())) code = kExitPoints;
     fmt::print("{}", end_text(result.end, campaign_));
     if (campaign_.seeds.count == 1) {
       if (account.passed == 1) fmt::print("seed {} passed\n", campaign_.seeds.first);
       for (const auto& [reason, count] : account.undecided_reasons)
         fmt::print("seed {} is undecided: {}\n", campaign_.seeds.first, reason);
     }
+    if (campaign_.guide != nullptr) fmt::print("{}\n", guide_.summary());
     fmt::print("{}", summary_text(account, command_.detail));
     if (!missed.empty()) fmt::print("points missed, which is a failure:\n{}", missed);
+    if (!idle.empty()) fmt::print("faults missed, which is a failure:\n{}", idle);
     if (code == kExitPassed && campaign_.seeds.count > 1 &&
         campaign_.choice.scenario->guest == nullptr && ::isatty(STDOUT_FILENO) == 1) {
       fmt::print("to see how a failure is found and replayed: {} run canary --seed 1 --seeds 40\n",
@@ -190,6 +257,7 @@ class Session {
                         .seeds = result,
                         .past = past_,
                         .stale = find_stale(result),
+                        .guide = campaign_.guide,
                         .exit_code = code};
     for (const std::string& note : all.stale)
       fmt::print("{}\n", note);
@@ -211,6 +279,8 @@ class Session {
 
   const RunCommand& command_;
   Campaign campaign_;
+  Guide guide_;
+  Strikes strikes_;
   scenarios::RunPlan first_plan_;
   Quarantine quarantine_;
   std::vector<PastCapsule> capsules_;

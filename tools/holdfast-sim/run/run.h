@@ -25,6 +25,12 @@ struct RunCommand {
   Duration shrink_budget = Duration::seconds(60);
   // Points that are not rare and were not reached fail the run.
   bool gate_points = false;
+  // So do sorts of faults that never struck (strikes.h).
+  bool gate_faults = false;
+  // Points and files that the seeds are steered to (guide.h).
+  std::vector<std::string> toward;
+  // A file that lists the files of a change, which get a fifth of the seeds; empty: none.
+  std::string changed;
   Detail detail = Detail::kShort;
   ReportFiles files;
   // The picture of the first failure (tools/holdfast-sim/picture/picture.h); empty: none.
@@ -41,6 +47,8 @@ struct RunResult {
   std::span<const PastRun> past;
   // Entries of the quarantine that should go.
   std::vector<std::string> stale;
+  // Null: no seed was to be steered.
+  const Guide* guide = nullptr;
   int exit_code = 0;
 };
 

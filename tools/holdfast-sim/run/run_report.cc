@@ -6,6 +6,7 @@
 #include "tools/common/build.h"
 #include "tools/common/own_program.h"
 #include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/run/guide.h"
 #include "tools/holdfast-sim/run/points.h"
 #include "tools/holdfast-sim/run/run.h"
 
@@ -90,6 +91,14 @@ Json points_json(const Account& account) {
   return rows;
 }
 
+Json steered_json(const Guide* guide) {
+  if (guide == nullptr) return nullptr;
+  Json names = Json::array();
+  for (const Point point : guide->course().targets)
+    names.push_back(points()[static_cast<std::size_t>(point)].name);
+  return {{"seeds", guide->steered()}, {"toward", std::move(names)}};
+}
+
 Json json_of(const RunResult& result) {
   const RunCommand& command = result.command;
   const Campaign& campaign = command.campaign;
@@ -104,6 +113,7 @@ Json json_of(const RunResult& result) {
           {"first_seed", std::to_string(campaign.seeds.first)},
           {"seeds_asked", campaign.seeds.count},
           {"commit", campaign.seeds.commit},
+          {"steered", steered_json(result.guide)},
           {"jobs", campaign.jobs},
           {"interrupted", result.seeds.end == CampaignResult::End::kInterrupted},
           {"exit_code", result.exit_code},
@@ -155,6 +165,7 @@ Rows rows_of(const RunResult& result) {
                          grouped(account.failed),
                          grouped(account.quarantined),
                          grouped(account.undecided))}};
+  if (result.guide != nullptr) rows.emplace_back("steering", result.guide->summary());
   if (!result.past.empty()) rows.emplace_back("past capsules", past_text(result.past));
   rows.emplace_back("simulated time", seconds_text(account.simulated_ns));
   rows.emplace_back("real time", seconds_text(account.real_ns));

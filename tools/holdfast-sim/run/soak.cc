@@ -11,16 +11,21 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "protocol/env/hash.h"
+
 #include "tools/common/build.h"
 #include "tools/common/files.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/run/date.h"
+#include "tools/holdfast-sim/run/guide.h"
 #include "tools/holdfast-sim/run/ledger.h"
 #include "tools/holdfast-sim/run/points.h"
 #include "tools/holdfast-sim/run/report.h"
 
 namespace holdfast::tools {
 namespace {
+
+using End = CampaignResult::End;
 
 // Two soaks on one ledger would run the same seeds.  Held on the folder, so that nothing is left
 // behind.
@@ -66,7 +71,8 @@ class Soak {
   Soak(const SoakCommand& command, Ledger ledger)
       : command_(command),
         before_(std::move(ledger)),
-        campaign_(command.campaign) {
+        campaign_(command.campaign),
+        guide_(campaign_.choice) {
     range_.date = today();
     range_.core = core_hash();
     range_.scenario = std::string(campaign_.choice.scenario->name);
@@ -101,14 +107,21 @@ class Soak {
     print_banner(campaign_, fmt::format("seeds from {} on", range_.first));
     fmt::print("ledger {}\n", command_.ledger);
     std::fflush(stdout);
-    const CampaignResult result = play(campaign_);
-    if (result.end == CampaignResult::End::kInvalid) return complain("soak", result.problem);
+    CampaignResult result = has_halves() ? play_halves() : play(campaign_);
+    if (result.end == End::kInvalid) return complain("soak", result.problem);
     campaign_.keep(result);
+    const SoakTotal total = after(result.account).total(range_);
+    if (first_half_) {
+      fmt::print("{}\n", guide_.summary());
+      const std::uint64_t fingerprint = mix(first_half_->fingerprint, result.account.fingerprint);
+      result.account = *first_half_ += result.account;
+      result.account.fingerprint = fingerprint;
+    }
     fmt::print("{}this core, {}, profile {}, in all: {}\n",
                summary_text(result.account, Detail::kWhole),
                range_.scenario,
                range_.profile,
-               to_string(after(result.account).total(range_)));
+               to_string(total));
     std::fflush(stdout);
     int code = result.exit_code();
     if (code == kExitPassed && !gate(result.account)) code = kExitPoints;
@@ -116,6 +129,42 @@ class Soak {
   }
 
  private:
+  bool has_halves() const {
+    const Seeds& seeds = command_.campaign.seeds;
+    const bool ends = seeds.budget || seeds.count != std::numeric_limits<std::uint64_t>::max();
+    return !command_.in_order && ends && seeds.count / 2 >= Guide::kLearning &&
+           !points_to_reach({}, *campaign_.choice.scenario).empty();
+  }
+
+  // Returns what is in the last range of the ledger: a steered half has one of its own.
+  CampaignResult play_halves() {
+    Campaign half = campaign_;
+    half.guide = &guide_;
+    half.seeds.count -= half.seeds.left().count / 2;
+    if (half.seeds.budget) half.seeds.budget = *half.seeds.budget / 2;
+    CampaignResult first = play(half);
+    if (first.end != End::kAll && first.end != End::kBudget) return first;
+    Campaign rest = campaign_;
+    rest.seeds.done += first.account.seeds;
+    if (rest.seeds.budget) {
+      const auto spent = static_cast<std::int64_t>(first.account.real_ns);
+      rest.seeds.budget = *rest.seeds.budget - Duration::nanoseconds(spent);
+      if (*rest.seeds.budget <= Duration()) return first;
+    }
+    const Targets missed = points_to_reach(first.account.points, *campaign_.choice.scenario);
+    if (missed.empty() || first.account.seeds < Guide::kLearning) return play(rest, first.account);
+
+    campaign_.keep(first);
+    before_ = after(first.account);
+    range_.first += first.account.seeds;
+    range_.among = Guide::kAmong;
+    guide_.set({.targets = missed, .once = true});
+    rest.guide = &guide_;
+    rest.failures_max -= first.account.failed;
+    first_half_ = std::move(first.account);
+    return play(rest);
+  }
+
   // After so many seeds every path was taken that this scenario is there for, or it is too tame.
   bool gate(const Account& account) const {
     const scenarios::Scenario& scenario = *campaign_.choice.scenario;
@@ -141,8 +190,12 @@ class Soak {
   }
 
   const SoakCommand& command_;
-  const Ledger before_;
+  // All ranges but the one that is played.
+  Ledger before_;
   Campaign campaign_;
+  Guide guide_;
+  // If the second one is steered.
+  std::optional<Account> first_half_;
   SoakRange range_;
   std::string problem_;
 };

@@ -14,6 +14,9 @@ struct SoakCommand {
   // Of its seeds the ledger chooses all but how many.
   Campaign campaign;
   Resume resume = Resume::kNo;
+  // No seed is skipped.  Else the second half of the count or the budget is steered to the points
+  // that the first has missed.
+  bool in_order = false;
   // In the current folder, as holdfast-failures is: an installed program has no build tree.
   std::string ledger = "soak.md";
 };

@@ -1,0 +1,14 @@
+# cmake -D ROOT=<source> -D FILES=<paths from there> -D HEADER=<header> -P PointPlaces.cmake
+#
+# Writes where the code takes the points of protocol/points.h: {"FILE", "POINT"}, in the order of the lines.
+cmake_minimum_required(VERSION 3.25)
+set(rows "")
+foreach(path IN LISTS FILES)
+  file(READ ${ROOT}/${path} text)
+  string(REGEX MATCHALL "[^A-Za-z]Point::k[A-Za-z0-9]+" names "${text}")
+  foreach(name IN LISTS names)
+    string(REGEX REPLACE ".*::" "" name "${name}")
+    string(APPEND rows "{\"${path}\", \"${name}\"},\n")
+  endforeach()
+endforeach()
+file(CONFIGURE OUTPUT ${HEADER} CONTENT "${rows}")

@@ -1,0 +1,157 @@
+#include "tools/holdfast-sim/run/forecast.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <numeric>
+#include <string>
+#include <variant>
+
+#include "protocol/env/check.h"
+#include "protocol/env/hash.h"
+
+#include "sim/knobs.h"
+#include "sim/text.h"
+
+namespace holdfast::tools {
+namespace {
+
+constexpr std::size_t kRulesMax = 40;
+// A rule explains at least so many times the variance of one lesson.  Among some hundred traits
+// chance alone gets there now and then.
+constexpr std::int64_t kEvidence = 10;
+// Neither side of a rule has fewer lessons.
+constexpr std::int64_t kSideMin = 10;
+constexpr std::size_t kRoles = 4;
+// With room for more.
+constexpr std::size_t kOperationKinds = 48;
+
+// Names have no order, but rules can still tell them apart.
+std::int64_t number_in(const std::string& value) {
+  if (const auto time = sim::parse_duration(value)) return time->ns();
+  std::int64_t number = 0;
+  const auto read = std::from_chars(value.data(), value.data() + value.size(), number);
+  return read.ec == std::errc() ? number : static_cast<std::int64_t>(hash_bytes(value) >> 1);
+}
+
+struct Split {
+  std::int64_t explains = 0;
+  std::size_t trait = 0;
+  std::int64_t above = 0;
+  // Of the mean of the upper side over that of the lower.
+  std::int64_t difference = 0;
+};
+
+// What is still unexplained of each lesson, and the lessons in the order of each trait.
+class Fit {
+ public:
+  explicit Fit(std::span<const Forecast::Lesson> lessons) : lessons_(lessons) {
+    for (const Forecast::Lesson& lesson : lessons)
+      rest_.push_back(lesson.worth);
+    for (std::size_t trait = 0; trait < lessons.front().traits->size(); ++trait) {
+      auto& order = orders_.emplace_back();
+      for (std::size_t i = 0; i < lessons.size(); ++i)
+        order.emplace_back((*lessons[i].traits)[trait], i);
+      std::ranges::sort(order);
+      if (order.front().first == order.back().first) order.clear();
+    }
+  }
+
+  // Explains nothing if there is none with enough evidence.
+  Split best() {
+    const std::int64_t count = std::ssize(rest_);
+    const std::int64_t mean = std::reduce(rest_.begin(), rest_.end()) / count;
+    std::int64_t squares = 0;
+    for (std::int64_t& rest : rest_) {
+      rest -= mean;
+      squares += rest * rest;
+    }
+    Split best;
+    for (std::size_t trait = 0; trait < orders_.size(); ++trait)
+      if (const Split split = best_of(trait); split.explains > best.explains) best = split;
+    return best.explains > kEvidence * (squares / count) ? best : Split();
+  }
+
+  void explain(const Split& split, std::int64_t adds) {
+    for (std::size_t i = 0; i < rest_.size(); ++i)
+      if ((*lessons_[i].traits)[split.trait] > split.above) rest_[i] -= adds;
+  }
+
+ private:
+  // The rests add up to about 0, so the upper side has what the lower one lacks.
+  Split best_of(std::size_t trait) const {
+    const auto& order = orders_[trait];
+    const std::int64_t count = std::ssize(order);
+    Split best;
+    std::int64_t sum = 0;
+    for (std::int64_t lower = 1; lower + kSideMin <= count; ++lower) {
+      const auto& [value, lesson] = order[static_cast<std::size_t>(lower - 1)];
+      sum += rest_[lesson];
+      if (lower < kSideMin || value == order[static_cast<std::size_t>(lower)].first) continue;
+      const std::int64_t difference = -sum * count / (lower * (count - lower));
+      if (const std::int64_t explains = -sum * difference; explains > best.explains) {
+        best = {.explains = explains, .trait = trait, .above = value, .difference = difference};
+      }
+    }
+    return best;
+  }
+
+  std::span<const Forecast::Lesson> lessons_;
+  std::vector<std::int64_t> rest_;
+  // Empty for a trait that all have in common.
+  std::vector<std::vector<std::pair<std::int64_t, std::size_t>>> orders_;
+};
+
+}  // namespace
+
+Traits traits_of(const scenarios::RunPlan& plan) {
+  Traits traits;
+  sim::visit_knobs(plan.world, [&](const sim::Knob& knob, const auto& field) {
+    if (knob.unit != sim::KnobUnit::kSeed) traits.push_back(sim::load_knob(field));
+  });
+  for (const auto& [name, value] : list_options(plan.cluster))
+    traits.push_back(number_in(value));
+  std::array<std::int64_t, sim::kFaultKindCount> faults{};
+  std::array<std::int64_t, sim::kFaultClassCount> classes{};
+  std::array<std::int64_t, kRoles> aims{};
+  for (const sim::Fault& fault : plan.faults) {
+    ++faults[sim::catalogue_index(fault.kind)];
+    ++classes[static_cast<std::size_t>(sim::info(fault.kind).fault_class)];
+    if (const auto* role = std::get_if<sim::Role>(&fault.target)) {
+      ++aims.at(static_cast<std::size_t>(*role));
+    }
+  }
+  std::array<std::int64_t, kOperationKinds> operations{};
+  for (const scenarios::Operation& operation : plan.operations)
+    ++operations.at(static_cast<std::size_t>(operation.kind));
+  traits.insert(traits.end(), faults.begin(), faults.end());
+  traits.insert(traits.end(), classes.begin(), classes.end());
+  traits.insert(traits.end(), aims.begin(), aims.end());
+  traits.insert(traits.end(), operations.begin(), operations.end());
+  traits.push_back(std::ssize(plan.faults));
+  traits.push_back(std::ssize(plan.operations));
+  return traits;
+}
+
+Forecast::Forecast(std::span<const Lesson> lessons) {
+  HOLDFAST_REQUIRE(lessons.size() <= kLessonsMax, lessons.size());
+  if (lessons.empty()) return;
+  Fit fit(lessons);
+  while (rules_.size() < kRulesMax) {
+    const Split split = fit.best();
+    // Half, which leaves something to the traits that go together with this one.
+    const std::int64_t adds = split.difference / 2;
+    if (adds == 0) return;
+    fit.explain(split, adds);
+    rules_.push_back({.trait = split.trait, .above = split.above, .adds = adds});
+  }
+}
+
+std::int64_t Forecast::worth(const Traits& traits) const {
+  std::int64_t sum = 0;
+  for (const Rule& rule : rules_)
+    if (traits[rule.trait] > rule.above) sum += rule.adds;
+  return sum;
+}
+
+}  // namespace holdfast::tools

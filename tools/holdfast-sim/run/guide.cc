@@ -1,0 +1,152 @@
+#include "tools/holdfast-sim/run/guide.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "tools/holdfast-sim/base/text.h"
+
+namespace holdfast::tools {
+namespace {
+
+// A point that fewer runs have reached says too little of the settings that lead to it.
+constexpr std::ptrdiff_t kRunsMin = 5;
+// So many of its neighbours stand in for it then.
+constexpr std::size_t kStandIns = 2;
+// Setting up a world costs about so many events.
+constexpr std::uint64_t kEventsOfSetUp = 1000;
+// What an average run is worth.  One that is worth far more counts as Forecast::kWorthMax.
+constexpr std::int64_t kAverage = Forecast::kWorthMax / 16;
+constexpr std::uint64_t kStretchMin = 20;
+constexpr std::uint64_t kStretchMax = 10'000;
+
+std::int64_t square_root(std::uint64_t number) {
+  std::uint64_t root = 0;
+  for (std::uint64_t bit = std::uint64_t{1} << 31; bit != 0; bit >>= 1)
+    if ((root | bit) * (root | bit) <= number) root |= bit;
+  return static_cast<std::int64_t>(root);
+}
+
+// Grows with how often a point is reached for what the run costs; slower than that, since the
+// hundredth time in one run tells less than the first in another.
+std::int64_t density(std::uint64_t reached, std::uint64_t events) {
+  constexpr std::uint64_t kScale = 1 << 30;
+  return square_root(std::min(reached, kScale) * kScale / (events + kEventsOfSetUp));
+}
+
+}  // namespace
+
+std::uint64_t Course::steered(std::uint64_t runs) const {
+  return targets.empty() || runs <= learning ? 0 : std::min(runs / one_in, runs - learning);
+}
+
+void Guide::set(Course course) {
+  course_ = std::move(course);
+  wanted_ = course_.targets;
+  runs_ = 0;
+  plain_ = chosen_ = {};
+}
+
+bool Guide::is_steered(std::uint64_t run) const {
+  return course_.steered(run + 1) > course_.steered(run);
+}
+
+std::uint64_t Guide::begin_stretch() {
+  if (course_.targets.empty()) return std::numeric_limits<std::uint64_t>::max();
+  if (runs_ < course_.learning) return course_.learning - runs_;
+  learn();
+  return std::clamp<std::uint64_t>(std::max(runs_, played_.size()), kStretchMin, kStretchMax);
+}
+
+std::uint64_t Guide::first_seed_of(std::uint64_t run, std::uint64_t first) const {
+  return first + run + course_.steered(run) * (kAmong - 1);
+}
+
+std::uint64_t Guide::seed_of(std::uint64_t run, std::uint64_t first) const {
+  const std::uint64_t from = first_seed_of(run, first);
+  if (!is_steered(run) || forecast_.empty()) return from;
+  std::uint64_t best = from;
+  std::int64_t most = std::numeric_limits<std::int64_t>::min();
+  for (std::uint64_t seed = from; seed - from < kAmong; ++seed) {
+    const auto plan = plan_of(choice_, seed);
+    // Whoever plays it says what is wrong.
+    if (!plan) return seed;
+    if (const std::int64_t worth = forecast_.worth(traits_of(*plan)); worth > most) {
+      best = seed;
+      most = worth;
+    }
+  }
+  return best;
+}
+
+void Guide::note(const SeedRecord& record) {
+  Yield& yield = is_steered(runs_++) ? chosen_ : plain_;
+  // Its figures died with it.
+  if (!record.crash.empty()) return;
+  const RunFigures& figures = record.figures;
+  yield.events += figures.counters.events;
+  for (const Point point : course_.targets) {
+    if (figures.points[static_cast<std::size_t>(point)] == 0) continue;
+    ++yield.reached;
+    if (course_.once) wanted_.erase(point);
+  }
+  played_.push_back(
+      {.seed = record.seed, .events = figures.counters.events, .points = figures.points});
+  if (played_.size() > Forecast::kLessonsMax) played_.pop_front();
+}
+
+Targets Guide::within_sight() const {
+  const auto is_seen = [this](Point point) {
+    return std::ranges::count_if(played_, [point](const Played& run) {
+             return run.points[static_cast<std::size_t>(point)] > 0;
+           }) >= kRunsMin;
+  };
+  Targets targets;
+  for (const Point point : wanted_) {
+    std::vector<Point> seen = is_seen(point) ? std::vector{point} : neighbours_of(point);
+    std::erase_if(seen, [&](Point each) { return !is_seen(each); });
+    seen.resize(std::min(seen.size(), kStandIns));
+    targets.insert(seen.begin(), seen.end());
+  }
+  return targets;
+}
+
+// Every target has the same worth to give, so a rare one gives more of it to each of its runs.
+void Guide::learn() {
+  const Targets targets = within_sight();
+  std::vector<Forecast::Lesson> lessons;
+  for (Played& run : played_) {
+    if (run.traits.empty()) run.traits = traits_of(*plan_of(choice_, run.seed));
+    lessons.push_back({.traits = &run.traits});
+  }
+  for (const Point point : targets) {
+    std::vector<std::int64_t> densities;
+    std::int64_t sum = 1;
+    for (const Played& run : played_)
+      sum +=
+          densities.emplace_back(density(run.points[static_cast<std::size_t>(point)], run.events));
+    const std::int64_t to_give = kAverage * std::ssize(lessons) / std::ssize(targets);
+    for (std::size_t i = 0; i < lessons.size(); ++i)
+      lessons[i].worth += densities[i] * to_give / sum;
+  }
+  for (Forecast::Lesson& lesson : lessons)
+    lesson.worth = std::min(lesson.worth, Forecast::kWorthMax);
+  forecast_ = Forecast(lessons);
+}
+
+std::string Guide::summary() const {
+  const auto rate = [](const Yield& yield) {
+    return ratio_of(static_cast<double>(yield.reached) * 1e6, yield.events);
+  };
+  std::string text = fmt::format(
+      "{} seeds were steered toward {}", grouped(steered()), to_string(course_.targets));
+  if (steered() == 0 || plain_.events == 0) return text;
+  return text + fmt::format(": {:.1f} visits in a million events, {:.1f} in the other seeds",
+                            rate(chosen_),
+                            rate(plain_));
+}
+
+}  // namespace holdfast::tools
