@@ -42,7 +42,7 @@ class HttpPortTest : public ::testing::Test {
   std::string ask(const std::string& request) {
     std::string heard;
     with_peers([&](std::uint16_t port) {
-      Peer peer(port);
+      TestPeer peer(port);
       peer.say(request);
       heard = peer.hear();
     });
@@ -94,7 +94,7 @@ TEST_F(HttpPortTest, AConnectionMayAskAgain) {
   std::string first;
   std::string second;
   with_peers([&](std::uint16_t port) {
-    Peer peer(port);
+    TestPeer peer(port);
     peer.say("GET /there HTTP/1.1\r\nHost: a\r\n\r\n");
     first = peer.hear(50);
     peer.say("GET /there HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
@@ -143,12 +143,12 @@ TEST_F(HttpPortTest, TheOldestThatOnlyWaitsMakesRoom) {
   std::string oldest;
   std::string last;
   with_peers([&](std::uint16_t port) {
-    Peer one(port);
-    Peer two(port);
+    TestPeer one(port);
+    TestPeer two(port);
     // Both have been accepted once the first of them is asked.
     two.say("GET /there HTTP/1.1\r\nHost: a\r\n\r\n");
     two.hear(50);
-    Peer three(port);
+    TestPeer three(port);
     three.say("GET /there HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
     last = three.hear();
     oldest = one.hear();
@@ -181,7 +181,7 @@ TEST_F(HttpPortTest, EndsWithItsConnections) {
   open();
   std::string heard = "?";
   with_peers([&](std::uint16_t port) {
-    Peer peer(port);
+    TestPeer peer(port);
     peer.say("GET /there HTTP/1.1\r\nHost: a\r\n\r\n");
     peer.hear(50);
     loop_.post([this] { port_ = nullptr; });

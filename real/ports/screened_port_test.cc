@@ -48,7 +48,7 @@ class ScreenedPortTest : public ::testing::Test {
   std::string call(const std::vector<std::string>& parts) {
     std::string heard;
     with_peers(loop_, port_->port(), [&](std::uint16_t port) {
-      Peer peer(port);
+      TestPeer peer(port);
       for (const std::string& part : parts) {
         peer.say(part);
         ::usleep(10'000);
@@ -113,7 +113,7 @@ TEST_F(ScreenedPortTest, WhoSaysNothingIsSentAway) {
 
 TEST_F(ScreenedPortTest, AScanIsTold) {
   open();
-  with_peers(loop_, port_->port(), [](std::uint16_t port) { const Peer scan(port); });
+  with_peers(loop_, port_->port(), [](std::uint16_t port) { const TestPeer scan(port); });
   EXPECT_TRUE(run_until(loop_, [&] { return !refused_.empty(); }));
   EXPECT_THAT(refused_, ElementsAre(StartsWith("127.0.0.1 silence: it disconnected: ")));
 }
@@ -123,9 +123,9 @@ TEST_F(ScreenedPortTest, TheOldestMakesRoom) {
   std::string oldest;
   std::string last;
   with_peers(loop_, port_->port(), [&](std::uint16_t port) {
-    Peer one(port);
-    Peer two(port);
-    Peer three(port);
+    TestPeer one(port);
+    TestPeer two(port);
+    TestPeer three(port);
     oldest = one.hear();
     three.say("HELLO");
     last = three.hear();
@@ -151,19 +151,19 @@ TEST_F(ScreenedPortTest, OneTooManyIsRefusedUntilAnotherIsClosed) {
   port_ = std::move(*opened);
   with_peers(loop_, port_->port(), [&](std::uint16_t port) {
     for (int i = 0; i < 2; ++i)
-      Peer(port).say("HELLO");
+      TestPeer(port).say("HELLO");
   });
   // They hang up, but whoever has the connections has not closed them.
   ASSERT_TRUE(run_until(loop_, [&] { return held.size() == 2; }));
   with_peers(loop_, port_->port(), [&](std::uint16_t port) {
-    Peer three(port);
+    TestPeer three(port);
     three.say("HELLO");
     EXPECT_EQ(three.hear(), "");
   });
   EXPECT_THAT(refused_, ElementsAre("crowd"));
   // The next connection may get the same descriptor; it is another one all the same.
   ::close(held.front());
-  with_peers(loop_, port_->port(), [](std::uint16_t port) { Peer(port).say("HELLO"); });
+  with_peers(loop_, port_->port(), [](std::uint16_t port) { TestPeer(port).say("HELLO"); });
   ASSERT_TRUE(run_until(loop_, [&] { return held.size() == 3; }));
   EXPECT_THAT(refused_, ElementsAre("crowd"));
   ::close(held[1]);
@@ -191,8 +191,8 @@ TEST_F(ScreenedPortTest, EndsWithThoseWhoWait) {
   open();
   std::string heard = "something";
   with_peers(loop_, port_->port(), [&](std::uint16_t port) {
-    Peer waits(port);
-    Peer greets(port);
+    TestPeer waits(port);
+    TestPeer greets(port);
     greets.say("HELLO");
     greets.hear();
     loop_.post([this] { port_ = nullptr; });

@@ -19,9 +19,9 @@
 namespace holdfast::real {
 
 // A connection that says what it is told to, and reads until the other side closes.
-class Peer {
+class TestPeer {
  public:
-  explicit Peer(std::uint16_t port) : fd_(::socket(AF_INET, SOCK_STREAM, 0)) {
+  explicit TestPeer(std::uint16_t port) : fd_(::socket(AF_INET, SOCK_STREAM, 0)) {
     sockaddr_in to{.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {}};
     ::inet_pton(AF_INET, "127.0.0.1", &to.sin_addr);
     // So that a test that goes wrong ends.
@@ -30,7 +30,7 @@ class Peer {
     EXPECT_EQ(::connect(fd_, reinterpret_cast<const sockaddr*>(&to), sizeof(to)), 0);
   }
 
-  ~Peer() { ::close(fd_); }
+  ~TestPeer() { ::close(fd_); }
 
   void say(const std::string& text) { ::send(fd_, text.data(), text.size(), MSG_NOSIGNAL); }
 

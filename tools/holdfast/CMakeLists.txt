@@ -2,10 +2,10 @@
 holdfast_layer(commands PARSED tool
   HEADERS setup/authority.h backup.h call.h catchup.h client.h config.h directory.h doctor.h listeners.h load.h load_run.h
           examine/findings.h
-          many_lines.h members.h mistyped.h setup/new_cluster.h others.h output.h read.h rescue.h retention.h status.h times.h wrapped.h
+          many_lines.h members.h mistyped.h new_cluster.h others.h output.h read.h rescue.h retention.h status.h times.h wrapped.h
   SOURCES setup/authority.cc backup.cc call.cc catchup.cc client.cc config.cc directory.cc doctor.cc
           examine/cluster.cc examine/machine.cc
-          listeners.cc load.cc load_run.cc many_lines.cc members.cc mistyped.cc setup/new_cluster.cc others.cc output.cc
+          listeners.cc load.cc load_run.cc many_lines.cc members.cc mistyped.cc new_cluster.cc others.cc output.cc
           read.cc rescue.cc retention.cc status.cc times.cc wrapped.cc
   DEPS tool_common real_server
   LIBS fmt::fmt CLI11::CLI11 nlohmann_json::nlohmann_json)

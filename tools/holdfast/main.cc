@@ -24,11 +24,11 @@
 #include "tools/holdfast/load.h"
 #include "tools/holdfast/members.h"
 #include "tools/holdfast/mistyped.h"
+#include "tools/holdfast/new_cluster.h"
 #include "tools/holdfast/output.h"
 #include "tools/holdfast/read.h"
 #include "tools/holdfast/rescue.h"
 #include "tools/holdfast/retention.h"
-#include "tools/holdfast/setup/new_cluster.h"
 
 namespace {
 

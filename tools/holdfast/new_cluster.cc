@@ -1,4 +1,4 @@
-#include "tools/holdfast/setup/new_cluster.h"
+#include "tools/holdfast/new_cluster.h"
 
 #include <algorithm>
 #include <cerrno>
