@@ -77,11 +77,12 @@ scenarios::Application::Settings application_of(const plug::Settings& settings) 
   return application;
 }
 
-// The release takes two states that a crash leaves for damage, and refuses the directory: a log
-// that ends within its first sector, and an unfinished write with an empty log behind it.
+// The release takes three things for damage, and refuses the directory: a log that ends within its
+// first sector, an unfinished write when the directory cannot be listed, and an unfinished write
+// with an empty log behind it.
 bool is_known_fault(std::uint64_t kind, std::string_view text, const Mount& mount) {
   if (static_cast<StoreError::Kind>(kind) != StoreError::Kind::kCorrupt) return false;
-  return mount.has_cut_log() ||
+  return mount.has_misled() ||
          text.find("the end is damaged, and a newer log follows it") != std::string_view::npos;
 }
 

@@ -71,15 +71,15 @@ class Mount {
   // The name that files() has for a path below path().
   std::string within(const std::string& path) const { return path.substr(path_.size()); }
 
-  // A log was read that ends within its first sector.
-  void note_cut_log() { has_cut_log_ = true; }
+  // The release has met something that it is known to take for damage.
+  void note_misleading() { has_misled_ = true; }
 
-  bool has_cut_log() const { return has_cut_log_; }
+  bool has_misled() const { return has_misled_; }
 
  private:
   const std::shared_ptr<plug::Files> files_;
   std::string path_;
-  bool has_cut_log_ = false;
+  bool has_misled_ = false;
 };
 
 // As the daemon of the release makes it.

@@ -97,7 +97,7 @@ struct Lock final : leveldb::FileLock {
 
 class PlainEnv final : public leveldb::Env {
  public:
-  explicit PlainEnv(const Mount& mount) : mount_(mount), files_(mount.files()) {}
+  explicit PlainEnv(Mount& mount) : mount_(mount), files_(mount.files()) {}
 
   Status NewSequentialFile(const std::string& path, leveldb::SequentialFile** file) override {
     return open(path, plug::Opening::kRead, file);
@@ -114,7 +114,9 @@ class PlainEnv final : public leveldb::Env {
   bool FileExists(const std::string& path) override { return files_.exists(mount_.within(path)); }
 
   Status GetChildren(const std::string& path, std::vector<std::string>* names) override {
-    return status_of(files_.list(mount_.within(path), names), path);
+    const int error = files_.list(mount_.within(path), names);
+    if (error != 0 && error != ENOENT) mount_.note_misleading();
+    return status_of(error, path);
   }
 
   Status RemoveFile(const std::string& path) override {
@@ -175,7 +177,7 @@ class PlainEnv final : public leveldb::Env {
     return status_of(error, path);
   }
 
-  const Mount& mount_;
+  Mount& mount_;
   plug::Files& files_;
 };
 

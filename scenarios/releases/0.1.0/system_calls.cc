@@ -117,7 +117,7 @@ ssize_t __wrap_pread(int descriptor, char* to, std::size_t bytes, off_t at) {
   const int error = file_of(descriptor).read(static_cast<std::uint64_t>(at), bytes, to, &got);
   const Descriptor& open = kernel().descriptors.at(descriptor);
   const bool is_cut = error == 0 && at == 0 && got > 0 && got < real::kSectorBytes;
-  if (is_cut && open.path.ends_with(".log")) open.mount->note_cut_log();
+  if (is_cut && open.path.ends_with(".log")) open.mount->note_misleading();
   return error == 0 ? static_cast<ssize_t>(got) : result(error);
 }
 
