@@ -197,7 +197,7 @@ RunPlan draw_last_witness(std::uint64_t seed, sim::Profile profile) {
 
 // A quorum of empty members is up, and one of them is asked to append; the others have never been
 // up.  All of that quorum lose their disks but the writer, which is cut off when the others come.
-// Whoever began a log without everybody now begins a second one.
+// Members that began a log without everybody now begin a second one.
 RunPlan draw_first_start_lost_disk(std::uint64_t seed, sim::Profile profile) {
   Stage s("first_start_lost_disk", seed, profile);
   s.plan().cluster.auto_initialise = AutoInitialise::kOn;

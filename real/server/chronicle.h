@@ -1,6 +1,6 @@
 #pragma once
 
-// The last things that happened to a member, in words, for whoever opens its page afterwards.  In
+// The last things that happened to a member, in words, for those who open its page afterwards.  In
 // memory only: the member's log lines are the full record.
 
 #include <cstddef>

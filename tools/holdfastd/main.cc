@@ -109,7 +109,11 @@ int main(int argc, char** argv) {
            "Runs the member that the configuration describes, until a signal ends it or its disk "
            "fails.  The unit holdfastd@NAME runs the member of /etc/holdfast/NAME.toml.",
        .see_also = "holdfast(1), /usr/share/doc/holdfast/operations.md, "
-                   "/etc/holdfast/example.toml"});
+                   "/etc/holdfast/example.toml",
+       .examples = {
+           {"See whether the member would start, also while it runs:",
+            "runuser -u holdfast -- holdfastd --check --config /etc/holdfast/orders.toml"},
+           {"Read changed certificates and roles:", "systemctl reload holdfastd@orders"}}});
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

@@ -127,7 +127,7 @@ UNFIT = {
     "store_goes_on_after_error": "is in the store on LevelDB, below the checker's disk, which fails for good",
     "recovering_members_never_crash": "is in the simulator's faults, and the checker has its own",
     **dict.fromkeys(("first_start_by_quorum", "witness_without_vote"),
-                    "wants a round of questions that ends by its deadline, some eight alarms away"),
+                    "needs a round of questions that ends by its deadline, some eight alarms away"),
     **dict.fromkeys(("late_notice_replaces_tombstone", "witness_counted_twice", "witness_of_the_boot_before"),
                     "wants more kinds of faults and operations in one run than any of the explorations has"),
     **dict.fromkeys(("keys_by_each_file", "log_line_waits", "low_coordinator_stays", "readers_take_every_place",

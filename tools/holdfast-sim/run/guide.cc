@@ -72,7 +72,7 @@ std::uint64_t Guide::seed_of(std::uint64_t run, std::uint64_t first) const {
   std::int64_t most = std::numeric_limits<std::int64_t>::min();
   for (std::uint64_t seed = from; seed - from < kAmong; ++seed) {
     const auto plan = plan_of(choice_, seed);
-    // Whoever plays it says what is wrong.
+    // The run itself reports what is wrong.
     if (!plan) return seed;
     if (const std::int64_t worth = forecast_.worth(traits_of(*plan)); worth > most) {
       best = seed;
