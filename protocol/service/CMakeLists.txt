@@ -8,5 +8,5 @@ holdfast_layer(service
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(service_test SOURCES gathering_test.cc retention_test.cc wanted_members_test.cc DEPS service
+holdfast_test(service_test SOURCES gathering_test.cc leadership_test.cc retention_test.cc wanted_members_test.cc DEPS service
               LIBS rapidcheck rapidcheck_gtest)

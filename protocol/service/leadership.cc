@@ -47,9 +47,35 @@ Failed failed_write(Failure failure) {
 
 Leadership::Leadership(Node& node) : node_(node), changed_(node.scheduler()) {}
 
+// In the queue, also until a cancelled fiber unwinds.
+class Leadership::Place {
+ public:
+  explicit Place(Leadership& of)
+      : of_(of),
+        number_(of.places_.empty() ? 0 : *of.places_.rbegin() + 1) {
+    of_.places_.insert(number_);
+  }
+
+  ~Place() {
+    of_.places_.erase(number_);
+    if (of_.node_.coordinator()) of_.changed_.notify_all();
+  }
+
+  Place(const Place&) = delete;
+  Place& operator=(const Place&) = delete;
+
+  bool is_first() const { return *of_.places_.begin() == number_; }
+
+ private:
+  Leadership& of_;
+  const std::uint64_t number_;
+};
+
 bool Leadership::await_coordinator(Instant deadline) {
+  if (node_.coordinator() && places_.empty()) return true;
   Scheduler& scheduler = node_.scheduler();
-  while (!node_.coordinator()) {
+  const Place place(*this);
+  while (!node_.coordinator() || !place.is_first()) {
     if (scheduler.now() >= deadline) return false;
     // Others' terms are heard of, not announced.
     maybe(changed_.wait_until(

@@ -3,7 +3,9 @@
 // Through whom the clients of this member write: through itself while it coordinates, else through
 // whom it takes for the coordinator.  Who that is, the members' elector decides.
 
+#include <cstdint>
 #include <optional>
+#include <set>
 
 #include "protocol/client/messages.h"
 #include "protocol/node.h"
@@ -16,7 +18,8 @@ class Leadership {
   explicit Leadership(Node& node);
 
   // For fibers.  Waits until somebody coordinates, or `deadline`: nothing when it is this member,
-  // else what to tell a client.
+  // else what to tell a client.  Calls that wait return in the order in which they came, so that
+  // the appends of a stream keep theirs through an election.
   std::optional<Failed> lead(Instant deadline);
 
   // Writes in the present term.  Requires of what is written: lead() has succeeded.
@@ -29,8 +32,12 @@ class Leadership {
   void on_term() { changed_.notify_all(); }
 
  private:
+  class Place;
+
   Node& node_;
   Event changed_;
+  // Of those who wait for a coordinator.
+  std::set<std::uint64_t> places_;
 };
 
 // The failed election or write, as a client is told.
