@@ -195,7 +195,9 @@ StoreResult<std::map<std::uint64_t, Database::WrittenLog>> Database::logs() {
   std::vector<std::string> names;
   std::map<std::uint64_t, WrittenLog> found;
   // A directory that does not exist yet has none.
-  if (!view_.GetChildren(path_, &names).ok()) return found;
+  const Status listed = view_.GetChildren(path_, &names);
+  if (listed.IsNotFound()) return found;
+  if (!listed.ok()) return tl::unexpected(store_error(listed, path_, "listing its logs"));
   for (const std::string& name : names) {
     const auto file = parse_file_name(name);
     if (!file || file->kind != FileKind::kLog || file->number < oldest_log_) continue;

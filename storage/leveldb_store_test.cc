@@ -347,6 +347,33 @@ TEST_F(Tail, AnUnfinishedWriteIsLeftOut) {
   }
 }
 
+TEST_F(Tail, AFailedListingMakesNoDamageOfAnUnfinishedWrite) {
+  struct FailsOnce : leveldb::EnvWrapper {
+    using EnvWrapper::EnvWrapper;
+
+    leveldb::Status GetChildren(const std::string& path, std::vector<std::string>* names) override {
+      return good-- == 0 ? leveldb::Status::IOError(path) : target()->GetChildren(path, names);
+    }
+
+    int good = 0;
+  };
+
+  std::string torn = files[name];
+  torn.replace(torn.size() - 1000, 512, 512, '\0');
+  int refused = 0;
+  for (int good = 0; good < 8; ++good) {
+    OverlayEnv below;
+    for (const auto& [file, bytes] : files)
+      below.put(file, file == name ? torn : bytes);
+    FailsOnce env(&below);
+    env.good = good;
+    const auto restored = open(env);
+    refused += restored ? 0 : 1;
+    EXPECT_TRUE(restored || restored.error().kind == Kind::kIo) << restored.error().text;
+  }
+  EXPECT_GT(refused, 0);
+}
+
 TEST_F(Tail, ZerosAfterTheLastBatchAreLeftOut) {
   for (const std::size_t zeros : {1u, 7u, 512u, 4096u, 1u << 20}) {
     const auto restored = open_with(files[name] + std::string(zeros, '\0'));
