@@ -9,8 +9,7 @@
 namespace holdfast::real {
 
 ClientLine::ClientLine(const Way& way, NodeId member, Events events)
-    : way_(way),
-      hello_(way.hello),
+    : hello_(way.hello),
       events_(std::move(events)),
       late_(way.loop, [this] { end(problem_); }) {
   hello_.receiver = member;

@@ -39,7 +39,7 @@ class ClientLine {
     std::function<void(const std::string& why)> ended;
   };
 
-  // Calls the member.  `way` outlives it.
+  // Calls the member.  The loop outlives it.
   ClientLine(const Way& way, NodeId member, Events events);
   ~ClientLine();
 
@@ -56,7 +56,6 @@ class ClientLine {
   void on_frame(const Frame& frame);
   void end(std::string why);
 
-  const Way& way_;
   Hello hello_;
   const Events events_;
   ConnectionPtr connection_;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
-#include <ranges>
 #include <vector>
 
 #include <fmt/format.h>
@@ -81,8 +80,9 @@ std::string take_flag(const std::string& flag, const std::string& value, Search&
     return "";
   }
   if (flag != "--budget") return "there is no flag " + flag + "; see explore --help";
-  for (const auto item : std::views::split(value, ',')) {
-    std::string wrong = add_to_budget(std::string(item.begin(), item.end()), search.bounds);
+  std::istringstream items(value);
+  for (std::string item; std::getline(items, item, ',');) {
+    std::string wrong = add_to_budget(item, search.bounds);
     if (!wrong.empty()) return wrong;
   }
   return "";
