@@ -15,7 +15,8 @@ def main():
         subprocess.run(["cpack", "--config", config, "-B", folder], check=True)
         packages = sorted(pathlib.Path(folder).glob("*.deb"))
         check(len(packages) == 2, f"two packages: {packages}")
-        flags = ["--no-cfg", "--allow-root", "--fail-on", "error,warning", "--show-overrides"]
+        # With --show-overrides it would fail on what is overridden, too.
+        flags = ["--no-cfg", "--allow-root", "--fail-on", "error,warning"]
         check(
             subprocess.run(["lintian", *flags, *packages]).returncode == 0, "lintian accepts them"
         )
