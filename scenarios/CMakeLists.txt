@@ -1,5 +1,5 @@
 holdfast_layer(scenarios
-  HEADERS application.h catalog.h client_events.h client_stories.h close_calls.h cluster.h cluster_options.h conditions.h crowd.h disk_stories.h eager_disk.h elector_stories.h listener_stories.h member_stories.h mesos_stories.h
+  HEADERS application.h catalog.h certificates.h client_events.h client_stories.h close_calls.h cluster.h cluster_options.h conditions.h crowd.h disk_stories.h eager_disk.h elector_stories.h listener_stories.h member_stories.h mesos_stories.h
           front.h guest.h member_dial.h older_copies.h operations.h
           plan_file.h plan_items.h rare_stories.h recovery_stories.h rollout.h run.h run_plan.h shrink.h stranger.h stream_dialer.h
           wanted_members.h wipes.h

@@ -27,6 +27,8 @@ constexpr std::int64_t kConnectParts = 20;
 constexpr std::int64_t kPauseParts = 60;
 // One in so many writers has members pass its appends on.
 constexpr std::uint64_t kForwardingParts = 3;
+// And after one in so many appends a client without that role tries it.
+constexpr std::uint64_t kUnentitledParts = 16;
 
 Outcome outcome_of(const ClientResult<Position>& result) {
   if (result) return Outcome::kOk;
@@ -37,10 +39,12 @@ Outcome outcome_of(const ClientResult<Position>& result) {
 
 class Crowd::Client final : public real::ClusterClient {
  public:
-  Client(Crowd& crowd, real::ClientOptions options)
-      : ClusterClient(std::move(options), std::make_unique<StreamDialer>(crowd.machine_)) {}
+  Client(Crowd& crowd, real::ClientOptions options, Certificate certificate)
+      : ClusterClient(std::move(options),
+                      std::make_unique<StreamDialer>(crowd.machine_, certificate)) {}
 
-  Client(Crowd& crowd, NodeId first) : Client(crowd, crowd.options_for(first)) {}
+  Client(Crowd& crowd, NodeId first, Certificate certificate)
+      : Client(crowd, crowd.options_for(first), certificate) {}
 
   std::uint64_t connections() { return static_cast<StreamDialer&>(dialer()).opened(); }
 };
@@ -107,6 +111,8 @@ void Crowd::perform(const Operation& operation) {
     spawn(arg, [=, this] {
       const bool forward = forwards();
       append(node, new_entry(), forward);
+      if (ports_.random.below(RandomStream::kWorkload, kUnentitledParts) == 0)
+        append_without_role(node);
     });
   if (kind == K::kCallAgain) spawn(1, [=, this] { append_again(node, arg); });
   if (kind == K::kStream) spawn(1, [=, this] { stream(node, arg); });
@@ -119,7 +125,9 @@ void Crowd::perform(const Operation& operation) {
   if (kind == K::kBlockName) machine_.names_hang[node] = loop_.now() + Duration::milliseconds(arg);
   if (kind == K::kHandOver) {
     spawn(1, [=, this] {
-      maybe(Client(*this, node).hand_over(node, options_.clients.bound / kCallParts).has_value());
+      maybe(Client(*this, node, Certificate::kOperator)
+                .hand_over(node, options_.clients.bound / kCallParts)
+                .has_value());
     });
   }
   end_step();
@@ -192,11 +200,25 @@ bool Crowd::forwards() {
 bool Crowd::append(NodeId first, const Notebook::Attempt& entry, bool forward) {
   real::ClientOptions options = options_for(first);
   options.forward = forward;
-  Client client(*this, std::move(options));
+  Client client(*this, std::move(options), Certificate::kWriter);
   const Append append = called(entry);
   const auto result = client.append(*entry.bytes, options_.clients.bound / kCallParts, entry.key);
   returned(append, result, client.connections());
   return result.has_value();
+}
+
+// The judges are told that it has failed, whatever the answer, so they object if it is in the log.
+void Crowd::append_without_role(NodeId first) {
+  real::ClientOptions options = options_for(first);
+  options.forward = forwards();
+  const Notebook::Attempt entry = new_entry();
+  const std::uint64_t op = notebook_.ids().next();
+  const std::uint64_t digest = Value::append(entry.bytes, entry.key).digest();
+  ports_.tracer.record(EventKind::kAppendCalled,
+                       {op, digest, entry.key.client, entry.key.sequence});
+  ports_.tracer.record(EventKind::kAppendReturned, {op, word(Outcome::kFailed), 0});
+  Client client(*this, std::move(options), Certificate::kReader);
+  maybe(client.append(*entry.bytes, options_.clients.bound / kCallParts, entry.key).has_value());
 }
 
 void Crowd::probe() {
@@ -208,7 +230,8 @@ void Crowd::probe() {
     std::vector<ClientResult<real::MemberStatus>> all;
     for (int i = 0; i < host_.members; ++i) {
       const NodeId id = sim::node_at(i);
-      all.push_back(Client(*this, id).status(id, options_.clients.bound / kConnectParts));
+      all.push_back(Client(*this, id, Certificate::kWriter)
+                        .status(id, options_.clients.bound / kConnectParts));
     }
     host_.probed(acknowledged, real::health_of(all).appends_work());
     scheduler_.sleep_for(options_.clients.bound / kConnectParts);
@@ -224,7 +247,7 @@ void Crowd::append_again(NodeId first, std::uint32_t count) {
 
 // As real::AppendStream drives it.
 void Crowd::stream(NodeId first, std::uint32_t count) {
-  StreamDialer dialer(machine_);
+  StreamDialer dialer(machine_, Certificate::kWriter);
   real::ClientOptions options = options_for(first);
   options.forward = forwards();
   real::AppendQueue queue(options, options_.clients.bound / kCallParts, ports_.random);
@@ -275,7 +298,8 @@ void Crowd::truncate(NodeId first, std::uint32_t keep) {
   const Position to = first_of_last(keep);
   const std::uint64_t op = notebook_.ids().next();
   ports_.tracer.record(EventKind::kTruncateCalled, {op, to.value});
-  const auto result = Client(*this, first).truncate(to, options_.clients.bound / kCallParts);
+  const auto result =
+      Client(*this, first, Certificate::kCleaner).truncate(to, options_.clients.bound / kCallParts);
   ports_.tracer.record(EventKind::kTruncateReturned,
                        {op, word(outcome_of(result)), result ? result->value : 0});
 }
@@ -285,7 +309,7 @@ void Crowd::truncate(NodeId first, std::uint32_t keep) {
 void Crowd::retain(NodeId first, std::uint32_t keep) {
   using Purpose = real::RetentionRequest::Purpose;
   const Duration patience = options_.clients.bound / kCallParts;
-  Client client(*this, first);
+  Client client(*this, first, Certificate::kOperator);
   if (!client.change_members({.purpose = real::ChangeMembersRequest::Purpose::kFinishUpgrade},
                              patience))
     return;
@@ -304,14 +328,14 @@ void Crowd::retain(NodeId first, std::uint32_t keep) {
 void Crowd::tail(std::optional<NodeId> at) {
   const std::uint64_t number = readers_++;
   const Duration poll = options_.clients.bound / kPollParts;
-  Client client(*this, NodeId{1});
+  Client client(*this, NodeId{1}, Certificate::kReader);
   std::optional<real::Address> where;
   std::optional<Position> from;
   for (bool is_first = true; !is_closed_ && number >= readers_gone_; is_first = false) {
     scheduler_.sleep_for(ports_.random.between(RandomStream::kWorkload, poll / 2, poll * 2));
     if (at) where = client_address_of(*at);
     if (!where) {
-      Client asking(*this, NodeId{1});
+      Client asking(*this, NodeId{1}, Certificate::kReader);
       const auto chosen = real::choose_reader(asking, poll);
       if (!chosen) continue;
       where = *chosen;
@@ -364,8 +388,10 @@ void Crowd::record_page(std::optional<Position>& from, const real::Entries& page
 // Every other read waits for an entry that never comes.
 void Crowd::stall(NodeId at, std::uint32_t count) {
   const Duration bound = options_.clients.bound;
-  const auto channel = StreamDialer(machine_).open_stream(
-      client_address_of(at), hello_of(options_for(at), at), loop_.now() + bound / kConnectParts);
+  const auto channel = StreamDialer(machine_, Certificate::kReader)
+                           .open_stream(client_address_of(at),
+                                        hello_of(options_for(at), at),
+                                        loop_.now() + bound / kConnectParts);
   if (!channel) return;
   (*channel)->pause_reading();
   for (std::uint32_t i = 0; i < count; ++i) {

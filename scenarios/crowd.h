@@ -78,6 +78,7 @@ class Crowd final : public Process {
   void probe();
   bool forwards();
   bool append(NodeId first, const Notebook::Attempt& entry, bool forward);
+  void append_without_role(NodeId first);
   void append_again(NodeId first, std::uint32_t count);
   void stream(NodeId first, std::uint32_t count);
   Position first_of_last(std::uint32_t count) const;

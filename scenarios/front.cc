@@ -6,6 +6,7 @@
 #include "protocol/client/health.h"
 #include "protocol/events.h"
 
+#include "scenarios/certificates.h"
 #include "scenarios/member_dial.h"
 
 namespace holdfast::scenarios {
@@ -16,7 +17,7 @@ constexpr std::int64_t kSilenceParts = 6;
 // And a member has so long to welcome another one as its client.
 constexpr std::int64_t kCallParts = 20;
 // What a member calls to be another one's client.
-constexpr std::uint8_t kClientPort = 1;
+constexpr std::uint8_t kClientPort = static_cast<std::uint8_t>(Certificate::kMember);
 // The machine's clock, in Unix time, when the member's shows 0.
 constexpr std::int64_t kWallAtZeroMs = 1'800'000'000'000;
 // Callers that have not said hello yet, and requests of one connection.
@@ -118,10 +119,14 @@ Front::Front(FrontPorts& ports, Node& node, const ClientSettings& settings, Host
       way_(way()),
       forwarder_(node, desk_, way_, static_cast<std::size_t>(settings.requests_max)),
       keeper_(node, desk_, way_, *this, settings.bound / kSilenceParts),
+      admission_(ports.loop(),
+                 *this,
+                 roles_of_certificates(),
+                 std::bind_front(&real::Forwarder::handle, &forwarder_)),
       reception_(ports.loop(),
                  *this,
                  reception_options_,
-                 std::bind_front(&real::Forwarder::handle, &forwarder_)),
+                 std::bind_front(&real::Admission::handle, &admission_)),
       departure_(ports.loop(),
                  node,
                  desk_,
@@ -193,12 +198,11 @@ void Front::start() {
   gauge_.begin();
 }
 
-// The machine of all clients names no port.
 void Front::accept(real::ConnectionPtr connection) {
-  if (connection->remote_host() != member_address_of(host_.clients).host &&
-      sim::Streams::port_of(*connection) != kClientPort) {
+  const std::uint8_t port = sim::Streams::port_of(*connection);
+  if (connection->remote_host() != member_address_of(host_.clients).host && port != kClientPort)
     return mesh_.accept(std::move(connection));
-  }
+  sim::Streams::certify(*connection, peer_of(Certificate{port}));
   takes_clients_ ? reception_.accept(std::move(connection)) : connection->close();
 }
 

@@ -14,6 +14,7 @@
 #include "protocol/link/lossy_lines.h"
 #include "protocol/link/mesh.h"
 #include "protocol/node.h"
+#include "protocol/service/admission.h"
 #include "protocol/service/ballast_keeper.h"
 #include "protocol/service/departure.h"
 #include "protocol/service/desk.h"
@@ -142,6 +143,7 @@ class Front final : private real::Journal, private real::LogOutput {
   const real::ClientLine::Way way_;
   real::Forwarder forwarder_;
   real::RetentionKeeper keeper_;
+  real::Admission admission_;
   real::Reception reception_;
   real::Departure departure_;
 };

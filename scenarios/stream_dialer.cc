@@ -18,7 +18,7 @@ real::Address client_address_of(NodeId member) {
   return {"node" + std::to_string(int{member.value}), member.value};
 }
 
-StreamChannel::StreamChannel(ClientMachine& machine, NodeId to)
+StreamChannel::StreamChannel(ClientMachine& machine, NodeId to, Certificate certificate)
     : stirred_(machine.scheduler),
       connection_(machine.streams.dial(to,
                                        kLimits,
@@ -32,7 +32,8 @@ StreamChannel::StreamChannel(ClientMachine& machine, NodeId to)
                                             [this](const std::string& why) {
                                               ended_ = why;
                                               stirred_.notify_all();
-                                            }})) {}
+                                            }},
+                                       static_cast<std::uint8_t>(certificate))) {}
 
 real::ClientResult<void> StreamChannel::greet(const real::Hello& hello, Instant deadline) {
   Frame frame;
@@ -72,7 +73,7 @@ real::ClientResult<std::unique_ptr<StreamChannel>> StreamDialer::open_stream(
       return tl::unexpected(Failed{.kind = ErrorKind::kUnreachable, .text = kLate});
     }
   }
-  auto channel = std::make_unique<StreamChannel>(machine_, member);
+  auto channel = std::make_unique<StreamChannel>(machine_, member, certificate_);
   if (auto greeted = channel->greet(hello, deadline); !greeted)
     return tl::unexpected(greeted.error());
   ++opened_;

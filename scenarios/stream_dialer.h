@@ -15,6 +15,8 @@
 
 #include "sim/streams.h"
 
+#include "scenarios/certificates.h"
+
 namespace holdfast::scenarios {
 
 // Of the client port of a member.
@@ -32,7 +34,7 @@ struct ClientMachine {
 class StreamChannel final : public real::Channel {
  public:
   // `machine` outlives it.
-  StreamChannel(ClientMachine& machine, NodeId to);
+  StreamChannel(ClientMachine& machine, NodeId to, Certificate certificate);
 
   ~StreamChannel() override { connection_->close(); }
 
@@ -65,7 +67,9 @@ class StreamChannel final : public real::Channel {
 class StreamDialer final : public real::Dialer {
  public:
   // `machine` outlives it.
-  explicit StreamDialer(ClientMachine& machine) : machine_(machine) {}
+  StreamDialer(ClientMachine& machine, Certificate certificate)
+      : machine_(machine),
+        certificate_(certificate) {}
 
   Instant now() const override { return machine_.scheduler.now(); }
 
@@ -88,6 +92,7 @@ class StreamDialer final : public real::Dialer {
 
  private:
   ClientMachine& machine_;
+  const Certificate certificate_;
   std::uint64_t opened_ = 0;
 };
 

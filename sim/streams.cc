@@ -98,6 +98,10 @@ class Streams::End final : public real::Connection, public std::enable_shared_fr
 
   std::string remote_host() const override { return "node" + std::to_string(int{other_.value}); }
 
+  real::Peer peer() const override { return peer_; }
+
+  void certify(real::Peer peer) { peer_ = std::move(peer); }
+
   NodeId other() const { return other_; }
 
   std::uint8_t port() const { return static_cast<std::uint8_t>(stream_ >> kPortShift); }
@@ -218,6 +222,7 @@ class Streams::End final : public real::Connection, public std::enable_shared_fr
   std::uint32_t life_;
   Limits limits_;
   Events events_;
+  real::Peer peer_;
   bool reads_ = false;
   bool is_finishing_ = false;
   bool is_over_ = false;
@@ -261,6 +266,10 @@ real::ConnectionPtr Streams::dial(NodeId to,
   end->start(std::move(events));
   end->call();
   return end;
+}
+
+void Streams::certify(real::Connection& connection, real::Peer peer) {
+  static_cast<End&>(connection).certify(std::move(peer));
 }
 
 std::uint8_t Streams::port_of(const real::Connection& connection) {

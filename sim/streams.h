@@ -43,6 +43,9 @@ class Streams {
   // Which port its caller named.  Requires: `accepted` got it.
   static std::uint8_t port_of(const real::Connection& connection);
 
+  // What its peer() says from now on.  Requires: `accepted` got it.
+  static void certify(real::Connection& connection, real::Peer peer);
+
   // The frame of a connection that this carries, empty for an acknowledgement and the like; none:
   // it is of no stream, or damaged.
   static std::optional<std::string_view> payload_of(std::string_view frame);

@@ -15,6 +15,7 @@
 
 #include "protocol/client/health.h"
 #include "protocol/link/refusal_log.h"
+#include "protocol/service/admission.h"
 #include "protocol/service/departure.h"
 #include "protocol/service/forwarder.h"
 #include "protocol/service/retention_keeper.h"
@@ -126,7 +127,10 @@ class Daemon {
         way_(way()),
         forwarder_(member.node(), service_, way_),
         keeper_(member.node(), service_, way_, journal_),
-        roles_(config.roles),
+        admission_(member.loop(),
+                   journal_,
+                   config.roles,
+                   std::bind_front(&Forwarder::handle, &forwarder_)),
         client_port_(member.loop(),
                      journal_,
                      client_port_options(),
@@ -254,24 +258,11 @@ class Daemon {
   void handle(Request request, ClientPort::Reply reply) {
     const Instant came = member_.loop().now();
     const std::size_t kind = request.body.index();
-    if (auto refusal = roles_ ? roles_->refusal_of(request) : std::nullopt) {
-      return refuse(request, std::move(*refusal), reply);
-    }
-    forwarder_.handle(std::move(request),
+    admission_.handle(std::move(request),
                       [this, came, kind, reply = std::move(reply)](const Response& response) {
                         metrics_.answered(kind, response, member_.loop().now() - came);
                         reply(response);
                       });
-  }
-
-  void refuse(const Request& request, Failed why, const ClientPort::Reply& reply) {
-    if (const Instant now = member_.loop().now(); now >= next_refusal_line_) {
-      next_refusal_line_ = now + OncePerMinute::kMinute;
-      journal_.say(Level::kWarning, "request_refused", {{"why", why.text}});
-    }
-    const Response response{request.id, std::move(why)};
-    metrics_.answered(request.body.index(), response, Duration());
-    reply(response);
   }
 
   MetricsMoment moment() const {
@@ -342,7 +333,7 @@ class Daemon {
 
   // They apply to connections that stand as well.  [tls] stays as it was at the start.
   void take_roles(const Config& now) {
-    if (!now.roles && !roles_) return;
+    if (!now.roles && !admission_.has_roles()) return;
     const TlsPtr& tls = member_.security().clients;
     if (now.roles &&
         (tls == nullptr || tls->mode() != TlsMode::kRequire || tls->knows_members_only())) {
@@ -353,8 +344,8 @@ class Daemon {
                      "clients' own; set both, and restart it"}});
       return;
     }
-    roles_ = now.roles;
-    journal_.say(Level::kInfo, "roles_read", {{"roles", roles_ ? "on" : "off"}});
+    admission_.set_roles(now.roles);
+    journal_.say(Level::kInfo, "roles_read", {{"roles", now.roles ? "on" : "off"}});
   }
 
   void on_ready() {
@@ -405,8 +396,7 @@ class Daemon {
   const ClientLine::Way way_;
   Forwarder forwarder_;
   RetentionKeeper keeper_;
-  std::optional<Roles> roles_;
-  Instant next_refusal_line_;
+  Admission admission_;
   ClientPort client_port_;
   Surveyor surveyor_;
   HttpPages pages_;

@@ -1,0 +1,30 @@
+#pragma once
+
+// What stands for TLS in a simulated cluster: the port that a caller names says which certificate
+// it shows.  Each client has the least role that its work needs.
+
+#include <cstdint>
+#include <string>
+
+#include "protocol/client/roles.h"
+#include "protocol/link/peer.h"
+
+namespace holdfast::scenarios {
+
+enum class Certificate : std::uint8_t { kOperator, kMember, kReader, kWriter, kCleaner };
+
+inline real::Peer peer_of(Certificate certificate) {
+  return {.name = "client " + std::to_string(static_cast<int>(certificate)),
+          .is_member = certificate == Certificate::kMember};
+}
+
+inline real::Roles roles_of_certificates() {
+  real::Roles roles;
+  roles.grant(real::Role::kAdminister, peer_of(Certificate::kOperator).name);
+  roles.grant(real::Role::kRead, peer_of(Certificate::kReader).name);
+  roles.grant(real::Role::kAppend, peer_of(Certificate::kWriter).name);
+  roles.grant(real::Role::kTruncate, peer_of(Certificate::kCleaner).name);
+  return roles;
+}
+
+}  // namespace holdfast::scenarios
