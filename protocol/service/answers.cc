@@ -165,7 +165,14 @@ Answers::Answer Answers::answer(const TruncateRequest& request, Instant deadline
     return refusal ? WriteResult{.failure = Failure::kBadTruncate, .position = {}}
                    : writer.truncate(request.to);
   });
-  return refusal ? *refusal : written;
+  if (refusal) return *refusal;
+  auto* const failed = std::get_if<Failed>(&written);
+  if (failed != nullptr && failed->kind == ErrorKind::kBadTruncate) {
+    failed->text += "; it is " + std::to_string(request.to.value) + ", and the log has positions " +
+                    std::to_string(reader_.beginning().value) + " to " +
+                    std::to_string(reader_.learned().value_or(Position{}).value);
+  }
+  return written;
 }
 
 std::optional<Failed> Answers::refusal_of_truncation(Position to) const {
