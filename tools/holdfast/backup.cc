@@ -46,9 +46,10 @@ constexpr const char* kRestoreFooter =
     "with the same file, before any of them is started.  Never run it again: start a member\n"
     "whose disk was lost with an empty directory instead (docs/day-2.md).  The id of the\n"
     "new cluster is derived from the file; the command prints the id to configure.\n"
-    "Exit codes: 0 done, 2 bad usage or configuration, 3 the file is damaged, 4 the directory\n"
-    "is not empty, or cluster.id is wrong, 5 in use, 6 the cluster is or may be in use already,\n"
-    "10 the disk failed, 11 the disk is full.";
+    "Exit codes: 0 done, 2 bad usage or configuration, 3 the file is damaged or cannot be read,\n"
+    "4 the directory is not empty, or cluster.id is wrong, 5 in use, 6 the cluster is or may be "
+    "in\n"
+    "use already, 10 the disk failed, 11 the disk is full.";
 
 constexpr const char* kImportFooter =
     "Stop all replicas of Mesos first.  Import each replica into a member of its own before any\n"
@@ -59,7 +60,8 @@ constexpr const char* kImportFooter =
 
 constexpr const char* kCheckFooter =
     "Reads all of FILE, and contacts no member.\n"
-    "Exit codes: 0 the backup is complete and intact, 2 bad usage, 3 damaged, or not a backup.";
+    "Exit codes: 0 the backup is complete and intact, 2 bad usage, 3 FILE is damaged, is not a\n"
+    "backup, or cannot be read; the message says which.";
 
 // How often truncations may overtake a backup before it is given up.
 constexpr int kAttempts = 5;

@@ -45,9 +45,9 @@ constexpr const char* kReadFooter =
 constexpr const char* kMergeFooter =
     "Prints up to which position everything is certain, what is not, and whether acknowledged\n"
     "entries may be missing.  `holdfast restore` makes a new cluster from COPY.\n"
-    "Exit codes: 0 done, 2 bad usage, or COPY cannot be written, 3 a file is damaged, 4 the files\n"
-    "are of different logs, or two are of one directory, 6 nothing is lost, or nothing is left,\n"
-    "12 two files contradict each other.";
+    "Exit codes: 0 done, 2 bad usage, or COPY cannot be written, 3 a file is damaged or cannot be\n"
+    "read, 4 the files are of different logs, or two are of one directory, 6 nothing is lost, or\n"
+    "nothing is left, 12 two files contradict each other.";
 
 struct ReadArguments {
   std::string directory;
