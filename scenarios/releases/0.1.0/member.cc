@@ -79,11 +79,14 @@ scenarios::Application::Settings application_of(const plug::Settings& settings) 
 
 // The release takes three things for damage, and refuses the directory: a log that ends within its
 // first sector, an unfinished write when the directory cannot be listed, and an unfinished write
-// with an empty log behind it.
+// with an empty log behind it.  If the lengths of that write add up, the complaint is LevelDB's.
 bool is_known_fault(std::uint64_t kind, std::string_view text, const Mount& mount) {
   if (static_cast<StoreError::Kind>(kind) != StoreError::Kind::kCorrupt) return false;
-  return mount.has_misled() ||
-         text.find("the end is damaged, and a newer log follows it") != std::string_view::npos;
+  const auto says = [&](std::string_view part) {
+    return text.find(part) != std::string_view::npos;
+  };
+  return mount.has_misled() || says("the end is damaged, and a newer log follows it") ||
+         (mount.has_several_logs() && says("while opening it: Corruption: checksum mismatch"));
 }
 
 // The clients of both releases share one notebook, so that operations have unique numbers and an

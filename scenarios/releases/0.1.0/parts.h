@@ -76,10 +76,16 @@ class Mount {
 
   bool has_misled() const { return has_misled_; }
 
+  // The directory had several logs when it was last listed.
+  void note_logs(std::size_t count) { has_several_logs_ = count > 1; }
+
+  bool has_several_logs() const { return has_several_logs_; }
+
  private:
   const std::shared_ptr<plug::Files> files_;
   std::string path_;
   bool has_misled_ = false;
+  bool has_several_logs_ = false;
 };
 
 // As the daemon of the release makes it.

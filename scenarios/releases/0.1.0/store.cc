@@ -1,6 +1,7 @@
 // The store of release 0.1.0 on simulated files: its own PaddedEnv, over an Env that does what
 // LevelDB's default one does on Linux.
 
+#include <algorithm>
 #include <cerrno>
 #include <memory>
 #include <string>
@@ -116,6 +117,8 @@ class PlainEnv final : public leveldb::Env {
   Status GetChildren(const std::string& path, std::vector<std::string>* names) override {
     const int error = files_.list(mount_.within(path), names);
     if (error != 0 && error != ENOENT) mount_.note_misleading();
+    const auto is_log = [](const std::string& name) { return name.ends_with(".log"); };
+    mount_.note_logs(static_cast<std::size_t>(std::ranges::count_if(*names, is_log)));
     return status_of(error, path);
   }
 
