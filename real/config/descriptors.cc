@@ -10,7 +10,8 @@ namespace holdfast::real {
 namespace {
 
 // As many as a port has when descriptors are no matter, and as few as it can work with.
-constexpr std::uint64_t kClientsMax = 1024;
+constexpr std::uint64_t kClientsMax = 8192;
+constexpr std::uint64_t kGrpcMax = 1024;
 constexpr std::uint64_t kStrangersMax = 64;
 constexpr std::uint64_t kMin = 8;
 
@@ -35,8 +36,10 @@ Crowd crowd_for(std::uint64_t descriptors) {
   const auto share = [descriptors](std::uint64_t part, std::uint64_t most) {
     return static_cast<std::size_t>(std::clamp(descriptors / part, kMin, most));
   };
-  return {.clients = share(8, kClientsMax),
-          .grpc = share(16, kClientsMax),
+  // Beyond what is wanted, nothing else grows much.
+  const std::uint64_t spare = descriptors - std::min(descriptors, kDescriptorsWanted);
+  return {.clients = std::min(share(8, kDescriptorsWanted / 8) + spare / 2, kClientsMax),
+          .grpc = share(16, kGrpcMax),
           .strangers = share(20, kStrangersMax),
           .http = share(20, kStrangersMax)};
 }

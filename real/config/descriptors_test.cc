@@ -20,9 +20,10 @@ TEST(Descriptors, AreRaisedToWhatIsAllowed) {
 
 TEST(Descriptors, LeaveRoomForTheStore) {
   EXPECT_EQ(crowd_for(1 << 20),
-            (Crowd{.clients = 1024, .grpc = 1024, .strangers = 64, .http = 64}));
+            (Crowd{.clients = 8192, .grpc = 1024, .strangers = 64, .http = 64}));
+  EXPECT_EQ(crowd_for(20'000).clients, 6928u);
   EXPECT_EQ(crowd_for(256), (Crowd{.clients = 32, .grpc = 16, .strangers = 12, .http = 12}));
-  for (std::uint64_t descriptors = 200; descriptors < 10'000; ++descriptors) {
+  for (std::uint64_t descriptors = 200; descriptors < 100'000; ++descriptors) {
     const Crowd crowd = crowd_for(descriptors);
     const std::uint64_t all = crowd.clients + crowd.grpc + 5 * crowd.strangers + crowd.http;
     // A fifth for tables, and what there is besides.

@@ -11,6 +11,7 @@
 
 #include "protocol/link/units.h"
 
+#include "real/config/descriptors.h"
 #include "real/wire/monotonic.h"
 
 #include "tools/common/files.h"
@@ -30,7 +31,9 @@ constexpr const char* kFooter =
     "Exit codes: 0 done, 2 bad usage or configuration, 6 the first append was refused, 7 some\n"
     "appends failed, or the cluster did not keep up.";
 
-constexpr std::size_t kConnectionsMax = 1000;
+constexpr std::size_t kConnectionsMax = 8192;
+// Open besides the connections, at most.
+constexpr std::size_t kOtherFiles = 16;
 constexpr std::size_t kOutstandingMax = 100'000;
 constexpr std::uint64_t kRateMax = 1'000'000;
 
@@ -153,6 +156,13 @@ int bench(Arguments arguments) {
     arguments.outstanding = std::max(arguments.outstanding, arguments.connections);
   if (const auto wrong = understand(arguments, options); !wrong.empty()) {
     return complain(wrong, ExitCode::kUsage);
+  }
+  real::raise_descriptor_limit();
+  if (real::descriptor_limit() < arguments.connections + kOtherFiles) {
+    return complain(fmt::format("--connections: this process may open {} files; name fewer, or "
+                                "raise the limit (ulimit -Hn)",
+                                real::descriptor_limit()),
+                    ExitCode::kUsage);
   }
   if (!arguments.timeline.empty()) {
     // Not only when the load is over.
