@@ -2,6 +2,10 @@
 add_executable(holdfast-bench holdfast_bench.cc workload.cc workload.h heap.h)
 target_link_libraries(holdfast-bench PRIVATE holdfast::tool_common holdfast::scenarios holdfast_warnings benchmark::benchmark)
 
+# For limits.py.
+add_executable(made-up-backup EXCLUDE_FROM_ALL made_up_backup.cc)
+target_link_libraries(made-up-backup PRIVATE holdfast::real_backup holdfast_warnings)
+
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
   add_test(NAME spin
     COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/spin.py $<TARGET_FILE:holdfast-sim>)
