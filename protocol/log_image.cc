@@ -121,7 +121,9 @@ void LogImage::became_durable(const Action& record) {
   if (entry == nullptr || !entry->action.learned || entry->durable) return;
   entry->durable = true;
   cached_.push_back(record.position);
-  if (cached_.size() > cached_max_) {
+  cached_bytes_ += bytes_at(record.position);
+  while (cached_.size() > cached_max_ || cached_bytes_ > cached_bytes_max_) {
+    cached_bytes_ -= bytes_at(cached_.front());
     entries_.erase(cached_.front());
     cached_.pop_front();
   }
@@ -135,6 +137,8 @@ void LogImage::move_begin(const Begin& begin) {
     raise_end(begin.position.previous());
   }
   HOLDFAST_CHECK(end_ && end_->next() >= begin.position, begin.position);
+  for (const Position p : cached_)
+    if (p < begin.position) cached_bytes_ -= bytes_at(p);
   entries_.erase_below(begin.position);
   std::erase_if(cached_, [&](Position p) { return p < begin.position; });
 }

@@ -4,6 +4,7 @@
 // answered from, whether or not the disk has caught up.  Holds no ports and waits for nothing.
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <optional>
 #include <vector>
@@ -21,11 +22,14 @@ namespace holdfast {
 
 class LogImage {
  public:
-  // `cached_max`: learned, durable records kept in memory for late questions about them;
-  // `key_positions`: of so many positions at least, the keys of learned entries.
-  LogImage(std::size_t cached_max, std::size_t key_positions)
+  // `cached_max`, `cached_bytes_max`: learned, durable records kept in memory for late questions
+  // about them; `key_positions`: of so many positions at least, the keys of learned entries.
+  LogImage(std::size_t cached_max,
+           std::size_t key_positions,
+           std::size_t cached_bytes_max = SIZE_MAX)
       : keys_(key_positions),
-        cached_max_(cached_max) {}
+        cached_max_(cached_max),
+        cached_bytes_max_(cached_bytes_max) {}
 
   void restore(Restored restored);
 
@@ -113,6 +117,8 @@ class LogImage {
 
   void set(const Action& action);
 
+  std::size_t bytes_at(Position p) const { return entries_.find(p)->action.value->size(); }
+
   Metadata metadata_;
   Begin begin_;
   std::optional<Position> end_;
@@ -122,7 +128,9 @@ class LogImage {
   PositionMap<Entry> entries_;
   // Learned and durable positions that `entries_` still holds, oldest first.
   std::deque<Position> cached_;
+  std::size_t cached_bytes_ = 0;
   std::size_t cached_max_;
+  std::size_t cached_bytes_max_;
 };
 
 }  // namespace holdfast

@@ -1,7 +1,9 @@
 #include "protocol/log_image.h"
 
 #include <map>
+#include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -35,6 +37,23 @@ TEST(LogImage, AnEmptyLogAnswersEndZeroSoThatPositionZeroIsFilled) {
   EXPECT_EQ(image.voting_end(), p(0));
   EXPECT_EQ(image.first_missing(p(0)), p(0));
   EXPECT_TRUE(image.missing(p(0)));
+}
+
+TEST(LogImage, KeepsOnlySoManyBytesOfWhatTheDiskHas) {
+  LogImage image(100, 8, 25);
+  const auto store = [&](std::uint64_t position) {
+    Action action = learned(position);
+    action.value = Value::append(std::make_shared<const std::string>(10, 'x'), {});
+    image.learn(action);
+    image.became_durable(action);
+  };
+  for (std::uint64_t position = 0; position < 4; ++position)
+    store(position);
+  EXPECT_TRUE(image.on_disk_only(p(1)));
+  EXPECT_FALSE(image.on_disk_only(p(2)));
+  image.move_begin({p(3), p(3)});
+  store(4);
+  EXPECT_FALSE(image.on_disk_only(p(3))) << "what was truncated no longer counts";
 }
 
 TEST(LogImage, RestoresWhatTheStoreFound) {

@@ -114,7 +114,8 @@ struct NodeOptions {
   Duration witness_deadline;
 
   // So many bytes, or a little more, may wait in memory for a disk that does not answer.  What
-  // comes then is not taken: others send it again, and a coordinator takes no more appends.
+  // comes then is not taken: others send it again, and a coordinator takes no more appends.  As
+  // many bytes of the latest entries stay in memory after they are written.
   std::size_t unwritten_bytes_max = 64 << 20;
 
   // Records deleted by one job after a truncation.

@@ -50,7 +50,9 @@ Replica::Replica(Wiring wiring)
       peers_(wiring.peers),
       store_(std::move(wiring.store)),
       listener_(wiring.listener),
-      image_(4 * wiring.options.window, wiring.options.key_positions),
+      image_(4 * wiring.options.window,
+             wiring.options.key_positions,
+             wiring.options.unwritten_bytes_max),
       commits_(
           ports_.disk,
           scheduler_,
