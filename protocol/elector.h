@@ -164,7 +164,7 @@ class Elector {
 
   // While this member claims to be the coordinator of `beaten_`.
   Ballot beaten_;
-  // Under it, up to kBeatsToAnswer.
+  // Since another member was last ready to take over, or the term began; up to kBeatsToAnswer.
   std::uint64_t beats_ = 0;
   std::optional<OpenRequest> heartbeat_;
   std::array<Hearing, 256> hearings_{};

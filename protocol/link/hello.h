@@ -50,7 +50,7 @@ struct Hello {
   std::uint64_t log = 0;
   // Members: the digest of the member list.  Clients: 0.
   std::uint64_t config = 0;
-  // Members: the caller.  Clients: 0.
+  // The caller, if it is a member, also where it calls as a client.  Else 0.
   NodeId sender;
   // The member that the caller expects to reach.  A client may send 0 to accept any machine.
   NodeId receiver;
