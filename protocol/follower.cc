@@ -64,10 +64,11 @@ Follower::Batch Follower::next_until(Instant deadline) {
 
   const std::uint64_t learned = image.first_missing(Position{}).value - position_.value;
   const Position end = position_ + std::min(learned, kBatchPositions);
-  auto entries = node_.log().reader().read(position_, end.previous());
-  if (entries) {
-    position_ = end;
-    return {.kind = Kind::kEntries, .entries = std::move(*entries), .next = end};
+  auto page =
+      node_.log().reader().read_page(position_, end.previous(), node_.options().entry_bytes_max);
+  if (page) {
+    position_ = page->last.next();
+    return {.kind = Kind::kEntries, .entries = std::move(page->entries), .next = position_};
   }
   if (position_ < image.begin().position) return truncated();
   // The disk has a truncation that the member is about to hear of.

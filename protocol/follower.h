@@ -23,7 +23,8 @@ namespace holdfast {
 // itself, or for a barrier.  The node outlives it.
 class Follower {
  public:
-  // The most positions that one batch covers.
+  // The most positions that one batch covers.  It ends sooner when its entries together reach
+  // NodeOptions::entry_bytes_max.
   static constexpr std::uint64_t kBatchPositions = 64;
 
   enum class Kind : std::uint8_t {

@@ -62,6 +62,24 @@ TEST(Follower, ReturnsEveryEntryInOrderInBoundedBatches) {
   EXPECT_THAT(drain(cluster, 2, follower), ElementsAre("149"));
 }
 
+TEST(Follower, LargeEntriesComeInSmallBatches) {
+  Cluster cluster;
+  ASSERT_TRUE(cluster.elect(1).ok());
+  const std::string half(cluster.node(1).options().entry_bytes_max / 2, 'x');
+  for (int i = 0; i < 5; ++i)
+    ASSERT_TRUE(cluster.append(1, half).ok());
+  // Member 1 has them in memory, and member 2 on its disk.
+  cluster.restart(2);
+  for (const std::uint8_t id : {std::uint8_t{1}, std::uint8_t{2}}) {
+    cluster.run_for(kPatience);
+    Follower follower(cluster.node(id));
+    std::vector<std::size_t> sizes(4);
+    for (std::size_t& size : sizes)
+      size = next(cluster, id, follower).entries.size();
+    EXPECT_THAT(sizes, ElementsAre(2, 2, 1, 0));
+  }
+}
+
 TEST(Follower, WaitsInSilenceAndWakesWithTheEntry) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());

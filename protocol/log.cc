@@ -1,6 +1,7 @@
 #include "protocol/log.h"
 
 #include <algorithm>
+#include <limits>
 #include <string_view>
 #include <utility>
 
@@ -22,6 +23,20 @@ std::uint64_t record_refusal(Tracer& tracer, std::uint64_t op, const ReadResult<
   tracer.record(EventKind::kReadRefused,
                 {op, static_cast<std::uint64_t>(error.kind), error.position.value});
   return word(Outcome::kFailed);
+}
+
+void record_result(Tracer& tracer,
+                   std::uint64_t op,
+                   Interval range,
+                   const ReadResult<Log::Reader::Page>& page) {
+  if (page) {
+    for (const Entry& entry : page->entries) {
+      const Value value = Value::append(entry.bytes, entry.key);
+      tracer.record(EventKind::kReadEntry, {op, entry.position.value, value.digest()});
+    }
+  }
+  const std::uint64_t outcome = record_refusal(tracer, op, page);
+  tracer.record(EventKind::kReadReturned, {op, outcome, range.first.value, range.last.value});
 }
 
 }  // namespace
@@ -63,12 +78,16 @@ std::optional<ReadError> Log::Reader::refuse(Position from, Position to) const {
   return ReadError{Kind::kMissing, missing};
 }
 
-ReadResult<std::vector<Entry>> Log::Reader::do_read(Position from, Position to) {
+ReadResult<Log::Reader::Page> Log::Reader::do_read(Position from,
+                                                   Position to,
+                                                   std::size_t bytes_max) {
   if (const auto error = refuse(from, to)) return tl::unexpected(*error);
   std::vector<Entry> entries;
+  std::size_t bytes = 0;
   Position at = from;
   while (true) {
-    Replica::LearnedRange range = w_.replica.read_learned(at, to, w_.options.fetch_bytes_max);
+    const std::size_t piece = std::min(bytes_max - bytes, w_.options.fetch_bytes_max);
+    Replica::LearnedRange range = w_.replica.read_learned(at, to, piece);
     if (from < w_.replica.image().begin().position) {
       w_.ports.tracer.reach(Point::kReadRaced);
       return tl::unexpected(ReadError{ReadError::Kind::kTruncated, from});
@@ -83,29 +102,37 @@ ReadResult<std::vector<Entry>> Log::Reader::do_read(Position from, Position to) 
       }
       if (action.value->type != ValueType::kAppend) continue;
       Value& value = *action.value;
+      bytes += value.bytes->size();
       entries.push_back({action.position, std::move(value.bytes), value.key, value.stamp});
     }
     HOLDFAST_CHECK(range.upto >= at, range.upto, at);
-    if (range.upto >= to) return entries;
+    if (range.upto >= to || bytes >= bytes_max) return Page{std::move(entries), range.upto};
     at = range.upto.next();
   }
 }
 
 ReadResult<std::vector<Entry>> Log::Reader::read(Position from, Position to) {
-  if (!calls_.next_number) return do_read(from, to);
-  Tracer& tracer = calls_.tracer;
+  const std::uint64_t op = calls_.next_number ? calls_.next_number() : 0;
+  if (calls_.next_number) calls_.tracer.record(EventKind::kReadCalled, {op, from.value, to.value});
+  auto page = do_read(from, to, std::numeric_limits<std::size_t>::max());
+  if (calls_.next_number) record_result(calls_.tracer, op, {from, to}, page);
+  if (!page) return tl::unexpected(page.error());
+  return std::move(page->entries);
+}
+
+// Judges expect a read to cover the range that it was called with, so this call is recorded when
+// its range is known.
+ReadResult<Log::Reader::Page> Log::Reader::read_page(Position from,
+                                                     Position to,
+                                                     std::size_t bytes_max) {
+  HOLDFAST_REQUIRE(bytes_max > 0);
+  auto page = do_read(from, to, bytes_max);
+  if (!calls_.next_number) return page;
   const std::uint64_t op = calls_.next_number();
-  tracer.record(EventKind::kReadCalled, {op, from.value, to.value});
-  auto entries = do_read(from, to);
-  if (entries) {
-    for (const Entry& entry : *entries) {
-      const Value value = Value::append(entry.bytes, entry.key);
-      tracer.record(EventKind::kReadEntry, {op, entry.position.value, value.digest()});
-    }
-  }
-  const std::uint64_t outcome = record_refusal(tracer, op, entries);
-  tracer.record(EventKind::kReadReturned, {op, outcome, from.value, to.value});
-  return entries;
+  const Position last = page ? page->last : to;
+  calls_.tracer.record(EventKind::kReadCalled, {op, from.value, last.value});
+  record_result(calls_.tracer, op, {from, last}, page);
+  return page;
 }
 
 // Asks without a ballot: what nobody who answers has learned is for a coordinator to finish.

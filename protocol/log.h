@@ -78,6 +78,16 @@ class Log {
     // are skipped.  If a position is missing, pending or truncated, the whole read fails.
     ReadResult<std::vector<Entry>> read(Position from, Position to);
 
+    // The entries of the positions up to `last`.
+    struct Page {
+      std::vector<Entry> entries;
+      Position last;
+    };
+
+    // As read(), but it ends with the entry that brings their bytes to `bytes_max`, so its time and
+    // memory do not depend on the range.  Requires: bytes_max > 0.
+    ReadResult<Page> read_page(Position from, Position to, std::size_t bytes_max);
+
     // Waits until this member has learned every position up to `to`, or it is truncated.  Fails
     // with kNotCaughtUp after `patience`; `to` may not be chosen at all.
     ReadResult<void> await(Position to, Duration patience);
@@ -121,7 +131,7 @@ class Log {
           calls_(log.calls_) {}
 
     // The calls above, unrecorded.
-    ReadResult<std::vector<Entry>> do_read(Position from, Position to);
+    ReadResult<Page> do_read(Position from, Position to, std::size_t bytes_max);
     ReadResult<std::optional<Position>> do_catchup(Duration patience);
     ReadResult<std::optional<Position>> do_barrier(Duration patience);
 

@@ -12,9 +12,6 @@
 namespace holdfast::real {
 namespace {
 
-// Positions read at a time: memory for so many of the largest entries is taken for a moment.
-constexpr std::uint64_t kReadStep = 64;
-
 ErrorKind kind_of(ReadError::Kind kind) {
   switch (kind) {
     case ReadError::Kind::kBadRange:
@@ -312,29 +309,18 @@ Answers::Answer Answers::answer(const ReadRequest& request, Instant) {
 }
 
 Answers::Answer Answers::read(Position from, Position to) {
+  // The reader itself refuses a range that ends before it begins.
+  const Position last =
+      to < from ? to
+                : from + std::min<std::uint64_t>(to.value - from.value, limits_.page_positions - 1);
+  auto found = reader_.read_page(from, last, limits_.page_bytes);
+  if (!found) return failed_read(found.error(), node_.image().begin().position);
   Entries page;
-  std::size_t bytes = 0;
-  for (Position at = from;;) {
-    // The reader itself refuses a range that ends before it begins.
-    const Position last = to < at ? to : at + std::min(to.value - at.value, kReadStep - 1);
-    auto entries = reader_.read(at, last);
-    if (!entries) return failed_read(entries.error(), node_.image().begin().position);
-    for (Entry& entry : *entries) {
-      if (bytes >= limits_.page_bytes) {
-        page.next = entry.position;
-        return page;
-      }
-      bytes += entry.bytes->size();
-      page.entries.push_back(
-          {entry.position, std::move(entry.bytes), entry.key, entry.stamp.time_ms});
-    }
-    if (last >= to) return page;
-    at = last.next();
-    if (bytes >= limits_.page_bytes || at.value - from.value >= limits_.page_positions) {
-      page.next = at;
-      return page;
-    }
-  }
+  for (Entry& entry : found->entries)
+    page.entries.push_back(
+        {entry.position, std::move(entry.bytes), entry.key, entry.stamp.time_ms});
+  if (found->last < to) page.next = found->last.next();
+  return page;
 }
 
 Answers::Answer Answers::answer(const CatchupRequest&, Instant deadline) {
@@ -378,7 +364,9 @@ LearnedLog Answers::learned_log() {
   return {.begin = reader_.beginning(),
           .end = node_.image().first_missing(Position{}),
           .last = node_.image().last_stamp(),
-          .read = [this](Position from, Position to) { return reader_.read(from, to); }};
+          .read = [this](Position from, Position to) {
+            return reader_.read_page(from, to, 1).map(&Log::Reader::Page::entries);
+          }};
 }
 
 Answers::Answer Answers::answer(const FindRequest& request, Instant) {

@@ -21,7 +21,7 @@ struct LearnedLog {
   Position end;
   // Of the last stamped entry.
   Stamp last;
-  // As Log::Reader::read().
+  // As Log::Reader::read(); what follows the first entry may be left out.
   std::function<ReadResult<std::vector<Entry>>(Position from, Position to)> read;
 };
 
