@@ -4,9 +4,11 @@
 
 #include <cstdint>
 #include <map>
+#include <utility>
 
 #include <gtest/gtest.h>
 
+#include "scenarios/client_events.h"
 #include "scenarios/rare_stories.h"
 #include "scenarios/run.h"
 
@@ -22,7 +24,11 @@ class Tally final : public sim::Observer {
  public:
   void on_event(const sim::TraceEvent& event) override {
     ++events[event.kind];
+    const EventKind before = std::exchange(last_, event.kind);
     if (event.kind != EventKind::kAppendReturned || event.node != NodeId{4}) return;
+    // A client without the role records its failure together with its call, and only that one.
+    if (before == EventKind::kAppendCalled && event.words.begin()[1] == word(Outcome::kFailed))
+      return;
     ++appends[static_cast<Outcome>(event.words.begin()[1])];
   }
 
@@ -36,6 +42,9 @@ class Tally final : public sim::Observer {
 
   std::map<EventKind, int> events;
   std::map<Outcome, int> appends;
+
+ private:
+  EventKind last_ = EventKind::kAppendReturned;
 };
 
 class ClientStories : public testing::Test {
