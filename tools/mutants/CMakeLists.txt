@@ -7,3 +7,5 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
   set_tests_properties(certificates PROPERTIES LABELS sim)
   set_tests_properties(certificates_all PROPERTIES LABELS long TIMEOUT 3600)
 endif()
+
+add_test(NAME proofs COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/proofs_test.py)
