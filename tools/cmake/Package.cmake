@@ -18,7 +18,7 @@ install(FILES ${manual}/holdfast.fish ${manual}/holdfastd.fish ${manual}/holdfas
         DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d COMPONENT holdfast)
 set(documents ${PROJECT_SOURCE_DIR}/docs)
 set(proto ${PROJECT_SOURCE_DIR}/real/service/grpc/holdfast.proto)
-install(FILES ${documents}/operations.md ${documents}/day-2.md ${documents}/access.md ${documents}/retention.md
+install(FILES ${documents}/operations.md ${documents}/day-2.md ${documents}/upgrading.md ${documents}/access.md ${documents}/retention.md
               ${documents}/api.md ${documents}/state-machines.md ${documents}/storage.md ${documents}/simulator.md ${documents}/performance.md
               ${documents}/monitoring/grafana.json ${documents}/monitoring/alerts.yml ${proto}
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfast COMPONENT holdfast)

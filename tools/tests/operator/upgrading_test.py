@@ -1,0 +1,174 @@
+#!/usr/bin/env python3
+"""Types every command of docs/upgrading.md, with the packages of both releases, while a program of
+0.1.0 appends: upgrading_test.py BUILD-DIRECTORY"""
+
+import json
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+
+import machines
+import releases
+from cluster_testing import check
+from day2_test import CONFIG, FOUNDERS, ROOT, UNIT, Page, Site
+
+RELEASE = "4e87213"
+CLUSTER = 77
+
+
+def make_packages(build, folder):
+    done = subprocess.run(
+        ["cpack", "--config", build / "CPackConfig.cmake", "-B", folder],
+        capture_output=True,
+        text=True,
+    )
+    check(done.returncode == 0, f"{build} makes packages", result=done)
+
+
+def configuration(member):
+    return (
+        f'[cluster]\nid = {CLUSTER}\nname = "orders"\n'
+        f'[member]\nid = {member}\ndata_directory = "/var/lib/holdfast/orders"\n'
+    ) + "".join(
+        f'[[members]]\nid = {i}\naddress = "{name}:7001"\nclient_address = "{name}:7101"\n'
+        for i, name in enumerate(FOUNDERS, 1)
+    )
+
+
+def statuses(site):
+    _, text = site.db1.run(f"holdfast status --config {CONFIG} --json 2>/dev/null")
+    return json.loads(text)["members"]
+
+
+class Writer:
+    """The program as it is built now.  It appends numbered lines, and ends at the first failure."""
+
+    def __init__(self, site, name):
+        self.site, self.name, self.app = site, name, site.hosts["app"]
+        lines = (
+            f"i=0; until [ -e {name}.stop ]; do seq -f '{name} %.0f' $((i + 1)) $((i += 100));"
+            f" echo $i > {name}.part; mv {name}.part {name}.sent; sleep 0.05; done"
+        )
+        members = " ".join(f"{member}:7101" for member in FOUNDERS)
+        self.app.write(f"/srv/{name}.sent", "0")
+        self.app.write(
+            f"/srv/{name}.sh",
+            f"({lines}) | ./{name} {CLUSTER} {members} > /dev/null; echo $? > {name}.code\n",
+        )
+        self.app.must(f"cp shop/build/copy_lines {name}; bash {name}.sh &> {name}.said &")
+
+    def file(self, ending):
+        return self.app.path(f"/srv/{self.name}.{ending}")
+
+    def sent(self):
+        return int(self.file("sent").read_text())
+
+    def goes_on(self):
+        # More than a pipe holds, so that some of it is acknowledged.
+        enough = self.sent() + 8000
+        self.site.wait(lambda: self.sent() > enough or self.file("code").exists(), "it appends")
+        check(not self.file("code").exists(), f"{self.name}: {self.file('said').read_text()}")
+
+    def end(self):
+        """The lines that it has appended."""
+        self.file("stop").touch()
+        code = self.file("code")
+        self.site.wait(lambda: code.exists() and code.read_text(), f"{self.name} ends")
+        check(code.read_text() == "0\n", f"{self.name}: {self.file('said').read_text()}")
+        return [f"{self.name} {i + 1}" for i in range(self.sent())]
+
+
+def begin(site, packages, old_tree):
+    for host in site.hosts.values():
+        for package in packages.glob("*.deb"):
+            shutil.copy(package, host.path("/srv"))
+    for member, name in enumerate(FOUNDERS, 1):
+        host = site.hosts[name]
+        host.must("rm -rf /etc/holdfast /var/lib/holdfast; apt install --yes ./holdfast_0.1.0_*")
+        host.write(CONFIG, configuration(member))
+        host.must(f"runuser -u holdfast -- holdfast init --config {CONFIG}")
+    for name in FOUNDERS:
+        site.hosts[name].must(f"systemctl enable --now {UNIT}")
+    app = site.hosts["app"]
+    app.write(
+        "/srv/shop/CMakeLists.txt",
+        "cmake_minimum_required(VERSION 3.25)\nproject(shop LANGUAGES CXX)\n"
+        "find_package(holdfast 0.1 REQUIRED)\nadd_executable(copy_lines copy_lines.cc)\n"
+        "target_link_libraries(copy_lines PRIVATE holdfast::real_client)\n",
+    )
+    shutil.copy(old_tree / "tools/examples/copy_lines.cc", app.path("/srv/shop"))
+    app.must("apt install --yes ./libholdfast-dev_0.1.0_*")
+    app.must("cmake -S shop -B shop/build && cmake --build shop/build")
+
+
+def roll(site, words, version, writers):
+    def all_vote():
+        return [row.get("status") for row in statuses(site)] == ["VOTING"] * len(FOUNDERS)
+
+    coordinators = [row["member"] for row in statuses(site) if row.get("role") == "coordinator"]
+    for name in sorted(FOUNDERS, key=lambda name: FOUNDERS.index(name) + 1 in coordinators):
+        site.type(words, each=[name])
+        site.wait(all_vote, "all members vote")
+        pid = f"$(systemctl show --value --property=MainPID {UNIT})"
+        runs = site.hosts[name].must(f"/proc/{pid}/exe --version")
+        check(version in runs, f"{name} runs {version}: {runs}")
+        for writer in writers:
+            writer.goes_on()
+    print(f"all members run {version}", flush=True)
+
+
+def upgrade_and_go_back(site):
+    """The writers, which still run."""
+    writers = [Writer(site, "built-with-old")]
+    writers[0].goes_on()
+    site.type("holdfast backup")
+    roll(site, "./holdfast_0.2.0", "0.2.0", writers)
+    site.db1.must("holdfast check-backup orders.backup")
+    site.type("./libholdfast-dev_0.2.0")
+    writers.append(Writer(site, "built-with-new"))
+    roll(site, "./holdfast_0.1.0", "0.1.0", writers)
+    site.type("./libholdfast-dev_0.1.0")
+    site.hosts["app"].must(site.page.commands("cmake")[-1][1])
+    writers.append(Writer(site, "built-with-old-again"))
+    roll(site, "./holdfast_0.2.0", "0.2.0", writers)
+    site.db1.must("holdfast upgrade --finish --deadline 60s")
+    for writer in writers:
+        writer.goes_on()
+    return writers
+
+
+def compare(site, writers):
+    written = {writer.name: writer.end() for writer in writers}
+    for member in range(1, len(FOUNDERS) + 1):
+        log = site.db1.must(f"holdfast read --member {member} --deadline 60s 2>/dev/null")
+        entries = [line.split("\t")[1] for line in log.splitlines()]
+        for name, lines in written.items():
+            found = sorted(entry for entry in entries if entry.split()[0] == name)
+            check(found == sorted(lines), f"member {member} has each line of {name} once")
+    print(f"{sum(map(len, written.values()))} appends, none failed, each once at every member")
+
+
+def main():
+    if why := machines.why_not():
+        print(f"{why}: the commands are not run")
+        sys.exit(machines.SKIPPED)
+    machines.go_apart("--mount", "--net")
+    old = releases.build(RELEASE)
+    old_tree = old.parents[1]
+    releases.run(old / "build.log", old_tree, "ninja", "-C", "build/release", "manuals")
+    page = Page((ROOT / "docs/upgrading.md").read_text())
+    with tempfile.TemporaryDirectory(prefix="holdfast-upgrading-") as packages:
+        for build in (old, pathlib.Path(sys.argv[1])):
+            make_packages(build, packages)
+        with machines.network([*FOUNDERS, "app"], pathlib.Path("/")) as hosts:
+            site = Site(page, hosts)
+            begin(site, pathlib.Path(packages), old_tree)
+            compare(site, upgrade_and_go_back(site))
+    check(not page.unused(), "these blocks of the page were not run:\n" + "\n".join(page.unused()))
+    print(f"{len(page.blocks)} blocks of the page: passed")
+
+
+if __name__ == "__main__":
+    main()
