@@ -177,6 +177,9 @@ class Etcd(System):
     scheme = "http"
     # What its load is told besides.
     files = ()
+    # docs/performance.md has the reasons.
+    tuning = ("--backend-batch-interval=1s", "--backend-batch-limit=100000", f"--quota-backend-bytes={8 << 30}",
+              "--experimental-backend-bbolt-freelist-type=map")
 
     def __init__(self, programs, folder):
         super().__init__()
@@ -197,7 +200,8 @@ class Etcd(System):
                      "--advertise-client-urls", f"{self.scheme}://127.0.0.1:{self.clients[i]}",
                      "--listen-metrics-urls", f"http://127.0.0.1:{self.metrics[i]}",
                      "--initial-cluster", everybody, "--initial-cluster-token", "peers",
-                     "--initial-cluster-state", "new", *options], stdout=log, stderr=log))
+                     "--initial-cluster-state", "new", *self.tuning, *options], stdout=log, stderr=log,
+                    env=os.environ | {"GOGC": "400"}))
         self.start_up()
 
     def options(self, _):
@@ -246,13 +250,18 @@ class ZooKeeper(System):
     packages = "zookeeper libzookeeper-st-dev"
     # Its leader looks for its followers every 2 s.
     settles = 3
+    # docs/performance.md has the reasons.
+    tuning = ("-Xms2g", "-Xmx2g", "-XX:+UseParallelGC", "-Dzookeeper.snapCount=10000000", "-Dzookeeper.digest.enabled=false",
+              "-Dzookeeper.commitProcessor.numWorkerThreads=0", "-Dzookeeper.commitProcessor.maxCommitBatchSize=100")
 
     def __init__(self, programs, folder):
         super().__init__()
         self.loader = pathlib.Path(programs) / "zookeeper-load"
-        self.servers = ZooKeeperServers(folder / "zookeeper", free_ports(3 * MEMBERS))
+        self.servers = ZooKeeperServers(folder / "zookeeper", free_ports(3 * MEMBERS), self.tuning)
         self.processes = list(self.servers.processes.values())
         self.start_up()
+        # Until Java has compiled it.
+        self.load(64, 8, 100, 30)
 
     def ready(self):
         return self.servers.healthy()

@@ -7,9 +7,10 @@ from processes import Processes
 
 class ZooKeeperServers(Processes):
 
-    def __init__(self, folder, ports):
+    def __init__(self, folder, ports, java_options=("-Xmx512m",)):
         """`ports` are three for each server: for clients, for the others, and for elections."""
         super().__init__(folder)
+        self.java_options = java_options
         self.members = range(1, len(ports) // 3 + 1)
         count = len(self.members)
         self.clients = ports[:count]
@@ -24,7 +25,7 @@ class ZooKeeperServers(Processes):
             self.start(member)
 
     def command(self, member):
-        return ["java", "-Xmx512m", "-cp", "/usr/share/java/*:/etc/zookeeper/conf",
+        return ["java", *self.java_options, "-cp", "/usr/share/java/*:/etc/zookeeper/conf",
                 "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(self.folder / f"m{member}.cfg")]
 
     def mode(self, member):
