@@ -50,7 +50,8 @@ def run(*words: object, output: Any = subprocess.PIPE) -> bytes:
     line = [str(word) for word in words]
     done = subprocess.run(line, stdout=output, stderr=subprocess.PIPE, timeout=PATIENCE)
     if done.returncode != 0:
-        raise Failed(f"{' '.join(line)}: exit {done.returncode}\n{done.stderr.decode()}")
+        said = ((done.stdout or b"")[-2000:] + done.stderr).decode(errors="replace")
+        raise Failed(f"{' '.join(line)}: exit {done.returncode}\n{said}")
     return done.stdout
 
 
