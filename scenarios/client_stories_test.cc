@@ -4,11 +4,9 @@
 
 #include <cstdint>
 #include <map>
-#include <utility>
 
 #include <gtest/gtest.h>
 
-#include "scenarios/client_events.h"
 #include "scenarios/rare_stories.h"
 #include "scenarios/run.h"
 
@@ -24,11 +22,11 @@ class Tally final : public sim::Observer {
  public:
   void on_event(const sim::TraceEvent& event) override {
     ++events[event.kind];
-    const EventKind before = std::exchange(last_, event.kind);
-    if (event.kind != EventKind::kAppendReturned || event.node != NodeId{4}) return;
-    // A client without the role records its failure together with its call, and only that one.
-    if (before == EventKind::kAppendCalled && event.words.begin()[1] == word(Outcome::kFailed))
-      return;
+    if (event.node != NodeId{4}) return;
+    if (event.kind == EventKind::kAppendCalled) called_[event.words.begin()[0]] = event.at;
+    if (event.kind != EventKind::kAppendReturned) return;
+    // A client without the role records its failure at once; all others need a round trip.
+    if (called_.at(event.words.begin()[0]) == event.at) return;
     ++appends[static_cast<Outcome>(event.words.begin()[1])];
   }
 
@@ -44,7 +42,7 @@ class Tally final : public sim::Observer {
   std::map<Outcome, int> appends;
 
  private:
-  EventKind last_ = EventKind::kAppendReturned;
+  std::map<std::uint64_t, Instant> called_;
 };
 
 class ClientStories : public testing::Test {
