@@ -112,7 +112,9 @@ def roll(site, words, version, writers):
         site.type(words, each=[name])
         site.wait(all_vote, "all members vote")
         pid = f"$(systemctl show --value --property=MainPID {UNIT})"
-        runs = site.hosts[name].must(f"/proc/{pid}/exe --version")
+        runs = site.hosts[name].must(
+            f"cmp /proc/{pid}/exe /usr/bin/holdfastd; dpkg-query -W holdfast"
+        )
         check(version in runs, f"{name} runs {version}: {runs}")
         for writer in writers:
             writer.goes_on()
