@@ -200,8 +200,7 @@ class Etcd(System):
                      "--advertise-client-urls", f"{self.scheme}://127.0.0.1:{self.clients[i]}",
                      "--listen-metrics-urls", f"http://127.0.0.1:{self.metrics[i]}",
                      "--initial-cluster", everybody, "--initial-cluster-token", "peers",
-                     "--initial-cluster-state", "new", *self.tuning, *options], stdout=log, stderr=log,
-                    env=os.environ | {"GOGC": "400"}))
+                     "--initial-cluster-state", "new", *self.tuning, *options], stdout=log, stderr=log))
         self.start_up()
 
     def options(self, _):
