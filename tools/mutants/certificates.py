@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Repeats the explorations whose certificates are in scenarios/explore/certificates/, or with --write
-makes them again.
+makes them again; their counts may then change, but not their endings.
 
 certificates.py [--write] [--quick] [--slow] [--resume] PROGRAM: repeated, each must come out as it was written.  --quick
 leaves out those with more than 100,000 states.  All of --slow take four hours: with --resume, what came out is noted in
@@ -282,11 +282,16 @@ def write(program, explorations, most):
     FOLDER.mkdir(parents=True, exist_ok=True)
     for configuration, budget, *flags in explorations:
         path = path_of(configuration, budget, *flags)
-        if most and path.exists() and json.loads(path.read_text())["states"] > most:
+        before = json.loads(path.read_text()) if path.exists() else None
+        if most and before and before["states"] > most:
             continue
         found = explore(program, configuration, budget, *flags)
+        if before and found["ending"] != before["ending"]:
+            sys.exit(f"{path.name}: the ending is {found['ending']}, not {before['ending']}; see it "
+                     f"with: {found['command']}\nIf that is intended, delete the file first.")
         path.write_text(json.dumps(found, indent=2) + "\n")
-        print(f"{path.name}: {found['ending']}, {found['states']:,} states", flush=True)
+        was = f", was {before['states']:,}" if before and before["states"] != found["states"] else ""
+        print(f"{path.name}: {found['ending']}, {found['states']:,} states{was}", flush=True)
 
 
 def repeat(program, explorations, most, resume):
@@ -406,6 +411,8 @@ def main():
         return
     explorations = [exploration for exploration in EXPLORATIONS + (SLOW if arguments.slow else [])
                     if arguments.only in path_of(*exploration).name]
+    if not explorations:
+        parser.error(f"no certificate has '{arguments.only}' in its name; some need --slow")
     most = 100_000 if arguments.quick else None
     if arguments.write:
         write(arguments.program, explorations, most)
