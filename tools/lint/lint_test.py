@@ -541,6 +541,8 @@ class Mutants(unittest.TestCase):
         self.assert_wrong(self.HEADER.replace("Seen: nowhere\n", "") + self.DIFF, "lacks Seen")
         self.assert_wrong(self.HEADER.replace("agreement", "harmony") + self.DIFF, "no property harmony")
         self.assert_wrong(self.HEADER + "Speed: slow\n" + self.DIFF, "no field Speed")
+        self.assert_wrong(self.HEADER + "Explored: running\n" + self.DIFF, "and a budget")
+        self.assertEqual(self.found(self.HEADER + "Explored: boot elect=1\n" + self.DIFF), [])
 
     def test_what_it_may_change(self):
         self.assert_wrong(self.HEADER, "no diff")

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from tree import Finding
 
 FOLDER = "properties/mutants/"
-FIELDS = ("Breaks", "Seen", "Caught-by", "Scenario", "Flags", "Test", "Gate")
+FIELDS = ("Breaks", "Seen", "Caught-by", "Scenario", "Flags", "Test", "Gate", "Explored")
 REQUIRED = FIELDS[:2]
 CHANGED_LINES_MAX = 16
 PRODUCT = ("protocol/", "storage/")
@@ -33,6 +33,7 @@ class Mutant:
     flags: tuple
     test: tuple  # the program and its filter; empty: the simulator finds it
     gate: str  # of a bug in the testbed: so many seeds miss a point or a fault; else empty
+    explored: tuple  # where the model checker finds it: configuration, budget and flags; or empty
 
     @property
     def is_incompatibility(self) -> bool:
@@ -58,7 +59,8 @@ def parse(path, text):
                   seen=fields.get("Seen", ""),
                   caught_by=tuple(re.findall(r"[a-z_]+", fields.get("Caught-by", ""))),
                   scenario=fields.get("Scenario", "swarm"), flags=tuple(fields.get("Flags", "").split()),
-                  test=tuple(fields.get("Test", "").split()), gate=fields.get("Gate", ""))
+                  test=tuple(fields.get("Test", "").split()), gate=fields.get("Gate", ""),
+                  explored=tuple(fields.get("Explored", "").split()))
 
 
 def load(tree):
@@ -98,6 +100,8 @@ def wrong_in_header(mutant, tree):
         return "Gate: needs a number of seeds, as in: Gate: 1000"
     if mutant.test and len(mutant.test) != 2:
         return "Test: needs a program of build/release/test and one of its tests, as in: Test: members_test Members.grow_from_one_to_three"
+    if mutant.explored and not re.match(r"[\w-]+ \w+=\d", " ".join(mutant.explored)):
+        return "Explored: needs a configuration and a budget, as in: Explored: running append=2"
     if unknown := [p for p in mutant.caught_by if f'.name = "{p}"' not in properties_of(tree)]:
         return f"Caught-by: there is no property {', '.join(unknown)}"
     return None

@@ -40,6 +40,10 @@ class Bench(SourceCopy):
         """The program that is to find it."""
         return self.build(lambda tree: patches.apply(tree, ROOT / mutant.path), *self.target_of(mutant))
 
+    def plant_for_checker(self, mutant):
+        """holdfast-sim, also if another program finds it in simulations."""
+        return self.build(lambda tree: patches.apply(tree, ROOT / mutant.path))
+
     def without(self, mutant):
         """The same program without the bug."""
         return self.build(None, *self.target_of(mutant))

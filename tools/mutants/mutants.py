@@ -5,7 +5,8 @@ A mutant is a patch of a few lines in properties/mutants/, with a header that sa
 such a bug was seen, and which properties must catch it.  Each is built in a copy of the sources, hunted
 from seed 1 on, shrunk, replayed by the line that was printed, and exported as a regression, which must
 fail with the mutant and pass without.  One whose scenario is a release is hunted with holdfast-upgrades, and
-must do no harm while all members run today's code.
+must do no harm while all members run today's code.  If its header names an exploration, the model
+checker must find it there as well.
 
 exit codes: 0 every mutant was found as its header says; 1 some were not; 2 bad usage, or a patch that does
 not apply or build; 130 interrupted
@@ -25,6 +26,7 @@ import sys
 import time
 
 from mutant_bench import WORK, Bench, choose, run
+from mutants_explored import explore
 from source_copy import Failed
 
 FIRST_SEED = 1
@@ -205,7 +207,8 @@ def say(name, result):
         print(f"{name}: {result['problem']}", flush=True)
         return
     print(f"{name}: {result['property']} at seed {result['seed']}, after {result['seeds']:,} seeds and "
-          f"{result['found_s']:.1f} s; story after {result['story_s']:.0f} s: {size_text(result['small'])}", flush=True)
+          f"{result['found_s']:.1f} s; story after {result['story_s']:.0f} s: {size_text(result['small'])}"
+          + (f"; the checker: {result['explored']}" if "explored" in result else ""), flush=True)
 
 
 def medians(results):
@@ -279,19 +282,37 @@ class Ledger:
         return row
 
 
+def simulate(bench, mutant, arguments):
+    if mutant.test:
+        return run_test(bench, mutant)
+    if mutant.gate:
+        return run_gate(bench, mutant, arguments)
+    program = bench.plant(mutant)
+    result = hunt(mutant, program, arguments)
+    if not result.get("problem"):
+        result["problem"] = check_story(mutant, program, result)
+    if not result.get("problem") and mutant.is_incompatibility:
+        result["problem"] = check_harmless_alone(mutant, program, result)
+    return result
+
+
+def check_explored(bench, mutant, arguments):
+    """What the model checker says of it in the exploration that its header names."""
+    configuration, budget, *flags = mutant.explored
+    program = bench.plant_for_checker(mutant)
+    found = explore(program, configuration, budget, flags, f"{arguments.budget}s")
+    if not found:
+        return {"problem": f"the model checker does not find it in {' '.join(mutant.explored)}; "
+                           f"tools/mutants/mutants_explored.py {mutant.name} searches elsewhere"}
+    return {"explored": found["said"].partition(":")[0]}
+
+
 def examine(bench, mutant, arguments):
     """A mutant that does not build or run is a problem of its own, and no reason to leave the others out."""
     try:
-        if mutant.test:
-            return run_test(bench, mutant)
-        if mutant.gate:
-            return run_gate(bench, mutant, arguments)
-        program = bench.plant(mutant)
-        result = hunt(mutant, program, arguments)
-        if not result.get("problem"):
-            result["problem"] = check_story(mutant, program, result)
-        if not result.get("problem") and mutant.is_incompatibility:
-            result["problem"] = check_harmless_alone(mutant, program, result)
+        result = simulate(bench, mutant, arguments)
+        if mutant.explored and not result.get("problem"):
+            result |= check_explored(bench, mutant, arguments)
         return result
     except Failed as problem:
         return {"problem": str(problem)}
@@ -300,7 +321,7 @@ def examine(bench, mutant, arguments):
 def digest_of(core, mutant):
     """Of what decides how its hunt goes."""
     diff = mutant.text.partition("\n--- ")[2]
-    parts = (core, diff, mutant.scenario + mutant.gate, *mutant.flags, *mutant.test)
+    parts = (core, diff, mutant.scenario + mutant.gate, *mutant.flags, *mutant.test, *mutant.explored)
     return hashlib.sha256("\0".join(parts).encode()).hexdigest()
 
 

@@ -7,6 +7,9 @@ number of events: no counterexample of that exploration has fewer. Then random w
 what they find tells what may happen, how often and to whom, and within that the shortest is searched for. Where a mutant was
 found the last time is tried first.
 
+Put the exploration that is printed into the header of the mutant, as "Explored:"; ./dev mutants then
+requires the checker to find it there.
+
 exit codes: 0 all were explored; 1 a patch does not build; 2 bad usage, or a patch that does not apply; 130 interrupted
 """
 
@@ -335,7 +338,7 @@ def main():
             continue
         try:
             last = rows.get(mutant.name, {})
-            result = hunt(bench.plant(mutant), arguments.time, last.get("looked") or last.get("found"))
+            result = hunt(bench.plant_for_checker(mutant), arguments.time, last.get("looked") or last.get("found"))
         except Failed as problem:
             result = {"problem": str(problem), "found": None}
         say(mutant.name, result)
