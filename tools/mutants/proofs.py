@@ -2,14 +2,20 @@
 """Runs the long proofs of a release, in slices.  Together they take more than half a day of one
 processor, so use a checkout of their own.
 
-A slice that has passed is not run again for the same core: stop with Ctrl-C or --budget, and call
-this again.  What each slice printed is kept in build/proofs/CORE/.
+A slice that has passed is noted in tools/mutants/proofs.tsv, and is not run again for the same
+core: stop with Ctrl-C or --budget, and call this again.  To go on on another machine, commit that
+file and the certificates, which are written again.  All that a slice printed is in
+build/proofs/CORE/.
+
+Fuzzers and certificates use one processor each; run them beside the others, in calls of their own.
+The largest certificates need 16 GB of memory.
 
 exit codes: 0 all have passed; 1 a slice failed; 2 bad usage, or the checkout has changes; 14 some
 are left; 130 interrupted
 """
 
 import argparse
+import fcntl
 import json
 import math
 import pathlib
@@ -20,7 +26,13 @@ import sys
 import time
 from collections.abc import Sequence
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+import certificates
+from mutant_bench import ROOT, choose
+
+RECORD = ROOT / "tools/mutants/proofs.tsv"
+COLUMNS = ("core", "proof", "slice", "commit", "seconds", "result")
+# Of seeds, explorations, mutants, chaos and fuzzers.
+RESULT = re.compile(r"passed, .* failed|\d states|at seed|\"verdict\"|number_of_executed_units")
 SIM = "build/release/bin/holdfast-sim"
 UPGRADES = "build/release/bin/holdfast-upgrades"
 RELEASES = ("0.1.0",)
@@ -36,6 +48,12 @@ def seeds(program: str, scenario: str, count: int, each: int) -> dict[str, Comma
     return {f"{scenario}-{first}": (*run, "--seed", str(first)) for first in range(1, count, each)}
 
 
+def certificate_slices() -> dict[str, Command]:
+    write = ("python3", "tools/mutants/certificates.py", "--write", SIM)
+    slow = [certificates.path_of(*exploration) for exploration in certificates.SLOW]
+    return {"small": write} | {path.stem: (*write, "--slow", "--only", path.name) for path in slow}
+
+
 def all_proofs(scenarios: Sequence[str]) -> Proofs:
     """Those come first that are most likely to find something, which makes another core."""
     stories: dict[str, Command] = {}
@@ -46,61 +64,69 @@ def all_proofs(scenarios: Sequence[str]) -> Proofs:
         upgrades[f"{release}-explored"] = (UPGRADES, "explore", release)
         upgrades |= seeds(UPGRADES, release, 100_000, 5000)
     fuzzers = sorted(folder.name for folder in (ROOT / "tools/fuzz/corpus").iterdir())
-    resumed = ("--resume", "--write")
     return {
         "swarm": seeds(SIM, "swarm", 100_000, 5000),
         "wipes": seeds(SIM, "wipes", 1_000_000, 50_000),
         "stories": stories,
         "upgrades": upgrades,
+        "mutants": {mutant.name: ("./dev", "mutants", mutant.name) for mutant in choose([])},
         "chaos": {"all": ("./dev", "chaos", "--seconds", "1800", "--seed", "1")},
         "fuzzers": {name: ("./dev", "fuzz", "--runs", "10000000", name) for name in fuzzers},
-        "mutants": {
-            "simulated": ("./dev", "mutants", *resumed),
-            "explored": ("python3", "tools/mutants/mutants_explored.py", *resumed),
-        },
-        "certificates": {
-            "all": ("python3", "tools/mutants/certificates.py", "--slow", "--resume", SIM)
-        },
+        "certificates": certificate_slices(),
     }
 
 
 class Record:
-    """What has passed for one core."""
+    """What has passed for one core: a line for each slice.  Several calls may add to it at once."""
 
-    def __init__(self, folder: pathlib.Path, commit: str) -> None:
-        self.folder, self.commit = folder, commit
+    def __init__(self, path: pathlib.Path, core: str) -> None:
+        self.path, self.core = path, core
+
+    def _rows(self) -> list[list[str]]:
+        lines = self.path.read_text(encoding="utf-8").splitlines() if self.path.exists() else []
+        return [row for line in lines if (row := line.split("\t"))[0] == self.core]
 
     def has_passed(self, proof: str, name: str) -> bool:
-        return (self.folder / proof / f"{name}.passed").exists()
+        return any(row[1:3] == [proof, name] for row in self._rows())
 
-    def run(self, proof: str, name: str, command: Command) -> bool:
-        log = self.folder / proof / f"{name}.log"
-        log.parent.mkdir(parents=True, exist_ok=True)
-        began = time.monotonic()
-        with log.open("w", encoding="utf-8") as out:
-            print(f"commit {self.commit}: {shlex.join(command)}", file=out, flush=True)
-            done = subprocess.run(
-                command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=out, stderr=out
-            )
-        if done.returncode != 0:
-            print(f"{proof} {name}: FAILED with exit code {done.returncode}; see {log}", flush=True)
-            return False
-        log.rename(log.with_suffix(".passed"))
-        print(f"{proof} {name}: passed in {time.monotonic() - began:.0f} s", flush=True)
-        return True
+    def add(self, proof: str, name: str, commit: str, seconds: float, result: str) -> None:
+        """The first slice of a core replaces what was noted of another."""
+        with self.path.open("a", encoding="utf-8") as out:
+            fcntl.flock(out, fcntl.LOCK_EX)
+            if not self._rows():
+                out.truncate(0)
+                print(*COLUMNS, sep="\t", file=out)
+            print(self.core, proof, name, commit, round(seconds), result, sep="\t", file=out)
 
 
-def run_all(proofs: Proofs, record: Record, seconds: float) -> int:
-    """A failure ends its proof, but not the others."""
+def result_in(printed: str) -> str:
+    """The line that says what a slice found, in one column."""
+    lines = [line for line in printed.splitlines() if RESULT.search(line)]
+    return " ".join(lines[-1].split()) if lines else ""
+
+
+def run_slice(command: Command, log: pathlib.Path) -> int:
+    log.parent.mkdir(parents=True, exist_ok=True)
+    with log.open("w", encoding="utf-8") as out:
+        print(shlex.join(command), file=out, flush=True)
+        return subprocess.call(command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=out, stderr=out)
+
+
+def run_all(proofs: Proofs, record: Record, commit: str, logs: pathlib.Path, seconds: float) -> int:
     end = time.monotonic() + seconds
     failed = left = False
     for proof, slices in proofs.items():
         for name, command in slices.items():
-            if record.has_passed(proof, name) or time.monotonic() >= end:
+            if record.has_passed(proof, name) or (began := time.monotonic()) >= end:
                 continue
-            if not record.run(proof, name, command):
+            log = logs / record.core / proof / f"{name}.log"
+            if code := run_slice(command, log):
+                print(f"{proof} {name}: FAILED with exit code {code}; see {log}", flush=True)
                 failed = True
-                break
+                continue
+            took = time.monotonic() - began
+            record.add(proof, name, commit, took, result_in(log.read_text(errors="replace")))
+            print(f"{proof} {name}: passed in {took:.0f} s", flush=True)
     for proof, slices in proofs.items():
         passed = sum(record.has_passed(proof, name) for name in slices)
         left |= passed < len(slices)
@@ -143,13 +169,15 @@ def main() -> int:
     proofs = all_proofs(stories())
     if unknown := [name for name in arguments.names if name not in proofs]:
         parser.error(f"there is no proof '{unknown[0]}'; use one of {known}")
-    if changed := output_of("git", "status", "--porcelain"):
+    own = (f":!{path.relative_to(ROOT)}" for path in (RECORD, certificates.FOLDER))
+    if changed := output_of("git", "status", "--porcelain", "--", *own):
         print(f"proofs: they are for a commit; commit or undo these:\n{changed}", file=sys.stderr)
         return USAGE
     core = re.findall(r"core (\w+)", output_of(SIM, "--version"))[0]
     print(f"core {core}", flush=True)
-    record = Record(ROOT / "build/proofs" / core, output_of("git", "rev-parse", "HEAD").strip())
-    return run_all({n: proofs[n] for n in arguments.names or proofs}, record, arguments.budget)
+    chosen = {name: proofs[name] for name in arguments.names or proofs}
+    commit = output_of("git", "rev-parse", "--short", "HEAD").strip()
+    return run_all(chosen, Record(RECORD, core), commit, ROOT / "build/proofs", arguments.budget)
 
 
 if __name__ == "__main__":

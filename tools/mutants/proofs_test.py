@@ -1,11 +1,15 @@
 #!/usr/bin/env python3
 """A proof goes on where it stopped, and counts only what has passed."""
 
+import json
 import math
 import pathlib
+import shutil
 import tempfile
 import unittest
+from unittest import mock
 
+import certificates
 import proofs
 
 
@@ -22,19 +26,45 @@ class ProofsTest(unittest.TestCase):
             proof: {n: ("sh", "-c", f"echo {n} >> {self.ran}; exit {c}") for n, c in codes.items()}
             for proof, codes in slices.items()
         }
-        code = proofs.run_all(commands, proofs.Record(self.folder / core, "commit"), seconds)
+        record = proofs.Record(self.folder / "record", core)
+        code = proofs.run_all(commands, record, "commit", self.folder / "logs", seconds)
         return code, self.ran.read_text().split()
 
-    def test_a_failure_ends_its_proof_and_is_run_again(self):
+    def test_only_what_failed_is_run_again(self):
         slices = {"one": {"0.1-a": 0, "0.1-b": 12, "0.1-c": 0}, "two": {"d": 0}}
-        self.assertEqual(self.run_all(slices), (proofs.FAILED, ["0.1-a", "0.1-b", "d"]))
+        self.assertEqual(self.run_all(slices), (proofs.FAILED, ["0.1-a", "0.1-b", "0.1-c", "d"]))
+        shutil.rmtree(self.folder / "logs")  # as on another machine
         slices["one"]["0.1-b"] = 0
-        self.assertEqual(self.run_all(slices), (0, ["0.1-b", "0.1-c"]))
+        self.assertEqual(self.run_all(slices), (0, ["0.1-b"]))
 
     def test_another_core_begins_again(self):
         slices = {"one": {"a": 0}}
         self.assertEqual(self.run_all(slices), (0, ["a"]))
         self.assertEqual(self.run_all(slices, core="b", seconds=0), (proofs.UNFINISHED, []))
+        self.assertEqual(self.run_all(slices, core="b"), (0, ["a"]))
+        lines = (self.folder / "record").read_text().splitlines()
+        self.assertEqual([line.split("\t")[0] for line in lines], ["core", "b"])
+
+    def test_each_slow_certificate_is_a_slice(self):
+        small = [certificates.path_of(*each).name for each in certificates.EXPLORATIONS]
+        slow = [certificates.path_of(*each).name for each in certificates.SLOW]
+        only = [words[-1] for words in proofs.certificate_slices().values() if "--only" in words]
+        self.assertEqual([name for text in only for name in small + slow if text in name], slow)
+
+    def test_a_certificate_is_not_written_over_with_another_ending(self):
+        self.enterContext(mock.patch.object(certificates, "FOLDER", self.folder))
+        path = certificates.path_of("boot", "elect=1")
+
+        def write(ending, states):
+            found = {"ending": ending, "states": states, "command": "explore boot"}
+            with mock.patch.object(certificates, "explore", return_value=found):
+                certificates.write("program", [("boot", "elect=1")], None)
+
+        write("exhausted", 5)
+        write("exhausted", 6)
+        with self.assertRaisesRegex(SystemExit, "violation, not exhausted"):
+            write("violation", 7)
+        self.assertEqual(json.loads(path.read_text())["states"], 6)
 
     def test_slices_cover_each_seed_once(self):
         covered = []
