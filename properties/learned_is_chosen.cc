@@ -1,11 +1,30 @@
 #include "properties/learned_is_chosen.h"
 
 #include <algorithm>
+#include <span>
 #include <string>
 
 #include <fmt/format.h>
 
 namespace holdfast::properties {
+namespace {
+
+// Every founder has lost its disk, and one votes as if it had not: they have begun a new log, whose
+// ballots are those of the old one.  A mark that one of them heard before may name another vote.
+bool is_founded_again(const Facts& facts) {
+  const Members& members = facts.members();
+  const auto founders =
+      std::span(members.ids).first(members.founders == 0 ? members.ids.size() : members.founders);
+  const auto has_lost_disk = [&](NodeId id) { return facts.replica(id).disks_lost > 0; };
+  const auto votes_in_first_life = [&](NodeId id) {
+    const ReplicaView& view = facts.replica(id);
+    return view.status == Status::kVoting && view.incarnation == Incarnation();
+  };
+  return std::ranges::all_of(founders, has_lost_disk) &&
+         std::ranges::any_of(founders, votes_in_first_life);
+}
+
+}  // namespace
 
 LearnedIsChosen::LearnedIsChosen(const Bench& bench)
     : Judge(kLearnedIsChosen,
@@ -41,7 +60,7 @@ void LearnedIsChosen::learned(const Event& e, const Learning& learning) {
   const auto is_copy = [this](NodeId id) {
     return facts().replica(id).may_be_copy && facts().replica(id).status.has_value();
   };
-  if (std::ranges::any_of(facts().members().ids, is_copy)) return;
+  if (std::ranges::any_of(facts().members().ids, is_copy) || is_founded_again(facts())) return;
   violated(e,
            fmt::format("position {}: {} is learned, but no quorum of {} accepted it at one ballot; "
                        "votes: {}",

@@ -15,8 +15,8 @@ inline constexpr PropertyInfo kLearnedIsChosen{
     .reference = "Paxos Made Simple 2.2 (a value is chosen when a quorum accepts one proposal)",
 };
 
-// Compares with the votes that members reported, not with what disks still hold, so it also holds
-// beyond the fault budget.  Does not apply while a member runs on an older copy of its disk.
+// Compares with reported votes, not with what disks hold, so it also holds beyond the fault budget.
+// Does not apply while a member runs on an older copy, or in a new log after all disks were lost.
 //
 // Cannot see: whether those votes were durable when they were reported (monotonic notices at the
 // next start of that node).

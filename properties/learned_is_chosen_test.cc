@@ -126,6 +126,27 @@ TEST(LearnedIsChosen, ALearnedMarkFoundOnDiskNeedsAQuorum) {
   EXPECT_THAT(run.describe(), HasSubstr("position 1"));
 }
 
+// How often the judge objects to a value without votes, after so many members have lost their disks
+// and vote again with this number.
+std::size_t objections_after_wipes(std::uint8_t wiped, Incarnation number) {
+  Story run({{1}, {2}, {3}}, 2, Profile::kBeyond);
+  run.boot_all();
+  for (std::uint8_t n = 1; n <= wiped; ++n) {
+    run.wipe(n);
+    run.boot(n, {.status = Status::kEmpty});
+    run.event(
+        n, EventKind::kStatus, {static_cast<std::uint64_t>(Status::kVoting), number.value, 0});
+  }
+  run.learned(1, 0, Value::nop());
+  return run.count("learned_is_chosen");
+}
+
+TEST(LearnedIsChosen, DoesNotApplyToALogThatWasFoundedAgain) {
+  EXPECT_EQ(objections_after_wipes(3, {0}), 0u);
+  EXPECT_EQ(objections_after_wipes(2, {0}), 1u);
+  EXPECT_EQ(objections_after_wipes(3, {1}), 1u);
+}
+
 TEST(LearnedIsChosen, ADirectoryFromBeforeTheRunIsTakenForGranted) {
   Story run;
   run.boot_all({.begin = 100, .learned = {{100, 120}}});
