@@ -44,8 +44,12 @@ void Cluster::watch_clients() {
 std::unique_ptr<Process> Cluster::boot_crowd(const Ports& ports) {
   const auto probed = [this](bool acknowledged, bool status_says_yes) {
     if (!conditions_) return;
-    const auto is_ready = [this](NodeId id) {
-      return !world_->paused(id) && machine(id).front->is_ready();
+    // A coordinator whose disk hangs is right to say that it is not ready, also while appends work.
+    // They do if no other member has the space to take over, and the others are a quorum.
+    const auto is_ready = [&](NodeId id) {
+      if (world_->paused(id)) return false;
+      const Front& front = *machine(id).front;
+      return acknowledged ? front.is_ready_but_for_silent_disk() : front.is_ready();
     };
     conditions_->probed(*world_,
                         {.acknowledged = acknowledged,

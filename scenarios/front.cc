@@ -237,6 +237,12 @@ bool Front::is_ready() const {
   return node_.is_ready() && real::why_unready(desk_.status(), desk_.branch()).empty();
 }
 
+bool Front::is_ready_but_for_silent_disk() const {
+  real::MemberStatus status = desk_.status();
+  if (status.disk) status.disk->silent = Duration();
+  return node_.is_ready() && real::why_unready(status, desk_.branch()).empty();
+}
+
 std::string Front::excess() const {
   const auto over = [](std::size_t count, std::size_t max, const char* what) {
     return std::to_string(count) + " " + what + "; the limit is " + std::to_string(max);

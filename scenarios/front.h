@@ -108,6 +108,8 @@ class Front final : private real::Journal, private real::LogOutput {
 
   // As /readyz.
   bool is_ready() const;
+  // The same, if it had not found that its disk does not answer.
+  bool is_ready_but_for_silent_disk() const;
 
   // Which limit is exceeded; empty: none.
   std::string excess() const;
