@@ -5,6 +5,7 @@
 
 #include <cstdint>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "scenarios/run.h"
@@ -46,6 +47,14 @@ TEST(MemberStories, seeds_without_newcomers_have_no_lists) {
   hooks.at_end = [&](Cluster& cluster) { lists = cluster.panel().facts().chosen().lists().size(); };
   EXPECT_NE(run(plan, stacks, hooks).outcome, RunOutcome::kViolated);
   EXPECT_EQ(lists, 1u);
+}
+
+// The shrinker only tries plans that are valid.
+TEST(MemberStories, a_change_needs_newcomers) {
+  RunPlan plan = draw_change_members(3, sim::Profile::kDefault);
+  ASSERT_EQ(validate(plan), "");
+  plan.cluster.newcomers = 0;
+  EXPECT_THAT(validate(plan), testing::HasSubstr("needs log.newcomers"));
 }
 
 }  // namespace

@@ -38,6 +38,10 @@ std::string validate(const RunPlan& plan) {
   }
   for (const Operation& operation : plan.operations) {
     if (operation.at.ns() < 0) return to_string(operation) + ": at= is before the run begins";
+    // Only with newcomers does the runner follow the lists; else it may wait for one that has left.
+    if (operation.kind == OperationKind::kChange && plan.cluster.newcomers == 0) {
+      return to_string(operation) + ": a change of the members needs log.newcomers 1 or more";
+    }
   }
   if (plan.events_max == 0) return "events_max must be positive";
   if (plan.liveness_events_max == 0) return "liveness_events_max must be positive";
