@@ -251,8 +251,8 @@ void add_changes(std::vector<Configuration>& all) {
                  .company = {.members = 2, .newcomers = 1, .wanted = 0b11},
                  .script = run(2, 0),
                  .bounds = grow});
-  // Alarms are left out: with one at member 1 and a crash, ten minutes are not enough.  One without
-  // a crash shows what happens when no member confirms in time.
+  // Alarms are left out: with one at member 1 and a crash, ten minutes are not enough.  Walks with
+  // four of them show what happens when no member confirms in time.
   Bounds shrink = changes(1, 0, 1);
   shrink.budget.crashes = 1;
   all.push_back({.name = "shrink",

@@ -93,7 +93,6 @@ EXPLORATIONS = [
     (0, "swap", "elect=1,change=2", *CONNECTIONS),
     (0, "two-lists", "elect=2,append=1", *CONNECTIONS),
     (1, "grow", "elect=1,append=1,change=1,crash=1", *CONNECTIONS),
-    (1, "shrink", "elect=1,change=1,alarm=1", "--where", "alarm=1", *CONNECTIONS),
     (2, "wiped-in-change", "elect=1,alarm=2", *CONNECTIONS),
     (0, "elected", "elect=2,append=2", *WALKS),
     (0, "elected", "elect=2,append=1,truncate=1,retry=1", *WALKS),
@@ -104,6 +103,7 @@ EXPLORATIONS = [
     (1, "lost-vote", "elect=1,append=1,alarm=2", *WALKS),
     (2, "running", "elect=1,append=1,wipe=1,crash=1", *WALKS),
     (2, "ghost-votes", "elect=1,append=1", *CONNECTIONS),
+    (5, "shrink", "elect=1,change=1,alarm=5", "--where", "alarm=1,elect=2", *CONNECTIONS, *WALKS),
     (2, "lost-votes", "elect=1,append=1,alarm=3", *WALKS),
 ]
 
