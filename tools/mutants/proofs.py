@@ -5,7 +5,8 @@ processor, so use a checkout of their own.
 A slice that has passed is noted in tools/mutants/proofs.tsv, and is not run again for the same
 core: stop with Ctrl-C or --budget, and call this again.  To go on on another machine, commit that
 file and the certificates, which are written again.  All that a slice printed is in
-build/proofs/CORE/.
+build/proofs/CORE/.  The core's hash leaves out real/, the checker and the mutants' patches: after a
+change of those, delete the lines of the proofs that run them.
 
 Fuzzers and certificates use one processor each; run them beside the others, in calls of their own.
 The largest certificates need 16 GB of memory.
