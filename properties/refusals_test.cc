@@ -14,7 +14,7 @@ using testing::HasSubstr;
 using Kind = ReadError::Kind;
 
 // Entries at 0 to 3, truncated to 2 by position 4; position 5 is not learned by node 3.
-Story truncated() {
+Story after_a_truncation() {
   Story run;
   run.boot_all();
   for (std::uint64_t p = 0; p < 4; ++p)
@@ -46,7 +46,7 @@ TEST(Refusals, EveryReasonThatHoldsIsAccepted) {
                            Case{Kind::kPastEnd, {{3}, {9}}, 9},
                            Case{Kind::kPending, {{3}, {5}}, 5},
                            Case{Kind::kMissing, {{3}, {5}}, 5}}) {
-    Story run = truncated();
+    Story run = after_a_truncation();
     read_refused(run, each.node, each.range, each.kind, each.at);
     run.finish();
     EXPECT_CLEAN(run) << static_cast<int>(each.kind);
@@ -64,14 +64,14 @@ TEST(Refusals, AReasonThatDoesNotHoldIsNone) {
                            Case{Kind::kNoQuorum, {{2}, {5}}, 5},
                            Case{Kind::kNotVoting, {{2}, {5}}, 5},
                            Case{static_cast<Kind>(99), {{2}, {5}}, 5}}) {
-    Story run = truncated();
+    Story run = after_a_truncation();
     read_refused(run, each.node, each.range, each.kind, each.at);
     EXPECT_EQ(run.count("refusals"), 1u) << static_cast<int>(each.kind) << run.describe();
   }
 }
 
 TEST(Refusals, AReadFailsWithoutAReason) {
-  Story run = truncated();
+  Story run = after_a_truncation();
   run.read(3, 50, {{2}, {4}}, {}, Outcome::kFailed);
   EXPECT_EQ(run.count("refusals"), 1u);
   EXPECT_THAT(run.describe(), HasSubstr("without a reason"));
@@ -83,7 +83,7 @@ TEST(Refusals, WhatAsksOthersHasReasonsOfItsOwn) {
   constexpr auto kMissing = static_cast<std::uint64_t>(Kind::kMissing);
   for (const auto& [reason, objections] :
        {std::pair(kNoQuorum, 0u), {kNotVoting, 1u}, {kMissing, 1u}}) {
-    Story run = truncated();
+    Story run = after_a_truncation();
     run.event(3, EventKind::kBarrierCalled, {50});
     run.event(3, EventKind::kReadRefused, {50, reason, 5});
     run.event(3, EventKind::kBarrierReturned, {50, 1, kNoPosition});

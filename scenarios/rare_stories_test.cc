@@ -10,10 +10,10 @@
 namespace holdfast::scenarios {
 namespace {
 
-constexpr std::uint64_t kSeeds = 20;
+constexpr std::uint64_t kSeedsOfEach = 20;
 
 void expect_all_reached(const Scenario& scenario, StackPool& stacks) {
-  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  for (std::uint64_t seed = 1; seed <= kSeedsOfEach; ++seed) {
     const RunResult result = run(scenario.draw(seed, sim::Profile::kDefault), stacks);
     EXPECT_EQ(result.outcome, RunOutcome::kPassed) << "seed " << seed << ": " << result.note;
     for (const properties::Violation& violation : result.violations)

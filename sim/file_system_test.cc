@@ -31,7 +31,7 @@ std::shared_ptr<File> make_durable(FileSystem& files,
   return file;
 }
 
-std::string read(const FileSystem& files, const std::string& path) {
+std::string content_of(const FileSystem& files, const std::string& path) {
   const std::shared_ptr<File> file = files.find(path);
   return file ? file->bytes : "(no file)";
 }
@@ -76,13 +76,13 @@ TEST(FileSystem, SyncedBytesNeedASyncedName) {
   files.sync(*make(files, "/unnamed", "2"));
   const std::shared_ptr<File> named = files.find("/named");
   files.write(*named, 1, " and more");
-  EXPECT_EQ(read(files, "/named"), "1 and more");
+  EXPECT_EQ(content_of(files, "/named"), "1 and more");
 
   const LossReport report = files.lose_power(kLoseAll, 1);
   EXPECT_EQ(report.files_hurt, 1u);
   EXPECT_EQ(report.changes_lost, 1u);
   EXPECT_THAT(names(files, "/"), ElementsAre("named"));
-  EXPECT_EQ(read(files, "/named"), "1");
+  EXPECT_EQ(content_of(files, "/named"), "1");
   EXPECT_EQ(files.used_bytes(), 1u);
 }
 
@@ -93,8 +93,8 @@ TEST(FileSystem, AJournalCommitsEarlierNamesWithAnySync) {
   make(files, "/c", "3");
   files.lose_power(kLoseAll, 1);
   EXPECT_THAT(names(files, "/"), ElementsAre("a", "b"));
-  EXPECT_EQ(read(files, "/a"), "") << "its name was committed, its bytes were not";
-  EXPECT_EQ(read(files, "/b"), "2");
+  EXPECT_EQ(content_of(files, "/a"), "") << "its name was committed, its bytes were not";
+  EXPECT_EQ(content_of(files, "/b"), "2");
 }
 
 TEST(FileSystem, ADirectoryNotSyncedTakesItsFilesAlong) {
@@ -116,10 +116,10 @@ TEST(FileSystem, RenameIsAllOrNothing) {
     EXPECT_EQ(files.used_bytes(), 3u);
     files.lose_power({.entries = UnsyncedEntries::kSubset}, mix(key, 5));
     if (files.exists("/new")) {
-      EXPECT_EQ(read(files, "/new"), "new");
-      EXPECT_EQ(read(files, "/current"), "old");
+      EXPECT_EQ(content_of(files, "/new"), "new");
+      EXPECT_EQ(content_of(files, "/current"), "old");
     } else {
-      EXPECT_EQ(read(files, "/current"), "new");
+      EXPECT_EQ(content_of(files, "/current"), "new");
       ++moved;
     }
   }
@@ -148,7 +148,7 @@ TEST(FileSystem, RemovalIsDurableOnlyWithItsDirectory) {
   EXPECT_EQ(files.used_bytes(), 0u);
   EXPECT_FALSE(files.exists("/kept"));
   files.lose_power(kLoseAll, 1);
-  EXPECT_EQ(read(files, "/kept"), "1");
+  EXPECT_EQ(content_of(files, "/kept"), "1");
   EXPECT_EQ(files.remove("/kept"), FileError::kNone);
   EXPECT_EQ(files.sync_directory("/"), FileError::kNone);
   files.lose_power(kLoseAll, 2);
@@ -163,7 +163,7 @@ TEST(FileSystem, AnUnsyncedTruncationMayComeUndone) {
     make_durable(files, "/f", "old content");
     make(files, "/f", "new");
     files.lose_power({.data = UnsyncedData::kPrefix}, mix(key, 7));
-    const std::string found = read(files, "/f");
+    const std::string found = content_of(files, "/f");
     undone = undone || found == "old content";
     done = done || found == "new";
     EXPECT_TRUE(found == "old content" || std::string("new").starts_with(found)) << found;
@@ -181,10 +181,10 @@ TEST(FileSystem, AFailedSyncIsNotHealedByALaterOne) {
     files.fail_sync(*file);
     files.write(*file, 4, "ef");
     files.sync(*file);
-    EXPECT_EQ(read(files, "/f"), "abcdef") << "it stays readable until the power goes";
+    EXPECT_EQ(content_of(files, "/f"), "abcdef") << "it stays readable until the power goes";
     files.lose_power(kLoseAll, mix(key, 8));
-    healed = healed || read(files, "/f") == "abcdef";
-    hole = hole || read(files, "/f") == std::string("ab\0\0ef", 6);
+    healed = healed || content_of(files, "/f") == "abcdef";
+    hole = hole || content_of(files, "/f") == std::string("ab\0\0ef", 6);
   }
   EXPECT_TRUE(healed && hole);
 }
@@ -198,7 +198,7 @@ std::string after_loss(UnsyncedData kind, std::uint64_t key) {
     more += std::string(512, letter);
   files.write(*file, 300, more + "fff");
   files.lose_power({.data = kind}, key);
-  return read(files, "/f");
+  return content_of(files, "/f");
 }
 
 TEST(FileSystem, PowerLossNeverTouchesSyncedBytes) {
@@ -268,7 +268,7 @@ TEST(FileSystem, OneFilesFateDoesNotDependOnAnother) {
     const std::shared_ptr<File> file = make_durable(files, "/f", "");
     files.write(*file, 0, std::string(1'000, 'x'));
     files.lose_power({.data = UnsyncedData::kPrefix}, 77);
-    return read(files, "/f").size();
+    return content_of(files, "/f").size();
   };
   EXPECT_EQ(fate(false), fate(true));
 }
@@ -283,7 +283,7 @@ TEST(FileSystem, AnImageRestoresOldFilesDurably) {
   make(files, "/g", "new");
   files.restore(image);
   files.lose_power(kLoseAll, 1);
-  EXPECT_EQ(read(files, "/d/e/f"), "old");
+  EXPECT_EQ(content_of(files, "/d/e/f"), "old");
   EXPECT_FALSE(files.exists("/g"));
   EXPECT_EQ(files.used_bytes(), 3u);
   files.wipe();
@@ -297,7 +297,8 @@ TEST(FileSystem, FlipsTheChosenBitOfMatchingFiles) {
   make(files, "/3.log", "cd");
   EXPECT_EQ(files.flip_bit(".tmp", 3), std::nullopt);
   EXPECT_EQ(files.flip_bit(".log", 24 + 9), "/3.log");
-  EXPECT_EQ(read(files, "/1.log") + read(files, "/2.ldb") + read(files, "/3.log"), "abad");
+  EXPECT_EQ(content_of(files, "/1.log") + content_of(files, "/2.ldb") + content_of(files, "/3.log"),
+            "abad");
 }
 
 }  // namespace

@@ -6,19 +6,19 @@
 namespace holdfast::storage {
 namespace {
 
-std::string key(std::uint64_t position) {
+std::string key_at(std::uint64_t position) {
   return std::string(RecordKey(Position{position}).view());
 }
 
 TEST(KeyFormat, IsThatOfMesos) {
-  EXPECT_EQ(key(0), "0000000001");
-  EXPECT_EQ(key(5), "0000000006");
-  EXPECT_EQ(key((1ull << 31) - 2), "2147483647");
-  EXPECT_EQ(key((1ull << 31) - 1), "2147483648");
-  EXPECT_EQ(key(1ull << 32), "4294967297");
-  EXPECT_EQ(key(9'999'999'998), "9999999999");
-  EXPECT_EQ(key(9'999'999'999), "A00000000010000000000");
-  EXPECT_EQ(key(Position::max().value), "A18446744073709551615");
+  EXPECT_EQ(key_at(0), "0000000001");
+  EXPECT_EQ(key_at(5), "0000000006");
+  EXPECT_EQ(key_at((1ull << 31) - 2), "2147483647");
+  EXPECT_EQ(key_at((1ull << 31) - 1), "2147483648");
+  EXPECT_EQ(key_at(1ull << 32), "4294967297");
+  EXPECT_EQ(key_at(9'999'999'998), "9999999999");
+  EXPECT_EQ(key_at(9'999'999'999), "A00000000010000000000");
+  EXPECT_EQ(key_at(Position::max().value), "A18446744073709551615");
 }
 
 TEST(KeyFormat, AscendsAcrossEveryBoundary) {
@@ -27,11 +27,11 @@ TEST(KeyFormat, AscendsAcrossEveryBoundary) {
                                  std::uint64_t{10'000'000'000},
                                  Position::max().value - 20}) {
     for (std::uint64_t p = at - 20; p < at + 20; ++p) {
-      EXPECT_LT(key(p), key(p + 1)) << p;
-      EXPECT_EQ(position_of(key(p)), Position{p}) << p;
+      EXPECT_LT(key_at(p), key_at(p + 1)) << p;
+      EXPECT_EQ(position_of(key_at(p)), Position{p}) << p;
     }
   }
-  EXPECT_LT(kMetadataKey, key(0));
+  EXPECT_LT(kMetadataKey, key_at(0));
 }
 
 TEST(KeyFormat, OtherTextIsNoKey) {
@@ -58,9 +58,9 @@ TEST(KeyFormat, KnowsTheWrappedKeysOfOldMesos) {
 
 RC_GTEST_PROP(KeyFormat, AscendsWithPositions, (std::uint64_t a, std::uint64_t b)) {
   RC_PRE(a < b && b <= Position::max().value);
-  RC_ASSERT(key(a) < key(b));
-  RC_ASSERT(position_of(key(a)) == Position{a});
-  RC_ASSERT(position_of(key(b)) == Position{b});
+  RC_ASSERT(key_at(a) < key_at(b));
+  RC_ASSERT(position_of(key_at(a)) == Position{a});
+  RC_ASSERT(position_of(key_at(b)) == Position{b});
 }
 
 }  // namespace

@@ -6,7 +6,7 @@
 namespace holdfast::real {
 namespace {
 
-using Purpose = ChangeMembersRequest::Purpose;
+using ChangePurpose = ChangeMembersRequest::Purpose;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
@@ -56,8 +56,8 @@ TEST(WantedMembers, the_formats_of_old_releases_are_given_up_on_purpose_only) {
   MemberList founders = three();
   founders.version = 0;
   EXPECT_THAT(refusal(founders, {.add = {"d:1"}}), HasSubstr("upgrade --finish"));
-  const auto goal =
-      wanted_members(founders, {.purpose = Purpose::kFinishUpgrade}, {at(1, "from the file:1")});
+  const auto goal = wanted_members(
+      founders, {.purpose = ChangePurpose::kFinishUpgrade}, {at(1, "from the file:1")});
   ASSERT_TRUE(goal);
   EXPECT_THAT(addresses_of(*goal), ElementsAre("from the file:1"));
 }
@@ -85,7 +85,7 @@ TEST(WantedMembers, one_change_at_a_time) {
   now.goal = {at(1, "a:1"), at(2, "b:1"), at(0, "d:1")};
   EXPECT_THAT(refusal(now, {.add = {"e:1"}}), HasSubstr("d:1 joins, member 3 leaves"));
   EXPECT_EQ(refusal(now, {.add = {"e:1"}, .instead = true}), "not refused");
-  EXPECT_EQ(*wanted_members(now, {.purpose = Purpose::kCancel}, {}), now.members);
+  EXPECT_EQ(*wanted_members(now, {.purpose = ChangePurpose::kCancel}, {}), now.members);
 
   EXPECT_TRUE(is_under_way(now, {.add = {"d:1"}, .remove = {{3}}}));
   EXPECT_FALSE(is_under_way(now, {.add = {"e:1"}}));

@@ -35,7 +35,7 @@ std::vector<std::int64_t> values_of(const std::string& text) {
   return values;
 }
 
-struct Mistake {
+struct WrongSetting {
   const char* name;
   std::int64_t value;
   const char* said;
@@ -43,7 +43,7 @@ struct Mistake {
 
 // Programs show these messages.
 TEST(Tunables, EachOptionOutOfItsRangeIsNamed) {
-  constexpr Mistake kMistakes[] = {
+  constexpr WrongSetting kMistakes[] = {
       {"window", 0, "window: must be 1 to 4096 positions"},
       {"window", 4097, "window: must be 1 to 4096 positions"},
       {"key_positions", 65'537, "key_positions: must be 1 to 65536"},
@@ -58,7 +58,7 @@ TEST(Tunables, EachOptionOutOfItsRangeIsNamed) {
       {"unwritten_bytes_max", -1, ""},
       {"fetch_delay", 0, ""},
   };
-  for (const Mistake& mistake : kMistakes) {
+  for (const WrongSetting& mistake : kMistakes) {
     NodeOptions options;
     options.self = NodeId{1};
     for (const auto& setting : NodeOptions::settings())

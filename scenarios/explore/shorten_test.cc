@@ -14,14 +14,14 @@ namespace {
 using explore::Choice;
 using explore::Ending;
 
-const Configuration& named(const std::string& name) {
+const Configuration& configuration_of(const std::string& name) {
   const auto& all = configurations();
   const auto found = std::ranges::find(all, name, &Configuration::name);
   EXPECT_NE(found, all.end()) << name;
   return *found;
 }
 
-std::size_t events_of(const Explored& explored) {
+std::size_t count_events(const Explored& explored) {
   return explored.counterexample.size() - explored.script_events;
 }
 
@@ -34,7 +34,7 @@ Explored walked(const char* name, Engine engine, std::uint32_t bug_depth) {
     options.terms.identity = explore::Identity::kHistory;
     options.reductions.dead_frames = false;
   }
-  return explore_log(named(name), options, {});
+  return explore_log(configuration_of(name), options, {});
 }
 
 #ifndef __SANITIZE_ADDRESS__
@@ -43,14 +43,14 @@ TEST(Shorten, AWalkBecomesAsShortAsTheShortest) {
   const Explored found = walked("mesos_g1", Engine::kReplay, 4);
   ASSERT_EQ(found.result.ending, Ending::kViolation);
   EXPECT_TRUE(found.agreed());
-  EXPECT_GT(found.found_events, events_of(found));
-  EXPECT_EQ(events_of(found), 10u);
+  EXPECT_GT(found.found_events, count_events(found));
+  EXPECT_EQ(count_events(found), 10u);
 }
 #endif
 
 TEST(Shorten, WhatIsShortStaysAsItIs) {
-  const Explored shortest = explore_log(named("mesos_g3"), {}, {});
-  const LogCompany company(named("mesos_g3").company);
+  const Explored shortest = explore_log(configuration_of("mesos_g3"), {}, {});
+  const LogCompany company(configuration_of("mesos_g3").company);
   const LogReferee referee(3);
   const auto begin = [&] {
     return explore::System(company, referee, shortest.bounds, ExploreOptions().terms, {});
@@ -67,12 +67,12 @@ TEST(Shorten, BothEnginesWalkToWhatIsConfirmed) {
   for (const Explored* each : {&memo, &alive}) {
     ASSERT_EQ(each->result.ending, Ending::kViolation);
     EXPECT_TRUE(each->agreed());
-    EXPECT_LE(events_of(*each), each->found_events);
+    EXPECT_LE(count_events(*each), each->found_events);
   }
   const Explored again = walked("mesos_g3", Engine::kReplay, 3);
   EXPECT_EQ(again.walked->walks, alive.walked->walks);
   EXPECT_EQ(again.walked->steps, alive.walked->steps);
-  EXPECT_EQ(events_of(again), events_of(alive));
+  EXPECT_EQ(count_events(again), count_events(alive));
 }
 
 }  // namespace

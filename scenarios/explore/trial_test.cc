@@ -15,7 +15,7 @@ namespace {
 
 using explore::SystemEvent;
 
-Configuration named(const std::string& name) {
+Configuration booting(const std::string& name) {
   const auto& all = configurations();
   const auto found = std::ranges::find(all, name, &Configuration::name);
   EXPECT_NE(found, all.end()) << name;
@@ -52,7 +52,7 @@ class Walks : public testing::TestWithParam<Budgeted> {};
 // LevelDB does what the checker's disks do, and no judge objects to what no referee objects to.
 TEST_P(Walks, AreInOrder) {
   constexpr std::uint64_t kWalks = 60;
-  Configuration configuration = named(GetParam().configuration);
+  Configuration configuration = booting(GetParam().configuration);
   configuration.bounds.budget = GetParam().budget;
   const ExploreOptions options;
   std::uint64_t reopened = 0;

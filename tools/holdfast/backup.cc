@@ -93,7 +93,7 @@ struct Overtaken {};
 using Copied = tl::expected<int, Overtaken>;
 
 // All of [begin, end] of one member; the exit code.
-Copied copy(
+Copied copy_log(
     Client& client, NodeId member, const Call& call, BackupWriter& out, real::BackupHead range) {
   ProgressLine line;
   for (Position at = range.begin; at <= range.end;) {
@@ -115,9 +115,9 @@ Copied copy(
   return 0;
 }
 
-void report(const real::BackupHead& head,
-            const BackupWriter& out,
-            const BackupArguments& arguments) {
+void report_backup(const real::BackupHead& head,
+                   const BackupWriter& out,
+                   const BackupArguments& arguments) {
   std::FILE* const to = arguments.to_pipe() ? stderr : stdout;
   if (arguments.json) {
     const nlohmann::ordered_json said{{"schema", "holdfast/backup/1"},
@@ -157,8 +157,8 @@ Copied back_up_once(Client& client, const Call& call, const BackupArguments& arg
   const auto out = arguments.to_pipe() ? BackupWriter::create(stdout, head)
                                        : BackupWriter::create(arguments.output, head);
   if (!out) return complain_of_file(out.error());
-  auto copied = copy(client, *member, call, **out, head);
-  if (copied && *copied == 0) report(head, **out, arguments);
+  auto copied = copy_log(client, *member, call, **out, head);
+  if (copied && *copied == 0) report_backup(head, **out, arguments);
   return copied;
 }
 

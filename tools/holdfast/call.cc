@@ -22,7 +22,7 @@ int complain(const std::string& text, ExitCode code) {
 
 namespace {
 
-ExitCode code_of(ErrorKind kind) {
+ExitCode exit_code_for(ErrorKind kind) {
   switch (kind) {
     case ErrorKind::kUnknown:
       return ExitCode::kUnknown;
@@ -61,7 +61,7 @@ ExitCode code_of(ErrorKind kind) {
 
 int complain(const Failed& failed) {
   return complain(std::string(real::error_name(failed.kind)) + ": " + failed.text,
-                  code_of(failed.kind));
+                  exit_code_for(failed.kind));
 }
 
 std::optional<Duration> patience_or_complain(const CommonArguments& common) {

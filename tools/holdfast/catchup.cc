@@ -22,19 +22,19 @@ using real::Address;
 using real::Client;
 using real::ExitCode;
 
-constexpr const char* kFooter =
+constexpr const char* kCatchupFooter =
     "A machine that is far behind may need a longer --deadline; it goes on learning anyway.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no member answered in time,\n"
     "11 the disk of standard output is full, 141 broken pipe on standard output.";
 
-constexpr Duration kAnswer = Duration::seconds(1);
-constexpr std::chrono::milliseconds kLook(100);
+constexpr Duration kStatusAnswer = Duration::seconds(1);
+constexpr std::chrono::milliseconds kCatchupLook(100);
 
 // The last position that any member has learned.
 Position furthest(Client& client) {
   Position most;
   for (const real::ClientOptions::Member& member : client.options().members)
-    if (const auto status = client.status(member.id, kAnswer))
+    if (const auto status = client.status(member.id, kStatusAnswer))
       most = std::max(most, status->learned.value_or(Position{}));
   return most;
 }
@@ -46,9 +46,9 @@ void show_progress(const real::ClientOptions& options,
                    ProgressLine& line) {
   Client client(options);
   Position goal;
-  while (over.wait_for(kLook) == std::future_status::timeout) {
+  while (over.wait_for(kCatchupLook) == std::future_status::timeout) {
     if (!line.is_due()) continue;
-    const auto status = client.status(at, kAnswer);
+    const auto status = client.status(at, kStatusAnswer);
     if (!status) {
       line.show(fmt::format("catch-up of {}: no answer", at.text()));
       continue;
@@ -123,7 +123,7 @@ void add_catchup_command(CLI::App& app, const std::function<void(int)>& done) {
                   "Make members learn every acknowledged entry; print the last position of each",
                   *arguments);
   add_places(*command, *arguments, "all");
-  command->footer(kFooter);
+  command->footer(kCatchupFooter);
   command->callback([=] { done(catch_up(*arguments, *command)); });
 }
 

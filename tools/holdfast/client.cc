@@ -169,7 +169,7 @@ int append_file(Appender& appender, const AppendArguments& arguments) {
   return static_cast<int>(appender.append(std::move(*bytes)));
 }
 
-int append(const AppendArguments& arguments, const CLI::App& command, Output& output) {
+int run_append(const AppendArguments& arguments, const CLI::App& command, Output& output) {
   const auto call = prepare_write(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
   const auto key = command.count("--key") == 0 ? new_key() : parse_key(arguments.key);
@@ -278,7 +278,7 @@ void add_append(CLI::App& app, Output& output, const std::function<void(int)>& d
   lines->excludes(file);
   add_place(*command, *arguments);
   command->footer(kWriteFooter);
-  command->callback([=, &output] { done(append(*arguments, *command, output)); });
+  command->callback([=, &output] { done(run_append(*arguments, *command, output)); });
 }
 
 void add_truncate(CLI::App& app, const std::function<void(int)>& done) {

@@ -17,18 +17,18 @@
 namespace holdfast::tools {
 namespace {
 
-using Level = Finding::Level;
+using Severity = Finding::Level;
 using real::ExitCode;
 
 constexpr int kExitProblem = 13;
 constexpr std::array kLevelNames{"ok", "warning", "problem"};
 
-constexpr const char* kFooter =
+constexpr const char* kDoctorFooter =
     "With a member's file, or a client's file beside it, it also examines that member's\n"
     "directory and disk.  It changes nothing.\n"
     "Exit codes: 0 no problem (there may be warnings), 2 bad usage or configuration, 13 a problem.";
 
-const char* name_of(Level level) {
+const char* severity_name(Severity level) {
   return kLevelNames[static_cast<std::size_t>(level)];
 }
 
@@ -65,10 +65,10 @@ Findings examine(const real::Config& config, Duration patience) {
   return findings;
 }
 
-std::string json_of(const Findings& findings) {
+std::string findings_json(const Findings& findings) {
   nlohmann::ordered_json out{{"schema", "holdfast/doctor/1"}};
   for (const Finding& finding : findings) {
-    out["findings"].push_back({{"level", name_of(finding.level)},
+    out["findings"].push_back({{"level", severity_name(finding.level)},
                                {"topic", finding.topic},
                                {"text", finding.text},
                                {"next_step", finding.next_step}});
@@ -76,15 +76,16 @@ std::string json_of(const Findings& findings) {
   return out.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n";
 }
 
-std::string text_of(const Findings& findings) {
-  const auto counted = [&](Level level) {
+std::string findings_text(const Findings& findings) {
+  const auto counted = [&](Severity level) {
     const auto count = std::ranges::count(findings, level, &Finding::level);
-    return fmt::format("{} {}{}", count, name_of(level), count == 1 ? "" : "s");
+    return fmt::format("{} {}{}", count, severity_name(level), count == 1 ? "" : "s");
   };
   constexpr std::size_t kIndent = 21;
-  std::string text = counted(Level::kProblem) + ", " + counted(Level::kWarning) + ".\n\n";
+  std::string text = counted(Severity::kProblem) + ", " + counted(Severity::kWarning) + ".\n\n";
   for (const Finding& finding : findings) {
-    const std::string head = fmt::format("{:<9}{:<12}", name_of(finding.level), finding.topic);
+    const std::string head =
+        fmt::format("{:<9}{:<12}", severity_name(finding.level), finding.topic);
     text += wrapped(head, finding.text, kIndent);
     if (!finding.next_step.empty())
       text += wrapped(std::string(kIndent - 3, ' ') + "-> ", finding.next_step, kIndent);
@@ -99,8 +100,8 @@ int doctor(const CommonArguments& arguments) {
   const auto patience = config ? patience_or_complain(arguments) : std::nullopt;
   if (!patience) return static_cast<int>(ExitCode::kUsage);
   const Findings findings = examine(*config, *patience);
-  std::fputs((arguments.json ? json_of(findings) : text_of(findings)).c_str(), stdout);
-  return findings.front().level == Level::kProblem ? kExitProblem : 0;
+  std::fputs((arguments.json ? findings_json(findings) : findings_text(findings)).c_str(), stdout);
+  return findings.front().level == Severity::kProblem ? kExitProblem : 0;
 }
 
 }  // namespace
@@ -114,7 +115,7 @@ void add_doctor_command(CLI::App& app, const std::function<void(int)>& done) {
                   "Say what is wrong with this machine and the cluster, or soon will be",
                   *arguments);
   command->add_flag("--json", arguments->json, "Print one JSON object");
-  command->footer(kFooter);
+  command->footer(kDoctorFooter);
   command->callback([=] { done(doctor(*arguments)); });
 }
 

@@ -35,15 +35,15 @@ struct ListenerArguments : CommonArguments {
   std::vector<std::string> upstreams;
 };
 
-constexpr const char* kFooter =
+constexpr const char* kListenersFooter =
     "Shows for each machine how many positions it lacks, and how long ago a member that heard its\n"
     "coordinator said what it knows.  Exit codes: 0 done, 2 bad usage or configuration, 6 "
     "refused,\n"
     "7 no answer in time.";
 
 // For one machine: a dead one holds nothing else up.
-constexpr Duration kAnswer = Duration::seconds(1);
-constexpr Duration kLook = Duration::milliseconds(200);
+constexpr Duration kBranchAnswer = Duration::seconds(1);
+constexpr Duration kBranchLook = Duration::milliseconds(200);
 
 // A machine, and those that learn from it.
 struct Machine {
@@ -67,7 +67,7 @@ class Forest {
     // What changes while it is looked at may be met twice.
     if (!at || !seen_.insert(client_address).second) return machine;
     machine.clients = *at;
-    machine.branch = client_.listeners(*at, kAnswer);
+    machine.branch = client_.listeners(*at, kBranchAnswer);
     if (!machine.branch) return machine;
     if (machine.branch->learned) {
       learned_ = std::max(learned_, machine.branch->learned->next().value);
@@ -88,7 +88,7 @@ class Forest {
   std::uint64_t learned_ = 0;
 };
 
-std::string text_of(const Machine& machine, const Forest& forest) {
+std::string machine_text(const Machine& machine, const Forest& forest) {
   if (!machine.branch) return machine.branch.error().text;
   const Branch& branch = *machine.branch;
   std::string text;
@@ -112,14 +112,14 @@ std::string text_of(const Machine& machine, const Forest& forest) {
   return text;
 }
 
-void print(const Machine& machine, const Forest& forest, std::size_t level) {
+void print_machine(const Machine& machine, const Forest& forest, std::size_t level) {
   const std::string name = machine.address.empty() ? "(no address)" : machine.address;
-  std::puts(fmt::format("{:{}}{}  {}", "", 2 * level, name, text_of(machine, forest)).c_str());
+  std::puts(fmt::format("{:{}}{}  {}", "", 2 * level, name, machine_text(machine, forest)).c_str());
   for (const Machine& listener : machine.listeners)
-    print(listener, forest, level + 1);
+    print_machine(listener, forest, level + 1);
 }
 
-ordered_json json_of(const Machine& machine, const Forest& forest) {
+ordered_json machine_json(const Machine& machine, const Forest& forest) {
   ordered_json out{{"address", machine.address}};
   if (!machine.branch) {
     out["error"] = machine.branch.error().text;
@@ -137,7 +137,7 @@ ordered_json json_of(const Machine& machine, const Forest& forest) {
   out["places"] = branch.places;
   out["listeners"] = ordered_json::array();
   for (const Machine& listener : machine.listeners)
-    out["listeners"].push_back(json_of(listener, forest));
+    out["listeners"].push_back(machine_json(listener, forest));
   return out;
 }
 
@@ -167,11 +167,11 @@ int show(Client& client, const ListenerArguments& arguments, Duration patience) 
   if (arguments.json) {
     ordered_json out{{"schema", "holdfast/listeners/1"}, {"machines", ordered_json::array()}};
     for (const Machine& root : roots)
-      out["machines"].push_back(json_of(root, forest));
+      out["machines"].push_back(machine_json(root, forest));
     std::puts(out.dump(2).c_str());
   } else {
     for (const Machine& root : roots)
-      print(root, forest, 0);
+      print_machine(root, forest, 0);
   }
   const bool answered =
       std::ranges::any_of(roots, [](const Machine& root) { return root.branch.has_value(); });
@@ -222,8 +222,8 @@ int reset(Client& client, const ListenerArguments& arguments, Duration patience)
   auto branch = client.reset_upstreams(*at, arguments.upstreams, patience);
   const Instant deadline = real::monotonic_now() + patience;
   while (branch && !branch->upstream && real::monotonic_now() < deadline) {
-    real::sleep_until(real::monotonic_now() + kLook);
-    branch = client.listeners(*at, kAnswer);
+    real::sleep_until(real::monotonic_now() + kBranchLook);
+    branch = client.listeners(*at, kBranchAnswer);
   }
   if (!branch) return complain(branch.error());
   if (!branch->upstream) {
@@ -243,7 +243,7 @@ void add_listener_commands(CLI::App& app, const std::function<void(int exit_code
       app, "listeners", "Show from whom machines without a vote learn the log", *arguments);
   command->add_option("--at", arguments->at, "Begin with the machine at this client_address");
   command->add_flag("--json", arguments->json, "Print one JSON object");
-  command->footer(kFooter);
+  command->footer(kListenersFooter);
   // The flags above may follow these.
   CLI::App* const kicking =
       command->add_subcommand("kick", "Have a machine learn from another one than now");

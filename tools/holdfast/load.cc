@@ -24,7 +24,7 @@ namespace {
 
 using real::ExitCode;
 
-constexpr const char* kFooter =
+constexpr const char* kLoadFooter =
     "Closed loop by default: --outstanding appends are in flight, and each one that completes\n"
     "is followed by the next.  With --rate appends are scheduled at even intervals, and their\n"
     "latency counts from the scheduled time.  The entries stay in the log.\n"
@@ -58,7 +58,7 @@ double seconds(Duration time) {
 constexpr std::pair<const char*, std::uint64_t> kPercentiles[] = {
     {"p50", 500}, {"p90", 900}, {"p99", 990}, {"p999", 999}};
 
-std::string text_of(const LoadOptions& options, const LoadResult& result) {
+std::string load_text(const LoadOptions& options, const LoadResult& result) {
   std::string text = fmt::format("{} appends of {} bytes in {:.1f} s: {:.0f}/s, {:.1f} MB/s\n",
                                  result.latencies.count(),
                                  options.bytes,
@@ -75,7 +75,7 @@ std::string text_of(const LoadOptions& options, const LoadResult& result) {
   return text;
 }
 
-std::string json_of(const LoadOptions& options, const LoadResult& result) {
+std::string load_json(const LoadOptions& options, const LoadResult& result) {
   nlohmann::ordered_json json{{"schema", "holdfast/bench/1"},
                               {"loop", options.rate > 0 ? "open" : "closed"},
                               {"connections", options.connections},
@@ -183,8 +183,9 @@ int bench(Arguments arguments) {
     return interrupt_signal() == 0;
   });
   if (terminal) std::fputs("\r\033[K", stderr);
-  std::fputs((arguments.json ? json_of(options, result) + "\n" : text_of(options, result)).c_str(),
-             stdout);
+  std::fputs(
+      (arguments.json ? load_json(options, result) + "\n" : load_text(options, result)).c_str(),
+      stdout);
   if (!arguments.timeline.empty()) {
     if (const auto wrong = write_file(arguments.timeline, timeline_of(result)); !wrong.empty()) {
       return complain("--timeline: " + wrong, ExitCode::kStorage);
@@ -223,7 +224,7 @@ void add_bench_command(CLI::App& app, const std::function<void(int exit_code)>& 
                    "Write the latencies of each second to FILE, one line per second")
       ->option_text("FILE");
   command->add_flag("--json", arguments->json, "Print one JSON object (docs/operations.md)");
-  command->footer(kFooter);
+  command->footer(kLoadFooter);
   command->callback([=] { done(bench(*arguments)); });
 }
 

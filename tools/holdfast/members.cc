@@ -64,14 +64,14 @@ constexpr Duration kLook = Duration::milliseconds(200);
 // one that was stopped begins nothing later.
 constexpr Duration kAnswer = Duration::seconds(3);
 
-std::string name_of(const ListedClient& member) {
+std::string member_name(const ListedClient& member) {
   return member.id == NodeId{} ? member.address : std::to_string(int{member.id.value});
 }
 
 std::string names_of(const std::vector<ListedClient>& members) {
   std::string names;
   for (const ListedClient& member : members)
-    names += (names.empty() ? "" : ", ") + name_of(member);
+    names += (names.empty() ? "" : ", ") + member_name(member);
   return names;
 }
 
@@ -223,7 +223,7 @@ int move(const MemberArguments& arguments) {
 
 // --- what there is
 
-ordered_json json_of(const std::vector<ListedClient>& members) {
+ordered_json members_json(const std::vector<ListedClient>& members) {
   ordered_json all = ordered_json::array();
   for (const ListedClient& member : members) {
     all.push_back({{"member", member.id.value},
@@ -242,8 +242,8 @@ int show_list(const MemberArguments& arguments) {
   if (arguments.json) {
     std::puts(ordered_json({{"schema", "holdfast/members/1"},
                             {"version", list->version},
-                            {"members", json_of(list->members)},
-                            {"goal", json_of(list->goal)},
+                            {"members", members_json(list->members)},
+                            {"goal", members_json(list->goal)},
                             {"waits_for", list->waits_for}})
                   .dump(2)
                   .c_str());
@@ -263,7 +263,7 @@ int show_list(const MemberArguments& arguments) {
   std::string text = line("member", "address", "client address", "status", "learned");
   for (const ListedClient& member : list->members) {
     const auto status = client.status(member.id, std::min(call->patience, kAnswer));
-    text += line(name_of(member),
+    text += line(member_name(member),
                  member.address,
                  member.client_address,
                  status ? real::status_name(status->status) : "no answer",

@@ -25,7 +25,7 @@ namespace {
 namespace fs = std::filesystem;
 using real::ExitCode;
 
-constexpr const char* kFooter =
+constexpr const char* kNewClusterFooter =
     "Contacts no machine.  Each member gets a folder, whose files go to /etc/holdfast on its "
     "host.\n"
     "Members call each other at PORT, clients call PORT+100, and the status page is at PORT+200 "
@@ -35,7 +35,7 @@ constexpr const char* kFooter =
 
 constexpr std::size_t kMembersMax = 15;
 
-struct Arguments {
+struct NewClusterArguments {
   std::vector<std::string> hosts;
   std::string name = "holdfast";
   std::string output;
@@ -89,7 +89,7 @@ std::string problem_of_clients(const std::vector<std::string>& clients) {
 }
 
 // All of them go into files and commands as they are.
-std::string problem_of(const Arguments& arguments) {
+std::string problem_of(const NewClusterArguments& arguments) {
   if (!consists_of(arguments.name, "_-") || arguments.name.size() > 40)
     return "--name: use at most 40 letters, digits, _ and -";
   if (arguments.name == "example") return "--name: example.toml is the package's; use another name";
@@ -109,7 +109,7 @@ std::string problem_of(const Arguments& arguments) {
 
 class Layout {
  public:
-  explicit Layout(const Arguments& arguments)
+  explicit Layout(const NewClusterArguments& arguments)
       : arguments_(arguments),
         name_(arguments.name),
         // 0 is no id, and 1 is the example's.
@@ -234,7 +234,7 @@ class Layout {
            roles_text() + members_text();
   }
 
-  const Arguments& arguments_;
+  const NewClusterArguments& arguments_;
   const std::string& name_;
   const std::uint64_t id_;
 };
@@ -286,7 +286,9 @@ std::string for_shell(const std::string& path) {
   return text + "'";
 }
 
-std::string steps_of(const Arguments& arguments, const Layout& layout, const fs::path& folder) {
+std::string steps_of(const NewClusterArguments& arguments,
+                     const Layout& layout,
+                     const fs::path& folder) {
   std::string text =
       fmt::format("The files of {} are in {}. With the package installed on each host:\n\n",
                   arguments.name,
@@ -332,7 +334,7 @@ std::string steps_of(const Arguments& arguments, const Layout& layout, const fs:
   return text;
 }
 
-int make(const Arguments& arguments) {
+int make(const NewClusterArguments& arguments) {
   if (const std::string problem = problem_of(arguments); !problem.empty())
     return complain(problem, ExitCode::kUsage);
   const Layout layout(arguments);
@@ -357,7 +359,7 @@ int make(const Arguments& arguments) {
 }  // namespace
 
 void add_new_cluster_command(CLI::App& app, const std::function<void(int)>& done) {
-  const auto arguments = std::make_shared<Arguments>();
+  const auto arguments = std::make_shared<NewClusterArguments>();
   CLI::App* command =
       app.add_subcommand("new-cluster", "Write the files of a new cluster's members");
   command
@@ -380,7 +382,7 @@ void add_new_cluster_command(CLI::App& app, const std::function<void(int)>& done
   command
       ->add_option("--data", arguments->data, "The folder in which members keep their directories")
       ->capture_default_str();
-  command->footer(kFooter);
+  command->footer(kNewClusterFooter);
   command->callback([=] { done(make(*arguments)); });
 }
 

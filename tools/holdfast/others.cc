@@ -9,7 +9,7 @@ namespace {
 
 using real::ExitCode;
 
-std::string text_of(NodeId id) {
+std::string id_text(NodeId id) {
   return std::to_string(int{id.value});
 }
 
@@ -33,10 +33,10 @@ std::optional<int> refuse_to_make(const real::Config& config, bool never_started
   std::string silent;
   for (const auto& [id, status] : ask_others(config, *client)) {
     if (!status) {
-      silent += (silent.empty() ? "member " : ", member ") + text_of(id) + " does not answer (" +
+      silent += (silent.empty() ? "member " : ", member ") + id_text(id) + " does not answer (" +
                 status.error().text + ")";
     } else if (status->status != Status::kEmpty) {
-      return complain("member " + text_of(id) + " is " +
+      return complain("member " + id_text(id) + " is " +
                           std::string(real::status_name(status->status)) + " already" + kInUse,
                       ExitCode::kRefused);
     }

@@ -132,7 +132,7 @@ int read_all(
   }
 }
 
-int read(const ReadArguments& arguments, const CLI::App& command, Output& output) {
+int run_read(const ReadArguments& arguments, const CLI::App& command, Output& output) {
   auto call = prepare(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
   real::ReadRequest range;
@@ -283,7 +283,7 @@ void add_read(CLI::App& app, Output& output, const std::function<void(int)>& don
   command->add_flag(
       "--json", arguments->json, "Print one JSON object per entry (docs/operations.md)");
   command->footer(kReadFooter);
-  command->callback([=, &output] { done(read(*arguments, *command, output)); });
+  command->callback([=, &output] { done(run_read(*arguments, *command, output)); });
 }
 
 void add_tail(CLI::App& app, Output& output, const std::function<void(int)>& done) {

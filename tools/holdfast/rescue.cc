@@ -37,7 +37,7 @@ using storage::Certainty;
 using storage::Rescue;
 using storage::RescueReport;
 
-constexpr const char* kReadFooter =
+constexpr const char* kRescueReadFooter =
     "Changes nothing in DIR.  FILE appears only when it is complete.\n"
     "Exit codes: 0 done, 2 bad usage, or FILE cannot be written, 3 DIR is damaged, 4 not the\n"
     "directory of a member, 5 in use.";
@@ -49,7 +49,7 @@ constexpr const char* kMergeFooter =
     "read, 4 the files are of different logs, or two are of one directory, 6 nothing is lost, or\n"
     "nothing is left, 12 two files contradict each other.";
 
-struct ReadArguments {
+struct RescueReadArguments {
   std::string directory;
   std::string output;
 };
@@ -60,7 +60,7 @@ struct MergeArguments {
   bool json = false;
 };
 
-int complain(const StoreError& error) {
+int complain_of_store(const StoreError& error) {
   return tools::complain(error.text, real::exit_code_of(error.kind));
 }
 
@@ -94,7 +94,7 @@ int copy(storage::SurvivorDirectory& directory, SurvivorWriter& out, Known& know
   ProgressLine line;
   while (true) {
     const auto action = directory.next();
-    if (!action) return complain(action.error());
+    if (!action) return complain_of_store(action.error());
     if (!*action) break;
     const auto added = out.add(**action);
     if (!added) return complain_of_output(added.error());
@@ -108,11 +108,11 @@ int copy(storage::SurvivorDirectory& directory, SurvivorWriter& out, Known& know
   return done ? 0 : complain_of_output(done.error());
 }
 
-int read(const ReadArguments& arguments) {
+int read_remains(const RescueReadArguments& arguments) {
   const std::string log = log_in(arguments.directory);
   storage::FileEnv files(real::machine_files());
   const auto directory = storage::SurvivorDirectory::open(files, log, storage::posix_lock_probe);
-  if (!directory) return complain(directory.error());
+  if (!directory) return complain_of_store(directory.error());
   storage::Survivor survivor = (*directory)->survivor();
   const Metadata& metadata = survivor.metadata;
   survivor.founders = real::founders_in(identity_beside(log), metadata.config);
@@ -193,7 +193,7 @@ int copy(Rescue& rescue, BackupWriter& out) {
   ProgressLine line;
   while (true) {
     const auto next = rescue.next();
-    if (!next) return complain(next.error());
+    if (!next) return complain_of_store(next.error());
     if (!*next) break;
     const auto& [position, certainty, value] = **next;
     if (value.type != ValueType::kAppend) continue;
@@ -220,7 +220,7 @@ int merge(const MergeArguments& arguments) {
     sources.push_back({survivors.back(), file->get()});
     files.push_back(std::move(*file));
   }
-  if (const auto refused = refuse_to_merge(survivors)) return complain(*refused);
+  if (const auto refused = refuse_to_merge(survivors)) return complain_of_store(*refused);
   if (const auto quorum = quorum_among(survivors); !quorum.empty()) {
     std::string ids;
     for (const NodeId id : quorum)
@@ -255,14 +255,14 @@ void add_rescue_commands(CLI::App& app, const std::function<void(int)>& done) {
       "rescue", "Save what is left of a log when a majority of its members is lost for good");
   rescue->require_subcommand(1);
 
-  const auto from = std::make_shared<ReadArguments>();
+  const auto from = std::make_shared<RescueReadArguments>();
   CLI::App* command =
       rescue->add_subcommand("read", "Copy what one directory knows of the log into a file");
   command->add_option("DIR", from->directory, "A member's data directory; nobody may have it open")
       ->required();
   command->add_option("--output", from->output, "The file to create")->required();
-  command->footer(kReadFooter);
-  command->callback([=] { done(read(*from)); });
+  command->footer(kRescueReadFooter);
+  command->callback([=] { done(read_remains(*from)); });
 
   const auto merged = std::make_shared<MergeArguments>();
   command = rescue->add_subcommand("merge", "Make a backup from the files of all that is left");

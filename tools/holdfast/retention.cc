@@ -26,12 +26,12 @@ using real::RetentionReport;
 using real::RetentionRequest;
 using Purpose = RetentionRequest::Purpose;
 
-constexpr const char* kFooter =
+constexpr const char* kRetentionFooter =
     "These settings belong to the log, and need `holdfast upgrade --finish`.  Each command can be\n"
     "repeated.  Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 or 8 no answer in\n"
     "time: repeat it.";
 
-struct Arguments : CommonArguments {
+struct RetentionArguments : CommonArguments {
   std::optional<std::string> age;
   std::optional<std::string> size;
   bool dry_run = false;
@@ -48,7 +48,7 @@ std::string limits_text(const Retention& kept) {
                           : "entries for " + age + ", and " + size + " of them";
 }
 
-std::string text_of(const RetentionReport& report, bool dry_run) {
+std::string retention_text(const RetentionReport& report, bool dry_run) {
   std::string text = fmt::format(
       "The log {} {}.", dry_run ? "would keep" : "keeps", limits_text(report.retention));
   text += fmt::format("\nIt begins at position {}", report.begin.value);
@@ -100,13 +100,14 @@ std::string json_of(const RetentionReport& report) {
   return out.dump(2, ' ', false, ordered_json::error_handler_t::replace) + "\n";
 }
 
-int ask(const Arguments& arguments, const RetentionRequest& request) {
+int ask(const RetentionArguments& arguments, const RetentionRequest& request) {
   const auto call = prepare(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
   const auto report = real::Client(call->client).retention(request, call->patience);
   if (!report) return complain(report.error());
-  std::fputs((arguments.json ? json_of(*report) : text_of(*report, arguments.dry_run)).c_str(),
-             stdout);
+  std::fputs(
+      (arguments.json ? json_of(*report) : retention_text(*report, arguments.dry_run)).c_str(),
+      stdout);
   return static_cast<int>(ExitCode::kDone);
 }
 
@@ -130,7 +131,7 @@ bool read_limit(const char* flag,
   return false;
 }
 
-int set(const Arguments& arguments) {
+int set(const RetentionArguments& arguments) {
   if (!arguments.age && !arguments.size)
     return complain("give --age, --size or both", ExitCode::kUsage);
   const auto parse_ms = [](const std::string& text) {
@@ -145,7 +146,7 @@ int set(const Arguments& arguments) {
   return ask(arguments, request);
 }
 
-int hold(const Arguments& arguments) {
+int hold(const RetentionArguments& arguments) {
   if (Position{arguments.from} > Position::max())
     return complain("--from: not a valid position", ExitCode::kUsage);
   return ask(arguments,
@@ -158,15 +159,15 @@ void add_retention_commands(CLI::App& app, const std::function<void(int)>& done)
   CLI::App* const group =
       app.add_subcommand("retention", "Show or set how long, and how much, the log keeps");
   group->require_subcommand(1);
-  const auto arguments = std::make_shared<Arguments>();
+  const auto arguments = std::make_shared<RetentionArguments>();
   const auto add = [&](const char* name, const char* what, auto run) {
     CLI::App* const command = add_command(*group, name, what, *arguments);
     command->add_flag("--json", arguments->json, "Print one JSON object (docs/retention.md)");
-    command->footer(kFooter);
+    command->footer(kRetentionFooter);
     command->callback([=] { done(run(*arguments)); });
     return command;
   };
-  add("show", "The limits and holds, and what is to go", [](const Arguments& given) {
+  add("show", "The limits and holds, and what is to go", [](const RetentionArguments& given) {
     return ask(given, {});
   });
   CLI::App* const setting =
@@ -181,7 +182,7 @@ void add_retention_commands(CLI::App& app, const std::function<void(int)>& done)
   holding->add_option("--from", arguments->from, "The first position that it needs")->required();
   add("release",
       "End a reader's hold",
-      [](const Arguments& given) {
+      [](const RetentionArguments& given) {
         return ask(given, {.purpose = Purpose::kRelease, .hold = {given.name, {}}});
       })
       ->add_option("NAME", arguments->name, "The reader")

@@ -37,7 +37,7 @@ struct Extent {
 };
 
 // Plays the plan once more and tells its events.
-void tell(SeedRecord& record, const RunPlan& plan, StackPool& stacks, const Extent& extent) {
+void tell_run(SeedRecord& record, const RunPlan& plan, StackPool& stacks, const Extent& extent) {
   char* text = nullptr;
   std::size_t size = 0;
   std::FILE* out = ::open_memstream(&text, &size);
@@ -65,9 +65,9 @@ SeedRecord play_here(std::uint64_t index,
   StackPool stacks;
   SeedRecord record = record_of(index, plan.world.seed, run(plan, stacks, hooks));
   record.interrupted = desk.interrupted();
-  if (until == Until::kViolationTold) tell(record, plan, stacks, {});
+  if (until == Until::kViolationTold) tell_run(record, plan, stacks, {});
   if (until == Until::kEndTold) {
-    tell(record, plan, stacks, {.until = kDiffEvents, .until_violation = false});
+    tell_run(record, plan, stacks, {.until = kDiffEvents, .until_violation = false});
   }
   if (until != Until::kEnd || !record.failed()) return record;
   add_trail(record, plan, stacks);

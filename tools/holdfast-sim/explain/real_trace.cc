@@ -32,7 +32,7 @@ using real::LifeEnd;
 using real::TracedEvent;
 using real::TraceReader;
 
-int complain(const std::string& text) {
+int refuse_traces(const std::string& text) {
   fmt::print(stderr, "holdfast-sim: {}\n", text);
   return kExitUsage;
 }
@@ -346,7 +346,7 @@ void print_verdict(const Court& court, bool json) {
 
 int flight_command(const FlightCommand& command) {
   const auto reader = TraceReader::open(command.file);
-  if (!reader) return complain(reader.error());
+  if (!reader) return refuse_traces(reader.error());
   std::deque<TracedEvent> last;
   std::uint64_t events = 0;
   for (TracedEvent event; (*reader)->next(event); ++events) {
@@ -366,7 +366,7 @@ int flight_command(const FlightCommand& command) {
     const std::string time = "-" + seconds_text((last.back().at - event.at).ns());
     fmt::print("{}\n", event_line(time, event.kind, event.words, event.bytes));
   }
-  if (!(*reader)->damage().empty()) return complain((*reader)->damage());
+  if (!(*reader)->damage().empty()) return refuse_traces((*reader)->damage());
   return kExitPassed;
 }
 
@@ -377,13 +377,14 @@ int judge_command(const JudgeCommand& command) {
     merged.add(std::make_unique<NoteSource>(path));
   for (const std::string& path : command.traces) {
     auto reader = TraceReader::open(path);
-    if (!reader) return complain(reader.error());
+    if (!reader) return refuse_traces(reader.error());
     merged.add(std::make_unique<TraceSource>(std::move(*reader)));
   }
   Court court(command.members);
   for (Happening happening; merged.next(happening);)
-    if (const std::string wrong = court.hear(happening); !wrong.empty()) return complain(wrong);
-  if (!merged.error().empty()) return complain(merged.error());
+    if (const std::string wrong = court.hear(happening); !wrong.empty())
+      return refuse_traces(wrong);
+  if (!merged.error().empty()) return refuse_traces(merged.error());
   court.finish();
   print_verdict(court, command.json);
   return exit_code_of(court.violations());

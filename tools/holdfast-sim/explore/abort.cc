@@ -20,7 +20,7 @@ std::string configuration_name;
 
 // The check that failed held no lock, so that memory can be had; a process that dies of a broken
 // heap dies here once more, and then as it would have.
-void say(int signal) {
+void say_why(int signal) {
   std::signal(signal, SIG_DFL);
   std::string text = fmt::format(
       "violation: {}\n  no_abort: the code of a member does not return\n", configuration_name);
@@ -54,7 +54,7 @@ ExploreAbort::ExploreAbort(std::string configuration, const scenarios::LastWords
   alternate.ss_size = stack().size();
   sigaltstack(&alternate, nullptr);
   struct sigaction action = {};
-  action.sa_handler = say;
+  action.sa_handler = say_why;
   action.sa_flags = static_cast<int>(SA_ONSTACK | SA_RESETHAND);
   sigaction(SIGABRT, &action, nullptr);
 }

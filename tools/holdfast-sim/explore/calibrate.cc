@@ -56,7 +56,7 @@ tl::expected<std::vector<const Calibration*>, std::string> chosen(
   return rows;
 }
 
-Row run(const Calibration& calibration) {
+Row run_calibration(const Calibration& calibration) {
   ExploreWatch watch(calibration.name);
   const explore::Limits limits{
       .go_on = [&](const explore::Progress& progress) { return watch.go_on(progress); }};
@@ -133,7 +133,7 @@ int calibrate_command(const CalibrateCommand& command) {
              "time",
              "model; a figure in brackets is not published");
   for (const Calibration* calibration : *models) {
-    Row row = run(*calibration);
+    Row row = run_calibration(*calibration);
     if (row.count.ending == Ending::kStopped) {
       std::fprintf(stderr, "interrupted in %s\n", calibration->name.c_str());
       return 128 + interrupt_signal();

@@ -20,7 +20,7 @@
 namespace holdfast::tools {
 namespace {
 
-using Json = nlohmann::json;
+using SortedJson = nlohmann::json;
 
 constexpr std::string_view kMagic = "holdfast-exploration 1\n";
 constexpr std::size_t kStateBytes = 16;
@@ -60,19 +60,19 @@ explore::Fingerprint sum_of(const std::string& text) {
 
 std::string header_of(const ExplorationFile& file) {
   const explore::Closed& closed = file.closed;
-  const Json json = {{"what", Json::parse(file.what)},
-                     {"real_ns", file.real_ns},
-                     {"sessions", file.sessions},
-                     {"states", closed.states},
-                     {"transitions", closed.transitions},
-                     {"terminals", closed.terminals},
-                     {"terminals_sum", hex_of(closed.terminals_sum)},
-                     {"depth", closed.depth}};
+  const SortedJson json = {{"what", SortedJson::parse(file.what)},
+                           {"real_ns", file.real_ns},
+                           {"sessions", file.sessions},
+                           {"states", closed.states},
+                           {"transitions", closed.transitions},
+                           {"terminals", closed.terminals},
+                           {"terminals_sum", hex_of(closed.terminals_sum)},
+                           {"depth", closed.depth}};
   return std::string(kMagic) + json.dump() + "\n";
 }
 
 // Throws what nlohmann_json does when something is missing.
-ExplorationFile file_of(const Json& json) {
+ExplorationFile file_of(const SortedJson& json) {
   return {.what = json.at("what").dump(),
           .real_ns = json.at("real_ns").get<std::int64_t>(),
           .sessions = json.at("sessions").get<std::uint64_t>(),
@@ -85,10 +85,10 @@ ExplorationFile file_of(const Json& json) {
 
 // The first thing that is not the same.
 std::string difference(const std::string& there, const std::string& here) {
-  const Json was = Json::parse(there);
-  const Json wanted = Json::parse(here);
+  const SortedJson was = SortedJson::parse(there);
+  const SortedJson wanted = SortedJson::parse(here);
   for (const auto& [name, value] : wanted.items()) {
-    const Json before = was.value(name, Json());
+    const SortedJson before = was.value(name, SortedJson());
     if (before != value) return fmt::format("{} {}, not {}", name, before.dump(), value.dump());
   }
   return {};
@@ -180,7 +180,7 @@ tl::expected<std::unique_ptr<ExplorationReader>, std::string> ExplorationReader:
   if (!read_line()) return damaged();
   ExplorationFile file;
   try {
-    file = file_of(Json::parse(line.c_str()));
+    file = file_of(SortedJson::parse(line.c_str()));
   } catch (const std::exception&) {
     return damaged();
   }

@@ -26,7 +26,7 @@ std::string expected_text(const explore::Progress& progress) {
   return fmt::format(" of about {}", grouped(*expected / unit * unit));
 }
 
-std::string frontier_text(const explore::Progress& progress) {
+std::string frontier_in_short(const explore::Progress& progress) {
   if (progress.unfinished.ways > 0) {
     return fmt::format("{} ways to take from depth {} on",
                        grouped(progress.unfinished.ways),
@@ -61,7 +61,7 @@ void ExploreWatch::show(const explore::Progress& progress, std::int64_t now) {
                          name_,
                          grouped(progress.states),
                          expected_text(progress),
-                         frontier_text(progress),
+                         frontier_in_short(progress),
                          grouped(progress.depth),
                          grouped(static_cast<std::uint64_t>(rate)),
                          grouped(progress.bytes / 1'000'000)));

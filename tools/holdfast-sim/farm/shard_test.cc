@@ -20,7 +20,7 @@ using testing::HasSubstr;
 
 constexpr std::uint64_t kMax = std::numeric_limits<std::uint64_t>::max();
 
-Sweep sweep_of(std::uint64_t first_seed, std::uint64_t seeds, std::uint64_t shards) {
+Sweep sweep_with(std::uint64_t first_seed, std::uint64_t seeds, std::uint64_t shards) {
   return {.core = "0123456789abcdef",
           .scenario = "wipes",
           .profile = "default",
@@ -29,7 +29,7 @@ Sweep sweep_of(std::uint64_t first_seed, std::uint64_t seeds, std::uint64_t shar
 }
 
 ShardResult example() {
-  ShardResult result{.sweep = sweep_of(kMax - 9, 10, 2), .shard = 1};
+  ShardResult result{.sweep = sweep_with(kMax - 9, 10, 2), .shard = 1};
   Account& account = result.account;
   account = {.seeds = 5, .passed = 2, .failed = 2, .undecided = 1};
   account.undecided_reasons = {{"lost \"too\" much", 1}};
@@ -50,12 +50,12 @@ ShardResult example() {
 }
 
 TEST(Shard, RangesCoverTheSweepOnceAndInOrder) {
-  for (const Sweep& sweep : {sweep_of(1, 100'000, 7),
-                             sweep_of(0, 8, 8),
-                             sweep_of(5, 9, 8),
-                             sweep_of(3, 1, 1),
-                             sweep_of(0, kMax, 1'000'000),
-                             sweep_of(kMax - 9, 10, 3)}) {
+  for (const Sweep& sweep : {sweep_with(1, 100'000, 7),
+                             sweep_with(0, 8, 8),
+                             sweep_with(5, 9, 8),
+                             sweep_with(3, 1, 1),
+                             sweep_with(0, kMax, 1'000'000),
+                             sweep_with(kMax - 9, 10, 3)}) {
     std::uint64_t next = sweep.seeds.first;
     std::uint64_t seeds = 0;
     const std::uint64_t least = sweep.seeds.count / sweep.seeds.shards;
@@ -144,9 +144,9 @@ TEST(Shard, NamesFiguresThatCannotBe) {
 }
 
 TEST(Shard, SaysWhereTwoSweepsDiffer) {
-  const Sweep sweep = sweep_of(1, 100, 4);
+  const Sweep sweep = sweep_with(1, 100, 4);
   EXPECT_EQ(difference_of(sweep, sweep), "");
-  Sweep other = sweep_of(1, 200, 4);
+  Sweep other = sweep_with(1, 200, 4);
   other.core = "fedcba9876543210";
   EXPECT_EQ(difference_of(sweep, other),
             "core 0123456789abcdef instead of fedcba9876543210, seeds 100 instead of 200");

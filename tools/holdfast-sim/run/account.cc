@@ -46,7 +46,7 @@ constexpr TableField kTables[] = {{"undecided_reasons", &Account::undecided_reas
                                   {"faults", &Account::faults},
                                   {"points", &Account::points}};
 
-auto find(const Counts& counts, std::string_view name) {
+auto find_count(const Counts& counts, std::string_view name) {
   return std::find_if(
       counts.begin(), counts.end(), [&](const auto& row) { return row.first == name; });
 }
@@ -54,13 +54,13 @@ auto find(const Counts& counts, std::string_view name) {
 }  // namespace
 
 std::uint64_t number_of(const Counts& counts, std::string_view name, std::uint64_t absent) {
-  const auto row = find(counts, name);
+  const auto row = find_count(counts, name);
   return row == counts.end() ? absent : row->second;
 }
 
 void add(Counts& sums, const Counts& more) {
   for (const auto& [name, count] : more) {
-    const auto row = find(sums, name);
+    const auto row = find_count(sums, name);
     if (row == sums.end()) {
       sums.emplace_back(name, count);
     } else {

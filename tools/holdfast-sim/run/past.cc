@@ -26,7 +26,9 @@ std::string divergence_of(const PastCapsule& capsule, std::uint64_t fingerprint)
                      hex16(fingerprint));
 }
 
-SeedRecord play(const PastCapsule& capsule, StackPool& stacks, const scenarios::RunHooks& hooks) {
+SeedRecord play_capsule(const PastCapsule& capsule,
+                        StackPool& stacks,
+                        const scenarios::RunHooks& hooks) {
   const scenarios::RunPlan& plan = capsule.file.plan;
   SeedRecord record = record_of(0, plan.world.seed, run(plan, stacks, hooks));
   record.interrupted = hooks.interrupted();
@@ -61,7 +63,7 @@ std::optional<std::vector<PastRun>> play_past(std::vector<PastCapsule> capsules,
       {.count = capsules.size(), .jobs = jobs, .here = is_debugged()},
       [&](std::uint64_t index, Pool::Desk& desk) {
         desk.begins_run();
-        return play(capsules[index], stacks, hooks_of(desk));
+        return play_capsule(capsules[index], stacks, hooks_of(desk));
       },
       [&](const Pool::Death& death) {
         return record_of_death(capsules[death.index].file.plan.world.seed, death.text, death.found);

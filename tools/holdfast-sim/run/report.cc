@@ -207,7 +207,7 @@ std::string percent_escaped(std::string_view text, std::string_view special) {
   return out;
 }
 
-std::string_view name_of(Notes::Level level) {
+std::string_view level_name(Notes::Level level) {
   switch (level) {
     case Notes::Level::kError:
       return "error";
@@ -228,7 +228,7 @@ std::string annotation(Notes::Level level,
   const auto place = source_line_of(check);
   return fmt::format(
       "::{} {}title={}::{}\n",
-      name_of(level),
+      level_name(level),
       place ? fmt::format("file={},line={},", percent_escaped(place->file, kSpecial), place->line)
             : "",
       percent_escaped(title, kSpecial),

@@ -35,7 +35,7 @@ std::string points_reached(const Account& account) {
   return fmt::format("{} of {}", reached, account.points.size());
 }
 
-std::string seeds_text(const Account& account) {
+std::string seeds_line(const Account& account) {
   std::string text =
       to_text({{"seeds", fmt::format("{} ({})", grouped(account.seeds), outcome_text(account))}});
   if (account.quarantined != 0) {
@@ -169,14 +169,14 @@ Rows figures_of(const Account& account, std::string_view real_time) {
 }
 
 std::string whole_text(const Account& account, std::string_view real_time) {
-  return seeds_text(account) + to_text(figures_of(account, real_time)) + faults_text(account) +
+  return seeds_line(account) + to_text(figures_of(account, real_time)) + faults_text(account) +
          points_text(account);
 }
 
 std::string summary_text(const Account& account, Detail detail) {
   return "summary\n" +
          (detail == Detail::kWhole ? whole_text(account, "real time")
-                                   : seeds_text(account) + to_text(short_figures_of(account))) +
+                                   : seeds_line(account) + to_text(short_figures_of(account))) +
          "fingerprint " + hex16(account.fingerprint) + "\n";
 }
 

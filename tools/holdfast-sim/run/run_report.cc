@@ -15,7 +15,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr double kSecond = 1e9;
+constexpr double kNsPerSecond = 1e9;
 
 // A run of a seed or of a past capsule.
 Json record_json(const SeedRecord& record,
@@ -53,7 +53,7 @@ Json small_json(const std::optional<PlanSize>& size) {
 
 Json totals_json(const Account& account) {
   const auto per_second = [&](std::uint64_t count) {
-    return ratio_of(static_cast<double>(count) * kSecond, account.real_ns);
+    return ratio_of(static_cast<double>(count) * kNsPerSecond, account.real_ns);
   };
   Json json = account;
   // They have tables of their own.
@@ -61,8 +61,8 @@ Json totals_json(const Account& account) {
   json.erase("points");
   json.update(
       {{"quarantined", account.quarantined},
-       {"simulated_seconds", static_cast<double>(account.simulated_ns) / kSecond},
-       {"real_seconds", static_cast<double>(account.real_ns) / kSecond},
+       {"simulated_seconds", static_cast<double>(account.simulated_ns) / kNsPerSecond},
+       {"real_seconds", static_cast<double>(account.real_ns) / kNsPerSecond},
        {"simulated_per_real", ratio_of(static_cast<double>(account.simulated_ns), account.real_ns)},
        {"seeds_per_second", per_second(account.seeds)},
        {"events_per_second", per_second(account.events)}});

@@ -35,7 +35,7 @@ constexpr Duration kSyncTimeMax = Duration::seconds(2);
 // Each append waits for a sync.
 constexpr Duration kSlowSync = Duration::milliseconds(20);
 
-std::string time_text(Duration time) {
+std::string duration_text(Duration time) {
   return fmt::format("{:.1f} ms", static_cast<double>(time.ns()) / 1e6);
 }
 
@@ -138,9 +138,9 @@ Finding examine_speed(const real::Config& config,
   }
   const Duration usual = (*times)[times->size() / 2];
   const std::string text = fmt::format("a sync takes {}, the slowest of {} took {}",
-                                       time_text(usual),
+                                       duration_text(usual),
                                        times->size(),
-                                       time_text(times->back()));
+                                       duration_text(times->back()));
   if (usual < kSlowSync && times->back() < config.node.election_timeout / 4)
     return {kFine, "disk", text};
   return {kWarning,
