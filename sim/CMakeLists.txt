@@ -15,7 +15,7 @@ holdfast_layer(sim
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(world_test
+holdfast_test(world_test APART
   SOURCES determinism_test.cc world_fault_test.cc world_link_test.cc world_test.cc
   DEPS sim)
 

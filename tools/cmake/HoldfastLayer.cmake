@@ -23,13 +23,22 @@ function(holdfast_include_parsed target name)
   endif()
 endfunction()
 
-# holdfast_layer(<name> HEADERS <h>... [SOURCES <cc>...] [DEPS <layer>...] [LIBS <lib>...] [PARSED <headers>])
+# Compiles the sources of a target as one file.  Most of their time goes into the templates of CLI11, JSON and
+# GoogleTest, which are then instantiated once.  The price: no two may give the same name to something of their own.
+# Not for the libraries of a member, of which a program should link only the files that it calls.
+function(holdfast_compile_together target)
+  if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
+  endif()
+endfunction()
+
+# holdfast_layer(<name> HEADERS <h>... [SOURCES <cc>...] [DEPS <layer>...] [LIBS <lib>...] [PARSED <headers>] [TOGETHER])
 #
 # One static library holdfast::<name> per folder.  Its headers are checked to stand alone
 # (all_verify_interface_header_sets), and the link test link_<name> proves that the folder needs
 # nothing but what it declares: the whole archive is linked into an empty main.
 function(holdfast_layer name)
-  cmake_parse_arguments(ARG "" "PARSED" "HEADERS;SOURCES;DEPS;LIBS" ${ARGN})
+  cmake_parse_arguments(ARG "TOGETHER" "PARSED" "HEADERS;SOURCES;DEPS;LIBS" ${ARGN})
   set(target holdfast_${name})
   add_library(${target} STATIC ${ARG_SOURCES})
   add_library(holdfast::${name} ALIAS ${target})
@@ -43,6 +52,9 @@ function(holdfast_layer name)
     set(ARG_PARSED common)
   endif()
   holdfast_include_parsed(${target} ${ARG_PARSED})
+  if(ARG_TOGETHER)
+    holdfast_compile_together(${target})
+  endif()
   # Ours to compile with, not those who link what was installed.
   target_link_libraries(${target} PRIVATE $<BUILD_INTERFACE:holdfast_warnings>)
   list(TRANSFORM ARG_HEADERS PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
@@ -103,10 +115,11 @@ function(holdfast_sanitize_in_ci name)
   set_property(TEST ${name} APPEND PROPERTY LABELS sanitized)
 endfunction()
 
-# holdfast_test(<name> SOURCES <cc>... DEPS <layer>... [LIBS <lib>...])
-# One GoogleTest program; one CTest entry per program (the suites are small and fast).
+# holdfast_test(<name> SOURCES <cc>... DEPS <layer>... [LIBS <lib>...] [APART])
+# One GoogleTest program; one CTest entry per program (the suites are small and fast).  Its sources are compiled
+# together, unless APART.
 function(holdfast_test name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS;LIBS" ${ARGN})
+  cmake_parse_arguments(ARG "APART" "" "SOURCES;DEPS;LIBS" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   foreach(dep IN LISTS ARG_DEPS)
     target_link_libraries(${name} PRIVATE holdfast::${dep})
@@ -114,6 +127,10 @@ function(holdfast_test name)
   target_link_libraries(${name} PRIVATE holdfast_warnings ${ARG_LIBS} GTest::gmock GTest::gtest_main)
   # Half of a build is the machine code of tests, and an optimiser has nothing to gain there.
   target_compile_options(${name} PRIVATE -Og)
+  list(LENGTH ARG_SOURCES count)
+  if(count GREATER 1 AND NOT ARG_APART)
+    holdfast_compile_together(${name})
+  endif()
   if(NOT TARGET holdfast_test_headers)
     holdfast_test_headers()
   endif()

@@ -24,7 +24,7 @@ add_custom_command(
   COMMENT "Naming the commit")
 
 # What programs share.
-holdfast_layer(tool_common PARSED tool
+holdfast_layer(tool_common PARSED tool TOGETHER
   HEADERS build.h files.h interrupt.h latency_histogram.h manual.h own_program.h progress_line.h
   SOURCES build.cc files.cc interrupt.cc manual.cc ${generated}/commit_name.h ${generated}/core_hash_value.h
   DEPS env

@@ -19,6 +19,7 @@ import mutants
 import rooms
 import scripts
 import tidy
+import together
 from tree import Tree
 
 # In the order in which they run: the quick ones first.
@@ -34,6 +35,7 @@ CHECKS = {
     "flake8": scripts.check_flake8,
     "eslint": scripts.check_eslint,
     "mypy": scripts.check_mypy,
+    "together": together.check,
     "headers": headers.check,
     "clang-tidy": clang_tidy.check,
 }

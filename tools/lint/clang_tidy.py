@@ -17,7 +17,8 @@ import pathlib
 import re
 import subprocess
 
-from tree import BUILD, Finding
+import together
+from tree import Finding
 
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "holdfast/clang-tidy"
 COMMANDS = "build/lint-commands"
@@ -34,7 +35,7 @@ _OF_GCC = re.compile(r" -Winvalid-pch| -include \S+/cmake_pch\.hxx| -Wno-(?:rest
 
 def _commands(tree):
     """{path: compile command} of our own sources; generated ones are left out.  Written to COMMANDS for clang-tidy."""
-    database = json.loads((tree.root / BUILD / "compile_commands.json").read_text())
+    database = list(together.compile_commands(tree))
     commands = {}
     for entry in database:
         entry["command"] = _OF_GCC.sub("", entry["command"])

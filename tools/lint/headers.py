@@ -4,9 +4,9 @@ A header that its own source includes before anything else stands alone if that 
 build and clang-tidy find out; to compile it once more takes minutes over the whole tree and tells nothing new.
 """
 
-import json
 import re
 
+import together
 from tree import BUILD, Finding
 
 TARGET = "all_verify_interface_header_sets"
@@ -14,8 +14,7 @@ TARGET = "all_verify_interface_header_sets"
 
 def _shown_by_source(tree):
     """Headers that a compiled source of the same name begins with."""
-    database = json.loads((tree.root / BUILD / "compile_commands.json").read_text())
-    for entry in database:
+    for entry in together.compile_commands(tree):
         path = entry["file"].removeprefix(f"{tree.root}/")
         header = path.removesuffix(".cc") + ".h"
         if path in tree.files and header in tree.files:

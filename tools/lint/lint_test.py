@@ -174,6 +174,15 @@ class DevCheck(unittest.TestCase):
         self.assert_found("storage/shelf.cc:7: readability-identifier-naming:",
                           "storage/shelf.cc:7: readability-function-size:")
 
+    def test_sources_compiled_together_are_still_checked_one_by_one(self):
+        self.replace("storage/CMakeLists.txt", "SOURCES shelf.cc", "TOGETHER SOURCES own.cc shelf.cc")
+        own = self.scratch / "storage/own.cc"
+        self.addCleanup(own.unlink)
+        own.write_text("namespace holdfast {\nnamespace {\n\nint tick(int Last) {\n  return Last;\n}\n\n"
+                       "}  // namespace\n}  // namespace holdfast\n")
+        self.assert_found("storage/shelf.cc:8: together: storage/own.cc has a tick() of its own",
+                          "storage/own.cc:4: readability-identifier-naming:")
+
     def test_layer_that_needs_more_than_it_declares_does_not_link(self):
         self.assertEqual(self.dev_check()[0], 0)
         self.replace("storage/CMakeLists.txt", " DEPS env", "")

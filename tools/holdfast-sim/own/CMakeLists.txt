@@ -1,12 +1,12 @@
 # The model checker's command, for users' own state machines.
-holdfast_layer(sim_own_explore
+holdfast_layer(sim_own_explore TOGETHER
   HEADERS explore.h explore_flags.h explore_report.h explore_schedule.h
   SOURCES explore.cc explore_flags.cc explore_report.cc explore_schedule.cc
   DEPS sim_explore guest_explore
   LIBS fmt::fmt)
 
 # The simulator's commands and runs, for users' own state machines.
-holdfast_layer(sim_own
+holdfast_layer(sim_own TOGETHER
   HEADERS guard.h offer.h plays.h program.h stack.h
   SOURCES guard.cc offer.cc plays.cc program.cc stack.cc
   DEPS sim_cli sim_own_explore guests

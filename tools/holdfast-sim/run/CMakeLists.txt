@@ -12,7 +12,7 @@ add_custom_command(
   COMMENT "Finding the points")
 
 # Many runs, and their account for people and for CI.
-holdfast_layer(sim_run PARSED tool
+holdfast_layer(sim_run PARSED tool TOGETHER
   HEADERS
     account.h campaign.h date.h forecast.h guide.h ledger.h past.h points.h quarantine.h report.h run.h script.h seeds.h
     soak.h strikes.h targets.h
@@ -21,6 +21,6 @@ holdfast_layer(sim_run PARSED tool
     report_text.cc run.cc run_report.cc script.cc seeds.cc soak.cc strikes.cc targets.cc ${generated}/point_places.h
   DEPS sim_explain script
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
-set_source_files_properties(targets.cc PROPERTIES INCLUDE_DIRECTORIES ${generated})
+target_include_directories(holdfast_sim_run PRIVATE ${generated})
 
 holdfast_test(sim_run_test SOURCES guide_test.cc ledger_test.cc points_test.cc quarantine_test.cc DEPS sim_run)
