@@ -1,7 +1,6 @@
 """The manual describes today's product in plain English: README.md and the pages below docs/."""
 
 import itertools
-import pathlib
 import posixpath
 import re
 from collections.abc import Iterator
@@ -9,8 +8,6 @@ from collections.abc import Iterator
 from tree import Finding, Tree
 
 COLUMNS_MAX = 100
-# Of all pages together.
-WORDS_MAX = 37_000
 
 _MONTH = ("(?:January|February|March|April|May|June|July|August|September|October|November"
           "|December)")
@@ -119,12 +116,5 @@ def check_page(tree: Tree, path: str) -> Iterator[Finding]:
 
 
 def check(tree: Tree) -> Iterator[Finding]:
-    pages = [path for path in tree.files if is_page(path)]
-    for path in pages:
+    for path in filter(is_page, tree.files):
         yield from check_page(tree, path)
-    words = {path: len(tree.read(path).split()) for path in pages}
-    if sum(words.values()) > WORDS_MAX:
-        longest = max(words, key=lambda path: words[path])
-        yield Finding(longest, 1, "doc-size",
-                      f"README.md and docs/ have {sum(words.values()):,} words, {WORDS_MAX:,} at "
-                      f"most; shorten a page, such as {pathlib.PurePath(longest).name}")

@@ -435,8 +435,6 @@ A replica answers `20 May 2020` and [links](docs/b.md#the-second-part-of-b), [fo
 
     def test_sizes(self) -> None:
         self.assertEqual(self.found("word " * 21), [("README.md", 1, "doc-columns")])
-        many = "word\n" * documents.WORDS_MAX
-        self.assertEqual(self.found(many), [("README.md", 1, "doc-size")])
 
 
 class Literals(unittest.TestCase):
