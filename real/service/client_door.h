@@ -28,6 +28,9 @@ class ClientDoor {
   virtual std::uint64_t refused() const = 0;
   virtual void close() = 0;
 
+  // The certificates of the clients' port, after the start and after each reload that passed.
+  virtual void use_certificates(TlsPtr checked) = 0;
+
   // What it tells those who ask for the member's health; at first: not ready.
   virtual void set_ready(bool is_ready) = 0;
 };

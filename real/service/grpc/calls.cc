@@ -25,17 +25,6 @@ Duration until(std::chrono::system_clock::time_point deadline) {
       std::clamp<std::int64_t>(milliseconds, 1, kPatienceMax.ns() / 1'000'000));
 }
 
-// Members do not call by gRPC.
-std::shared_ptr<const Peer> peer_of(const grpc::CallbackServerContext& context,
-                                    const Config& config) {
-  Peer peer;
-  if (const auto known = config.tls ? context.auth_context() : nullptr) {
-    const auto names = known->FindPropertyValues(GRPC_X509_CN_PROPERTY_NAME);
-    if (!names.empty()) peer.name.assign(names.front().data(), names.front().size());
-  }
-  return std::make_shared<const Peer>(std::move(peer));
-}
-
 }  // namespace
 
 // --- what calls have in common
@@ -87,7 +76,7 @@ void Calls::ask(const std::shared_ptr<Call>& call,
 Call::Call(Calls& calls, grpc::CallbackServerContext& context)
     : calls_(calls),
       context_(context),
-      peer_(peer_of(context, calls.config())) {}
+      peer_(calls.credentials().peer_of(context)) {}
 
 void Call::end(const grpc::Status& status) {
   if (std::exchange(ended_, true)) return;

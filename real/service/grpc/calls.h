@@ -21,6 +21,7 @@
 #include "real/ports/event_loop.h"
 #include "real/service/client_port.h"
 #include "real/service/grpc/convert.h"
+#include "real/service/grpc/credentials.h"
 
 namespace holdfast::real::grpc_api {
 
@@ -30,9 +31,13 @@ class Call;
 class Calls {
  public:
   // Everything given by reference outlives it.
-  Calls(EventLoop& loop, const Config& config, ClientPort::Handle handle)
+  Calls(EventLoop& loop,
+        const Config& config,
+        const Credentials& credentials,
+        ClientPort::Handle handle)
       : loop_(loop),
         config_(config),
+        credentials_(credentials),
         handle_(std::move(handle)) {}
 
   // From any thread.  It is kept until it is removed.  False: no call begins any more.
@@ -57,9 +62,12 @@ class Calls {
 
   const Config& config() const { return config_; }
 
+  const Credentials& credentials() const { return credentials_; }
+
  private:
   EventLoop& loop_;
   const Config& config_;
+  const Credentials& credentials_;
   ClientPort::Handle handle_;
   bool winding_down_ = false;
   std::size_t waiting_ = 0;

@@ -7,12 +7,11 @@
 #include <grpcpp/grpcpp.h>
 #include <grpcpp/health_check_service_interface.h>
 #include <grpcpp/security/server_credentials.h>
-#include <grpcpp/security/tls_certificate_provider.h>
-#include <grpcpp/security/tls_credentials_options.h>
 
 #include "real/config/descriptors.h"
 #include "real/ports/screened_port.h"
 #include "real/service/grpc/calls.h"
+#include "real/service/grpc/credentials.h"
 #include "real/service/grpc/grpc_log.h"
 #include "real/service/grpc/holdfast.grpc.pb.h"
 
@@ -21,8 +20,6 @@ namespace {
 
 using namespace grpc_api;
 
-// How soon changed certificates are noticed, in seconds.
-constexpr unsigned kCertificatesAge = 10;
 // What messages that are being received may take.
 constexpr std::size_t kMemoryMax = 256 << 20;
 constexpr int kThreadsMax = 8;
@@ -65,27 +62,14 @@ void take_start(const In& in, Reading& reading) {
 constexpr const char* kTlsGreeting = "\x16\x03";
 constexpr const char* kClearGreeting = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
-// Requires: the configuration has [tls].
-std::shared_ptr<grpc::ServerCredentials> credentials_of(const Config& config) {
-  namespace experimental = grpc::experimental;
-  experimental::TlsServerCredentialsOptions options(
-      std::make_shared<experimental::FileWatcherCertificateProvider>(config.tls->files.key,
-                                                                     config.tls->files.certificate,
-                                                                     config.tls->client_authority,
-                                                                     kCertificatesAge));
-  options.watch_root_certs();
-  options.watch_identity_key_cert_pairs();
-  options.set_cert_request_type(GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY);
-  return experimental::TlsServerCredentials(options);
-}
-
 class GrpcDoor final : public ClientDoor, private v1::Log::CallbackService {
  public:
   GrpcDoor(EventLoop& loop, Journal& journal, const Config& config, ClientPort::Handle handle)
       : loop_(loop),
         config_(config),
         log_(loop, journal),
-        calls_(loop, config, std::move(handle)) {}
+        credentials_(config),
+        calls_(loop, config, credentials_, std::move(handle)) {}
 
   ~GrpcDoor() override { close(); }
 
@@ -98,7 +82,7 @@ class GrpcDoor final : public ClientDoor, private v1::Log::CallbackService {
           grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
           std::move(credentials));
     };
-    if (config_.tls) tls_calls_ = acceptor(credentials_of(config_));
+    if (config_.tls) tls_calls_ = acceptor(credentials_.for_server());
     if (!config_.tls || config_.tls->mode != TlsMode::kRequire) {
       clear_calls_ = acceptor(grpc::InsecureServerCredentials());
     }
@@ -127,6 +111,8 @@ class GrpcDoor final : public ClientDoor, private v1::Log::CallbackService {
     // Later words are ignored.
     if (server_ != nullptr) server_->GetHealthCheckService()->Shutdown();
   }
+
+  void use_certificates(TlsPtr checked) override { credentials_.use(std::move(checked)); }
 
   void set_ready(bool is_ready) override {
     if (std::exchange(is_ready_, is_ready) != is_ready && server_ != nullptr) say_health();
@@ -281,6 +267,7 @@ class GrpcDoor final : public ClientDoor, private v1::Log::CallbackService {
   EventLoop& loop_;
   const Config& config_;
   GrpcLog log_;
+  Credentials credentials_;
   Calls calls_;
   bool is_ready_ = false;
   // Null: such calls are not taken.
