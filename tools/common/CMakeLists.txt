@@ -25,9 +25,9 @@ add_custom_command(
 
 # What programs share.
 holdfast_layer(tool_common PARSED tool TOGETHER
-  HEADERS build.h files.h interrupt.h latency_histogram.h manual.h own_program.h progress_line.h
-  SOURCES build.cc files.cc interrupt.cc manual.cc ${generated}/commit_name.h ${generated}/core_hash_value.h
-  DEPS env
+  HEADERS build.h decimal.h files.h interrupt.h latency_histogram.h manual.h own_program.h progress_line.h
+  SOURCES build.cc decimal.cc files.cc interrupt.cc manual.cc ${generated}/commit_name.h ${generated}/core_hash_value.h
+  DEPS env link
   LIBS fmt::fmt $<BUILD_INTERFACE:CLI11::CLI11> tl::expected)
 target_include_directories(holdfast_tool_common PRIVATE ${generated})
 set_source_files_properties(build.cc PROPERTIES COMPILE_DEFINITIONS HOLDFAST_VERSION="${PROJECT_VERSION}")

@@ -3,14 +3,14 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <random>
-#include <sstream>
 #include <system_error>
 
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
+
+#include "real/wire/whole_file.h"
 
 namespace holdfast::tools {
 namespace {
@@ -94,18 +94,10 @@ void open_standard_files() {
     if (::fcntl(file, F_GETFD) < 0 && ::open("/dev/null", O_RDONLY) != file) return;
 }
 
-tl::expected<std::string, std::string> read_file(const std::string& path) {
-  std::error_code ignored;
-  if (fs::is_directory(path, ignored)) {
-    return tl::unexpected<std::string>("cannot read '" + path + "': it is a directory");
-  }
-  std::ifstream in(path, std::ios::binary);
-  std::ostringstream content;
-  if (in && in.peek() != std::ifstream::traits_type::eof()) content << in.rdbuf();
-  // An error after the first bytes shows in `content`, not in `in`.
-  if ((!in.eof() && !in) || !content)
-    return tl::unexpected<std::string>(problem_with(path, "read", errno));
-  return content.str();
+tl::expected<std::string, std::string> read_file(const std::string& path, std::uint64_t bytes_max) {
+  auto content = real::read_whole_file(path, bytes_max);
+  if (!content) return tl::unexpected("cannot read '" + path + "': " + content.error());
+  return content;
 }
 
 std::string write_file(const std::string& name, std::string_view content) {

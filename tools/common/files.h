@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -11,8 +12,12 @@ namespace holdfast::tools {
 // would be written to as one of them.  To write to these remains an error.
 void open_standard_files();
 
-// The whole content.  An error names the file and says what is wrong.
-tl::expected<std::string, std::string> read_file(const std::string& path);
+constexpr std::uint64_t kFileBytesMax = std::uint64_t{256} << 20;
+
+// The whole content.  A larger file is refused unread, and a pipe when it passes the limit.  An
+// error names the file and says what is wrong.
+tl::expected<std::string, std::string> read_file(const std::string& path,
+                                                 std::uint64_t bytes_max = kFileBytesMax);
 
 // Makes the folder if it is missing.  The file is replaced in one step, and is on the disk before
 // it has its name: nobody ever sees a half of it, on this machine or, where the folder is shared,

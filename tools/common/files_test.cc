@@ -82,6 +82,16 @@ TEST(Files, ThatAreLinksOrPipesStayThem) {
   EXPECT_EQ(folder.count(), 3);
 }
 
+TEST(Files, AreReadUpToALimit) {
+  const TestFolder folder("files");
+  ASSERT_EQ(write_file(folder.path("x"), "12345"), "");
+  EXPECT_EQ(read_file(folder.path("x"), 5), "12345");
+  EXPECT_THAT(read_file(folder.path("x"), 4).error(),
+              AllOf(HasSubstr(folder.path("x")), HasSubstr("limit of 4 B")));
+  EXPECT_THAT(read_file("/dev/zero", 1 << 20).error(), HasSubstr("limit of 1 MiB"));
+  EXPECT_THAT(read_file(folder.path("")).error(), HasSubstr("it is a directory"));
+}
+
 TEST(Files, GrowAtTheEnd) {
   const TestFolder folder("files");
   EXPECT_EQ(append_file(folder.path("log"), "one\n"), "");

@@ -1,0 +1,62 @@
+#pragma once
+
+// Reads a file into memory, up to a limit.  Inline, so that the simulator's programs can use it
+// without linking TLS.
+
+#include <array>
+#include <cerrno>
+#include <cstdint>
+#include <string>
+#include <system_error>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <tl/expected.hpp>
+#include <unistd.h>
+
+#include "protocol/link/units.h"
+
+namespace holdfast::real {
+
+// The rest of an open file or pipe.  The error is an errno, and EFBIG for more than `bytes_max`
+// bytes: a regular file is then not read at all, and a pipe only up to the limit.
+inline tl::expected<std::string, int> read_to_end(int file, std::uint64_t bytes_max) {
+  std::string content;
+  struct stat status = {};
+  if (::fstat(file, &status) == 0 && S_ISREG(status.st_mode)) {
+    const off_t rest = status.st_size - ::lseek(file, 0, SEEK_CUR);
+    if (rest > 0 && static_cast<std::uint64_t>(rest) > bytes_max) return tl::unexpected(EFBIG);
+    if (rest > 0) content.reserve(static_cast<std::size_t>(rest));
+  }
+  std::array<char, 16 << 10> block;
+  while (true) {
+    const ssize_t got = ::read(file, block.data(), block.size());
+    if (got == 0) return content;
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0) return tl::unexpected(errno);
+    const auto size = static_cast<std::size_t>(got);
+    if (content.size() + size > bytes_max) return tl::unexpected(EFBIG);
+    content.append(block.data(), size);
+  }
+}
+
+// An error of read_to_end() in words, without the name of the file.
+inline std::string read_problem(int error, std::uint64_t bytes_max) {
+  if (error == EISDIR) return "it is a directory";
+  if (error != EFBIG) return std::generic_category().message(error);
+  return "it is larger than the limit of " + size_text(bytes_max) +
+         "; check that it is the right file";
+}
+
+// The whole file.  The error is that of read_problem().
+inline tl::expected<std::string, std::string> read_whole_file(const std::string& path,
+                                                              std::uint64_t bytes_max) {
+  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (file < 0) return tl::unexpected(read_problem(errno, bytes_max));
+  auto content = read_to_end(file, bytes_max);
+  ::close(file);
+  if (!content) return tl::unexpected(read_problem(content.error(), bytes_max));
+  return std::move(*content);
+}
+
+}  // namespace holdfast::real
