@@ -144,8 +144,13 @@ Answers::Answer Answers::answer(const AppendRequest& request, const Asked& asked
                           " is free on its disk, and no other member can take over; free space "
                           "there, or truncate the log"};
   }
+  const bool knows_time = asked.wall_ms != Asked::kTimeUnknown;
+  if (!knows_time && has_times()) {
+    return Failed{.kind = ErrorKind::kNotReady,
+                  .text = "nothing written: this member has only just been elected; retry"};
+  }
   return write(deadline, [&](Log::Writer& writer) {
-    return writer.append_at(asked.wall_ms, request.entry, request.key);
+    return writer.append_at(knows_time ? asked.wall_ms : 0, request.entry, request.key);
   });
 }
 
@@ -207,8 +212,19 @@ Answers::Answer Answers::answer(const HandOverRequest& request, Instant deadline
 
 // --- members
 
+// The list that `holdfast restore` writes has no addresses; the next change stores these.
+MemberList Answers::present_list() const {
+  MemberList list = node_.members().describe();
+  for (ListedMember& member : list.members) {
+    const auto founder = std::ranges::find(world_.founders, member.id, &ListedMember::id);
+    const bool is_founder = founder != world_.founders.end() && member.directory == DirectoryId{};
+    if (is_founder && member.address.empty()) member = *founder;
+  }
+  return list;
+}
+
 ListOfMembers Answers::members() const {
-  const MemberList now = node_.members().describe();
+  const MemberList now = present_list();
   return {.version = now.members_version(),
           .members = listed_clients(now.version == 0 ? world_.founders : now.members),
           .goal = listed_clients(now.goal),
@@ -222,7 +238,7 @@ Answers::Answer Answers::answer(const MembersRequest&, Instant) {
 
 Answers::Answer Answers::answer(const ChangeMembersRequest& request, Instant deadline) {
   if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
-  const MemberList now = node_.members().describe();
+  const MemberList now = present_list();
   if (is_under_way(now, request)) return members();
   auto goal = wanted_members(now, request, world_.founders);
   if (!goal) return Failed{.kind = ErrorKind::kChangeRefused, .text = goal.error()};
@@ -393,7 +409,7 @@ Answers::Answer Answers::answer(const RetentionRequest& request, const Asked& as
   const std::uint64_t now_ms = carries_out ? request.now_ms : asked.wall_ms;
   auto report = despite_truncation([&] { return plan_retention(learned_log(), kept, now_ms); });
   if (!report) return failed_read(report.error(), reader_.beginning());
-  report->has_times = node_.members().list() || node_.image().last_stamp();
+  report->has_times = has_times();
   if (!carries_out || !report->is_due) return std::move(*report);
   // The plan took time, in which a limit may have been raised.
   if (const Retention now = retention(); now.age_ms != kept.age_ms || now.bytes != kept.bytes) {

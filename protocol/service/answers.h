@@ -18,10 +18,13 @@ namespace holdfast::real {
 
 // A request that is about to get its fiber.
 struct Asked {
+  // As `wall_ms` of an append: the member has yet to compare its clock with those of the others.
+  static constexpr std::uint64_t kTimeUnknown = ~std::uint64_t{0};
+
   Request request;
   Instant deadline;
   std::function<void(Response)> reply;
-  // The machine's clock when it began, in Unix milliseconds; 0: there is none.
+  // The time when it began, in Unix milliseconds; 0: there is none.
   std::uint64_t wall_ms = 0;
 };
 
@@ -61,6 +64,9 @@ class Answers {
   ListOfMembers members() const;
   Branch branch() const;
 
+  // New entries get a time.
+  bool has_times() const { return node_.members().list() || node_.image().last_stamp(); }
+
  private:
   using Answer = decltype(Response::body);
 
@@ -90,6 +96,9 @@ class Answers {
   template <typename Write>
   Answer write(Instant deadline, const Write& write);
   Answer read(Position from, Position to);
+
+  // The present list; where it has no addresses, with those of the configuration.
+  MemberList present_list() const;
 
   Retention retention() const;
   LearnedLog learned_log();
