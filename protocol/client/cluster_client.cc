@@ -21,6 +21,16 @@ ClientResult<Answer> answer_of(ClientResult<Response> response) {
       Failed{.kind = ErrorKind::kBroken, .text = "reply does not match the request"});
 }
 
+// The same for a request that changes something: without a valid reply it may have done so.
+template <typename Answer>
+ClientResult<Answer> outcome_of(ClientResult<Response> response) {
+  auto answer = answer_of<Answer>(std::move(response));
+  if (!answer && answer.error().kind == ErrorKind::kBroken) {
+    answer.error().kind = ErrorKind::kUnknown;
+  }
+  return answer;
+}
+
 }  // namespace
 
 ClusterClient::ClusterClient(ClientOptions options, std::unique_ptr<Dialer> dialer)
@@ -210,13 +220,13 @@ ClientResult<Branch> ClusterClient::listeners(const Address& at, Duration patien
 ClientResult<Branch> ClusterClient::kick_listener(const Address& at,
                                                   std::string address,
                                                   Duration patience) {
-  return answer_of<Branch>(ask(at, {.body = KickListenerRequest{std::move(address)}}, patience));
+  return outcome_of<Branch>(ask(at, {.body = KickListenerRequest{std::move(address)}}, patience));
 }
 
 ClientResult<Branch> ClusterClient::reset_upstreams(const Address& at,
                                                     std::vector<std::string> upstreams,
                                                     Duration patience) {
-  return answer_of<Branch>(
+  return outcome_of<Branch>(
       ask(at, {.body = ResetUpstreamsRequest{std::move(upstreams)}}, patience));
 }
 

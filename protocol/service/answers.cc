@@ -204,7 +204,7 @@ Answers::Answer Answers::answer(const HandOverRequest& request, Instant deadline
                   .text = "this member stopped coordinating before it could hand over"};
   }
   if (!leadership_.await_coordinator(deadline)) {
-    return Failed{.kind = ErrorKind::kDeadline,
+    return Failed{.kind = ErrorKind::kUnknown,
                   .text = "this member stepped down, but has not heard of a new coordinator yet"};
   }
   return HandedOver{*node_.coordinator()};
@@ -408,7 +408,12 @@ Answers::Answer Answers::answer(const RetentionRequest& request, const Asked& as
   }
   const std::uint64_t now_ms = carries_out ? request.now_ms : asked.wall_ms;
   auto report = despite_truncation([&] { return plan_retention(learned_log(), kept, now_ms); });
-  if (!report) return failed_read(report.error(), reader_.beginning());
+  if (!report) {
+    Failed failed = failed_read(report.error(), reader_.beginning());
+    if (request.purpose == Purpose::kShow || carries_out) return failed;
+    return Failed{.kind = ErrorKind::kUnknown,
+                  .text = "the change is made, but its report failed; repeat it: " + failed.text};
+  }
   report->has_times = has_times();
   if (!carries_out || !report->is_due) return std::move(*report);
   // The plan took time, in which a limit may have been raised.
@@ -441,19 +446,23 @@ std::optional<Failed> Answers::change_retention(const RetentionRequest& request,
       node_.change_retention([&](Retention& kept) { return apply(request, kept); }, deadline);
   if (changed.failure == Failure::kBadMembers) return refuse(ErrorKind::kBadRequest, changed.why);
   if (!changed.ok()) {
-    // It may have been written; asking again does no harm.
     const std::string why =
         changed.why.empty() ? std::string(failure_text(changed.failure)) : changed.why;
-    return refuse(ErrorKind::kDeadline, "the change is not confirmed; repeat it: " + why);
+    // These come before the list is proposed.
+    if (changed.failure == Failure::kNotElected || changed.failure == Failure::kBusy ||
+        !changed.why.empty()) {
+      return refuse(ErrorKind::kDeadline, "nothing was changed; repeat it: " + why);
+    }
+    return refuse(ErrorKind::kUnknown, "the change is not confirmed; repeat it: " + why);
   }
   if (!holds) return std::nullopt;
   // A truncation that was under way did not know of the hold.
   if (const auto upto = reader_.barrier(deadline - node_.scheduler().now()); !upto) {
-    return refuse(ErrorKind::kDeadline,
+    return refuse(ErrorKind::kUnknown,
                   "the hold is not confirmed; repeat it: " + upto.error().text());
   }
-  if (request.hold.from < reader_.beginning()) return too_late("; the hold keeps the rest");
-  return std::nullopt;
+  if (request.hold.from >= reader_.beginning()) return std::nullopt;
+  return refuse(ErrorKind::kUnknown, too_late("; the hold is set, and keeps the rest").text);
 }
 
 }  // namespace holdfast::real
