@@ -25,6 +25,17 @@ Duration until(std::chrono::system_clock::time_point deadline) {
       std::clamp<std::int64_t>(milliseconds, 1, kPatienceMax.ns() / 1'000'000));
 }
 
+bool is_change(const decltype(Request::body)& body) {
+  return std::holds_alternative<AppendRequest>(body) ||
+         std::holds_alternative<TruncateRequest>(body) ||
+         std::holds_alternative<RetentionRequest>(body) ||
+         std::holds_alternative<ChangeMembersRequest>(body);
+}
+
+Failed stopping() {
+  return {.kind = ErrorKind::kStopping, .text = "this member is shutting down; ask another one"};
+}
+
 }  // namespace
 
 // --- what calls have in common
@@ -48,20 +59,14 @@ void Calls::stop() {
     all = calls_;
   }
   for (const auto& call : all)
-    call->fail(
-        {.kind = ErrorKind::kStopping, .text = "this member is shutting down; ask another one"});
+    call->stop();
 }
 
 void Calls::ask(const std::shared_ptr<Call>& call,
                 Request request,
                 std::function<void(const Response&)> answered) {
-  if (winding_down_) {
-    return answered({0,
-                     Failed{.kind = ErrorKind::kStopping,
-                            .text = "this member is shutting down; ask another one"}});
-  }
-  const bool writes = std::holds_alternative<AppendRequest>(request.body) ||
-                      std::holds_alternative<TruncateRequest>(request.body);
+  if (winding_down_) return answered({0, stopping()});
+  const bool writes = is_change(request.body);
   waiting_ += writes ? 1 : 0;
   request.forward = true;
   request.peer = call->peer();
@@ -91,6 +96,13 @@ void Call::fail(const Failed& failed) {
   end(status_of(failed));
 }
 
+void Call::stop() {
+  if (!owes_outcome()) return fail(stopping());
+  fail({.kind = ErrorKind::kUnknown,
+        .text = "outcome unknown: the write may already be in the log, or may still be added: this "
+                "member is shutting down; repeat it at another one, an append with the same key"});
+}
+
 Duration Call::patience() const {
   return until(context_.deadline());
 }
@@ -98,9 +110,11 @@ Duration Call::patience() const {
 void Call::ask(decltype(Request::body) body,
                Duration patience,
                std::function<void(const Response&)> answered) {
+  is_writing_ = is_change(body);
   calls_.ask(shared_from_this(),
              {.id = 0, .patience = patience, .body = std::move(body)},
              [this, answered = std::move(answered)](const Response& response) {
+               is_writing_ = false;
                if (!ended_) answered(response);
              });
 }

@@ -47,7 +47,7 @@ class Calls {
   // On the loop's thread.  What is asked from now on is refused.
   void wind_down() { winding_down_ = true; }
 
-  // On the loop's thread.  Ends all that are under way; none begins any more.
+  // On the loop's thread.  Ends all that are under way (Call::stop()); none begins any more.
   void stop();
 
   // Writes that wait for their answers.
@@ -93,6 +93,10 @@ class Call : public std::enable_shared_from_this<Call> {
   void end(const grpc::Status& status);
   void fail(const Failed& failed);
 
+  // The member ends: kUnknown if the client has not been told of a write that was handed on, else
+  // kStopping.
+  void stop();
+
   bool ended() const { return ended_; }
 
   const std::shared_ptr<const Peer>& peer() const { return peer_; }
@@ -100,6 +104,8 @@ class Call : public std::enable_shared_from_this<Call> {
  protected:
   // Once.
   virtual void finish(const grpc::Status& status) = 0;
+
+  virtual bool owes_outcome() const { return is_writing_; }
 
   // From gRPC's threads: `happened` runs on the loop's thread, unless the call has ended by then.
   template <typename Happened>
@@ -136,6 +142,8 @@ class Call : public std::enable_shared_from_this<Call> {
   grpc::CallbackServerContext& context_;
   const std::shared_ptr<const Peer> peer_;
   bool ended_ = false;
+  // A write that ask() handed on has no answer yet.
+  bool is_writing_ = false;
 };
 
 // A call that ends when its client gives it up, whatever kind it is.
@@ -258,6 +266,8 @@ class AppendStreamCall final
     v1::AppendStreamResponse response;
     int missing = 0;
   };
+
+  bool owes_outcome() const override { return !batches_.empty(); }
 
   void take();
   void half_closed();

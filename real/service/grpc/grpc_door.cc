@@ -180,8 +180,7 @@ class GrpcDoor final : public ClientDoor, private v1::Log::CallbackService {
       });
     } else {
       // The loop runs no more, and the server that is shut down waits for this one as well.
-      call->fail(
-          {.kind = ErrorKind::kStopping, .text = "this member is shutting down; ask another one"});
+      call->stop();
     }
     return reactor;
   }
