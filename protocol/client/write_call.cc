@@ -16,7 +16,8 @@ bool has_key(const Request& request) {
 WriteCall::WriteCall(Route& route, const Request& request, Instant deadline)
     : route_(route),
       deadline_(deadline),
-      keyed_(has_key(request)) {}
+      keyed_(has_key(request)),
+      is_retention_(std::holds_alternative<RetentionRequest>(request.body)) {}
 
 Duration WriteCall::patience(Instant now) const {
   const Duration left = deadline_ - now;
@@ -24,9 +25,14 @@ Duration WriteCall::patience(Instant now) const {
 }
 
 ClientResult<Instant> WriteCall::on_failure(Failed failed, Instant now, Random& random) {
+  // A change of the retention that is still on its way could undo a later one.  It is not if the
+  // coordinator itself has answered.
+  const bool is_repeatable =
+      keyed_ || (is_retention_ && failed.kind == ErrorKind::kUnknown && !route_.options().forward);
   if (failed.kind == ErrorKind::kBroken) failed.kind = ErrorKind::kUnknown;
   if (failed.kind == ErrorKind::kUnknown) unknown_ = failed;
-  const bool again = is_passing(failed.kind) || (keyed_ && failed.kind == ErrorKind::kUnknown);
+  const bool again =
+      is_passing(failed.kind) || (is_repeatable && failed.kind == ErrorKind::kUnknown);
   // A later refusal says nothing about what was sent before it.
   if (!again) return tl::unexpected(unknown_.value_or(failed));
   // That the last attempt had too little time left explains less than what was said before.

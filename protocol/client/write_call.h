@@ -31,6 +31,7 @@ class WriteCall {
   const Instant deadline_;
   // It may be sent again although its outcome is unknown.
   const bool keyed_;
+  const bool is_retention_;
   std::size_t attempts_ = 0;
   std::optional<Failed> unknown_;
   // The last failure that had a reason of its own.
