@@ -13,7 +13,7 @@ constexpr int kPatienceParts = 8;
 // Of a heartbeat interval: between two looks, and before refused writes are sent again.
 constexpr int kPauseParts = 8;
 // After so many election timeouts, in which a dead coordinator would have been replaced, clients
-// are sent to one that this member cannot call.
+// are sent to one that this member cannot call, and a listener leaves one that is silent.
 constexpr int kCallingTimeouts = 3;
 
 bool is_write(const Request& request) {
@@ -48,12 +48,37 @@ Forwarder::Forwarder(const Node& node,
       desk_(desk),
       way_(way),
       writes_max_(writes_max),
-      target_(node.options().self),
       timer_(way.loop, [this] { look(); }) {}
 
 void Forwarder::handle(Request request, Desk::Reply reply) {
+  if (request.forward && only_redirects(request))
+    return redirect(std::move(request), std::move(reply));
   if (!request.forward || !is_write(request))
     return desk_.handle(std::move(request), std::move(reply));
+  enqueue(std::move(request), std::move(reply));
+}
+
+bool Forwarder::only_redirects(const Request& request) const {
+  if (!listens()) return false;
+  if (std::holds_alternative<ChangeMembersRequest>(request.body)) return true;
+  return is_write(request) && request.peer != nullptr && !request.peer->is_member && !is_checked_();
+}
+
+// In place of the request, a member is asked who coordinates.
+void Forwarder::redirect(Request request, Desk::Reply reply) {
+  const char* const why =
+      is_write(request) ? "this listener has [tls] but no [roles], so it passes no writes on; "
+                          "ask a member, or give it the members' [roles]"
+                        : "this machine has no vote; ask the coordinator";
+  request.body = StatusRequest{};
+  enqueue(std::move(request), [this, why, reply = std::move(reply)](const Response& response) {
+    const auto* const status = std::get_if<MemberStatus>(&response.body);
+    reply({response.id,
+           not_coordinator(status == nullptr ? std::nullopt : status->coordinator, why)});
+  });
+}
+
+void Forwarder::enqueue(Request request, Desk::Reply reply) {
   if (writes_.size() >= writes_max_) {
     return reply({request.id,
                   Failed{.kind = ErrorKind::kOverloaded,
@@ -99,8 +124,11 @@ void Forwarder::advance() {
   const NodeOptions& options = node_.options();
   const Instant now = way_.loop.now();
   look_at(now + options.heartbeat_interval / kPauseParts);
-  // The desk waits for a coordinator if there is none, and then names it.
-  const NodeId wanted = node_.coordinator().value_or(options.self);
+  if (listens() && owed_ > 0 &&
+      now >= silent_since_ + options.election_timeout * kCallingTimeouts) {
+    hang_up("it has stopped answering");
+  }
+  const NodeId wanted = wanted_target();
   if (wanted != target_ && !is_local() && now >= heard_at_ + options.election_timeout) {
     hang_up("it has stopped answering");
   }
@@ -111,6 +139,7 @@ void Forwarder::advance() {
   if (wanted != target_) {
     target_ = wanted;
     line_ = nullptr;
+    owed_ = 0;
     calling_since_.reset();
     resume_at_ = now;
   }
@@ -122,6 +151,27 @@ void Forwarder::advance() {
     if (!send(number, at->second)) return;
     next_ = number + 1;
   }
+}
+
+// The desk waits for a coordinator if there is none, and then names it.
+NodeId Forwarder::wanted_target() {
+  if (!listens()) {
+    return node_.coordinating() ? NodeId{} : node_.coordinator().value_or(NodeId{});
+  }
+  if (!node_.members().contains(guess_)) guess_ = node_.members().now().members.front();
+  return guess_;
+}
+
+// The target does not take writes.
+void Forwarder::guess_again(std::optional<NodeId> named) {
+  if (!listens() || guess_ != target_) return;
+  if (named && *named != target_ && node_.members().contains(*named)) {
+    guess_ = *named;
+    return;
+  }
+  const std::vector<NodeId>& members = node_.members().now().members;
+  const auto next = std::ranges::upper_bound(members, target_);
+  guess_ = next == members.end() ? members.front() : *next;
 }
 
 // With the refused ones, as far as that keeps the order.
@@ -157,20 +207,20 @@ bool Forwarder::is_reached() {
                                },
                            .answered =
                                [this](Response response) {
+                                 owed_ -= std::min<std::size_t>(owed_, 1);
+                                 silent_since_ = way_.loop.now();
                                  const std::uint64_t number = response.id;
                                  on_answer(number, std::move(response));
                                },
                            .ended = [this](const std::string& why) { hang_up(why); }});
   }
   if (!calling_since_ || now < *calling_since_ + patience) return false;
-  const Failed redirect{
-      .kind = ErrorKind::kNotCoordinator,
-      .text = "nothing written: member " + std::to_string(int{target_.value}) +
-              " coordinates, and this member cannot call its client address: " + trouble_,
-      .coordinator = target_,
-      .members = node_.members().list() ? desk_.members().members : std::vector<ListedClient>()};
+  const Failed refusal = not_coordinator(
+      target_,
+      "member " + std::to_string(int{target_.value}) +
+          " coordinates, and this member cannot call its client address: " + trouble_);
   while (!writes_.empty())
-    finish(writes_.begin()->first, redirect);
+    finish(writes_.begin()->first, refusal);
   return false;
 }
 
@@ -184,7 +234,8 @@ bool Forwarder::send(std::uint64_t number, Write& write) {
     const auto sent = line_->send(request);
     if (!sent) finish(number, sent.error());
     if (!sent || !*sent) return !sent;
-    ++forwarded_;
+    if (is_write(request)) ++forwarded_;
+    if (owed_++ == 0) silent_since_ = now;
   }
   write.is_sent = true;
   if (unanswered_++ == 0) heard_at_ = now;
@@ -202,6 +253,7 @@ void Forwarder::on_answer(std::uint64_t number, Response response) {
   if (found == writes_.end() || !found->second.is_sent) return;
   auto* const failed = std::get_if<Failed>(&response.body);
   if (failed != nullptr && is_worth_another_try(failed->kind, is_local())) {
+    guess_again(failed->coordinator);
     found->second.is_sent = false;
     found->second.refusal = std::move(*failed);
     --unanswered_;
@@ -215,6 +267,8 @@ void Forwarder::on_answer(std::uint64_t number, Response response) {
 void Forwarder::hang_up(const std::string& why) {
   trouble_ = why;
   line_ = nullptr;
+  owed_ = 0;
+  guess_again(std::nullopt);
   resume_at_ = way_.loop.now() + node_.options().heartbeat_interval / 2;
   const auto is_sent = [](std::uint64_t, const Write& write) { return write.is_sent; };
   for (const std::uint64_t number : numbers_of(writes_, is_sent))
@@ -236,6 +290,14 @@ Failed Forwarder::unknown(const std::string& why) const {
               "outcome unknown: the entry may already be in the log, or may still be added: it "
               "was passed on to member " +
               std::to_string(int{target_.value}) + ": " + why};
+}
+
+Failed Forwarder::not_coordinator(std::optional<NodeId> coordinator, const std::string& why) const {
+  return {
+      .kind = ErrorKind::kNotCoordinator,
+      .text = "nothing written: " + why,
+      .coordinator = coordinator,
+      .members = node_.members().list() ? desk_.members().members : std::vector<ListedClient>()};
 }
 
 }  // namespace holdfast::real

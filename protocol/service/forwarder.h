@@ -6,13 +6,18 @@
 // a time, the next one gets nothing until that has answered them all, and a refused write is sent
 // again only if no later one may have been written.  A write whose outcome is unknown is never sent
 // again; its client decides.  Nothing is passed on twice, so there are no circles.
+//
+// A listener does not hear who coordinates.  It tries the members in turn, and follows their
+// redirects.
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "protocol/node.h"
 #include "protocol/service/client_line.h"
@@ -31,6 +36,13 @@ class Forwarder {
   // As Desk::handle(), which gets all but the writes with Request::forward.
   void handle(Request request, Desk::Reply reply);
 
+  // The coordinator takes a listener for a member, so a listener that cannot tell what a client may
+  // do must not write for it.  While `is_checked` says no, such clients are sent to the
+  // coordinator.
+  void require_of_listener(std::function<bool()> is_checked) {
+    is_checked_ = std::move(is_checked);
+  }
+
   std::size_t writes() const { return writes_.size(); }
 
   // How many were sent to other members so far.
@@ -46,8 +58,15 @@ class Forwarder {
     std::optional<Failed> refusal{};
   };
 
-  bool is_local() const { return target_ == node_.options().self; }
+  bool is_local() const { return target_ == NodeId{}; }
 
+  bool listens() const { return node_.is_ready() && node_.listener().listens(); }
+
+  bool only_redirects(const Request& request) const;
+  void redirect(Request request, Desk::Reply reply);
+  void enqueue(Request request, Desk::Reply reply);
+  NodeId wanted_target();
+  void guess_again(std::optional<NodeId> named);
   void look();
   void look_at(Instant then);
   void expire();
@@ -59,11 +78,13 @@ class Forwarder {
   void hang_up(const std::string& why);
   void finish(std::uint64_t number, decltype(Response::body) answer);
   Failed unknown(const std::string& why) const;
+  Failed not_coordinator(std::optional<NodeId> coordinator, const std::string& why) const;
 
   const Node& node_;
   Desk& desk_;
   const ClientLine::Way& way_;
   const std::size_t writes_max_;
+  std::function<bool()> is_checked_ = [] { return true; };
   // By the order in which they came.
   std::map<std::uint64_t, Write> writes_;
   std::uint64_t last_ = 0;
@@ -75,10 +96,16 @@ class Forwarder {
   // The target has refused one: nothing more is sent until all are answered.
   bool is_refused_ = false;
   Instant resume_at_;
+  // 0: the desk.  A removed member's own id may be another machine's.
   NodeId target_;
+  // Whom a listener takes for the coordinator.
+  NodeId guess_;
   std::unique_ptr<ClientLine> line_;
   // When the target last answered, or began to owe an answer.
   Instant heard_at_;
+  // The same, but writes whose time is up count as well, and so many answers are owed on the line.
+  Instant silent_since_;
+  std::size_t owed_ = 0;
   // Of the calls in a row that did not get through: the first, the last, and why.
   std::optional<Instant> calling_since_;
   Instant called_at_;
