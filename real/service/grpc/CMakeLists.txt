@@ -1,4 +1,5 @@
 # The gRPC API, apart: a program that embeds a member does not link gRPC.
+find_package(ZLIB REQUIRED)
 set(generated ${PROJECT_BINARY_DIR}/generated)
 set(base ${generated}/real/service/grpc/holdfast)
 set(sources ${base}.pb.cc ${base}.grpc.pb.cc)
@@ -15,8 +16,8 @@ add_custom_command(
 set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS "-w")
 
 holdfast_layer(real_grpc
-  HEADERS calls.h convert.h credentials.h grpc_door.h grpc_log.h
-  SOURCES calls.cc convert.cc credentials.cc grpc_door.cc grpc_log.cc ${sources} ${headers}
+  HEADERS calls.h convert.h credentials.h grpc_door.h grpc_log.h payload.h
+  SOURCES calls.cc convert.cc credentials.cc grpc_door.cc grpc_log.cc payload.cc ${sources} ${headers}
   DEPS real_service
-  LIBS gRPC::grpc++ protobuf::libprotobuf)
+  LIBS gRPC::grpc++ protobuf::libprotobuf ZLIB::ZLIB)
 target_include_directories(holdfast_real_grpc SYSTEM PUBLIC ${generated})

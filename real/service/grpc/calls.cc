@@ -90,8 +90,23 @@ void Call::end(const grpc::Status& status) {
 
 void Call::fail(const Failed& failed) {
   if (ended_) return;
+  if (failed.kind != ErrorKind::kTruncated) return end_with(failed, std::nullopt);
+  ask(StatusRequest{}, [this, failed](const Response& response) {
+    const auto* const status = std::get_if<MemberStatus>(&response.body);
+    if (status == nullptr) return end_with(std::get<Failed>(response.body), std::nullopt);
+    if (failed.position < status->begin) return end_with(failed, status->begin);
+    // The coordinator has refused a hold, and this member has yet to learn the truncation.
+    ask(CatchupRequest{}, [this, failed](const Response& caught_up) {
+      const auto* const other = std::get_if<Failed>(&caught_up.body);
+      other == nullptr ? fail(failed) : end_with(*other, std::nullopt);
+    });
+  });
+}
+
+void Call::end_with(const Failed& failed, std::optional<Position> begin) {
   v1::Failure failure;
   fill(failure, failed, calls_.config());
+  if (begin) failure.set_begin(begin->value);
   context_.AddTrailingMetadata(kFailureKey, failure.SerializeAsString());
   end(status_of(failed));
 }
@@ -206,12 +221,17 @@ void ReadCall::take_page(const Response& response, Position to) {
     }
     return;
   }
-  const auto& page = std::get<Entries>(response.body);
+  Entries page = std::get<Entries>(response.body);
   next_ = page.next.value_or(to.next());
-  page_.Clear();
-  fill(page_, page);
-  page_.set_next(next_.value);
-  StartWrite(&page_);
+  // Entries that were appended after the search may be older than a time to come.
+  const auto is_early = [this](const ReadEntry& entry) {
+    return entry.time_ms != 0 && entry.time_ms < reading_.since_ms.value_or(0);
+  };
+  if (std::erase_if(page.entries, is_early) > 0 && page.entries.empty()) return written();
+  v1::Page out;
+  fill(out, page);
+  out.set_next(next_.value);
+  write(out);
 }
 
 void ReadCall::written() {
@@ -223,25 +243,44 @@ void ReadCall::written() {
 
 // --- appending
 
-void AppendStreamCall::take() {
+void AppendStreamCall::OnReadDone(bool ok) {
+  const auto request = std::make_shared<v1::AppendStreamRequest>();
+  const auto refusal = ok ? parse_payload(incoming_, calls().config(), *request) : std::nullopt;
+  post([this, ok, request, refusal] {
+    ok && !refusal ? take(std::move(*request)) : stop_reading(refusal);
+  });
+}
+
+void AppendStreamCall::take(v1::AppendStreamRequest&& request) {
   reading_ = false;
-  const int count = incoming_.entries_size();
-  batches_.push_back(std::make_unique<Batch>());
-  Batch& batch = *batches_.back();
-  batch.missing = count;
-  for (int i = 0; i < count; ++i)
+  request_ = std::move(request);
+  handed_on_ = 0;
+  Batch& batch = *batches_.emplace_back(std::make_unique<Batch>());
+  batch.missing = request_.entries_size();
+  for (const v1::AppendRequest& entry : request_.entries()) {
     batch.response.add_results();
-  entries_ += static_cast<std::size_t>(count);
+    batch.entry_bytes += entry.entry().size();
+  }
+  entries_ += static_cast<std::size_t>(batch.missing);
+  entry_bytes_ += batch.entry_bytes;
+  hand_on();
+  write_on();
+}
+
+void AppendStreamCall::hand_on() {
   const Duration patience =
-      incoming_.patience_ms() == 0 ? kPatience : Duration::milliseconds(incoming_.patience_ms());
-  for (int i = 0; i < count; ++i) {
+      request_.patience_ms() == 0 ? kPatience : Duration::milliseconds(request_.patience_ms());
+  while (has_more() && unanswered_ < kEntriesMax) {
+    const int index = handed_on_++;
+    ++unanswered_;
     calls().ask(shared_from_this(),
                 {.id = 0,
                  .patience = std::min(patience, kPatienceMax),
-                 .body = request_of(std::move(*incoming_.mutable_entries(i)))},
-                [this, &batch, i](const Response& response) { answered(batch, i, response); });
+                 .body = request_of(std::move(*request_.mutable_entries(index)))},
+                [this, batch = batches_.back().get(), index](const Response& response) {
+                  answered(*batch, index, response);
+                });
   }
-  write_on();
   read_on();
 }
 
@@ -249,9 +288,23 @@ void AppendStreamCall::answered(Batch& batch, int index, const Response& respons
   if (ended()) return;
   v1::AppendResult& result = *batch.response.mutable_results(index);
   if (const auto* failed = std::get_if<Failed>(&response.body)) {
-    fill(*result.mutable_failure(), *failed, calls().config());
+    v1::Failure& failure = *result.mutable_failure();
+    if (batch.text_bytes < kTextBytesMax) {
+      fill(failure, *failed, calls().config());
+      batch.text_bytes += failure.text().size() + failure.coordinator_address().size();
+    } else {
+      failure.set_kind(std::string(error_name(failed->kind)));
+    }
   } else {
     result.set_position(std::get<Written>(response.body).position.value);
+  }
+  --unanswered_;
+  // Later: this may be inside a step of the member.
+  if (has_more() && !std::exchange(will_hand_on_, true)) {
+    post([this] {
+      will_hand_on_ = false;
+      hand_on();
+    });
   }
   if (--batch.missing == 0) write_on();
 }
@@ -259,27 +312,36 @@ void AppendStreamCall::answered(Batch& batch, int index, const Response& respons
 void AppendStreamCall::write_on() {
   if (writing_ || batches_.empty() || batches_.front()->missing > 0) return;
   writing_ = true;
-  StartWrite(&batches_.front()->response);
+  write(batches_.front()->response);
 }
 
 void AppendStreamCall::written() {
   writing_ = false;
   entries_ -= static_cast<std::size_t>(batches_.front()->response.results_size());
+  entry_bytes_ -= batches_.front()->entry_bytes;
   batches_.pop_front();
   write_on();
   read_on();
-  if (half_closed_ && batches_.empty()) end(grpc::Status::OK);
+  end_if_done();
 }
 
 void AppendStreamCall::read_on() {
-  if (reading_ || half_closed_ || entries_ >= kEntriesMax || batches_.size() >= kBatchesMax) return;
+  if (reading_ || has_read_all_ || has_more()) return;
+  if (entries_ >= kEntriesMax || batches_.size() >= kBatchesMax || entry_bytes_ >= kBytesMax)
+    return;
   reading_ = true;
   StartRead(&incoming_);
 }
 
-void AppendStreamCall::half_closed() {
-  half_closed_ = true;
-  if (batches_.empty()) end(grpc::Status::OK);
+void AppendStreamCall::stop_reading(const std::optional<Failed>& refusal) {
+  has_read_all_ = true;
+  refusal_ = refusal;
+  end_if_done();
+}
+
+void AppendStreamCall::end_if_done() {
+  if (!has_read_all_ || !batches_.empty()) return;
+  refusal_ ? fail(*refusal_) : end(grpc::Status::OK);
 }
 
 }  // namespace holdfast::real::grpc_api

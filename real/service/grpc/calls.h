@@ -22,6 +22,7 @@
 #include "real/service/client_port.h"
 #include "real/service/grpc/convert.h"
 #include "real/service/grpc/credentials.h"
+#include "real/service/grpc/payload.h"
 
 namespace holdfast::real::grpc_api {
 
@@ -91,6 +92,7 @@ class Call : public std::enable_shared_from_this<Call> {
 
   // On the loop's thread; later ones do nothing.
   void end(const grpc::Status& status);
+  // For kTruncated it first asks the member where the log begins.
   void fail(const Failed& failed);
 
   // The member ends: kUnknown if the client has not been told of a write that was handed on, else
@@ -138,6 +140,8 @@ class Call : public std::enable_shared_from_this<Call> {
   Calls& calls() { return calls_; }
 
  private:
+  void end_with(const Failed& failed, std::optional<Position> begin);
+
   Calls& calls_;
   grpc::CallbackServerContext& context_;
   const std::shared_ptr<const Peer> peer_;
@@ -173,8 +177,20 @@ class WriterCall : public ReactorCall<Reactor> {
   }
 
  protected:
+  // The next one after written().
+  void write(const google::protobuf::MessageLite& message) {
+    outgoing_ = payload_of(message);
+    this->StartWrite(&outgoing_);
+  }
+
   virtual void written() = 0;
+
+ private:
+  grpc::ByteBuffer outgoing_;
 };
+
+// What a client asks of the member, or why that is refused.
+using Question = tl::expected<decltype(Request::body), Failed>;
 
 // One question, one answer: `fill(out, body)` puts it into the client's terms.
 template <typename Out, typename Body>
@@ -184,25 +200,28 @@ class UnaryCall final : public ReactorCall<grpc::ServerUnaryReactor> {
 
   UnaryCall(Calls& calls,
             grpc::CallbackServerContext& context,
-            decltype(Request::body) question,
-            Out& out,
+            Question question,
+            grpc::ByteBuffer& payload,
             Fill fill)
       : ReactorCall(calls, context),
         question_(std::move(question)),
-        out_(out),
+        payload_(payload),
         fill_(fill) {}
 
   void begin() override {
-    ask(std::move(question_), [this](const Response& response) {
+    if (!question_) return fail(question_.error());
+    ask(std::move(*question_), [this](const Response& response) {
       if (const auto* failed = std::get_if<Failed>(&response.body)) return fail(*failed);
-      fill_(out_, std::get<Body>(response.body), calls().config());
+      Out out;
+      fill_(out, std::get<Body>(response.body), calls().config());
+      payload_ = payload_of(out);
       end(grpc::Status::OK);
     });
   }
 
  private:
-  decltype(Request::body) question_;
-  Out& out_;
+  Question question_;
+  grpc::ByteBuffer& payload_;
   Fill fill_;
 };
 
@@ -220,7 +239,7 @@ struct Reading {
   std::optional<Failed> wrong = std::nullopt;
 };
 
-class ReadCall final : public WriterCall<grpc::ServerWriteReactor<v1::Page>> {
+class ReadCall final : public WriterCall<grpc::ServerWriteReactor<grpc::ByteBuffer>> {
  public:
   ReadCall(Calls& calls, grpc::CallbackServerContext& context, const Reading& reading);
 
@@ -240,47 +259,62 @@ class ReadCall final : public WriterCall<grpc::ServerWriteReactor<v1::Page>> {
   // Fixed once it begins to read.
   Position next_;
   Position last_;
-  v1::Page page_;
   // The member had too much to do.
   Timer again_;
 };
 
 class AppendStreamCall final
-    : public WriterCall<
-          grpc::ServerBidiReactor<v1::AppendStreamRequest, v1::AppendStreamResponse>> {
+    : public WriterCall<grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>> {
  public:
   using WriterCall::WriterCall;
 
   void begin() override { StartRead(&incoming_); }
 
-  void OnReadDone(bool ok) override {
-    post([this, ok] { ok ? take() : half_closed(); });
-  }
+  void OnReadDone(bool ok) override;
 
  private:
-  // Beyond these nothing more is read.
+  // So many entries are with the member at a time.  Beyond any of these nothing more is read.
   static constexpr std::size_t kEntriesMax = 4096;
   static constexpr std::size_t kBatchesMax = 256;
+  static constexpr std::size_t kBytesMax = 32 << 20;
+  // Of the failures of one response, which must fit the 4 MiB that clients take by default.
+  static constexpr std::size_t kTextBytesMax = 1 << 20;
 
+  // One request, until its response is written.
   struct Batch {
     v1::AppendStreamResponse response;
     int missing = 0;
+    std::size_t entry_bytes = 0;
+    std::size_t text_bytes = 0;
   };
 
   bool owes_outcome() const override { return !batches_.empty(); }
 
-  void take();
-  void half_closed();
+  bool has_more() const { return handed_on_ < request_.entries_size(); }
+
+  void take(v1::AppendStreamRequest&& request);
+  void hand_on();
+  void stop_reading(const std::optional<Failed>& refusal);
   void answered(Batch& batch, int index, const Response& response);
   void write_on();
   void written() override;
   void read_on();
+  void end_if_done();
 
-  v1::AppendStreamRequest incoming_;
+  grpc::ByteBuffer incoming_;
+  // That of the last batch, and how many of its entries the member has got.
+  v1::AppendStreamRequest request_;
+  int handed_on_ = 0;
+  bool will_hand_on_ = false;
+  std::size_t unanswered_ = 0;
   bool reading_ = true;
-  bool half_closed_ = false;
+  bool has_read_all_ = false;
+  // Of the last request; the call ends with it when those before are answered.
+  std::optional<Failed> refusal_;
   bool writing_ = false;
+  // Of all batches.
   std::size_t entries_ = 0;
+  std::size_t entry_bytes_ = 0;
   // In the order of the requests.
   std::deque<std::unique_ptr<Batch>> batches_;
 };

@@ -1,6 +1,7 @@
 #include "real/service/grpc/grpc_door.h"
 
 #include <algorithm>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -14,6 +15,7 @@
 #include "real/service/grpc/credentials.h"
 #include "real/service/grpc/grpc_log.h"
 #include "real/service/grpc/holdfast.grpc.pb.h"
+#include "real/service/grpc/payload.h"
 
 namespace holdfast::real {
 namespace {
@@ -62,7 +64,16 @@ void take_start(const In& in, Reading& reading) {
 constexpr const char* kTlsGreeting = "\x16\x03";
 constexpr const char* kClearGreeting = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
-class GrpcDoor final : public ClientDoor, private v1::Log::CallbackService {
+// Every method takes and returns bytes (payload.h).
+using Writes = v1::Log::WithRawCallbackMethod_Append<
+    v1::Log::WithRawCallbackMethod_AppendStream<v1::Log::WithRawCallbackMethod_Truncate<
+        v1::Log::WithRawCallbackMethod_Hold<v1::Log::Service>>>>;
+using WritesAndReads = v1::Log::WithRawCallbackMethod_Read<
+    v1::Log::WithRawCallbackMethod_Tail<v1::Log::WithRawCallbackMethod_CatchUp<Writes>>>;
+using AllMethods = v1::Log::WithRawCallbackMethod_Status<v1::Log::WithRawCallbackMethod_Members<
+    v1::Log::WithRawCallbackMethod_ChangeMembers<WritesAndReads>>>;
+
+class GrpcDoor final : public ClientDoor, private AllMethods {
  public:
   GrpcDoor(EventLoop& loop, Journal& journal, const Config& config, ClientPort::Handle handle)
       : loop_(loop),
@@ -87,14 +98,15 @@ class GrpcDoor final : public ClientDoor, private v1::Log::CallbackService {
       clear_calls_ = acceptor(grpc::InsecureServerCredentials());
     }
     builder.RegisterService(this);
-    builder.SetMaxReceiveMessageSize(static_cast<int>(
-        std::min<std::size_t>(config_.client_frame_bytes_max(), std::size_t{1} << 30)));
+    receive_payloads(builder, config_);
     builder.AddChannelArgument(
         GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
         static_cast<int>(GrpcLog::kHandshakeMax.ns() / Duration::milliseconds(1).ns()));
     // Many clients ask more often than gRPC allows by itself whether a silent Tail still lives.
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 5000);
+    builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 30'000);
+    builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
     grpc::ResourceQuota quota("holdfast");
     quota.Resize(kMemoryMax).SetMaxThreads(kThreadsMax);
     builder.SetResourceQuota(quota);
@@ -132,6 +144,7 @@ class GrpcDoor final : public ClientDoor, private v1::Log::CallbackService {
 
  private:
   using Context = grpc::CallbackServerContext;
+  using Bytes = grpc::ByteBuffer;
 
   void say_health() {
     for (const char* const service : {"", v1::Log::service_full_name()})
@@ -185,82 +198,90 @@ class GrpcDoor final : public ClientDoor, private v1::Log::CallbackService {
     return reactor;
   }
 
-  template <typename Out, typename Body, typename Question>
+  // Releases the bytes, which gRPC would count against kMemoryMax until the call is over.
+  std::optional<Failed> parse(const Bytes* in, google::protobuf::MessageLite& request) const {
+    return parse_payload(*const_cast<Bytes*>(in), config_, request);
+  }
+
+  // `convert` makes the member's request of an In.
+  template <typename In, typename Out, typename Body, typename Convert>
   grpc::ServerUnaryReactor* ask(Context* context,
-                                Question question,
-                                Out* out,
+                                const Bytes* in,
+                                Bytes* out,
+                                const Convert& convert,
                                 typename UnaryCall<Out, Body>::Fill fill) {
+    In request;
+    const auto refusal = parse(in, request);
+    Question question = refusal ? Question(tl::unexpect, *refusal) : Question(convert(request));
     return begin(
         std::make_shared<UnaryCall<Out, Body>>(calls_, *context, std::move(question), *out, fill));
   }
 
-  grpc::ServerUnaryReactor* Append(Context* context,
-                                   const v1::AppendRequest* in,
-                                   v1::AppendResponse* out) override {
-    return ask<v1::AppendResponse, Written>(
-        context, request_of(v1::AppendRequest(*in)), out, fill_written);
+  grpc::ServerUnaryReactor* Append(Context* context, const Bytes* in, Bytes* out) override {
+    const auto convert = [](v1::AppendRequest& request) { return request_of(std::move(request)); };
+    return ask<v1::AppendRequest, v1::AppendResponse, Written>(
+        context, in, out, convert, fill_written);
   }
 
-  grpc::ServerBidiReactor<v1::AppendStreamRequest, v1::AppendStreamResponse>* AppendStream(
-      Context* context) override {
+  grpc::ServerBidiReactor<Bytes, Bytes>* AppendStream(Context* context) override {
     return begin(std::make_shared<AppendStreamCall>(calls_, *context));
   }
 
-  grpc::ServerWriteReactor<v1::Page>* Read(Context* context, const v1::ReadRequest* in) override {
-    Reading reading;
-    take_start(*in, reading);
-    reading.to = position_of(in->has_to(), in->to(), reading);
-    reading.await = position_of(in->has_await(), in->await(), reading);
-    reading.linearizable = in->level() == v1::LINEARIZABLE;
+  grpc::ServerWriteReactor<Bytes>* Read(Context* context, const Bytes* in) override {
+    v1::ReadRequest request;
+    Reading reading{.wrong = parse(in, request)};
+    take_start(request, reading);
+    reading.to = position_of(request.has_to(), request.to(), reading);
+    reading.await = position_of(request.has_await(), request.await(), reading);
+    reading.linearizable = request.level() == v1::LINEARIZABLE;
     return begin(std::make_shared<ReadCall>(calls_, *context, reading));
   }
 
-  grpc::ServerWriteReactor<v1::Page>* Tail(Context* context, const v1::TailRequest* in) override {
-    Reading reading{.follow = true};
-    take_start(*in, reading);
+  grpc::ServerWriteReactor<Bytes>* Tail(Context* context, const Bytes* in) override {
+    v1::TailRequest request;
+    Reading reading{.follow = true, .wrong = parse(in, request)};
+    take_start(request, reading);
     return begin(std::make_shared<ReadCall>(calls_, *context, reading));
   }
 
-  grpc::ServerUnaryReactor* Truncate(Context* context,
-                                     const v1::TruncateRequest* in,
-                                     v1::TruncateResponse* out) override {
-    // No log is as long; further than that a request cannot say.
-    const Position to{std::min(in->to(), Position::max().value)};
-    return ask<v1::TruncateResponse, Written>(context, TruncateRequest{to}, out, fill_truncated);
+  grpc::ServerUnaryReactor* Truncate(Context* context, const Bytes* in, Bytes* out) override {
+    const auto convert = [](const v1::TruncateRequest& request) {
+      // No log is as long; further than that a request cannot say.
+      return TruncateRequest{Position{std::min(request.to(), Position::max().value)}};
+    };
+    return ask<v1::TruncateRequest, v1::TruncateResponse, Written>(
+        context, in, out, convert, fill_truncated);
   }
 
-  grpc::ServerUnaryReactor* Hold(Context* context,
-                                 const v1::HoldRequest* in,
-                                 v1::HoldResponse* out) override {
-    using Purpose = RetentionRequest::Purpose;
-    const RetentionRequest request{
-        .purpose = in->has_from() ? Purpose::kHold : Purpose::kRelease,
-        .hold = {in->name(), Position{std::min(in->from(), Position::max().value)}}};
-    return ask<v1::HoldResponse, RetentionReport>(context, request, out, fill_held);
+  grpc::ServerUnaryReactor* Hold(Context* context, const Bytes* in, Bytes* out) override {
+    const auto convert = [](const v1::HoldRequest& request) {
+      using Purpose = RetentionRequest::Purpose;
+      return RetentionRequest{
+          .purpose = request.has_from() ? Purpose::kHold : Purpose::kRelease,
+          .hold = {request.name(), Position{std::min(request.from(), Position::max().value)}}};
+    };
+    return ask<v1::HoldRequest, v1::HoldResponse, RetentionReport>(
+        context, in, out, convert, fill_held);
   }
 
-  grpc::ServerUnaryReactor* CatchUp(Context* context,
-                                    const v1::CatchUpRequest*,
-                                    v1::CatchUpResponse* out) override {
-    return ask<v1::CatchUpResponse, CaughtUp>(context, CatchupRequest{}, out, fill_caught_up);
+  grpc::ServerUnaryReactor* CatchUp(Context* context, const Bytes* in, Bytes* out) override {
+    return ask<v1::CatchUpRequest, v1::CatchUpResponse, CaughtUp>(
+        context, in, out, [](const auto&) { return CatchupRequest{}; }, fill_caught_up);
   }
 
-  grpc::ServerUnaryReactor* Status(Context* context,
-                                   const v1::StatusRequest*,
-                                   v1::StatusResponse* out) override {
-    return ask<v1::StatusResponse, MemberStatus>(context, StatusRequest{}, out, fill);
+  grpc::ServerUnaryReactor* Status(Context* context, const Bytes* in, Bytes* out) override {
+    return ask<v1::StatusRequest, v1::StatusResponse, MemberStatus>(
+        context, in, out, [](const auto&) { return StatusRequest{}; }, fill);
   }
 
-  grpc::ServerUnaryReactor* Members(Context* context,
-                                    const v1::MembersRequest*,
-                                    v1::MembersResponse* out) override {
-    return ask<v1::MembersResponse, ListOfMembers>(context, MembersRequest{}, out, fill);
+  grpc::ServerUnaryReactor* Members(Context* context, const Bytes* in, Bytes* out) override {
+    return ask<v1::MembersRequest, v1::MembersResponse, ListOfMembers>(
+        context, in, out, [](const auto&) { return MembersRequest{}; }, fill);
   }
 
-  grpc::ServerUnaryReactor* ChangeMembers(Context* context,
-                                          const v1::ChangeMembersRequest* in,
-                                          v1::MembersResponse* out) override {
-    return ask<v1::MembersResponse, ListOfMembers>(context, request_of(*in), out, fill);
+  grpc::ServerUnaryReactor* ChangeMembers(Context* context, const Bytes* in, Bytes* out) override {
+    return ask<v1::ChangeMembersRequest, v1::MembersResponse, ListOfMembers>(
+        context, in, out, [](const auto& request) { return request_of(request); }, fill);
   }
 
   EventLoop& loop_;
