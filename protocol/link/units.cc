@@ -1,8 +1,10 @@
 #include "protocol/link/units.h"
 
+#include <algorithm>
 #include <charconv>
 #include <iterator>
 #include <limits>
+#include <optional>
 #include <span>
 
 #include "protocol/env/check.h"
@@ -15,28 +17,142 @@ struct Unit {
   std::int64_t factor;
 };
 
-constexpr Unit kTimes[] = {{"us", 1'000},
-                           {"ms", 1'000'000},
-                           {"s", 1'000'000'000},
-                           {"m", 60'000'000'000},
-                           {"h", 3'600'000'000'000},
-                           {"d", 86'400'000'000'000}};
+constexpr std::int64_t kUs = 1'000;
+constexpr std::int64_t kMs = 1'000 * kUs;
+constexpr std::int64_t kSec = 1'000 * kMs;
+constexpr std::int64_t kMin = 60 * kSec;
+constexpr std::int64_t kHr = 60 * kMin;
+constexpr std::int64_t kDays = 24 * kHr;
+
+// These are written, and every release reads them.
+constexpr Unit kTimes[] = {
+    {"us", kUs}, {"ms", kMs}, {"s", kSec}, {"m", kMin}, {"h", kHr}, {"d", kDays}};
 constexpr Unit kSizes[] = {
     {"B", 1}, {"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}, {"TiB", std::int64_t{1} << 40}};
 
-tl::expected<std::int64_t, std::string> parse(std::string_view text,
-                                              std::span<const Unit> units,
-                                              std::string_view how) {
-  std::int64_t number = 0;
-  const char* const end = text.data() + text.size();
-  const auto [stopped, error] = std::from_chars(text.data(), end, number);
-  const std::string_view name(stopped, static_cast<std::size_t>(end - stopped));
-  for (const Unit& unit : units) {
-    if (error != std::errc() || number < 0 || unit.name != name) continue;
-    if (number > std::numeric_limits<std::int64_t>::max() / unit.factor) break;
-    return number * unit.factor;
+// These are only read, also with a plural s if they have three letters or more.
+constexpr Unit kOtherTimes[] = {{"\xc2\xb5s", kUs},
+                                {"sec", kSec},
+                                {"min", kMin},
+                                {"hr", kHr},
+                                {"hrs", kHr},
+                                {"w", 7 * kDays},
+                                {"week", 7 * kDays}};
+constexpr Unit kOtherSizes[] = {{"byte", 1},
+                                {"kB", 1'000},
+                                {"KB", 1'000},
+                                {"MB", 1'000'000},
+                                {"GB", 1'000'000'000},
+                                {"TB", 1'000'000'000'000}};
+
+constexpr Unit kTimeWords[] = {{"day", kDays},
+                               {"hour", kHr},
+                               {"minute", kMin},
+                               {"second", kSec},
+                               {"millisecond", kMs},
+                               {"microsecond", kUs}};
+
+// 0: there is no such unit.
+std::int64_t factor_in(std::span<const Unit> units, std::string_view name) {
+  const bool is_plural = name.size() > 3 && name.ends_with('s');
+  for (const Unit& unit : units)
+    if (unit.name == name || (is_plural && unit.name == name.substr(0, name.size() - 1)))
+      return unit.factor;
+  return 0;
+}
+
+std::int64_t time_factor(std::string_view name) {
+  return std::max(
+      {factor_in(kTimes, name), factor_in(kOtherTimes, name), factor_in(kTimeWords, name)});
+}
+
+std::int64_t size_factor(std::string_view name) {
+  return std::max(factor_in(kSizes, name), factor_in(kOtherSizes, name));
+}
+
+constexpr std::string_view kDecimalDigits = "0123456789";
+
+// Removes the first `count` characters, or all, and returns them.
+std::string_view take(std::string_view& text, std::size_t count) {
+  const std::string_view taken = text.substr(0, count);
+  text.remove_prefix(taken.size());
+  return taken;
+}
+
+// "1.5 GiB"
+struct Term {
+  std::string_view whole;
+  std::string_view fraction;
+  std::string_view unit;
+};
+
+std::optional<Term> take_term(std::string_view& text) {
+  Term term;
+  term.whole = take(text, text.find_first_not_of(kDecimalDigits));
+  if (text.starts_with('.')) {
+    take(text, 1);
+    term.fraction = take(text, text.find_first_not_of(kDecimalDigits));
+    if (term.fraction.empty()) return std::nullopt;
   }
-  return tl::unexpected("\"" + std::string(text) + "\" is not valid; write " + std::string(how));
+  take(text, text.find_first_not_of(' '));
+  term.unit = take(text, text.find_first_of(" 0123456789"));
+  take(text, text.find_first_not_of(' '));
+  return term.whole.empty() ? std::nullopt : std::optional(term);
+}
+
+// Rounded down.  False: the sum does not fit.
+bool add_term(const Term& term, std::int64_t factor, std::int64_t& sum) {
+  std::int64_t whole = 0;
+  const char* const end = term.whole.data() + term.whole.size();
+  if (std::from_chars(term.whole.data(), end, whole).ec != std::errc()) return false;
+  std::int64_t part = 0;
+  for (auto digit = term.fraction.rbegin(); digit != term.fraction.rend(); ++digit)
+    part = (part + (*digit - '0') * factor) / 10;
+  return !__builtin_mul_overflow(whole, factor, &whole) &&
+         !__builtin_add_overflow(sum, whole, &sum) && !__builtin_add_overflow(sum, part, &sum);
+}
+
+struct Quantity {
+  std::int64_t (*factor_of)(std::string_view name);
+  // Values are rounded down to a multiple of it.
+  Unit smallest;
+  std::size_t terms_max;
+  std::string_view how;
+};
+
+constexpr Quantity kTimeQuantity{
+    time_factor,
+    kTimes[0],
+    std::size(kTimes) + 1,
+    R"(a number with the unit us, ms, s, m (minutes), h, d or w, like "250ms" or "1h30m")"};
+constexpr Quantity kSizeQuantity{
+    size_factor,
+    kSizes[0],
+    1,
+    R"(a number with the unit B, KiB, MiB, GiB, TiB, kB, MB, GB or TB, like "512KiB" or "1.5GB")"};
+
+tl::expected<std::int64_t, std::string> parse(std::string_view text, const Quantity& quantity) {
+  const auto refuse = [&](const std::string& why) {
+    return tl::unexpected("\"" + std::string(text) + "\" is " + why + "; write " +
+                          std::string(quantity.how));
+  };
+  std::string_view rest = text;
+  std::int64_t sum = 0;
+  std::int64_t last_factor = std::numeric_limits<std::int64_t>::max();
+  for (std::size_t terms = 0; terms == 0 || !rest.empty(); ++terms) {
+    const auto term = take_term(rest);
+    const std::int64_t factor = term ? quantity.factor_of(term->unit) : 0;
+    // "1m1d" could mean a month and a day.
+    if (factor == 0 || factor >= last_factor || terms == quantity.terms_max)
+      return refuse("not valid");
+    if (!add_term(*term, factor, sum)) return refuse("too large");
+    last_factor = factor;
+  }
+  sum -= sum % quantity.smallest.factor;
+  // 0 often turns a limit off.
+  if (sum == 0 && text.find_first_of("123456789") != std::string_view::npos)
+    return refuse("less than 1" + std::string(quantity.smallest.name));
+  return sum;
 }
 
 std::string write(std::int64_t number, std::span<const Unit> units) {
@@ -50,15 +166,13 @@ std::string write(std::int64_t number, std::span<const Unit> units) {
 }  // namespace
 
 tl::expected<Duration, std::string> parse_duration(std::string_view text) {
-  const auto ns = parse(
-      text, kTimes, "a whole number with the unit us, ms, s, m, h or d, like \"250ms\" or \"10s\"");
+  const auto ns = parse(text, kTimeQuantity);
   if (!ns) return tl::unexpected(ns.error());
   return Duration::nanoseconds(*ns);
 }
 
 tl::expected<std::uint64_t, std::string> parse_size(std::string_view text) {
-  const auto bytes =
-      parse(text, kSizes, "a whole number with the unit B, KiB, MiB, GiB or TiB, like \"512KiB\"");
+  const auto bytes = parse(text, kSizeQuantity);
   if (!bytes) return tl::unexpected(bytes.error());
   return static_cast<std::uint64_t>(*bytes);
 }
@@ -69,6 +183,19 @@ std::string write_duration(Duration time) {
 
 std::string write_size(std::uint64_t bytes) {
   return write(static_cast<std::int64_t>(bytes), kSizes);
+}
+
+std::string duration_words(Duration time) {
+  std::string text;
+  std::int64_t rest = time.ns();
+  for (const Unit& unit : kTimeWords) {
+    const std::int64_t count = rest / unit.factor;
+    rest %= unit.factor;
+    if (count == 0) continue;
+    text.append(text.empty() ? "" : " ").append(std::to_string(count)).append(" ");
+    text.append(unit.name).append(count == 1 ? "" : "s");
+  }
+  return text.empty() ? "0 seconds" : text;
 }
 
 std::string size_text(std::uint64_t bytes) {
