@@ -70,6 +70,26 @@ TEST_F(ClientConfig, EverythingWrongIsSaidAtOnceByLine) {
                                     ":8: members[1].client_address: "));
 }
 
+TEST_F(ClientConfig, FilesHaveLimits) {
+  EXPECT_THAT(Client::open("/dev/zero").error(), ::testing::HasSubstr("the limit of 1 MiB"));
+  std::string key = "a";
+  for (int i = 0; i < 300'000; ++i)
+    key += ".a";
+  // No quote in the first line may hide the key.
+  for (const char* first :
+       {"", "# \"", R"(x = "\"")", R"(x = '\')", R"(x = """a"""")", "x = '''\"''''", "x = \"\""}) {
+    for (const std::string& second : {key + " = 1", "[" + key + "]", "y = {" + key + " = 1}"}) {
+      const std::string file = write(first + ("\n" + second));
+      EXPECT_THAT(Client::open(file).error(),
+                  ::testing::StartsWith(file + ":2: has more than 1000 dots"))
+          << first;
+    }
+  }
+  key.resize(9000);
+  const std::string roles = "[roles]\nread = [\"" + key + "\", '''\n" + key + "''']  # " + key;
+  EXPECT_TRUE(Client::open(write(std::string(kSound) + roles)).has_value());
+}
+
 TEST_F(ClientConfig, FilesThatCannotBeReadAreNamed) {
   EXPECT_EQ(Client::open("/nowhere/c.toml").error(),
             "/nowhere/c.toml: cannot be read: No such file or directory");

@@ -1,38 +1,57 @@
 #include "real/client/config_reader.h"
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
-#include <cstdio>
 #include <filesystem>
-#include <memory>
 #include <utility>
 
-#include "real/wire/system_text.h"
+#include "real/wire/whole_file.h"
 
 namespace holdfast::real {
 namespace {
 
 constexpr std::size_t kNameBytesMax = 64;
+constexpr std::uint64_t kConfigBytesMax = 1 << 20;
+// Each nests a table.  toml++ limits only nested values, and walks the tables recursively.
+constexpr std::size_t kKeyDotsMax = 1000;
+
+// Behind the comment or string that begins at `at`.
+std::size_t end_of_quoted(std::string_view text, std::size_t at) {
+  const char mark = text[at];
+  if (mark == '#') return std::min(text.find('\n', at), text.size());
+  const std::string three(3, mark);
+  const bool has_lines = text.substr(at).starts_with(three);
+  const std::string_view end = std::string_view(three).substr(0, has_lines ? 3 : 1);
+  for (at += end.size(); at < text.size() && !text.substr(at).starts_with(end); ++at)
+    if (mark == '"' && text[at] == '\\') ++at;
+  // Quotes directly before the closing three belong to the string.
+  return std::min(has_lines ? text.find_first_not_of(mark, at) : at + 1, text.size());
+}
+
+// The line on which the dots outside strings and comments exceed their limit; 0: they do not.
+std::uint32_t line_with_too_many_dots(std::string_view text) {
+  std::size_t dots = 0;
+  for (std::size_t at = 0; (at = text.find_first_of(".#\"'", at)) != std::string_view::npos;) {
+    if (text[at] == '.' && ++dots > kKeyDotsMax)
+      return 1 + static_cast<std::uint32_t>(std::ranges::count(text.substr(0, at), '\n'));
+    at = text[at] == '.' ? at + 1 : end_of_quoted(text, at);
+  }
+  return 0;
+}
 
 }  // namespace
 
 tl::expected<std::string, ConfigErrors> read_config_file(const std::string& file) {
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> in(std::fopen(file.c_str(), "r"),
-                                                           std::fclose);
-  std::string text;
-  bool failed = in == nullptr;
-  std::array<char, 4096> part{};
-  while (!failed && std::feof(in.get()) == 0) {
-    text.append(part.data(), std::fread(part.data(), 1, part.size(), in.get()));
-    failed = std::ferror(in.get()) != 0;
-  }
-  if (!failed) return text;
-  const std::string why = system_text(errno);
-  return tl::unexpected(ConfigErrors{{file, 0, "", "cannot be read: " + why}});
+  auto text = read_whole_file(file, kConfigBytesMax);
+  if (text) return std::move(*text);
+  return tl::unexpected(ConfigErrors{{file, 0, "", "cannot be read: " + text.error()}});
 }
 
 tl::expected<toml::table, ConfigErrors> parse_toml(std::string_view text, const std::string& file) {
+  if (const std::uint32_t line = line_with_too_many_dots(text); line != 0) {
+    const std::string why = "has more than " + std::to_string(kKeyDotsMax) +
+                            " dots outside strings and comments; check that it is a configuration";
+    return tl::unexpected(ConfigErrors{{file, line, "", why}});
+  }
   try {
     return toml::parse(text, file);
   } catch (const toml::parse_error& error) {

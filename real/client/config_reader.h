@@ -16,7 +16,7 @@
 
 namespace holdfast::real {
 
-// The error says why it cannot be read.
+// At most 1 MiB.  The error says why it cannot be read.
 tl::expected<std::string, ConfigErrors> read_config_file(const std::string& file);
 
 tl::expected<toml::table, ConfigErrors> parse_toml(std::string_view text, const std::string& file);

@@ -42,7 +42,6 @@ inline tl::expected<std::string, int> read_to_end(int file, std::uint64_t bytes_
 
 // An error of read_to_end() in words, without the name of the file.
 inline std::string read_problem(int error, std::uint64_t bytes_max) {
-  if (error == EISDIR) return "it is a directory";
   if (error != EFBIG) return std::generic_category().message(error);
   return "it is larger than the limit of " + size_text(bytes_max) +
          "; check that it is the right file";

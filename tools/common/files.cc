@@ -95,6 +95,9 @@ void open_standard_files() {
 }
 
 tl::expected<std::string, std::string> read_file(const std::string& path, std::uint64_t bytes_max) {
+  std::error_code ignored;
+  if (fs::is_directory(path, ignored))
+    return tl::unexpected("cannot read '" + path + "': it is a directory");
   auto content = real::read_whole_file(path, bytes_max);
   if (!content) return tl::unexpected("cannot read '" + path + "': " + content.error());
   return content;
