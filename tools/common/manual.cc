@@ -110,16 +110,25 @@ std::string words(const std::vector<std::string>& all) {
   return text;
 }
 
-// All long and short names of its options.
-std::string flags_of(const CLI::App& app) {
+// The long and short names of those of its options that `is_wanted` accepts.
+template <typename IsWanted>
+std::string flags_of(const CLI::App& app, const IsWanted& is_wanted) {
   std::vector<std::string> flags;
   for (const CLI::Option* option : options_of(app, false)) {
+    if (!is_wanted(*option)) continue;
     for (const std::string& name : option->get_lnames())
       flags.push_back("--" + name);
     for (const std::string& name : option->get_snames())
       flags.push_back("-" + name);
   }
   return words(flags);
+}
+
+std::vector<std::string> command_names(const CLI::App& app) {
+  std::vector<std::string> names;
+  for (const CLI::App* command : commands_of(app))
+    names.push_back(command->get_name());
+  return names;
 }
 
 // A command or a group of commands, with the words that lead to it.
@@ -139,6 +148,16 @@ std::vector<Place> places_of(const CLI::App& app, const std::vector<std::string>
   }
   all.push_back({path, &app});
   return all;
+}
+
+// For bash and zsh: matches the words before the cursor, each followed by a space.  Flags may stand
+// between a command and its subcommand.
+std::string pattern_of(const std::vector<std::string>& path) {
+  if (path.empty()) return "*";
+  std::string direct = "'" + words(path) + " '*";
+  if (path.size() == 1) return direct;
+  const std::vector<std::string> outer(path.begin(), path.end() - 1);
+  return direct + "|'" + words(outer) + " -'*' " + path.back() + " '*";
 }
 
 // In single quotes, for zsh and fish; neither character is needed in a hint.
@@ -178,41 +197,41 @@ std::string man_page(const CLI::App& app, const Manual& manual) {
 
 std::string bash_completion(const CLI::App& app) {
   const std::string name = app.get_name();
-  std::vector<std::string> commands;
-  std::string cases;
-  for (const CLI::App* command : commands_of(app)) {
-    commands.push_back(command->get_name());
-    std::vector<std::string> next{flags_of(*command)};
-    for (const CLI::App* inner : commands_of(*command)) {
-      next.push_back(inner->get_name());
-      next.push_back(flags_of(*inner));
-    }
-    cases += "    " + command->get_name() + ") words=\"" + words(next) + "\" ;;\n";
-  }
   std::ostringstream out;
   out << "# bash completion of " << name << ", made by " << name << " --print-completion\n_" << name
-      << "() {\n  local current=${COMP_WORDS[COMP_CWORD]} words\n";
-  if (commands.empty()) {
-    out << "  words=\"" << flags_of(app) << "\"\n";
-  } else {
-    out << "  if ((COMP_CWORD == 1)); then\n    COMPREPLY=($(compgen -W \"" << words(commands)
-        << " " << flags_of(app)
-        << "\" -- \"$current\"))\n    return\n  fi\n  case ${COMP_WORDS[1]} in\n"
-        << cases << "  esac\n";
+      << R"(() {
+  local IFS=$' \t\n' current=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]}
+  local commands flags with_value
+  case "${COMP_WORDS[*]:1:COMP_CWORD-1} " in
+)";
+  for (const auto& [path, place] : places_of(app)) {
+    out << "    " << pattern_of(path) << ")\n      commands='" << words(command_names(*place))
+        << "'\n      flags='" << flags_of(*place, [](const CLI::Option&) { return true; })
+        << "'\n      with_value='" << flags_of(*place, takes_value) << "' ;;\n";
   }
-  out << "  if [[ $current == -* ]]; then\n    COMPREPLY=($(compgen -W \"$words\" -- "
-         "\"$current\"))\n"
-      << "  else\n    COMPREPLY=($(compgen -f -- \"$current\"))\n  fi\n}\n"
-      << "complete -o filenames -F _" << name << " " << name << "\n";
+  // Bash makes three words of --config=FILE.
+  out << R"(  esac
+  if [[ $current == = ]]; then current= previous==; fi
+  if [[ $current == -* ]]; then
+    mapfile -t COMPREPLY < <(compgen -W "$flags" -- "$current")
+  elif [[ $commands && $previous != = && " $with_value " != *" $previous "* ]]; then
+    mapfile -t COMPREPLY < <(compgen -W "$commands" -- "$current")
+  else
+    compopt -o filenames 2>/dev/null
+    mapfile -t COMPREPLY < <(compgen -f -- "$current")
+  fi
+}
+complete -F _)"
+      << name << " " << name << "\n";
   return out.str();
 }
 
 std::string zsh_completion(const CLI::App& app) {
   std::ostringstream out;
-  out << "#compdef " << app.get_name() << "\nlocal -a subcommands flags\n"
+  out << "#compdef " << app.get_name() << "\nlocal -a subcommands flags with_value\n"
       << "case \"${words[2,CURRENT-1]} \" in\n";
   for (const auto& [path, place] : places_of(app)) {
-    out << "  " << (path.empty() ? "" : "'" + words(path) + " '") << "*)\n    subcommands=(";
+    out << "  " << pattern_of(path) << ")\n    subcommands=(";
     for (const CLI::App* command : commands_of(*place))
       out << "\n      " << hint(command->get_name() + ":" + command->get_description());
     out << ")\n    flags=(";
@@ -220,10 +239,20 @@ std::string zsh_completion(const CLI::App& app) {
       for (const std::string& name : option->get_lnames())
         out << "\n      " << hint("--" + name + ":" + option->get_description());
     }
-    out << ") ;;\n";
+    out << ")\n    with_value=(" << flags_of(*place, takes_value) << ") ;;\n";
   }
-  out << "esac\nif [[ $PREFIX == -* ]]; then\n  _describe flag flags\n"
-      << "elif (($#subcommands)); then\n  _describe command subcommands\nelse\n  _files\nfi\n";
+  out << R"(esac
+if [[ $PREFIX == --*=* ]]; then
+  compset -P 1 '*='
+  _files
+elif [[ $PREFIX == -* ]]; then
+  _describe flag flags
+elif (($#subcommands)) && [[ " $with_value " != *" $words[CURRENT-1] "* ]]; then
+  _describe command subcommands
+else
+  _files
+fi
+)";
   return out.str();
 }
 
@@ -233,9 +262,7 @@ std::string fish_completion(const CLI::App& app) {
     std::string condition = "true";
     for (const std::string& word : path)
       condition += "; and __fish_seen_subcommand_from " + word;
-    std::vector<std::string> inner;
-    for (const CLI::App* command : commands_of(*place))
-      inner.push_back(command->get_name());
+    const std::vector<std::string> inner = command_names(*place);
     if (!inner.empty()) condition += "; and not __fish_seen_subcommand_from " + words(inner);
     const std::string head = "complete -c " + app.get_name() + " -n '" + condition + "'";
     for (const CLI::App* command : commands_of(*place))
@@ -243,7 +270,7 @@ std::string fish_completion(const CLI::App& app) {
           << "\n";
     for (const CLI::Option* option : options_of(*place, false)) {
       for (const std::string& name : option->get_lnames()) {
-        out << head << " -l " << name << (takes_value(*option) ? " -r" : "") << " -d "
+        out << head << " -l " << name << (takes_value(*option) ? " -r -F" : "") << " -d "
             << hint(option->get_description()) << "\n";
       }
     }

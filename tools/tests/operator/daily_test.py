@@ -298,6 +298,19 @@ def completions(folder):
     for shell in ("zsh", "fish"):
         (folder / shell).write_text(holdfast(f"--print-{shell}-completion").stdout)
 
+    (folder / "bash").write_text(holdfast("--print-completion").stdout)
+    (folder / "my file.toml").touch()
+
+    def bash(line):
+        return [
+            "bash",
+            "-c",
+            f"""source ./bash; COMP_WORDS=(holdfast {line} {"''" * line.endswith(" ")})
+                COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); _holdfast
+                printf '%s\\n' "${{COMPREPLY[@]}}"
+                """,
+        ]
+
     def fish(line):
         return ["fish", "--no-config", "-c", f"source fish; complete -C 'holdfast {line}'"]
 
@@ -307,18 +320,26 @@ def completions(folder):
             "zsh",
             "-f",
             "-c",
-            f"""words=(holdfast {line}); CURRENT=$#words; PREFIX=$words[-1]
+            f"""words=(holdfast {line} {"''" * line.endswith(" ")})
+                CURRENT=$#words; PREFIX=$words[-1]
+                _files() {{ print -l -- $PREFIX* }}
                 _describe() {{ print -l -- ${{(M)${{(P)2}}:#$PREFIX*}} }}
                 _holdfast() {{ source ./zsh }}; _holdfast""",
         ]
 
-    for line, word in (
+    for line, *words in (
         ("doc", "doctor"),
         ("member rep", "replace"),
+        ("retention ", "show", "set", "hold", "release"),
+        ("retention s", "show", "set"),
         ("status --wa", "--watch"),
         ("member list --con", "--config"),
+        ("retention set --ag", "--age"),
+        ("listeners --json k", "kick"),
+        ("status --config my", "my file.toml"),
+        ("listeners --config my", "my file.toml"),
     ):
-        for command in (fish(line), zsh(line)):
+        for command in (bash(line), fish(line), zsh(line)):
             done = subprocess.run(
                 command,
                 cwd=folder,
@@ -330,7 +351,7 @@ def completions(folder):
             offered = {
                 each.replace("\t", ":").partition(":")[0] for each in done.stdout.splitlines()
             }
-            check(offered == {word}, f"{command[0]} completes '{line}'", result=done)
+            check(offered == set(words), f"{command[0]} completes '{line}'", result=done)
 
 
 if __name__ == "__main__":
