@@ -9,6 +9,8 @@
 
 #include <unistd.h>
 
+#include "protocol/link/terminal_text.h"
+
 namespace holdfast::tools {
 
 class ProgressLine {
@@ -30,7 +32,7 @@ class ProgressLine {
   void show(const std::string& text) {
     next_ = Time::now() + std::chrono::milliseconds(500);
     shown_ = true;
-    std::fprintf(stderr, "\r\033[K%s", text.c_str());
+    std::fprintf(stderr, "\r\033[K%s", real::terminal_text(text).c_str());
   }
 
  private:

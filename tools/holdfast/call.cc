@@ -5,6 +5,7 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/link/terminal_text.h"
 #include "protocol/link/units.h"
 
 #include "tools/holdfast/config.h"
@@ -16,8 +17,12 @@ using real::ExitCode;
 using real::Failed;
 
 int complain(const std::string& text, ExitCode code) {
-  std::fprintf(stderr, "holdfast: %s\n", text.c_str());
+  std::fprintf(stderr, "holdfast: %s\n", real::terminal_text(text).c_str());
   return static_cast<int>(code);
+}
+
+void warn(const std::string& text) {
+  complain("warning: " + text, ExitCode::kDone);
 }
 
 namespace {
@@ -88,7 +93,7 @@ std::optional<Call> prepare(const CommonArguments& common) {
 
 void learn_members(Call& call) {
   real::Client client(call.client);
-  if (client.members(call.patience)) call.client.members = client.options().members;
+  if (client.members(call.patience)) call.client = client.options();
 }
 
 std::optional<NodeId> find_member(Call& call, unsigned id, const char* flag) {

@@ -27,9 +27,12 @@ struct Call {
   Duration patience;
 };
 
-// Say what is wrong on stderr; the exit code.
+// Say what is wrong on stderr, as one line with control characters escaped; the exit code.
 int complain(const std::string& text, real::ExitCode code);
 int complain(const real::Failed& failed);
+
+// The same for what does not stop the command.
+void warn(const std::string& text);
 
 // None: what is wrong was said, and the exit code is kUsage.
 std::optional<Duration> patience_or_complain(const CommonArguments& common);

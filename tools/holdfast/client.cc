@@ -5,23 +5,26 @@
 #include <charconv>
 #include <cinttypes>
 #include <cstdio>
-#include <cstring>
-#include <fstream>
-#include <iostream>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include "protocol/client/health.h"
 #include "protocol/client/successor.h"
+#include "protocol/link/units.h"
 
 #include "real/client/client.h"
 #include "real/config/exit_code.h"
 #include "real/wire/os_random.h"
+#include "real/wire/system_text.h"
+#include "real/wire/whole_file.h"
 
-#include "tools/common/files.h"
 #include "tools/holdfast/call.h"
+#include "tools/holdfast/input/line_reader.h"
 #include "tools/holdfast/many_lines.h"
 #include "tools/holdfast/status.h"
 
@@ -138,11 +141,9 @@ std::optional<IdempotencyKey> parse_key(const std::string& text) {
   return key == IdempotencyKey{} ? std::nullopt : std::optional(key);
 }
 
-// `name`: of what is read, for errors.
-int append_lines(Appender& appender, std::istream& in, const std::string& name, Output& output) {
-  std::string line;
-  for (std::size_t number = 1; std::getline(in, line); ++number) {
-    const auto code = static_cast<int>(appender.append(std::exchange(line, {})));
+int append_lines(Appender& appender, LineReader& reader, Output& output) {
+  for (std::size_t number = 1; auto line = reader.next(LineReader::Wait::kYes); ++number) {
+    const auto code = static_cast<int>(appender.append(std::move(*line)));
     if (code == 0 && output.flush()) continue;
     if (code == 0) {
       std::fprintf(
@@ -155,18 +156,21 @@ int append_lines(Appender& appender, std::istream& in, const std::string& name, 
         stderr, "holdfast: stopped at line %zu; the lines before it are in the log\n", number);
     return code;
   }
-  // A folder, or an error of the disk; the lines before it are in the log.
-  if (in.bad() || (&in == &std::cin && std::ferror(stdin) != 0)) {
-    return complain(name + " cannot be read to its end: " + std::string(std::strerror(errno)),
-                    ExitCode::kUsage);
-  }
   return 0;
 }
 
-int append_file(Appender& appender, const AppendArguments& arguments) {
-  auto bytes = read_file(arguments.file);
-  if (!bytes) return complain("--file: " + bytes.error(), ExitCode::kUsage);
-  return static_cast<int>(appender.append(std::move(*bytes)));
+int append_file(Appender& appender, const std::string& path) {
+  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  auto bytes = file < 0 ? tl::unexpected(errno) : real::read_to_end(file, kEntryBytesMax);
+  if (file >= 0) ::close(file);
+  if (bytes) return static_cast<int>(appender.append(std::move(*bytes)));
+  if (bytes.error() != EFBIG) {
+    return complain("--file: cannot read '" + path + "': " + real::system_text(bytes.error()),
+                    ExitCode::kUsage);
+  }
+  return complain("--file: '" + path + "' is larger than " + real::size_text(kEntryBytesMax) +
+                      ", the limit for an entry; nothing was written: append it in parts",
+                  ExitCode::kRefused);
 }
 
 int run_append(const AppendArguments& arguments, const CLI::App& command, Output& output) {
@@ -178,20 +182,16 @@ int run_append(const AppendArguments& arguments, const CLI::App& command, Output
                         "' is not valid; write CLIENT:SEQUENCE, two numbers that are not both 0",
                     ExitCode::kUsage);
   }
-  if (arguments.in_flight > 1) {
-    const std::string file = command.count("--lines") == 0 ? "-" : arguments.lines;
-    return append_many_lines(*call, {file, arguments.in_flight, *key}, output);
-  }
   Client client(call->client);
   Appender appender(client, call->patience, *key);
-  if (command.count("--file") != 0) return append_file(appender, arguments);
+  if (command.count("--file") != 0) return append_file(appender, arguments.file);
   if (command.count("ENTRY") != 0) return static_cast<int>(appender.append(arguments.entry));
-  if (command.count("--lines") == 0 || arguments.lines == "-") {
-    return append_lines(appender, std::cin, "standard input", output);
-  }
-  std::ifstream in(arguments.lines, std::ios::binary);
-  if (!in) return complain("--lines: " + arguments.lines + " cannot be read", ExitCode::kUsage);
-  return append_lines(appender, in, "--lines: " + arguments.lines, output);
+  LineReader reader(command.count("--lines") == 0 ? "-" : arguments.lines, warn);
+  const int code = arguments.in_flight > 1
+                       ? append_many_lines(*call, reader, {arguments.in_flight, *key}, output)
+                       : append_lines(appender, reader, output);
+  if (code != 0 || reader.problem().empty()) return code;
+  return complain(reader.problem(), reader.met_long_line() ? ExitCode::kRefused : ExitCode::kUsage);
 }
 
 // --- truncate
@@ -256,10 +256,12 @@ void add_append(CLI::App& app, Output& output, const std::function<void(int)>& d
       app, "append", "Append one entry, or one per line; print the position of each", *arguments);
   auto* entry =
       command->add_option("ENTRY", arguments->entry, "The entry (default: the lines of stdin)");
-  auto* lines = command->add_option(
-      "--lines", arguments->lines, "A file with one entry per line; - reads stdin");
-  auto* file =
-      command->add_option("--file", arguments->file, "A file whose whole content is one entry");
+  auto* lines =
+      command->add_option("--lines",
+                          arguments->lines,
+                          "A file with one entry per line, of at most 64 MiB each; - reads stdin");
+  auto* file = command->add_option(
+      "--file", arguments->file, "A file whose whole content is one entry, of at most 64 MiB");
   command->add_option("--key",
                       arguments->key,
                       "CLIENT:SEQUENCE: append only if the log has no entry with this key; further "
@@ -277,7 +279,9 @@ void add_append(CLI::App& app, Output& output, const std::function<void(int)>& d
   entry->excludes(lines)->excludes(file);
   lines->excludes(file);
   add_place(*command, *arguments);
-  command->footer(kWriteFooter);
+  command->footer(std::string(kWriteFooter) +
+                  "\nWith several lines, 2, 6 and 7 speak of the line at which it stopped and of "
+                  "those\nbehind it; the lines whose positions were printed are in the log.");
   command->callback([=, &output] { done(run_append(*arguments, *command, output)); });
 }
 
@@ -319,7 +323,7 @@ void add_status(CLI::App& app, Output& output, const std::function<void(int)>& d
   command->callback([=, &output] {
     const auto call = prepare(*arguments);
     if (!call) return done(static_cast<int>(ExitCode::kUsage));
-    done(watch->count() == 0 ? show_status(*call, arguments->json)
+    done(watch->count() == 0 ? show_status(*call, arguments->json, output)
                              : watch_status(*call, arguments->json, output));
   });
 }

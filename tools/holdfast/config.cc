@@ -1,12 +1,13 @@
 #include "tools/holdfast/config.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <functional>
 #include <utility>
 #include <vector>
+
+#include "tools/holdfast/call.h"
 
 namespace holdfast::tools {
 
@@ -46,10 +47,8 @@ std::optional<std::string> default_config_or_complain() {
   std::string found = all.empty() ? "has no configuration" : "has several:";
   for (const std::string& file : all)
     found += " " + fs::path(file).filename().string();
-  std::fprintf(stderr,
-               "holdfast: which cluster? Give --config FILE, or set HOLDFAST_CONFIG; %s %s\n",
-               place.c_str(),
-               found.c_str());
+  complain("which cluster? Give --config FILE, or set HOLDFAST_CONFIG; " + place + " " + found,
+           real::ExitCode::kUsage);
   return std::nullopt;
 }
 
@@ -57,17 +56,17 @@ std::optional<real::Config> load_or_complain(const std::string& file) {
   auto config = real::load_config(file);
   if (config) return std::move(*config);
   for (const real::ConfigError& error : config.error())
-    std::fprintf(stderr, "holdfast: %s\n", error.to_text().c_str());
+    complain(error.to_text(), real::ExitCode::kUsage);
   return std::nullopt;
 }
 
 std::optional<real::Config> load_member_or_complain(const std::string& file) {
   auto config = load_or_complain(file);
   if (!config || config->self) return config;
-  std::fprintf(stderr,
-               "holdfast: %s: has no [member] table, so it is a client's configuration; use the "
-               "member's own file\n",
-               file.c_str());
+  complain(
+      file +
+          ": has no [member] table, so it is a client's configuration; use the member's own file",
+      real::ExitCode::kUsage);
   return std::nullopt;
 }
 

@@ -13,6 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "protocol/link/terminal_text.h"
+
 #include "real/config/exit_code.h"
 #include "real/disk/machine_files.h"
 #include "real/member/data_directory.h"
@@ -119,15 +121,12 @@ int init(const std::string& file) {
     return complain(proof + kInUse, ExitCode::kRefused);
   }
   const auto made = real::initialise(*config);
-  if (!made) {
-    std::fprintf(stderr, "holdfast: %s\n", made.error().text.c_str());
-    return static_cast<int>(real::exit_code_of(made.error().kind));
-  }
+  if (!made) return complain(made.error().text, real::exit_code_of(made.error().kind));
   give_to_owner_of_parent(config->self->data_directory);
   std::printf("initialised member %d of cluster %s in %s\n",
               int{config->self->id.value},
-              config->cluster_name.c_str(),
-              config->self->data_directory.c_str());
+              real::terminal_text(config->cluster_name).c_str(),
+              real::terminal_text(config->self->data_directory).c_str());
   return static_cast<int>(ExitCode::kDone);
 }
 

@@ -12,6 +12,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "protocol/link/terminal_text.h"
+
 #include "real/client/client.h"
 #include "real/client/retry.h"
 #include "real/config/exit_code.h"
@@ -39,7 +41,7 @@ constexpr const char* kListenersFooter =
     "Shows for each machine how many positions it lacks, and how long ago a member that heard its\n"
     "coordinator said what it knows.  Exit codes: 0 done, 2 bad usage or configuration, 6 "
     "refused,\n"
-    "7 no answer in time.";
+    "7 no answer in time, or `reset` has set the upstreams and found no place yet.";
 
 // For one machine: a dead one holds nothing else up.
 constexpr Duration kBranchAnswer = Duration::seconds(1);
@@ -114,7 +116,9 @@ std::string machine_text(const Machine& machine, const Forest& forest) {
 
 void print_machine(const Machine& machine, const Forest& forest, std::size_t level) {
   const std::string name = machine.address.empty() ? "(no address)" : machine.address;
-  std::puts(fmt::format("{:{}}{}  {}", "", 2 * level, name, machine_text(machine, forest)).c_str());
+  const std::string line =
+      fmt::format("{:{}}{}  {}", "", 2 * level, name, machine_text(machine, forest));
+  std::puts(real::terminal_text(line).c_str());
   for (const Machine& listener : machine.listeners)
     print_machine(listener, forest, level + 1);
 }
@@ -168,7 +172,7 @@ int show(Client& client, const ListenerArguments& arguments, Duration patience) 
     ordered_json out{{"schema", "holdfast/listeners/1"}, {"machines", ordered_json::array()}};
     for (const Machine& root : roots)
       out["machines"].push_back(machine_json(root, forest));
-    std::puts(out.dump(2).c_str());
+    std::puts(out.dump(2, ' ', false, ordered_json::error_handler_t::replace).c_str());
   } else {
     for (const Machine& root : roots)
       print_machine(root, forest, 0);
@@ -205,8 +209,8 @@ int kick(Client& client, const ListenerArguments& arguments, Duration patience) 
   }
   const auto done = client.kick_listener(*upstream->clients, arguments.listener, patience);
   if (!done) return complain(done.error());
-  std::printf(
-      "%s no longer learns from %s\n", arguments.listener.c_str(), upstream->address.c_str());
+  std::puts(real::terminal_text(arguments.listener + " no longer learns from " + upstream->address)
+                .c_str());
   return static_cast<int>(ExitCode::kDone);
 }
 
@@ -220,18 +224,20 @@ int reset(Client& client, const ListenerArguments& arguments, Duration patience)
                                                            : Address::parse(arguments.listener);
   if (!at) return complain(arguments.listener + ": " + at.error(), ExitCode::kUsage);
   auto branch = client.reset_upstreams(*at, arguments.upstreams, patience);
+  if (!branch) return complain(branch.error());
   const Instant deadline = real::monotonic_now() + patience;
   while (branch && !branch->upstream && real::monotonic_now() < deadline) {
     real::sleep_until(real::monotonic_now() + kBranchLook);
     branch = client.listeners(*at, kBranchAnswer);
   }
-  if (!branch) return complain(branch.error());
+  const std::string set = "the upstreams are set, but ";
+  if (!branch) return complain({.kind = branch.error().kind, .text = set + branch.error().text});
   if (!branch->upstream) {
-    return complain(
-        arguments.listener + " has found no place yet, and goes on looking: " + branch->waits_for,
-        ExitCode::kNoAnswer);
+    return complain(set + arguments.listener +
+                        " has found no place yet, and goes on looking: " + branch->waits_for,
+                    ExitCode::kNoAnswer);
   }
-  std::printf("%s learns from %s\n", arguments.listener.c_str(), branch->upstream->c_str());
+  std::puts(real::terminal_text(arguments.listener + " learns from " + *branch->upstream).c_str());
   return static_cast<int>(ExitCode::kDone);
 }
 

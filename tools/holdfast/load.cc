@@ -17,6 +17,7 @@
 #include "tools/common/files.h"
 #include "tools/common/interrupt.h"
 #include "tools/holdfast/call.h"
+#include "tools/holdfast/input/line_reader.h"
 #include "tools/holdfast/load_run.h"
 
 namespace holdfast::tools {
@@ -136,6 +137,17 @@ std::string understand(const Arguments& arguments, LoadOptions& options) {
                        kOutstandingMax);
   }
   if (arguments.rate > kRateMax) return fmt::format("--rate: must be at most {}", kRateMax);
+  if (*size > kEntryBytesMax)
+    return "--size: must be at most " + real::size_text(kEntryBytesMax) +
+           ", the limit for an entry";
+  const std::size_t at_once = arguments.rate > 0 ? arguments.connections : arguments.outstanding;
+  if (*size * at_once > LoadOptions::kBytesUnderWayMax) {
+    return fmt::format(
+        "--size: {} entries of {} at once are more than {}; use fewer or smaller ones",
+        at_once,
+        real::size_text(*size),
+        real::size_text(LoadOptions::kBytesUnderWayMax));
+  }
   options.bytes = static_cast<std::size_t>(*size);
   options.time = *time;
   options.warm_up = *warm_up;
@@ -209,7 +221,11 @@ void add_bench_command(CLI::App& app, const std::function<void(int exit_code)>& 
       ->capture_default_str();
   command->add_option("--connections", arguments->connections, "Connections to the coordinator")
       ->capture_default_str();
-  command->add_option("--size", arguments->size, "Size of each entry, such as 100B or 1KiB")
+  command
+      ->add_option(
+          "--size",
+          arguments->size,
+          "Size of each entry, such as 100B or 1KiB; at most 64MiB, and 4GiB for all in flight")
       ->capture_default_str();
   command->add_option("--time", arguments->time, "How long to measure")->capture_default_str();
   command

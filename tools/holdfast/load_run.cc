@@ -132,12 +132,15 @@ void LoadRun::append_due(Instant now) {
     return began_ + Duration::nanoseconds(static_cast<std::int64_t>(seconds * 1e9));
   };
   const std::uint64_t first = sent_;
-  for (; due_at(sent_) <= std::min(now, to_); ++sent_)
+  const std::uint64_t most = std::min<std::uint64_t>(
+      kUnderWayMax, LoadOptions::kBytesUnderWayMax / std::max<std::size_t>(options_.bytes, 1));
+  for (std::size_t count = under_way(); count <= most && due_at(sent_) <= std::min(now, to_);
+       ++count, ++sent_)
     append(*streams_[sent_ % streams_.size()].appends, due_at(sent_));
   // What is due on one connection leaves together.
   for (std::uint64_t i = first; i < std::min(sent_, first + streams_.size()); ++i)
     progress(i % streams_.size());
-  result_.overloaded = under_way() > kUnderWayMax;
+  result_.overloaded = under_way() > most;
 }
 
 // Until something can be sent or read, or then.  Of many streams only those are looked at that have

@@ -19,6 +19,9 @@
 namespace holdfast::tools {
 
 struct LoadOptions {
+  // The client keeps each entry until it is acknowledged.
+  static constexpr std::uint64_t kBytesUnderWayMax = std::uint64_t{4} << 30;
+
   real::ClientOptions client;
   // Of each append.
   Duration patience = Duration::seconds(10);

@@ -3,19 +3,22 @@
 
 #include <cstdio>
 #include <functional>
-#include <iostream>
 #include <sstream>
 #include <string>
 
 #include <CLI/CLI.hpp>
 #include <signal.h>
 
+#include "protocol/link/terminal_text.h"
+
 #include "real/config/exit_code.h"
 
 #include "tools/common/build.h"
+#include "tools/common/decimal.h"
 #include "tools/common/files.h"
 #include "tools/common/manual.h"
 #include "tools/holdfast/backup.h"
+#include "tools/holdfast/call.h"
 #include "tools/holdfast/catchup.h"
 #include "tools/holdfast/client.h"
 #include "tools/holdfast/directory.h"
@@ -94,17 +97,18 @@ int main(int argc, char** argv) {
   holdfast::tools::add_new_cluster_command(app, done);
   holdfast::tools::add_doctor_command(app, done);
   holdfast::tools::add_manual(app, manual());
+  holdfast::tools::make_integers_decimal(app);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
     const std::string mistyped = holdfast::tools::mistyped_text(app);
-    if (error.get_exit_code() != 0 && !mistyped.empty()) {
-      std::cerr << "holdfast: " << mistyped << "\n";
-      return output.end(static_cast<int>(ExitCode::kUsage));
-    }
+    if (error.get_exit_code() != 0 && !mistyped.empty())
+      return output.end(holdfast::tools::complain(mistyped, ExitCode::kUsage));
     std::ostringstream help;
-    code = app.exit(error, help, std::cerr) == 0 ? 0 : static_cast<int>(ExitCode::kUsage);
+    std::ostringstream problem;
+    code = app.exit(error, help, problem) == 0 ? 0 : static_cast<int>(ExitCode::kUsage);
     std::fputs(help.str().c_str(), stdout);
+    std::fputs(holdfast::real::terminal_lines(problem.str()).c_str(), stderr);
   }
   return output.end(code);
 }

@@ -1,19 +1,13 @@
 #include "tools/holdfast/many_lines.h"
 
-#include <array>
-#include <cerrno>
 #include <cstdio>
 #include <deque>
 #include <optional>
 #include <utility>
 
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <poll.h>
-#include <unistd.h>
 
 #include "real/client/append_stream.h"
-#include "real/wire/system_text.h"
 
 namespace holdfast::tools {
 namespace {
@@ -22,54 +16,6 @@ using real::ExitCode;
 
 // So much may be under way at once, besides one line.
 constexpr std::size_t kBytesInFlightMax = 8 << 20;
-
-class LineReader {
- public:
-  explicit LineReader(int file) : file_(file) {}
-
-  // None: the input has ended or failed, or `waits` is false and no whole line has come yet.
-  std::optional<std::string> next(bool waits) {
-    while (true) {
-      const std::size_t end = buffer_.find('\n', searched_);
-      if (end != std::string::npos) return take(end, 1);
-      searched_ = buffer_.size();
-      if (error_ != 0) return std::nullopt;
-      if (has_ended_)
-        return begin_ == buffer_.size() ? std::nullopt : std::optional(take(searched_, 0));
-      pollfd input{.fd = file_, .events = POLLIN, .revents = 0};
-      if (::poll(&input, 1, waits ? -1 : 0) == 0) return std::nullopt;
-      fill();
-    }
-  }
-
-  // An errno, or 0.
-  int error() const { return error_; }
-
- private:
-  std::string take(std::size_t end, std::size_t separator) {
-    std::string line = buffer_.substr(begin_, end - begin_);
-    begin_ = searched_ = end + separator;
-    return line;
-  }
-
-  void fill() {
-    buffer_.erase(0, begin_);
-    searched_ -= std::exchange(begin_, 0);
-    std::array<char, 1 << 16> bytes;
-    const ssize_t got = ::read(file_, bytes.data(), bytes.size());
-    if (got > 0) buffer_.append(bytes.data(), static_cast<std::size_t>(got));
-    if (got < 0 && errno != EINTR && errno != EAGAIN) error_ = errno;
-    has_ended_ = got == 0;
-  }
-
-  const int file_;
-  std::string buffer_;
-  // Of the next line; it has no end before `searched_`.
-  std::size_t begin_ = 0;
-  std::size_t searched_ = 0;
-  bool has_ended_ = false;
-  int error_ = 0;
-};
 
 class Feeder {
  public:
@@ -82,7 +28,8 @@ class Feeder {
   void feed(LineReader& reader) {
     while (true) {
       while (has_room()) {
-        auto line = reader.next(stream_.outstanding() == 0);
+        auto line = reader.next(stream_.outstanding() == 0 ? LineReader::Wait::kYes
+                                                           : LineReader::Wait::kNo);
         if (!line) break;
         send(std::move(*line));
       }
@@ -165,20 +112,13 @@ class Feeder {
 
 }  // namespace
 
-int append_many_lines(const Call& call, const ManyLines& lines, Output& output) {
-  const bool is_input = lines.file == "-";
-  const std::string name = is_input ? "standard input" : "--lines: " + lines.file;
-  const int file = is_input ? STDIN_FILENO : ::open(lines.file.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0)
-    return complain(name + " cannot be read: " + real::system_text(errno), ExitCode::kUsage);
-  LineReader reader(file);
+int append_many_lines(const Call& call,
+                      LineReader& reader,
+                      const ManyLines& lines,
+                      Output& output) {
   Feeder feeder(call, lines, output);
   feeder.feed(reader);
-  if (!is_input) ::close(file);
-  const int code = feeder.conclude();
-  if (code != 0 || reader.error() == 0) return code;
-  return complain(name + " cannot be read to its end: " + real::system_text(reader.error()),
-                  ExitCode::kUsage);
+  return feeder.conclude();
 }
 
 }  // namespace holdfast::tools

@@ -1,11 +1,16 @@
 #include "tools/holdfast/output.h"
 
+#include <algorithm>
+#include <utility>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <unistd.h>
 
 #include "protocol/env/check.h"
+
+#include "protocol/link/terminal_text.h"
 
 #include "real/config/exit_code.h"
 #include "real/wire/system_text.h"
@@ -32,6 +37,16 @@ bool reader_is_gone() {
   return ::poll(&output, 1, 0) == 1 && (output.revents & POLLERR) != 0;
 }
 
+// Where the last character begins, if it has several bytes; else the size.
+std::size_t before_last_character(std::string_view text) {
+  for (std::size_t back = 1; back <= std::min<std::size_t>(3, text.size()); ++back) {
+    const auto byte = static_cast<unsigned char>(text[text.size() - back]);
+    if (byte >= 0xc0) return text.size() - back;
+    if (byte < 0x80) break;
+  }
+  return text.size();
+}
+
 ExitCode code_of(int error) {
   const bool full = error == ENOSPC || error == EDQUOT || error == EFBIG;
   return full ? ExitCode::kDiskFull : ExitCode::kStorage;
@@ -45,7 +60,8 @@ Output::Output() : inherited_(stdout) {
   stdout = ::fopencookie(
       this, "w", {.read = nullptr, .write = &Output::write, .seek = nullptr, .close = nullptr});
   HOLDFAST_CHECK(stdout != nullptr);
-  const int mode = ::isatty(STDOUT_FILENO) != 0 ? _IOLBF : _IOFBF;
+  is_terminal_ = ::isatty(STDOUT_FILENO) != 0;
+  const int mode = is_terminal_ ? _IOLBF : _IOFBF;
   HOLDFAST_CHECK(std::setvbuf(stdout, nullptr, mode, kBufferBytes) == 0);
 }
 
@@ -55,17 +71,33 @@ Output::~Output() {
 }
 
 ssize_t Output::write(void* output, const char* bytes, std::size_t size) {
-  int& error = static_cast<Output*>(output)->error_;
-  std::size_t written = 0;
-  while (error == 0 && written < size) {
-    const ssize_t took = ::write(STDOUT_FILENO, bytes + written, size - written);
+  Output& self = *static_cast<Output*>(output);
+  if (self.is_terminal_) {
+    const std::string text = self.unfinished_ + std::string(bytes, size);
+    const std::size_t whole = before_last_character(text);
+    self.unfinished_ = text.substr(whole);
+    self.send(real::terminal_lines(std::string_view(text).substr(0, whole)));
+  } else {
+    self.send({bytes, size});
+  }
+  return self.error_ == 0 ? static_cast<ssize_t>(size) : 0;
+}
+
+void Output::send(std::string_view bytes) {
+  while (error_ == 0 && !bytes.empty()) {
+    const ssize_t took = ::write(STDOUT_FILENO, bytes.data(), bytes.size());
     if (took >= 0) {
-      written += static_cast<std::size_t>(took);
+      bytes.remove_prefix(static_cast<std::size_t>(took));
     } else if (errno != EINTR) {
-      error = errno;
+      error_ = errno;
     }
   }
-  return static_cast<ssize_t>(written);
+}
+
+void Output::print_unescaped(std::string_view text) {
+  std::fflush(stdout);
+  send(real::terminal_lines(std::exchange(unfinished_, {})));
+  send(text);
 }
 
 bool Output::flush() {
@@ -76,7 +108,7 @@ bool Output::flush() {
 }
 
 int Output::end(int code) {
-  std::fflush(stdout);
+  print_unescaped("");
   if (error_ == 0) return code;
   if (error_ != EPIPE) {
     std::fprintf(stderr,

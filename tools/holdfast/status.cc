@@ -15,6 +15,7 @@
 #include "protocol/client/health.h"
 #include "protocol/client/notices.h"
 #include "protocol/client/survey.h"
+#include "protocol/link/terminal_text.h"
 #include "protocol/link/units.h"
 
 #include "real/config/exit_code.h"
@@ -85,7 +86,7 @@ std::string lines_of(const Table& table) {
 Column column_of(const Survey& found, const char* heading, std::string (*cell)(const Row&)) {
   Column column{{heading}};
   for (const Row& row : found.rows)
-    column.cells.push_back(cell(row));
+    column.cells.push_back(real::terminal_text(cell(row)));
   return column;
 }
 
@@ -93,7 +94,7 @@ Column column_of(const Survey& found, const char* heading, std::string (*cell)(c
 Column answers_of(const Survey& found, const char* heading, std::string (*cell)(const Row&)) {
   Column column{{heading}};
   for (const Row& row : found.rows)
-    column.cells.push_back(row.status ? cell(row) : "-");
+    column.cells.push_back(row.status ? real::terminal_text(cell(row)) : "-");
   return column;
 }
 
@@ -184,13 +185,12 @@ std::string text_of(const Survey& found, const std::string& cluster, const LastS
 
 }  // namespace
 
-int show_status(const Call& call, bool json) {
+int show_status(const Call& call, bool json, Output& output) {
   real::Client client(call.client);
   const Survey found = survey(client, call.patience);
   const std::string& cluster = call.config.cluster_name;
-  const std::string text =
-      json ? real::json_text(survey_json(found, cluster), 2) : text_of(found, cluster, {});
-  std::fwrite(text.data(), 1, text.size(), stdout);
+  output.print_unescaped(json ? json_for(output, real::json_text(survey_json(found, cluster), 2))
+                              : text_of(found, cluster, {}));
   if (found.outlook.level == Level::kStopped) return static_cast<int>(ExitCode::kNoAnswer);
   return static_cast<int>(found.outlook.level == Level::kRefused ? ExitCode::kRefused
                                                                  : ExitCode::kDone);
@@ -199,22 +199,38 @@ int show_status(const Call& call, bool json) {
 int watch_status(const Call& call, bool json, Output& output) {
   real::Client client(call.client);
   const std::string& cluster = call.config.cluster_name;
-  const char* const fresh = ::isatty(STDOUT_FILENO) == 1 ? "\033[H\033[2J" : "";
+  const char* const fresh = output.is_terminal() ? "\033[H\033[2J" : "";
   LastSeen seen;
   while (true) {
     const Survey found = survey(client, call.patience);
     for (const Row& row : found.rows)
       if (row.status) seen[row.member.id] = std::time(nullptr);
     // With the time, so that a screen that stands still does not pass for a healthy cluster.
-    const std::string text = json ? real::json_text(survey_json(found, cluster))
+    const std::string text = json ? json_for(output, real::json_text(survey_json(found, cluster)))
                                   : fmt::format("{}{}As of {:%T} UTC.\n\n",
                                                 fresh,
                                                 text_of(found, cluster, seen),
                                                 fmt::gmtime(std::time(nullptr)));
-    std::fwrite(text.data(), 1, text.size(), stdout);
+    output.print_unescaped(text);
     if (!output.flush()) return static_cast<int>(ExitCode::kDone);
     ::sleep(1);
   }
+}
+
+std::string json_for(const Output& output, std::string json) {
+  if (!output.is_terminal()) return json;
+  // JSON escapes the other control characters itself.
+  std::string safe;
+  for (std::size_t i = 0; i < json.size(); ++i) {
+    const auto next = static_cast<unsigned char>(json[i + 1]);
+    if (json[i] == '\xc2' && next < 0xa0) {
+      safe += fmt::format("\\u{:04x}", next);
+      ++i;
+    } else {
+      safe += json[i] == '\x7f' ? "\\u007f" : std::string(1, json[i]);
+    }
+  }
+  return safe;
 }
 
 std::string entry_json(const real::ReadEntry& entry) {

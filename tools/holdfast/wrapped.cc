@@ -2,9 +2,13 @@
 
 #include <algorithm>
 
+#include "protocol/link/terminal_text.h"
+
 namespace holdfast::tools {
 
-std::string wrapped(std::string_view first, std::string_view text, std::size_t indent) {
+std::string wrapped(std::string_view first, std::string_view words, std::size_t indent) {
+  const std::string safe = real::terminal_text(words);
+  std::string_view text = safe;
   constexpr std::size_t kColumns = 80;
   std::string out(first);
   std::size_t column = first.size();

@@ -7,6 +7,7 @@
 namespace holdfast::tools {
 
 // `first` and then `text`, in lines of at most 80 columns that begin with `indent` blanks.
-std::string wrapped(std::string_view first, std::string_view text, std::size_t indent);
+// Control characters in `words` are escaped.
+std::string wrapped(std::string_view first, std::string_view words, std::size_t indent);
 
 }  // namespace holdfast::tools
