@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "protocol/client/readers.h"
+#include "protocol/link/terminal_text.h"
 #include "protocol/link/units.h"
 
 #include "real/client/client.h"
@@ -34,11 +35,13 @@ struct TimeArguments {
 };
 
 constexpr const char* kReadFooter =
+    "On a terminal, control characters in entries are escaped; pipes and files get the bytes.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no member answered in time,\n"
     "11 the disk of standard output is full, 141 broken pipe on standard output.";
 
 constexpr const char* kTailFooter =
     "Prints each entry once and in order, even if it has to switch to another member.\n"
+    "On a terminal, control characters in entries are escaped; pipes and files get the bytes.\n"
     "Exit codes: 0 ended by Ctrl-C or SIGTERM, 2 bad usage or configuration, 6 refused (the\n"
     "next entry was truncated), 7 no member answered in time, 11 the disk of standard output is\n"
     "full, 141 broken pipe on standard output.";
@@ -62,22 +65,31 @@ struct Printer {
   Output& output;
   bool json;
   bool with_times;
+  // Entries before the first one of this time or later are left out.
+  std::optional<std::uint64_t> since_ms;
   // Entries are chosen by their time, and none without one has come yet.
-  bool warns_of_untimed;
+  bool warns_of_untimed = since_ms.has_value();
 
   void print(const real::ReadEntry& entry) {
+    // An entry without a time was appended now at the latest.
+    if (since_ms && (entry.time_ms != 0 ? entry.time_ms : wall_ms()) < *since_ms) return;
+    since_ms.reset();
     if (entry.time_ms == 0 && std::exchange(warns_of_untimed, false)) {
       complain("entries from before `holdfast upgrade --finish` have no time, and are included",
                ExitCode::kDone);
     }
     if (json) {
-      std::puts(entry_json(entry).c_str());
+      std::puts(json_for(output, entry_json(entry)).c_str());
       return;
     }
     std::printf("%" PRIu64 "\t", entry.position.value);
     if (with_times)
       std::printf("%s\t", entry.time_ms == 0 ? "-" : time_text(entry.time_ms).c_str());
-    std::fwrite(entry.bytes->data(), 1, entry.bytes->size(), stdout);
+    if (output.is_terminal()) {
+      std::fputs(real::terminal_text(*entry.bytes).c_str(), stdout);
+    } else {
+      std::fwrite(entry.bytes->data(), 1, entry.bytes->size(), stdout);
+    }
     std::fputc('\n', stdout);
   }
 };
@@ -87,19 +99,45 @@ bool read_since(const TimeArguments& time,
                 const CLI::App& command,
                 std::optional<std::uint64_t>& since_ms) {
   if (command.count("--since") == 0) return true;
-  const auto parsed = parse_time(time.since, wall_ms());
-  if (parsed) since_ms = *parsed;
-  if (!parsed) complain("--since: " + parsed.error(), ExitCode::kUsage);
-  return parsed.has_value();
+  const std::uint64_t now_ms = wall_ms();
+  const auto parsed = parse_time(time.since, now_ms);
+  if (!parsed) {
+    complain("--since: " + parsed.error(), ExitCode::kUsage);
+    return false;
+  }
+  since_ms = *parsed;
+  if (*parsed > now_ms)
+    warn("--since: " + time_text(*parsed) + " is in the future; earlier entries are left out");
+  return true;
+}
+
+// Where the entries since then begin.  Only an older entry that is still in the log proves that
+// none of them was truncated.
+real::ClientResult<Position> find_start(Client& client,
+                                        const Address& at,
+                                        std::uint64_t since_ms,
+                                        Duration patience) {
+  const auto found = client.find(at, since_ms, patience);
+  if (!found || *found == Position{} || since_ms > wall_ms()) return found;
+  const auto status = client.status(at, patience);
+  if (!status) return tl::unexpected(status.error());
+  if (*found <= status->begin) {
+    warn("--since: entries since " + time_text(since_ms) +
+         " may be missing: the log is truncated " + "below position " +
+         std::to_string(status->begin.value) +
+         ", and has no entry from before that time; `holdfast retention show` says what it keeps");
+  }
+  return found;
 }
 
 // After --from.
 void add_times(CLI::App& command, TimeArguments& time) {
   command
-      .add_option("--since",
-                  time.since,
-                  "Begin with what was appended then: 90m (ago), 02:10 or \"2026-03-01 02:10\" "
-                  "(local time), or 2026-03-01T02:10:00Z")
+      .add_option(
+          "--since",
+          time.since,
+          "Begin with what was appended then: 90m (ago), 02:10, yesterday or \"2026-03-01 02:10\" "
+          "(local time), 2026-03-01T02:10:00Z, or @ and Unix seconds")
       ->excludes("--from");
   command.add_flag("--times", time.shown, "Print the time of each entry after its position");
 }
@@ -156,16 +194,13 @@ int run_read(const ReadArguments& arguments, const CLI::App& command, Output& ou
     if (!upto) return complain(upto.error());
   }
   if (since_ms) {
-    const auto found = client.find(*at, *since_ms, call->patience);
+    const auto found = find_start(client, *at, *since_ms, call->patience);
     if (!found) return complain(found.error());
     if (range.to && *range.to < *found) return 0;
     range.from = *found;
   }
-  return read_all(client,
-                  *at,
-                  range,
-                  *call,
-                  {output, arguments.json, arguments.time.shown, since_ms.has_value()});
+  return read_all(
+      client, *at, range, *call, {output, arguments.json, arguments.time.shown, since_ms});
 }
 
 // --- tail
@@ -223,7 +258,7 @@ class Tail {
       const auto upto = client_.catchup(*at_, call_.patience);
       if (!upto) return tl::unexpected(upto.error());
       const auto first = since_ms_
-                             ? client_.find(*at_, *since_ms_, call_.patience)
+                             ? find_start(client_, *at_, *since_ms_, call_.patience)
                              : real::ClientResult<Position>(*upto ? (*upto)->next() : Position{});
       if (!first) return tl::unexpected(first.error());
       from = *first;
@@ -265,7 +300,7 @@ int tail(const TailArguments& arguments, const CLI::App& command, Output& output
   std::optional<std::uint64_t> since_ms;
   if (!read_since(arguments.time, command, since_ms)) return static_cast<int>(ExitCode::kUsage);
   note_interrupts();
-  const Printer printer{output, arguments.json, arguments.time.shown, since_ms.has_value()};
+  const Printer printer{output, arguments.json, arguments.time.shown, since_ms};
   return Tail(*call, at, *poll, printer).run(from, since_ms);
 }
 

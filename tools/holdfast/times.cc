@@ -5,6 +5,7 @@
 #include <ctime>
 #include <optional>
 #include <string_view>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -28,11 +29,18 @@ class Cursor {
     return true;
   }
 
+  bool takes_word(std::string_view word) {
+    if (!rest_.starts_with(word)) return false;
+    rest_.remove_prefix(word.size());
+    return true;
+  }
+
   void expect(std::string_view any) { has_failed_ |= !takes(any); }
 
   // Of `least` to `most` digits, and at most `max`.
-  int number(std::size_t least, std::size_t most, int max) {
-    int value = 0;
+  template <typename Number>
+  Number number(std::size_t least, std::size_t most, Number max) {
+    Number value = 0;
     std::size_t count = 0;
     for (; count < most && is_digit(); ++count)
       value = 10 * value + take_digit();
@@ -66,6 +74,8 @@ struct Written {
   std::tm fields{};
   int milliseconds = 0;
   bool has_date = false;
+  // Of "today" and "yesterday".
+  std::optional<int> days_ago{};
   // Seconds east of UTC; none: local time.
   std::optional<int> offset{};
 };
@@ -78,19 +88,28 @@ void read_clock(Cursor& in, Written& out) {
     out.fields.tm_sec = in.number(2, 2, 60);
     if (in.takes(".,")) out.milliseconds = in.thousandths();
   }
-  if (in.takes("Zz")) {
-    out.offset = 0;
-  } else if (const bool east = in.takes("+"); east || in.takes("-")) {
-    const int hours = in.number(2, 2, 23);
-    in.takes(":");
-    out.offset = (east ? 60 : -60) * (60 * hours + in.number(2, 2, 59));
-  }
+}
+
+// Seconds east of UTC; none: no zone comes next.
+std::optional<int> read_zone(Cursor& in) {
+  const bool has_space = in.takes(" ");
+  if (in.takes("Zz") || in.takes_word("UTC") || in.takes_word("GMT")) return 0;
+  const bool is_east = in.takes("+");
+  if (!is_east && !has_space && !in.takes("-")) return std::nullopt;
+  if (!is_east && has_space) in.expect("-");
+  const int hours = in.number(2, 2, 23);
+  const int minutes = in.takes(":") || !in.is_at_end() ? in.number(2, 2, 59) : 0;
+  return (is_east ? 60 : -60) * (60 * hours + minutes);
 }
 
 std::optional<Written> read(std::string_view text) {
   Cursor in(text);
   Written out{.has_date = text.find('-') < text.find(':')};
-  if (out.has_date) {
+  if (in.takes_word("today")) {
+    out.days_ago = 0;
+  } else if (in.takes_word("yesterday")) {
+    out.days_ago = 1;
+  } else if (out.has_date) {
     const int year = in.number(4, 4, 9999);
     in.expect("-");
     const int month = in.number(2, 2, 12);
@@ -101,27 +120,59 @@ std::optional<Written> read(std::string_view text) {
     out.fields.tm_mon = month - 1;
     out.fields.tm_mday = day;
   }
-  if (!out.has_date || in.takes("Tt ")) read_clock(in, out);
+  if (!(out.has_date || out.days_ago) || in.takes("Tt ")) {
+    read_clock(in, out);
+    out.offset = read_zone(in);
+  }
   return in.has_failed() || !in.is_at_end() ? std::nullopt : std::optional(out);
 }
 
+// When summer time ends, the clock shows an hour twice; this is the first of the two.
+std::time_t local_seconds(const std::tm& fields) {
+  const auto with_summer_time = [&fields](int is_summer) {
+    std::tm copy = fields;
+    copy.tm_isdst = is_summer;
+    const std::time_t seconds = std::mktime(&copy);
+    return std::pair(seconds, copy.tm_isdst == is_summer);
+  };
+  const auto [summer, is_in_summer] = with_summer_time(1);
+  const auto [winter, is_in_winter] = with_summer_time(0);
+  return is_in_summer && is_in_winter ? std::min(summer, winter) : with_summer_time(-1).first;
+}
+
 std::int64_t ms_of(Written time) {
-  time.fields.tm_isdst = -1;
   const std::int64_t seconds =
-      time.offset ? ::timegm(&time.fields) - *time.offset : std::mktime(&time.fields);
+      time.offset ? ::timegm(&time.fields) - *time.offset : local_seconds(time.fields);
   return 1000 * seconds + time.milliseconds;
 }
 
-// With today's date or, if that is still to come, yesterday's.
+// Without a day: with today's date or, if that is still to come, yesterday's.
 Written with_date(Written time, std::int64_t now_ms) {
   const std::time_t now = now_ms / 1000 + time.offset.value_or(0);
   std::tm today{};
   time.offset ? ::gmtime_r(&now, &today) : ::localtime_r(&now, &today);
   time.fields.tm_year = today.tm_year;
   time.fields.tm_mon = today.tm_mon;
-  time.fields.tm_mday = today.tm_mday;
-  if (ms_of(time) > now_ms) --time.fields.tm_mday;
+  time.fields.tm_mday = today.tm_mday - time.days_ago.value_or(0);
+  if (!time.days_ago && ms_of(time) > now_ms) --time.fields.tm_mday;
   return time;
+}
+
+// "@1798311514.250".  Milliseconds that are given as seconds lie after the year 9999.
+std::optional<std::int64_t> read_unix_time(std::string_view text) {
+  constexpr std::int64_t kSecondsMax = 253'402'300'799;
+  Cursor in(text);
+  in.expect("@");
+  std::int64_t ms = 1000 * in.number(1, 12, kSecondsMax);
+  if (in.takes(".")) ms += in.thousandths();
+  return in.has_failed() || !in.is_at_end() ? std::nullopt : std::optional(ms);
+}
+
+std::optional<Duration> read_time_ago(std::string_view text) {
+  if (text == "now") return Duration();
+  if (text.ends_with(" ago")) text.remove_suffix(4);
+  const auto ago = real::parse_duration(text);
+  return ago ? std::optional(*ago) : std::nullopt;
 }
 
 }  // namespace
@@ -143,14 +194,17 @@ std::string time_text(std::uint64_t ms) {
 tl::expected<std::uint64_t, std::string> parse_time(const std::string& text, std::uint64_t now_ms) {
   const auto now = static_cast<std::int64_t>(now_ms);
   std::int64_t ms = 0;
-  if (const auto ago = real::parse_duration(text)) {
+  if (const auto ago = read_time_ago(text)) {
     ms = now - ago->ns() / 1'000'000;
+  } else if (const auto unix_ms = read_unix_time(text)) {
+    ms = *unix_ms;
   } else if (const auto time = read(text)) {
     ms = ms_of(time->has_date ? *time : with_date(*time, now));
   } else {
     return tl::unexpected("\"" + text +
                           "\" is not a time; write how long ago (90m, 2d), a local time (02:10, "
-                          "\"2026-03-01 02:10\"), or 2026-03-01T02:10:00Z");
+                          "yesterday, \"2026-03-01 02:10\"), 2026-03-01T02:10:00Z, or Unix "
+                          "seconds (@1798311514)");
   }
   return static_cast<std::uint64_t>(std::max<std::int64_t>(ms, 0));
 }
