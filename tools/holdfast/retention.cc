@@ -1,5 +1,7 @@
 #include "tools/holdfast/retention.h"
 
+#include <algorithm>
+#include <array>
 #include <cstdio>
 #include <memory>
 #include <optional>
@@ -8,12 +10,15 @@
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
+#include <strings.h>
+#include <unistd.h>
 
 #include "protocol/link/units.h"
 
 #include "real/client/client.h"
 
 #include "tools/holdfast/call.h"
+#include "tools/holdfast/read.h"
 #include "tools/holdfast/times.h"
 #include "tools/holdfast/wrapped.h"
 
@@ -28,20 +33,21 @@ using Purpose = RetentionRequest::Purpose;
 
 constexpr const char* kRetentionFooter =
     "These settings belong to the log, and need `holdfast upgrade --finish`.  Each command can be\n"
-    "repeated.  Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 or 8 no answer in\n"
-    "time: repeat it.";
+    "repeated.  Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no answer in time\n"
+    "(after both nothing was changed), 8 outcome unknown: repeat it.";
 
 struct RetentionArguments : CommonArguments {
   std::optional<std::string> age;
   std::optional<std::string> size;
   bool dry_run = false;
+  bool yes = false;
   std::string name;
   std::uint64_t from = 0;
 };
 
 std::string limits_text(const Retention& kept) {
   const std::string age =
-      real::write_duration(Duration::milliseconds(static_cast<std::int64_t>(kept.age_ms)));
+      real::duration_words(Duration::milliseconds(static_cast<std::int64_t>(kept.age_ms)));
   if (kept.bytes == 0) return kept.age_ms == 0 ? "every entry" : "entries for " + age;
   const std::string size = "at most " + real::size_text(kept.bytes);
   return kept.age_ms == 0 ? size + " of entries"
@@ -100,15 +106,62 @@ std::string json_of(const RetentionReport& report) {
   return out.dump(2, ' ', false, ordered_json::error_handler_t::replace) + "\n";
 }
 
-int ask(const RetentionArguments& arguments, const RetentionRequest& request) {
-  const auto call = prepare(arguments);
-  if (!call) return static_cast<int>(ExitCode::kUsage);
-  const auto report = real::Client(call->client).retention(request, call->patience);
+int ask(const RetentionArguments& arguments, const Call& call, const RetentionRequest& request) {
+  const auto report = real::Client(call.client).retention(request, call.patience);
   if (!report) return complain(report.error());
   std::fputs(
       (arguments.json ? json_of(*report) : retention_text(*report, arguments.dry_run)).c_str(),
       stdout);
   return static_cast<int>(ExitCode::kDone);
+}
+
+// The report before a change.  None: this client may make the change, but not read.
+real::ClientResult<std::optional<RetentionReport>> preview(const Call& call,
+                                                           RetentionRequest request) {
+  request.purpose = Purpose::kShow;
+  const auto report = real::Client(call.client).retention(request, call.patience);
+  if (report) return *report;
+  if (report.error().kind == real::ErrorKind::kNotAllowed) return std::nullopt;
+  return tl::unexpected(report.error());
+}
+
+// Of its bytes; or of its positions, if it begins with entries without a time, which count for no
+// bytes.
+bool removes_most(const Call& call, const RetentionReport& report) {
+  if (report.keep_from <= report.begin) return false;
+  if (report.bytes_to_go > report.bytes / 2) return true;
+  real::Client client(call.client);
+  const auto member = choose_member(client, call);
+  if (!member) return false;
+  const auto first = client.read(*member, {}, call.patience);
+  if (!first || first->entries.empty() || first->entries.front().time_ms != 0) return false;
+  const auto status = client.status(*member, call.patience);
+  if (!status || !status->learned) return false;
+  const std::uint64_t going = report.keep_from.value - report.begin.value;
+  return report.keep_from.value + going > status->learned->next().value;
+}
+
+// A script that redirects any of the three, or runs in the background, has nobody who answers.
+bool has_person_at_terminal() {
+  const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
+  return ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1 &&
+         ::isatty(STDERR_FILENO) == 1 && (foreground < 0 || foreground == ::getpgrp());
+}
+
+// Asks a person, and warns a script.
+bool may_remove_most(const RetentionArguments& arguments, const RetentionReport& report) {
+  const std::string loss = fmt::format("keeping {} removes most of the log, the positions {} to {}",
+                                       limits_text(report.retention),
+                                       report.begin.value,
+                                       report.keep_from.value - 1);
+  if (arguments.json || !has_person_at_terminal()) {
+    warn(loss + "; --yes omits this warning");
+    return true;
+  }
+  fmt::print(stderr, "holdfast: {}.\nThis cannot be undone. Go on? [y/N] ", loss);
+  std::array<char, 16> typed{};
+  if (std::fgets(typed.data(), typed.size(), stdin) == nullptr) return false;
+  return ::strcasecmp(typed.data(), "y\n") == 0 || ::strcasecmp(typed.data(), "yes\n") == 0;
 }
 
 // In the request 0 is no limit, but "0s" reads like "keep nothing".
@@ -118,6 +171,10 @@ bool read_limit(const char* flag,
                 const Parse& parse,
                 std::optional<std::uint64_t>& limit) {
   if (text == "none") limit = 0;
+  if (text == "") {
+    warn(fmt::format("{} is empty, so that limit stays as it is", flag));
+    return true;
+  }
   if (!text || limit) return true;
   const tl::expected<std::uint64_t, std::string> number = parse(*text);
   if (number && *number > 0) {
@@ -131,8 +188,8 @@ bool read_limit(const char* flag,
   return false;
 }
 
-int set(const RetentionArguments& arguments) {
-  if (!arguments.age && !arguments.size)
+int set(const RetentionArguments& arguments, const Call& call) {
+  if (arguments.age.value_or("").empty() && arguments.size.value_or("").empty())
     return complain("give --age, --size or both", ExitCode::kUsage);
   const auto parse_ms = [](const std::string& text) {
     return real::parse_duration(text).map(
@@ -143,14 +200,36 @@ int set(const RetentionArguments& arguments) {
       !read_limit("--size", arguments.size, real::parse_size, request.bytes)) {
     return static_cast<int>(ExitCode::kUsage);
   }
-  return ask(arguments, request);
+  if (!arguments.dry_run && !arguments.yes) {
+    const auto report = preview(call, request);
+    if (!report) return complain(report.error());
+    if (*report && removes_most(call, **report) && !may_remove_most(arguments, **report))
+      return complain("not confirmed, so nothing was changed", ExitCode::kUsage);
+  }
+  return ask(arguments, call, request);
 }
 
-int hold(const RetentionArguments& arguments) {
+int hold(const RetentionArguments& arguments, const Call& call) {
   if (Position{arguments.from} > Position::max())
     return complain("--from: not a valid position", ExitCode::kUsage);
   return ask(arguments,
+             call,
              {.purpose = Purpose::kHold, .hold = {arguments.name, Position{arguments.from}}});
+}
+
+// A missing hold is no error: a release is repeated when its outcome is unknown.
+int release(const RetentionArguments& arguments, const Call& call) {
+  const auto before = preview(call, {});
+  if (!before) return complain(before.error());
+  const int code =
+      ask(arguments, call, {.purpose = Purpose::kRelease, .hold = {arguments.name, {}}});
+  if (code == 0 && *before &&
+      std::ranges::count((*before)->retention.holds, arguments.name, &Retention::Hold::name) == 0) {
+    warn("there is no hold named '" + arguments.name +
+         "': it was released before, or the name is mistyped; `holdfast retention show` lists the "
+         "holds");
+  }
+  return code;
 }
 
 }  // namespace
@@ -164,27 +243,33 @@ void add_retention_commands(CLI::App& app, const std::function<void(int)>& done)
     CLI::App* const command = add_command(*group, name, what, *arguments);
     command->add_flag("--json", arguments->json, "Print one JSON object (docs/retention.md)");
     command->footer(kRetentionFooter);
-    command->callback([=] { done(run(*arguments)); });
+    command->callback([=] {
+      const auto call = prepare(*arguments);
+      done(call ? run(*arguments, *call) : static_cast<int>(ExitCode::kUsage));
+    });
     return command;
   };
-  add("show", "The limits and holds, and what is to go", [](const RetentionArguments& given) {
-    return ask(given, {});
-  });
+  add("show",
+      "The limits and holds, and what is to go",
+      [](const RetentionArguments& given, const Call& call) { return ask(given, call, {}); });
   CLI::App* const setting =
       add("set", "Set the limits; what exceeds them goes within seconds", set);
-  setting->add_option("--age", arguments->age, "How long entries are kept, like 7d; or none");
-  setting->add_option(
-      "--size", arguments->size, "How many bytes of entries are kept, like 50GiB; or none");
+  // Bound to an optional, CLI11 would take an empty value for a missing one.
+  setting->add_option_function<std::string>(
+      "--age",
+      [=](const std::string& age) { arguments->age = age; },
+      "How long entries are kept, like 7d or 2w (m is minutes); or none");
+  setting->add_option_function<std::string>(
+      "--size",
+      [=](const std::string& size) { arguments->size = size; },
+      "How many bytes of entries are kept, like 50GiB; or none");
+  setting->add_flag("--yes", arguments->yes, "Do not ask or warn when most of the log would go");
   setting->add_flag("--dry-run", arguments->dry_run, "Only say what would go");
   CLI::App* const holding =
       add("hold", "Keep what a reader still needs, whatever the limits are", hold);
   holding->add_option("NAME", arguments->name, "The reader")->required();
   holding->add_option("--from", arguments->from, "The first position that it needs")->required();
-  add("release",
-      "End a reader's hold",
-      [](const RetentionArguments& given) {
-        return ask(given, {.purpose = Purpose::kRelease, .hold = {given.name, {}}});
-      })
+  add("release", "End a reader's hold", release)
       ->add_option("NAME", arguments->name, "The reader")
       ->required();
 }
