@@ -235,9 +235,10 @@ def _dead_files(tree):
             folder = p.rsplit("/", 1)[0] if "/" in p else ""
             lists[folder] = lists.get(folder, "") + tree.read(p)
     included = {name[1:-1] for source in tree.sources for _, name in source.includes if name[0] == '"'}
-    # An example is copied out of the tree, so it includes its own headers by their names alone.
+    # Examples and the programs of releases are built outside the tree, so they include their own headers by name.
     included |= {f"{source.path.rpartition('/')[0]}/{name[1:-1]}" for source in tree.sources
-                 if source.path.startswith("tools/examples/") for _, name in source.includes}
+                 if source.path.startswith(("tools/examples/", "tools/promises/"))
+                 for _, name in source.includes}
     for_tests = test_headers(tree)
 
     def is_listed(path):

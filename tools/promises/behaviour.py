@@ -1,5 +1,6 @@
 """Exit codes of command lines that people and scripts type, right or wrong."""
 
+import contextlib
 import pathlib
 import shlex
 import shutil
@@ -81,24 +82,34 @@ _SIMULATED = [
 ]
 
 
-class _Table:
-    def __init__(self, cluster: Cluster) -> None:
-        self.cluster = cluster
-        self.codes: Offer = {}
+class Table:
+    """Runs command lines in a folder, and notes their exit codes."""
 
-    def run(self, line: str, when: str, more: str = "") -> None:
-        """A process that goes on is ended, and has no exit code."""
-        command, _, out = line.partition(" > ")
-        program, *arguments = shlex.split(f"{command} {more}")
-        with open(out or "/dev/null", "wb") as file, subprocess.Popen(
-                [str(self.cluster.programs / program), *arguments], cwd=self.cluster.folder,
-                stdin=subprocess.DEVNULL, stdout=file, stderr=subprocess.DEVNULL) as process:
-            try:
-                code = f"exit {process.wait(2 * PATIENCE)}"
-            except subprocess.TimeoutExpired:
-                process.kill()
-                code = "does not end"
+    def __init__(self, programs: pathlib.Path, folder: pathlib.Path) -> None:
+        self.programs, self.folder = programs, folder
+        self.codes: Offer = {}
+        # Words of command lines that stand for what differs from run to run.
+        self.words: dict[str, str] = {}
+
+    def run(self, line: str, when: str, more: str = "") -> str:
+        """What it prints.  A process that goes on is ended, and has no exit code."""
+        code, printed = self.result_of(line, more)
         self.add(f"{line}, {when}", code)
+        return printed
+
+    def result_of(self, line: str, more: str = "") -> tuple[str, str]:
+        """How it ends, and what it prints; nothing is noted."""
+        command, _, out = line.partition(" > ")
+        program, *arguments = (self.words.get(word, word)
+                               for word in shlex.split(f"{command} {more}"))
+        with open(out, "wb") if out else contextlib.nullcontext(subprocess.PIPE) as file:
+            try:
+                done = subprocess.run([str(self.programs / program), *arguments], cwd=self.folder,
+                                      stdin=subprocess.DEVNULL, stdout=file, check=False,
+                                      stderr=subprocess.DEVNULL, timeout=2 * PATIENCE)
+            except subprocess.TimeoutExpired:
+                return "does not end", ""
+        return f"exit {done.returncode}", (done.stdout or b"").decode(errors="replace")
 
     def add(self, thing: str, code: str) -> None:
         """What is typed twice may end otherwise the second time."""
@@ -125,8 +136,7 @@ def _damage(cluster: Cluster) -> None:
         file.write_bytes(b"x" * 100)
 
 
-def _of_a_cluster(table: _Table) -> None:
-    cluster = table.cluster
+def _of_a_cluster(table: Table, cluster: Cluster) -> None:
     for line in _RUNNING:
         table.run(line, "three members run", _CLIENT)
     for line in _BESIDE:
@@ -145,7 +155,7 @@ def ask(programs: pathlib.Path) -> Offer:
         cluster = Cluster(programs, pathlib.Path(folder, "cluster"))
         cluster.configure(free_ports(3 * MEMBERS))
         _write_files(cluster)
-        table = _Table(cluster)
+        table = Table(programs, cluster.folder)
         for line in _EVERY:
             table.run(line, "anywhere")
         for line in _ALONE:
@@ -157,7 +167,7 @@ def ask(programs: pathlib.Path) -> Offer:
         cluster.start_all()
         try:
             wait_until(lambda: votes(cluster), "all members vote", cluster)
-            _of_a_cluster(table)
+            _of_a_cluster(table, cluster)
         finally:
             cluster.stop_all()
         for line in _SIMULATED:

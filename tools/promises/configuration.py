@@ -19,8 +19,9 @@ Defaults are in cpp/configuration.txt, because only a program that links the lib
 _NUMBERS = ("1", "2", "3", "64", "255", "256", "4096", "65536", str(1 << 20), str((1 << 63) - 1))
 _TIMES = ('"1us"', '"20ms"', '"250ms"', '"2s"', '"5m"', '"1h"')
 _SIZES = ('"0B"', '"512B"', '"64KiB"', '"4MiB"', '"64MiB"', '"1GiB"')
-_WORDS = ('"manual"', '"auto"', '"text"', '"json"', '"info"', '"warning"', '"error"')
-_LISTS = ("[]", "[2]", "[3, 1, 2]")
+_WORDS = ('"manual"', '"auto"', '"text"', '"json"', '"info"', '"warning"', '"error"',
+          '"allow"', '"prefer"', '"require"')
+_LISTS = ("[]", "[2]", "[3, 1, 2]", '["*"]', '["ops", "billing"]')
 _ADDRESSES = ('"127.0.0.1:1"', '"[::1]:65535"', '"host.example:7001"')
 _POOLS = (_NUMBERS, _TIMES, _SIZES, _WORDS, _LISTS, _ADDRESSES)
 
@@ -41,7 +42,7 @@ def _plain(folder: pathlib.Path) -> Tables:
             "member": {"id": "1", "data_directory": '"data"'},
             "tls": {"certificate": f'"{certificate}"', "key": f'"{key}"',
                     "authority": f'"{authority.certificate}"'},
-            "log": {}, "store": {}, "tunables": {},
+            "log": {}, "store": {}, "tunables": {}, "listen": {}, "roles": {},
             "[members]": {"id": "1", "address": '"127.0.0.1:7001"',
                           "client_address": '"127.0.0.1:7101"'}}
 
@@ -61,11 +62,19 @@ class _Checker:
 
     def __init__(self, programs: pathlib.Path, folder: pathlib.Path) -> None:
         self.program, self.folder, self.plain = programs / "holdfastd", folder, _plain(folder)
+        self.clients = f'"{Authority(folder / "certificates", "clients").certificate}"'
 
     def run(self, table: str, key: str, value: str) -> subprocess.CompletedProcess[str]:
         if value == _PEM:
-            value = self.plain["tls"].get(key, self.plain["tls"]["authority"])
-        changed = self.plain | {table: self.plain[table] | {key: value}}
+            value = self.plain["tls"].get(key, self.clients)
+        changed = {name: keys for name, keys in self.plain.items() if keys}
+        if table == "roles":
+            changed["tls"] = changed["tls"] | {"client_authority": self.clients}
+        if table == "member" and key.endswith("address"):
+            # Only a machine without an id names its own addresses.
+            changed["member"] = {"data_directory": '"data"', "address": '"127.0.0.1:7004"',
+                                 "client_address": '"127.0.0.1:7104"'}
+        changed[table] = changed.get(table, {}) | {key: value}
         with tempfile.NamedTemporaryFile("w", dir=self.folder, suffix=".toml") as file:
             file.write(_text(changed))
             file.flush()
@@ -83,8 +92,8 @@ class _Checker:
 
     def values(self, table: str, key: str) -> list[str]:
         """The ends of a range, and every word; of keys that take any text, that."""
-        if table == "tls":
-            return [_PEM] if self.takes(table, key, _PEM) else []
+        if table == "tls" and self.takes(table, key, _PEM):
+            return [_PEM]
         if self.takes(table, key, _TEXT):
             return [_TEXT]
         found = []

@@ -2,6 +2,7 @@
 
 import pathlib
 import re
+import sys
 
 # What is offered, and how it is: {"holdfast read --json": "takes no value"}.
 Offer = dict[str, str]
@@ -63,3 +64,23 @@ def releases() -> list[pathlib.Path]:
     folders = pathlib.Path(__file__).resolve().parent.iterdir()
     return sorted((folder for folder in folders if VERSION.fullmatch(folder.name)),
                   key=lambda folder: _by_numbers(folder.name))
+
+
+def require_kept(now: dict[str, Offer], folders: list[pathlib.Path]) -> None:
+    """Compares lists that were made anew with those of the releases; exits if one is broken."""
+    found, counts = [], {}
+    for release in folders:
+        then = {name: read(file) for name in now if (file := release / f"{name}.txt").exists()}
+        for name, offer in then.items():
+            found += [f"{name}: {problem}" for problem in broken(release.name, offer, now[name])]
+        if then:
+            counts[release.name] = sum(map(len, then.values()))
+    for problem in found:
+        print(f"FAILED: {problem}")
+    if found:
+        sys.exit(f"{len(found)} of {sum(counts.values())} promises are broken: put back what was "
+                 "there, beside what is new (docs/testing.md)")
+    if not counts:
+        sys.exit("FAILED: no release has a list of this; make one with gather.py")
+    for version, count in counts.items():
+        print(f"{count} promises of {version} are kept")

@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """What counts as a broken promise."""
 
+import contextlib
+import io
 import pathlib
 import tempfile
 import unittest
 
-from lists import Offer, broken, read, write
+from lists import Offer, broken, read, require_kept, write
 
 THEN: Offer = {
     "log read": "", "log read --json": "takes no value", "log status .end": "integer | null",
@@ -54,6 +56,20 @@ class Lists(unittest.TestCase):
             write(file, "0.1", "A note.", THEN)
             self.assertEqual(read(file), THEN)
             self.assertEqual(list(read(file))[-2:], ["wire.Ask, field 2", "wire.Ask, field 10"])
+
+    def test_every_release_counts(self) -> None:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        printed = self.enterContext(contextlib.redirect_stdout(io.StringIO()))
+        offers = {"0.1": {"log read": ""}, "0.2": {"log write": ""}}
+        for version, offer in offers.items():
+            (folder / version).mkdir()
+            write(folder / version / "commands.txt", version, "A note.", offer)
+        releases = sorted(folder.iterdir())
+        require_kept({"commands": offers["0.1"] | offers["0.2"]}, releases)
+        for left, message in (("0.1", "0.2 offered log write"), ("0.2", "0.1 offered log read")):
+            with self.assertRaises(SystemExit):
+                require_kept({"commands": offers[left]}, releases)
+            self.assertIn(message, printed.getvalue())
 
 
 if __name__ == "__main__":

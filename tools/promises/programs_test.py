@@ -4,71 +4,69 @@ programs_test.py BUILD-DIRECTORY COMPILER"""
 
 import pathlib
 import re
-import subprocess
 import sys
 import tempfile
 
 import beside  # noqa: F401  finds cluster
+import libraries
 import lists
+from libraries import run
 
 from cluster import MEMBERS, Cluster, free_ports
 from cluster_testing import check, votes, wait_until
 
-
-def run(*command: object) -> str:
-    done = subprocess.run([str(part) for part in command], capture_output=True, text=True,
-                          stdin=subprocess.DEVNULL, timeout=500, check=False)
-    check(done.returncode == 0, f"{command[0]} works", result=done)
-    return done.stdout
+FIRST = "0.1.0"
 
 
-def use_client(cluster: Cluster, client: pathlib.Path) -> None:
+def use_client(cluster: Cluster, client: pathlib.Path, version: str) -> None:
     cluster.initialise()
     cluster.start_all()
     try:
         wait_until(lambda: votes(cluster), "all members vote", cluster)
         text = cluster.client_config.read_text()
         addresses = re.findall(r'^client_address = "(.*)"$', text, re.M)
-        said = run(client, cluster.id(), *addresses)
-        check(said == "as in 0.1.0\n", "the client says so", cluster)
+        # The first release had no Client::open().
+        arguments = [cluster.id(), *addresses] if version == FIRST else [cluster.client_config]
+        check(run(client, *arguments) == f"as in {version}\n", "the client says so", cluster)
     finally:
         cluster.stop_all()
 
 
-def use_member(cluster: Cluster, member: pathlib.Path) -> pathlib.Path:
+def use_member(cluster: Cluster, member: pathlib.Path, version: str) -> pathlib.Path:
     """A program that is the only member of a log.  Its configuration."""
     text = cluster.config(1).read_text()
     config = cluster.folder / "alone.toml"
     config.write_text("[[members]]".join(text.split("[[members]]")[:2]).replace("data1", "alone"))
     done = cluster.call("init", config=config)
     check(done.returncode == 0, "a log of one member", result=done)
-    check(run(member, config) == "as in 0.1.0\n", "the member says so")
+    check(run(member, config) == f"as in {version}\n", "the member says so")
     return config
 
 
-def check_release(release: pathlib.Path, build: pathlib.Path, settings: list[str]) -> None:
+def check_release(release: pathlib.Path, build: pathlib.Path, installed: pathlib.Path,
+                  compiler: str) -> None:
     with tempfile.TemporaryDirectory(prefix="holdfast-promises-") as name:
-        programs = pathlib.Path(name, "programs")
-        run("cmake", "-S", release / "cpp", "-B", programs, "-G", "Ninja", *settings)
-        run("ninja", "-C", programs)
+        programs = libraries.build(release, installed, pathlib.Path(name, "programs"), compiler)
         cluster = Cluster(build / "bin", pathlib.Path(name, "cluster"))
         cluster.configure(free_ports(3 * MEMBERS))
-        use_client(cluster, programs / "client")
-        config = use_member(cluster, programs / "member")
+        use_client(cluster, programs / "client", release.name)
+        config = use_member(cluster, programs / "member", release.name)
         defaults = run(programs / "member", "--options", config)
         then = (release / "cpp" / "configuration.txt").read_text()
         check(defaults == then, f"the defaults are as they were:\n{defaults}instead of\n{then}")
+        if release.name != FIRST:
+            libraries.replay(programs, release / "cpp" / "written")
+            lists.require_kept(libraries.ask(programs, installed), [release])
     print(f"the programs of {release.name} compile and work")
 
 
 def main() -> None:
     build, compiler = pathlib.Path(sys.argv[1]).resolve(), sys.argv[2]
-    with tempfile.TemporaryDirectory(prefix="holdfast-promises-") as installed:
-        run("cmake", "--install", build, "--component", "dev", "--prefix", installed)
+    with tempfile.TemporaryDirectory(prefix="holdfast-promises-") as name:
+        installed = libraries.install(build, pathlib.Path(name))
         for release in lists.releases():
             if (release / "cpp").exists():
-                check_release(release, build, [f"-DCMAKE_CXX_COMPILER={compiler}",
-                                               f"-DCMAKE_PREFIX_PATH={installed}"])
+                check_release(release, build, installed, compiler)
 
 
 if __name__ == "__main__":

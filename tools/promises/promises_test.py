@@ -8,13 +8,9 @@ import pathlib
 import sys
 
 import lists
+from beside import ROOT
 from lists import Offer
-from topics import TOPICS
-
-
-def promised(now: dict[str, Offer], release: pathlib.Path) -> dict[str, Offer]:
-    """Of one release, the lists that were made anew."""
-    return {name: lists.read(file) for name in now if (file := release / f"{name}.txt").exists()}
+from topics import TOPICS, Build
 
 
 def main() -> None:
@@ -26,21 +22,7 @@ def main() -> None:
     for release in releases:
         for file in release.glob("*.txt"):
             then[file.stem] = then.get(file.stem, {}) | lists.read(file)
-    now = TOPICS[topic](programs, then)
-    found, count = [], 0
-    for release in releases:
-        for name, offer in promised(now, release).items():
-            count += len(offer)
-            problems = lists.broken(release.name, offer, now[name])
-            found += [f"{name}: {problem}" for problem in problems]
-    for problem in found:
-        print(f"FAILED: {problem}")
-    if found:
-        sys.exit(f"{len(found)} of {count} promises are broken: put back what was there, beside "
-                 "what is new (docs/testing.md)")
-    if count == 0:
-        sys.exit("FAILED: no release has a list of this; make one with gather.py")
-    print(f"{count} promises are kept")
+    lists.require_kept(TOPICS[topic](Build(programs, ROOT), then), releases)
 
 
 if __name__ == "__main__":

@@ -36,7 +36,9 @@ def play(program: pathlib.Path, release: pathlib.Path, folder: pathlib.Path) -> 
     understand(program, (PASSED,), "flight", folder / "trace")
     # Nobody noted what clients asked for.
     understand(program, (SAFETY,), "judge", folder / "trace")
-    return len(files) + 3
+    if (folder / "shards").exists():
+        understand(program, (SAFETY,), "merge", folder / "shards")
+    return len(files) + len(list(folder.iterdir()))
 
 
 def main() -> None:

@@ -49,8 +49,12 @@ def _tailed(cluster: Cluster) -> str:
 
 
 def _get(cluster: Cluster, member: int, path: str) -> tuple[str, str]:
+    return get(cluster.http_ports()[member - 1], path)
+
+
+def get(port: int, path: str) -> tuple[str, str]:
     """Status and type, and what is there."""
-    url = f"http://127.0.0.1:{cluster.http_ports()[member - 1]}{path}"
+    url = f"http://127.0.0.1:{port}{path}"
     try:
         with urllib.request.urlopen(url, timeout=PATIENCE) as answer:
             return f"{answer.status} {answer.headers['Content-Type']}", answer.read().decode()

@@ -18,15 +18,15 @@ REPORTS_NOTE = """Fields of reports, and the types of their values.
 # A rule of Mesos that is known to be wrong: fails with its first seeds, on every core.
 _FAILING = ("mesos_g1", "--seed", 1, "--no-double-runs")
 # Fields of reports that hold numbers by the names of other things.
-_COUNTS = ("undecided_reasons", "faults", "points")
+COUNTS = ("undecided_reasons", "faults", "points")
 _FAILED = 12
 
 
-class _Program:
-    """Runs holdfast-sim in a folder of its own."""
+class Program:
+    """Runs holdfast-sim, or a program with its commands, in a folder of its own."""
 
-    def __init__(self, programs: pathlib.Path, folder: pathlib.Path) -> None:
-        self.program, self.folder = programs / "holdfast-sim", folder
+    def __init__(self, program: pathlib.Path, folder: pathlib.Path) -> None:
+        self.program, self.folder = program, folder
 
     def run(self, *arguments: object) -> subprocess.CompletedProcess[str]:
         return subprocess.run([str(self.program), *map(str, arguments)], cwd=self.folder,
@@ -47,14 +47,14 @@ class _Program:
         return (self.folder / name).read_text(encoding="utf-8")
 
 
-def _one_of(program: _Program, *arguments: object) -> list[str]:
+def _one_of(program: Program, *arguments: object) -> list[str]:
     """What may stand where `arguments` have a name that there is not: the message lists it."""
     done = program.run(*arguments)
     listed = re.search(r"use (?:one of )?([\w-]+(?:, [\w-]+)*)", done.stderr)
     return listed[1].split(", ") if listed else []
 
 
-def _names(program: _Program) -> Offer:
+def _names(program: Program) -> Offer:
     listed = json.loads(program.say("list", "--json"))
     offer: Offer = {}
     for kind, one in (("scenarios", "scenario"), ("properties", "property"), ("faults", "fault"),
@@ -69,7 +69,7 @@ def _names(program: _Program) -> Offer:
     return offer
 
 
-def _shape_of_xml(output: str, text: str, offer: Offer) -> None:
+def shape_of_xml(output: str, text: str, offer: Offer) -> None:
     def walk(node: ElementTree.Element, name: str) -> None:
         offer[name] = "element"
         offer.update({f"{name} {attribute}=": "attribute" for attribute in node.attrib})
@@ -79,15 +79,15 @@ def _shape_of_xml(output: str, text: str, offer: Offer) -> None:
     walk(root, f"{output} {root.tag}")
 
 
-def _of_runs(program: _Program, offer: Offer) -> None:
+def _of_runs(program: Program, offer: Offer) -> None:
     """A run with a failure that is made small, a past one, and one in quarantine."""
     program.say("run", *_FAILING, "--no-shrink", "--out", "capsules", code=_FAILED)
     program.write("known.txt", "capsule mesos_g1-1.plan issue=#7 known\n")
     said = program.say("run", *_FAILING, "--seeds", 2, "--first", "capsules",
                        "--quarantine", "known.txt", "--shrink", "--shrink-budget", "60s",
                        "--annotate", "--json", "run.json", "--junit", "run.xml", code=_FAILED)
-    shape_of("holdfast-sim run --json", program.text("run.json"), offer, _COUNTS)
-    _shape_of_xml("holdfast-sim run --junit", program.text("run.xml"), offer)
+    shape_of("holdfast-sim run --json", program.text("run.json"), offer, COUNTS)
+    shape_of_xml("holdfast-sim run --junit", program.text("run.xml"), offer)
     for level, words in re.findall(r"^::(\w+) (.*?)::", said, re.M):
         for word in re.findall(r"(?:^|,)(\w+)=", words):
             offer[f"holdfast-sim run --annotate {level} {word}="] = ""
@@ -95,21 +95,21 @@ def _of_runs(program: _Program, offer: Offer) -> None:
     shape_of("holdfast-sim replay --perfetto", program.text("trace.json"), offer, ("args",))
 
 
-def _of_sweeps(program: _Program, offer: Offer) -> None:
+def _of_sweeps(program: Program, offer: Offer) -> None:
     program.say("sweep", "--shard", "0/1", "--scenario", *_FAILING, "--seeds", 2, "--out", "shards",
                 "--shrink", "60s")
     program.say("merge", "shards", "--json", "merge.json", "--junit", "merge.xml", code=_FAILED)
-    shape_of("holdfast-sim merge --json", program.text("merge.json"), offer, _COUNTS)
-    _shape_of_xml("holdfast-sim merge --junit", program.text("merge.xml"), offer)
+    shape_of("holdfast-sim merge --json", program.text("merge.json"), offer, COUNTS)
+    shape_of_xml("holdfast-sim merge --junit", program.text("merge.xml"), offer)
 
 
-def _of_the_checker(program: _Program, offer: Offer) -> None:
+def _of_the_checker(program: Program, offer: Offer) -> None:
     small = ("explore", "running", "--budget", "append=1")
     stored = ("explore", "empty", "--budget", "elect=0", "--storage")
     for arguments, code in (((*small, "--liveness"), 0), ((*small, "--walks", 5), 0), (stored, 0),
                             (("explore", "mesos_g3"), _FAILED)):
         program.say(*arguments, "--json", "certificate.json", code=code)
-        shape_of("holdfast-sim explore --json", program.text("certificate.json"), offer, _COUNTS)
+        shape_of("holdfast-sim explore --json", program.text("certificate.json"), offer, COUNTS)
     program.say("calibrate", "register", "readers-13", "--json", "models.json")
     shape_of("holdfast-sim calibrate --json", program.text("models.json"), offer)
 
@@ -118,7 +118,7 @@ def ask(programs: pathlib.Path) -> dict[str, Offer]:
     """By the name of the list."""
     reports: Offer = {}
     with tempfile.TemporaryDirectory(prefix="holdfast-promises-") as folder:
-        program = _Program(programs, pathlib.Path(folder))
+        program = Program(programs / "holdfast-sim", pathlib.Path(folder))
         shape_of("holdfast-sim list --json", program.say("list", "--json"), reports)
         _of_runs(program, reports)
         _of_sweeps(program, reports)

@@ -94,7 +94,9 @@ def log_events(root: pathlib.Path) -> Offer:
         for kind, words in re.findall(r"\{EventKind::(k\w+),\s*\{\{(.*?)\}\}\}", code, re.S):
             fields[kind] = re.findall(r'"(\w+)"', words)
         for kind, name in re.findall(r'case (\w+)::k\w+:\s*return "([^"]*)"', code):
-            if kind in _SPOKEN:
+            if kind == "Level" and "Outlook::Level" in code:
+                offer[f"level of a cluster {name}"] = ""
+            elif kind in _SPOKEN:
                 offer[f"{_SPOKEN[kind]} {name}"] = ""
     for kind, words in fields.items():
         offer[f"event={names[kind]}"] = "info"

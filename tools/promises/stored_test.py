@@ -3,7 +3,8 @@
 
 Each release has a folder beside this file; docs/testing.md says what is in it.  OLD-BIN has the
 programs of an earlier release: these then open what the programs of this build wrote, and run in
-one cluster with them, which is the way back of an upgrade, and its middle.
+one cluster with them, which is the way back of an upgrade, and its middle.  They are not given what
+a later release than theirs stored.
 """
 
 import json
@@ -13,12 +14,24 @@ import subprocess
 import sys
 import tarfile
 import tempfile
+import time
+from collections.abc import Sequence
+from typing import Any
 
 import beside  # noqa: F401  finds cluster
 import lists
+from replayed_test import LIVENESS, PASSED, SAFETY, understand
 
+import ports
 from cluster import MEMBERS, Cluster, free_ports
 from cluster_testing import ALL, DONE, PATIENCE, check, votes, wait_until
+
+FIRST = "0.1.0"
+# Of the cluster that 0.2.0 stored: member 4 has replaced member 3, and machine 5 is a listener.
+VOTERS, LISTENER = (1, 2, 4), 5
+
+# Position, time, and the bytes as text or in hex.
+Entries = list[tuple[object, ...]]
 
 
 def holdfast(programs: pathlib.Path, *arguments: object) -> "subprocess.CompletedProcess[str]":
@@ -34,6 +47,23 @@ def call(cluster: Cluster, command: str, *arguments: object) -> str:
     return str(done.stdout)
 
 
+def rows_of(text: str) -> Entries:
+    """Of `read --json`, without the fields that later releases may add."""
+    rows = map(json.loads, text.splitlines())
+    return [tuple(row.get(key) for key in ("position", "time", "text", "hex")) for row in rows]
+
+
+def read(cluster: Cluster, *place: object) -> Entries:
+    return rows_of(call(cluster, "read", "--json", *place))
+
+
+def stored_entries(version: str, folder: pathlib.Path) -> Entries:
+    if version != FIRST:
+        return rows_of((folder / "read.json").read_text())
+    rows = (line.partition("\t") for line in (folder / "read.txt").read_text().splitlines())
+    return [(int(position), None, text, None) for position, _, text in rows]
+
+
 def move_to_free_ports(folder: pathlib.Path) -> None:
     """Tests run side by side; a directory knows its members by their ids, not by addresses."""
     moved: dict[str, int] = {}
@@ -46,47 +76,83 @@ def move_to_free_ports(folder: pathlib.Path) -> None:
         file.write_text(re.sub(r'(?<=127\.0\.0\.1:)\d+', lambda port: str(moved[port[0]]), text))
 
 
-def live(cluster: Cluster, programs: dict[int, pathlib.Path], entries: str, entry: str) -> str:
+def live(cluster: Cluster, programs: dict[int, pathlib.Path], entries: Entries,
+         entry: str) -> Entries:
     """A life of all members, each by its programs: they have these entries, and take another.
 
     What there is then."""
-    for member in ALL:
+    for member in programs:
         cluster.programs = programs[member]
         cluster.start(member)
     try:
-        wait_until(lambda: votes(cluster), "all members vote", cluster)
-        for member in ALL:
-            check(call(cluster, "read", "--member", member) == entries,
+        wait_until(lambda: votes(cluster, programs), "all members vote", cluster)
+        for member in programs:
+            check(read(cluster, "--member", member) == entries,
                   f"member {member} has what was stored", cluster)
-        position = call(cluster, "append", entry).strip()
-        entries += f"{position}\t{entry}\n"
-        check(call(cluster, "read") == entries, "and what is appended to it", cluster)
+        position = int(call(cluster, "append", entry))
+        *before, last = read(cluster)
+        check(before == entries and (last[0], last[2]) == (position, entry),
+              "and what is appended to it", cluster)
     finally:
         codes = cluster.stop_all()
     check(set(codes.values()) == {DONE}, f"members end well: {codes}", cluster)
-    return entries
+    return [*entries, last]
 
 
-def open_directories(folder: pathlib.Path, new: pathlib.Path, old: pathlib.Path | None) -> None:
-    for kind in ("clean", "crashed"):
-        move_to_free_ports(folder / kind)
-        cluster = Cluster(new, folder / kind)
-        for member in ALL:
-            holdfast(new, "check", cluster.data(member) / "log")
-        entries = (folder / "read.txt").read_text()
-        entries = live(cluster, dict.fromkeys(ALL, new), entries, "by the new release")
-        if old is None:
-            continue
-        for member in ALL:
-            holdfast(old, "check", cluster.data(member) / "log")
-        entries = live(cluster, dict.fromkeys(ALL, old), entries, "by the old release again")
-        entries = live(cluster, {1: new, 2: old, 3: old}, entries, "in the middle of an upgrade")
-        entries = live(cluster, {1: old, 2: new, 3: new}, entries, "further on")
-        live(cluster, dict.fromkeys(ALL, new), entries, "at its end")
+def take_stored_ports(folder: pathlib.Path) -> None:
+    """A stored list of members has their addresses, so these cannot move."""
+    wanted = {int(port) for file in folder.glob("*.toml")
+              for port in re.findall(r'127\.0\.0\.1:(\d+)"', file.read_text())}
+    end = time.monotonic() + 7 * PATIENCE
+    for port in sorted(wanted):
+        while not ports.take(port):
+            check(time.monotonic() < end, f"port {port} is free; ss -ltnp shows who uses it")
+            time.sleep(0.2)
+
+
+def check_what_came_with_lists(cluster: Cluster, folder: pathlib.Path, stored: Entries) -> None:
+    """The listener, keys, the retention and the members are as stored."""
+    def shown(*command: str) -> dict[str, Any]:
+        done = holdfast(cluster.programs, *command, "--json", "--config", cluster.client_config,
+                        "--deadline", f"{PATIENCE}s")
+        return dict(json.loads(done.stdout))
+
+    listener = re.findall(r'client_address = "(.*)"', cluster.config(LISTENER).read_text())[0]
+    for machine in (*VOTERS, LISTENER):
+        cluster.start(machine)
+    try:
+        wait_until(lambda: votes(cluster, VOTERS), "all members vote", cluster)
+        wait_until(lambda: cluster.call("catchup", "--at", listener).returncode == DONE,
+                   "the listener answers", cluster)
+        check(read(cluster, "--at", listener) == stored, "and has what was stored", cluster)
+        keyed = call(cluster, "append", "--key", "9:1", "keyed")
+        check(keyed == (folder / "keyed.txt").read_text(), "a stored key is known", cluster)
+        kept = shown("retention", "show")
+        check((kept["age_ms"], kept["size_bytes"]) == (36_500 * 86_400_000, 50 << 30) and
+              [(hold["name"], hold["from"]) for hold in kept["holds"]] == [("billing", 2000)],
+              f"the limits and the hold are kept: {kept}", cluster)
+        listed = tuple(row["member"] for row in shown("member", "list")["members"])
+        check(listed == VOTERS, f"the members are kept: {listed}", cluster)
+    finally:
+        cluster.stop_all()
+
+
+def open_directories(cluster: Cluster, members: Sequence[int], entries: Entries,
+                     old: pathlib.Path | None) -> None:
+    new = cluster.programs
+    entries = live(cluster, dict.fromkeys(members, new), entries, "by the new release")
+    if old is None:
+        return
+    for member in members:
+        holdfast(old, "check", cluster.data(member) / "log")
+    for programs, entry in (((old, old, old), "by the old release again"),
+                            ((new, old, old), "in the middle of an upgrade"),
+                            ((old, new, new), "further on"), ((new, new, new), "at its end")):
+        entries = live(cluster, dict(zip(members, programs)), entries, entry)
 
 
 def restore(folder: pathlib.Path, copy: pathlib.Path, programs: pathlib.Path,
-            entries: str) -> Cluster:
+            entries: Entries) -> Cluster:
     """A new cluster from a backup."""
     said = holdfast(programs, "check-backup", copy, "--json").stdout
     number = str(json.loads(said)["restored_cluster"])
@@ -101,8 +167,8 @@ def restore(folder: pathlib.Path, copy: pathlib.Path, programs: pathlib.Path,
     return cluster
 
 
-def backups(folder: pathlib.Path, new: pathlib.Path, old: pathlib.Path | None) -> None:
-    entries = (folder / "read.txt").read_text()
+def backups(folder: pathlib.Path, entries: Entries, new: pathlib.Path,
+            old: pathlib.Path | None) -> None:
     cluster = restore(folder / "restored", folder / "backup.holdfast", new, entries)
     if old is None:
         return
@@ -110,10 +176,41 @@ def backups(folder: pathlib.Path, new: pathlib.Path, old: pathlib.Path | None) -
     try:
         wait_until(lambda: votes(cluster), "all members vote", cluster)
         call(cluster, "backup", "--output", folder / "new.holdfast")
-        entries = call(cluster, "read")
+        entries = read(cluster)
     finally:
         cluster.stop_all()
     restore(folder / "restored-again", folder / "new.holdfast", old, entries)
+
+
+def open_release(version: str, folder: pathlib.Path, new: pathlib.Path,
+                 old: pathlib.Path | None) -> None:
+    entries = stored_entries(version, folder)
+    if version != FIRST:
+        take_stored_ports(folder / "clean")
+    for kind in ("clean", "crashed"):
+        cluster = Cluster(new, folder / kind)
+        for log in cluster.folder.glob("data*/log"):
+            holdfast(new, "check", log)
+        if version == FIRST:
+            move_to_free_ports(cluster.folder)
+        else:
+            check_what_came_with_lists(cluster, folder, entries)
+        open_directories(cluster, ALL if version == FIRST else VOTERS, entries, old)
+    backups(folder, entries, new, old)
+    if version == FIRST:
+        return
+    rescued = folder / "rescued.holdfast"
+    holdfast(new, "rescue", "merge", folder / "data1.rescue", "--output", rescued)
+    restore(folder / "rescued", rescued, new, entries)
+    understand(new / "holdfast-sim", (PASSED, LIVENESS, SAFETY), "replay",
+               folder / "canary-29.plan")
+
+
+def releases_up_to(programs: pathlib.Path) -> list[pathlib.Path]:
+    version = holdfast(programs, "--version").stdout.split()[1]
+    names = [release.name for release in lists.releases()]
+    check(version in names, f"{programs} has the programs of a release, not of {version}")
+    return lists.releases()[:names.index(version) + 1]
 
 
 def main() -> None:
@@ -124,14 +221,14 @@ def main() -> None:
     for release in lists.releases():
         if not (release / "data.tar.xz").exists():
             continue
+        beside_new = old if old and release in releases_up_to(old) else None
         with tempfile.TemporaryDirectory(prefix="holdfast-stored-") as name:
             folder = pathlib.Path(name)
             with tarfile.open(release / "data.tar.xz") as data:
                 data.extractall(folder)
-            open_directories(folder, new, old)
-            backups(folder, new, old)
+            open_release(release.name, folder, new, beside_new)
         print(f"what {release.name} stored is read, written and restored"
-              f"{', and goes back and forth between both releases' if old else ''}")
+              f"{', and goes back and forth between both releases' if beside_new else ''}")
 
 
 if __name__ == "__main__":

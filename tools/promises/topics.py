@@ -2,23 +2,34 @@
 
 import pathlib
 from collections.abc import Callable
+from typing import NamedTuple
 
 import behaviour
+import changed
 import commands
 import configuration
+import libraries
 import running
 import simulator
 import sources
-from beside import ROOT
 from lists import Offer
 
 # By the name of a list: what to know of it when reading it.
 NOTES = {
+    "changed_exit_codes": changed.NOTE,
+    "changed_files": changed.NOTE,
+    "changed_http": changed.NOTE,
+    "changed_json": changed.NOTE,
+    "changed_metrics": changed.NOTE,
     "commands": commands.NOTE,
     "configuration": configuration.NOTE,
     "exit_codes": behaviour.NOTE,
     "http": running.NOTE,
     "json": running.NOTE,
+    "library_commands": libraries.COMMANDS_NOTE,
+    "library_exit_codes": libraries.CODES_NOTE,
+    "library_files": libraries.FILES_NOTE,
+    "library_reports": libraries.REPORTS_NOTE,
     "log_events": sources.LOG_NOTE,
     "metrics": running.NOTE,
     "numbers": sources.CODES_NOTE,
@@ -27,21 +38,29 @@ NOTES = {
     "simulator_reports": simulator.REPORTS_NOTE,
 }
 
-# Programs, and what earlier releases offered, if only that is of interest; the lists by name.
-Ask = Callable[[pathlib.Path, dict[str, Offer] | None], dict[str, Offer]]
+
+class Build(NamedTuple):
+    """What is asked: a folder of programs, and the sources that they were built from."""
+    programs: pathlib.Path
+    root: pathlib.Path
 
 
-def _sources(_programs: pathlib.Path, _then: dict[str, Offer] | None) -> dict[str, Offer]:
-    return {"log_events": sources.log_events(ROOT), "protocols": sources.protocols(ROOT),
-            "numbers": sources.exit_codes(ROOT)}
+# A build, and what earlier releases offered, if only that is of interest; the lists by name.
+Ask = Callable[[Build, dict[str, Offer] | None], dict[str, Offer]]
+
+
+def _sources(build: Build, _then: dict[str, Offer] | None) -> dict[str, Offer]:
+    return {"log_events": sources.log_events(build.root),
+            "protocols": sources.protocols(build.root), "numbers": sources.exit_codes(build.root)}
 
 
 TOPICS: dict[str, Ask] = {
-    "commands": lambda programs, _: {"commands": commands.ask(programs, ROOT)},
-    "configuration": lambda programs, then: {
-        "configuration": configuration.ask(programs, then["configuration"] if then else None)},
-    "exit_codes": lambda programs, _: {"exit_codes": behaviour.ask(programs)},
-    "running": lambda programs, _: running.ask(programs),
-    "simulator": lambda programs, _: simulator.ask(programs),
+    "changed": lambda build, _: changed.ask(build.programs),
+    "commands": lambda build, _: {"commands": commands.ask(build.programs, build.root)},
+    "configuration": lambda build, then: {"configuration": configuration.ask(
+        build.programs, then["configuration"] if then else None)},
+    "exit_codes": lambda build, _: {"exit_codes": behaviour.ask(build.programs)},
+    "running": lambda build, _: running.ask(build.programs),
+    "simulator": lambda build, _: simulator.ask(build.programs),
     "sources": _sources,
 }
