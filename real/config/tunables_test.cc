@@ -25,13 +25,13 @@ address = "127.0.0.1:7001"
 client_address = "127.0.0.1:7101"
 )";
 
-// What the configuration sets, by the catalogue.
+// What a member with this configuration uses, by the catalogue.
 std::vector<std::int64_t> values_of(const std::string& text) {
   const auto config = parse_config(text, "m.toml");
   std::vector<std::int64_t> values;
   EXPECT_TRUE(config.has_value()) << text;
   for (const auto& setting : NodeOptions::settings())
-    if (config) values.push_back(setting.value_in(config->node));
+    if (config) values.push_back(setting.value_in(config->member_options()));
   return values;
 }
 
@@ -71,6 +71,7 @@ TEST(Tunables, TheirReferenceIsATableWithTheDefaults) {
   const std::string all = tunables_text();
   EXPECT_THAT(values_of(kRest + all), ElementsAreArray(values_of(kRest)));
   EXPECT_THAT(all, HasSubstr("(1 to 4096)\nwindow = 250\n"));
+  EXPECT_THAT(all, HasSubstr("\nkey_positions = 65536\n"));
   EXPECT_THAT(all, HasSubstr("(at most 64MiB)\nfetch_bytes_max = \"136KiB\"\n"));
   EXPECT_THAT(all, HasSubstr("(at most 1h)\nfetch_pause = \"8ms\"\n"));
 }
