@@ -16,6 +16,10 @@ add_test(NAME promises_replayed
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/replayed_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 set_tests_properties(promises_replayed PROPERTIES LABELS sim)
 
+add_test(NAME promises_differences
+  COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/differences_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+set_tests_properties(promises_differences PROPERTIES LABELS real TIMEOUT 600)
+
 # Compiled as people compile theirs, so without sanitizers.
 if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
   add_test(NAME promises_programs

@@ -33,6 +33,7 @@ def configuration(member):
         f'[member]\nid = {member}\ndata_directory = "/var/lib/holdfast/orders"\n'
     ) + "".join(
         f'[[members]]\nid = {i}\naddress = "{name}:7001"\nclient_address = "{name}:7101"\n'
+        f'http_address = "127.0.0.1:{7200 + i}"\n'
         for i, name in enumerate(FOUNDERS, 1)
     )
 
@@ -86,7 +87,8 @@ def begin(site, packages, old_tree):
             shutil.copy(package, host.path("/srv"))
     for member, name in enumerate(FOUNDERS, 1):
         host = site.hosts[name]
-        host.must("rm -rf /etc/holdfast /var/lib/holdfast; apt install --yes ./holdfast_0.1.0_*")
+        host.must("rm -rf /etc/holdfast /var/lib/holdfast")
+        host.must("apt install --yes --no-remove ./holdfast_0.1.0_*")
         host.write(CONFIG, configuration(member))
         host.must(f"runuser -u holdfast -- holdfast init --config {CONFIG}")
     for name in FOUNDERS:
@@ -99,7 +101,7 @@ def begin(site, packages, old_tree):
         "target_link_libraries(copy_lines PRIVATE holdfast::real_client)\n",
     )
     shutil.copy(old_tree / "tools/examples/copy_lines.cc", app.path("/srv/shop"))
-    app.must("apt install --yes ./libholdfast-dev_0.1.0_*")
+    app.must("apt install --yes --no-remove ./libholdfast-dev_0.1.0_*")
     app.must("cmake -S shop -B shop/build && cmake --build shop/build")
 
 
@@ -128,6 +130,8 @@ def upgrade_and_go_back(site):
     site.type("holdfast backup")
     roll(site, "./holdfast_0.2.0", "0.2.0", writers)
     site.db1.must("holdfast check-backup orders.backup")
+    for words in ("code == 6", "/status.json"):
+        site.type(words)
     site.type("./libholdfast-dev_0.2.0")
     writers.append(Writer(site, "built-with-new"))
     roll(site, "./holdfast_0.1.0", "0.1.0", writers)
