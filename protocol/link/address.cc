@@ -1,13 +1,25 @@
 #include "protocol/link/address.h"
 
+#include <algorithm>
 #include <charconv>
+
+#include "protocol/link/terminal_text.h"
 
 namespace holdfast::real {
 namespace {
 
 tl::unexpected<std::string> refuse(std::string_view text, std::string_view why) {
-  return tl::unexpected("\"" + std::string(text) + "\" is not a valid address: " +
+  return tl::unexpected("\"" + terminal_text(text) + "\" is not a valid address: " +
                         std::string(why) + "; write HOST:PORT, like 127.0.0.1:7000 or [::1]:7000");
+}
+
+// Of a name in the DNS, with a dot at its end.
+constexpr std::size_t kHostBytesMax = 254;
+
+// Of a name, or of an IP address with its zone.
+bool is_of_host(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+         std::string_view(".-_:%").find(c) != std::string_view::npos;
 }
 
 // Four numbers, of which one is too high.
@@ -48,6 +60,11 @@ tl::expected<Address, std::string> Address::parse(std::string_view text) {
   if (host.empty()) return refuse(text, "the host is missing");
   if (host.find_first_of(" \t") != std::string_view::npos) {
     return refuse(text, "the host must not contain spaces");
+  }
+  if (host.size() > kHostBytesMax || !std::ranges::all_of(host, is_of_host)) {
+    return refuse(text,
+                  "the host must be an IP address, or a name of at most 254 ASCII letters, digits "
+                  "and . - _");
   }
   if (is_impossible(host)) return refuse(text, "a part of an IPv4 address is at most 255");
   unsigned port = 0;

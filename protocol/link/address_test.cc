@@ -13,6 +13,15 @@ TEST(Address, WhatCannotBeOneIsRefused) {
     EXPECT_TRUE(Address::parse(text).has_value()) << text;
 }
 
+TEST(Address, HostsAreNamesOrIpAddresses) {
+  for (const std::string host : {"a\xff", "a\nb", "a\x1b[2J", "a\"b", "a/b", "[a", "a,b"})
+    EXPECT_FALSE(Address::parse(host + ":1").has_value()) << host;
+  EXPECT_FALSE(Address::parse(std::string(255, 'a') + ":1").has_value());
+  EXPECT_THAT(Address::parse("a\xff:1").error(), ::testing::StartsWith("\"a\\x"));
+  for (const std::string text : {"Db_1.example.:1", "[fe80::1%eth0]:1", "[::ffff:10.0.0.1]:1"})
+    EXPECT_TRUE(Address::parse(text).has_value()) << text;
+}
+
 TEST(Address, IsReadAsItIsWritten) {
   for (const char* text : {"127.0.0.1:7000", "[::1]:7000", "replica-1.example.net:65535", "h:0"}) {
     const auto address = Address::parse(text);
