@@ -193,6 +193,33 @@ TEST(Listener, is_told_its_id_when_it_is_to_join) {
   EXPECT_EQ(cluster.image(kNewcomer).metadata().status, Status::kVoting);
 }
 
+// The id under which an empty machine joins that has the id 4, after member 4 has left.
+NodeId id_after_4_was_used(const std::vector<std::string>& contacts) {
+  Cluster cluster(with_a_newcomer());
+  EXPECT_TRUE(cluster.elect(1).ok());
+  EXPECT_TRUE(add(cluster, at("4")).ok());
+  const auto removed = cluster.wait(cluster.spawn(1, [](Node& node) {
+    std::vector<ListedMember> goal = node.members().describe().members;
+    goal.pop_back();
+    return node.change_members(goal, std::nullopt, Duration::seconds(5));
+  }));
+  EXPECT_TRUE(removed.ok()) << removed.why;
+  NodeId id{4};
+  cluster.member(kNewcomer).options.contacts = contacts;
+  cluster.member(kNewcomer).invited = [&](NodeId as) { id = as; };
+  cluster.wipe(kNewcomer);
+  cluster.run_for(Duration::seconds(1));
+  // It joins at once only if it need not start again.
+  const bool has_joined = add(cluster, at("4")).ok();
+  EXPECT_EQ(has_joined, id == NodeId{4});
+  return id;
+}
+
+TEST(Listener, gives_up_an_id_that_was_used_unless_its_configuration_names_it) {
+  EXPECT_EQ(id_after_4_was_used({"1", "2", "3"}), NodeId{5});
+  EXPECT_EQ(id_after_4_was_used({"1", "2", "4"}), NodeId{4});
+}
+
 TEST(Listener, a_member_without_a_disk_finds_its_id_by_its_address) {
   Cluster cluster(with_a_newcomer());
   ASSERT_TRUE(cluster.elect(1).ok());

@@ -22,7 +22,7 @@ struct DirectoryId {
 };
 
 struct ListedMember {
-  // 0: the lowest free id, given when the member joins.  Only in a goal.
+  // 0: one is given when the member joins (give_ids).  Only in a goal.
   NodeId id;
   // The first incarnation that votes under this id.  One below belongs to a former holder.
   Incarnation first_life;

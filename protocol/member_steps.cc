@@ -142,13 +142,15 @@ bool give_ids(MemberList& list) {
     return list.find(id) == nullptr &&
            std::ranges::find(list.goal, id, &ListedMember::id) == list.goal.end();
   };
-  std::uint8_t next = 1;
   for (ListedMember& member : list.goal) {
     if (member.id != NodeId{}) continue;
-    while (next != 0 && !is_free({next}))
-      ++next;
-    if (next == 0) return false;
-    member.id = {next};
+    NodeId best;
+    // An id's number rises whenever a member joins or leaves under it, and is 0 until then.
+    for (NodeId id{1}; id != NodeId{}; ++id.value) {
+      if (is_free(id) && (best == NodeId{} || list.known.of(id) < list.known.of(best))) best = id;
+    }
+    if (best == NodeId{}) return false;
+    member.id = best;
   }
   return true;
 }

@@ -43,8 +43,9 @@ struct MemberStep {
   std::string why{};
 };
 
-// Gives newcomers of the goal that have no id the lowest free ones.  False: there are
-// too few.
+// Gives each newcomer of the goal that has no id the lowest that no member ever had, or else the
+// free one that was used least: a former holder that still runs would take the newcomer's
+// connections.  False: too few are free.
 bool give_ids(MemberList& list);
 
 // The next step from `now` to its goal, taken by member `self`.  First come silent members that

@@ -89,13 +89,36 @@ TEST(MemberSteps, newcomers_are_waited_for) {
   EXPECT_EQ(step.why, "member 2 does not answer");
 }
 
-TEST(MemberSteps, newcomers_get_the_lowest_free_ids) {
+TEST(MemberSteps, newcomers_get_the_lowest_unused_ids) {
   MemberList now = list({member(1), member(3)}, {member(1), member(5, 9), member(0), member(0)});
   ASSERT_TRUE(give_ids(now));
   EXPECT_EQ(now.goal[2].id, NodeId{2});
   EXPECT_EQ(now.goal[3].id, NodeId{4});
   now.goal.assign(255, member(0));
   EXPECT_FALSE(give_ids(now));
+}
+
+TEST(MemberSteps, no_id_is_given_again_before_all_others_were_given_as_often) {
+  MemberList now = list({member(1), member(2)}, {});
+  std::vector<int> given;
+  for (std::uint64_t directory = 1; directory <= 2 * 254; ++directory) {
+    now.goal = {member(1), member(0, directory)};
+    ASSERT_TRUE(give_ids(now));
+    given.push_back(now.goal[1].id.value);
+    while (!now.goal.empty()) {
+      MemberStep step = next_step(now, all_ready(now), {1});
+      ASSERT_EQ(step.kind, Kind::kWrite) << step.why;
+      seal(step.next, now, {});
+      now = std::move(step.next);
+    }
+  }
+  std::vector<int> expected;
+  for (int round = 0; round < 2; ++round) {
+    for (int id = 3; id <= 255; ++id)
+      expected.push_back(id);
+    expected.push_back(2);
+  }
+  EXPECT_EQ(given, expected);
 }
 
 TEST(MemberSteps, the_coordinator_leaves_last) {

@@ -25,7 +25,8 @@ void meet(const MemberList& list, ListedMember& newcomer, const StandingReply& r
   newcomer.client_address = reply.client_address;
   newcomer.http_address = reply.http_address;
   newcomer.grpc_address = reply.grpc_address;
-  // It need not be started again under another id than it has.
+  // It keeps an id that it names, which its configuration may demand.  It names none that a member
+  // had before if it can take another (Node::say_standing).
   const bool is_taken =
       list.find(reply.id) != nullptr ||
       std::ranges::find(list.goal, reply.id, &ListedMember::id) != list.goal.end();

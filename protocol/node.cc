@@ -1,5 +1,6 @@
 #include "protocol/node.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "protocol/events.h"
@@ -272,10 +273,16 @@ void Node::say_standing(LineId line, const StandingRequest& request) {
   if (never_voted && request.id != NodeId{} && request.id != options_.self) {
     invitation_ = request.id;
   }
-  replica_.when_durable([this, line] {
+  // An id from a change that was cancelled may have been another member's since.  A machine that
+  // is among its own contacts has its id from the configuration, and can take no other.
+  const bool can_take_another =
+      callbacks_.invited && std::ranges::count(options_.contacts, options_.address) == 0;
+  const bool wants_another = never_voted && request.id == NodeId{} && can_take_another &&
+                             members_.describe().known.of(options_.self) != Incarnation{};
+  replica_.when_durable([this, line, id = wants_another ? NodeId{} : options_.self] {
     const Metadata& now = replica_.image().metadata();
     phone_.say(line,
-               StandingReply{.id = options_.self,
+               StandingReply{.id = id,
                              .status = now.status,
                              .directory = now.directory,
                              .missing = replica_.image().first_missing(Position{}),

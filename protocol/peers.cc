@@ -1,5 +1,6 @@
 #include "protocol/peers.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "protocol/points.h"
@@ -34,7 +35,15 @@ void Peers::raise_chosen(const ChosenUpto& chosen) {
 }
 
 void Peers::set_known(const Incarnations& known) {
-  known_ = known;
+  // Ids that have left would make every frame longer for good.  What the list says of them, a
+  // receiver under the same list knows, and any other counts nothing in the frame.
+  const MemberListPtr& list = members_.list();
+  known_ = {};
+  for (const Incarnations::Entry& entry : known.list()) {
+    const bool is_told = list && !members_.contains(entry.member) &&
+                         std::ranges::count(list->known.list(), entry) != 0;
+    if (!is_told) known_.raise(entry);
+  }
   see(known);
 }
 

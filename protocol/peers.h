@@ -41,7 +41,8 @@ class Peers {
 
   void set_incarnation(Incarnation incarnation) { incarnation_ = incarnation; }
 
-  // What has been registered at this member; travels in every envelope.
+  // What has been registered at this member; travels in every envelope, except what the present
+  // list says of ids that have left.  To be called again whenever the list changes.
   void set_known(const Incarnations& known);
 
   // The highest incarnations this life has heard of, from anybody.

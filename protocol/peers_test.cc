@@ -51,6 +51,8 @@ class Member {
 
   Tracer& tracer() { return tracer_; }
 
+  void take_over(const MemberList& list) { members_.take_over(MemberListPtr(list)); }
+
   NodeOptions options;
   RecordingNetwork network;
   std::unique_ptr<Peers> peers;
@@ -125,6 +127,19 @@ TEST(Peers, TakesNothingButAListFromASenderThatIsNoMember) {
   EXPECT_TRUE(two.peers->seen().empty());
   envelope.version = 0;
   EXPECT_FALSE(two.peers->accept(Codec().encode(envelope))) << "no member of the same list";
+}
+
+TEST(Peers, FramesLeaveOutOnlyWhatTheListSaysOfIdsThatLeft) {
+  const Incarnations::Entry stays{.member = {2}, .registered = {1}, .voted = {1}};
+  const Incarnations::Entry left{.member = {3}, .registered = {1}};
+  const Incarnations::Entry later{.member = {4}, .registered = {3}, .voted = {1}};
+  Member one(1);
+  one.take_over({.version = 5,
+                 .members = {{.id = {1}}, {.id = {2}}},
+                 .known = {stays, left, {.member = {4}, .registered = {2}, .voted = {1}}}});
+  one.peers->set_known({stays, left, later});
+  EXPECT_THAT(Codec().decode(*question(one, 2))->known.list(), ElementsAre(stays, later));
+  EXPECT_THAT(one.peers->seen().list(), ElementsAre(stays, left, later));
 }
 
 TEST(Peers, DropsAFrameThatClaimsToBeFromTheReceiver) {

@@ -212,7 +212,7 @@ class Story final : private sim::Cast, private sim::Observer {
     std::vector<ListedMember> goal{now.members[0], now.members[1]};
     for (ListedMember& founder : goal)
       if (lists_name_founders_) founder.address = address_of(founder.id);
-    if (third == nullptr) goal.push_back({.address = address_of(kNewcomer)});
+    if (third == nullptr) goal.push_back({.id = kRemoved, .address = address_of(kNewcomer)});
     maybe(node.change_members(goal, now.version, kTurn * 5).ok());
   }
 
@@ -251,7 +251,7 @@ TEST(Mesh, FollowsTheMembersThroughFaultsAndKeepsACloneOut) {
     Story story(seed);
     story.suffer();
     story.run_for(Duration::seconds(10));
-    ASSERT_EQ(story.site(kNewcomer).options.self, kRemoved) << "it has the id that was free";
+    ASSERT_EQ(story.site(kNewcomer).options.self, kRemoved) << "it has the id that the goal named";
     for (const NodeId member : {NodeId{1}, NodeId{2}, kNewcomer})
       EXPECT_EQ(story.site(member).mesh->connected(), 2u) << int{member.value};
     EXPECT_TRUE(story.site(kRemoved).mesh->links().empty()) << "it calls as no member";
