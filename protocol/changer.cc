@@ -97,12 +97,13 @@ ChangeResult Changer::change(std::vector<ListedMember> goal,
   if (std::string wrong = wrong_with(list); !wrong.empty()) {
     return {.failure = Failure::kBadMembers, .why = std::move(wrong)};
   }
-  if (ChangeResult begun = begin(std::move(list), patience); !begun.ok()) return begun;
+  if (ChangeResult begun = begin(list, patience); !begun.ok()) return begun;
   // The rest is for drive().
   const auto is_over = [&] { return !stepping_ && (!has_open_goal() || !coordinator_.elected()); };
   if (!news_.await_until(deadline, is_over)) return {.failure = Failure::kDeadline};
-  if (coordinator_.elected()) return {};
-  return {.failure = coordinator_.stepped_down_for()};
+  if (!coordinator_.elected()) return {.failure = coordinator_.stepped_down_for()};
+  if (has_reached(list.goal)) return {};
+  return {.failure = Failure::kNewMembers, .why = "the change was cancelled, or replaced"};
 }
 
 ChangeResult Changer::change_retention(const Edit& edit, Instant deadline) {
@@ -123,8 +124,8 @@ ChangeResult Changer::change_retention(const Edit& edit, Instant deadline) {
   return coordinator_.change_members(std::move(next), {});
 }
 
-// The first step, which brings the goal into the log.
-ChangeResult Changer::begin(MemberList list, Duration patience) {
+// The first step, which brings the goal into the log.  The goal gets what the newcomers say.
+ChangeResult Changer::begin(MemberList& list, Duration patience) {
   const Stepping stepping(*this);
   const Instant deadline = w_.scheduler.now() + patience;
   const StackNote note(w_.scheduler, "change", [&](StateHash& hash) {

@@ -28,10 +28,12 @@ class Changer {
 
   // For fibers, on the member that coordinates.  Makes `goal` the members of the log, and returns
   // when they are and a quorum of them has the list on its disks, or when this member cannot go on.
-  // kDeadline without a reason: the change is under way, and goes on by itself.
+  // kDeadline without a reason: the change is under way, and goes on by itself.  kNewMembers with a
+  // reason: it began, and another goal has taken its place.  After any other failure with a reason,
+  // and after kNotElected and kBusy, nothing was written; after the rest the list may have changed.
   // Newcomers are called at their addresses, and have `patience` to learn the log; one without an
-  // id gets the lowest that is free.  `version`: of the list that the caller saw; refused if the
-  // members have changed since.
+  // id gets an unused one.  `version`: of the list that the caller saw; refused if the members have
+  // changed since.
   ChangeResult change(std::vector<ListedMember> goal,
                       std::optional<std::uint64_t> version,
                       Duration patience,
@@ -63,7 +65,7 @@ class Changer {
  private:
   class Stepping;
 
-  ChangeResult begin(MemberList list, Duration patience);
+  ChangeResult begin(MemberList& list, Duration patience);
   std::vector<Standing> look(MemberList& list, Instant deadline);
   ChangeResult take(MemberStep step, const MemberList& list);
   ChangeResult hand_over(const MemberList& next);

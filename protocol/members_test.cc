@@ -238,6 +238,24 @@ TEST_F(Members, a_successor_goes_on_with_the_goal) {
   EXPECT_THAT(ids(cluster, 2), ElementsAre(2, 3, 4, 5));
 }
 
+TEST_F(Members, a_change_that_is_cancelled_is_no_success) {
+  Cluster cluster(with_newcomers(3, 2));
+  ASSERT_TRUE(cluster.elect(1).ok());
+  const auto adding = cluster.spawn(1, [wanted = goal(cluster, {1, 2, 3, 4, 5})](Node& node) {
+    return node.change_members(wanted, std::nullopt, Duration::seconds(60));
+  });
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).members().version() > 0; }));
+  cluster.crash(5);
+  cluster.run_for(Duration::seconds(2));
+  const ChangeResult cancelled = cluster.wait(cluster.spawn(1, [](Node& node) {
+    return node.change_members(
+        node.members().describe().members, std::nullopt, Duration::seconds(5), OpenGoal::kReplaced);
+  }));
+  EXPECT_TRUE(cancelled.ok()) << cancelled.why;
+  EXPECT_THAT(ids(cluster, 1), ElementsAre(1, 2, 3, 4));
+  EXPECT_EQ(cluster.wait(adding).failure, Failure::kNewMembers);
+}
+
 TEST_F(Members, a_log_whose_members_never_change_says_nothing_of_them) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());

@@ -5,6 +5,7 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/client/change_progress.h"
 #include "protocol/client/write_call.h"
 
 namespace holdfast::real {
@@ -90,7 +91,12 @@ ClientResult<ListOfMembers> ClusterClient::members(Duration patience) {
 
 ClientResult<ListOfMembers> ClusterClient::change_members(const ChangeMembersRequest& request,
                                                           Duration patience) {
-  return ask_coordinator<ListOfMembers>({.body = request}, patience);
+  auto list = ask_coordinator<ListOfMembers>({.body = request}, patience, options().silence);
+  // Release 0.2.0 answers with the list also when the change was cancelled.
+  if (list && progress_of(request, *list) == ChangeProgress::kAbsent) {
+    return tl::unexpected(overruled(*list));
+  }
+  return list;
 }
 
 void ClusterClient::follow_list(const std::vector<ListedClient>& list) {
@@ -107,11 +113,13 @@ void ClusterClient::hang_up_on_leavers(const std::vector<ClientOptions::Member>&
 }
 
 template <typename Answer>
-ClientResult<Answer> ClusterClient::ask_coordinator(const Request& request, Duration patience) {
+ClientResult<Answer> ClusterClient::ask_coordinator(const Request& request,
+                                                    Duration patience,
+                                                    Duration grace) {
   WriteCall call(route_, request, dialer_->now() + patience);
   while (true) {
-    auto answer =
-        answer_of<Answer>(ask(route_.target().address, request, call.patience(dialer_->now())));
+    auto answer = answer_of<Answer>(
+        ask(route_.target().address, request, call.patience(dialer_->now()), grace));
     if (answer) return answer;
     const std::vector<ClientOptions::Member> before = options().members;
     const auto next = call.on_failure(std::move(answer.error()), dialer_->now(), dialer_->random());
@@ -241,7 +249,19 @@ ClientResult<Response> ClusterClient::ask(const Address& at,
   request.forward = options().forward;
   auto response = exchange(**open, std::move(request), dialer_->now() + grace, deadline);
   if (!response && response.error().kind == ErrorKind::kBroken) channels_.erase(at.text());
+  // The channel may lead to a machine that the list has left behind.
+  const auto* const failed = response ? std::get_if<Failed>(&response->body) : nullptr;
+  if (failed != nullptr && is_passing(failed->kind) && failed->kind != ErrorKind::kOverloaded &&
+      fallback_of(options(), member_at(at)) != nullptr) {
+    channels_.erase(at.text());
+  }
   return response;
+}
+
+NodeId ClusterClient::member_at(const Address& at) const {
+  const auto member = std::ranges::find(options().members, at, &ClientOptions::Member::address);
+  if (member != options().members.end()) return member->id;
+  return route_.target().address == at ? route_.target().id : NodeId{};
 }
 
 ClientResult<Channel*> ClusterClient::channel(const Address& at, Instant deadline) {
@@ -249,11 +269,18 @@ ClientResult<Channel*> ClusterClient::channel(const Address& at, Instant deadlin
   // Nothing is due between two requests: whatever can be read is the end.
   if (open != nullptr && !open->is_readable()) return open.get();
   open = nullptr;
-  const auto member = std::ranges::find(options().members, at, &ClientOptions::Member::address);
-  auto opened =
-      dialer_->open(at,
-                    hello_of(options(), member == options().members.end() ? NodeId{} : member->id),
-                    std::min(deadline, dialer_->now() + options().connect_deadline));
+  const NodeId member = member_at(at);
+  const auto call = [&](const Address& address, Instant until) {
+    return dialer_->open(address,
+                         hello_of(options(), member),
+                         std::min(until, dialer_->now() + options().connect_deadline));
+  };
+  const ClientOptions::Member* const fallback = fallback_of(options(), member);
+  const bool has_two = fallback != nullptr && fallback->address != at;
+  auto opened = call(at, has_two ? dialer_->now() + (deadline - dialer_->now()) / 2 : deadline);
+  if (!opened && has_two) {
+    if (auto second = call(fallback->address, deadline)) opened = std::move(second);
+  }
   if (!opened) return tl::unexpected(opened.error());
   open = std::move(*opened);
   return open.get();

@@ -95,7 +95,9 @@ class ClusterClient {
 
   // Asks the coordinator to change the members.  kNewcomerWaits: nothing has changed, and the text
   // says for what it waits; ask again.  An answer with a goal: the change is under way, and goes on
-  // by itself.
+  // by itself unless somebody cancels it; progress_of() judges later lists.  kUnknown: the list may
+  // have changed, and need not be the one that was asked for.  The reply may take
+  // ClientOptions::silence longer than `patience`.
   ClientResult<ListOfMembers> change_members(const ChangeMembersRequest& request,
                                              Duration patience);
 
@@ -106,8 +108,12 @@ class ClusterClient {
  private:
   // Sends a request to the coordinator, and returns its reply.
   template <typename Answer>
-  ClientResult<Answer> ask_coordinator(const Request& request, Duration patience);
+  ClientResult<Answer> ask_coordinator(const Request& request,
+                                       Duration patience,
+                                       Duration grace = {});
   ClientResult<Channel*> channel(const Address& at, Instant deadline);
+  // 0: no member is known at that address.
+  NodeId member_at(const Address& at) const;
   // The member is given `patience`; its reply may take `grace` longer.
   ClientResult<Response> ask(const Address& at,
                              Request request,

@@ -46,6 +46,10 @@ struct ClientOptions {
   // The client talks to `members` only, and these pass its writes on to the coordinator: for
   // clients behind a tunnel or a load balancer.  A member may have the id 0: any machine.
   bool forward = false;
+
+  // The client fills this in: `members` as they were before it followed a list.  It calls a member
+  // at that address if the listed one does not answer.
+  std::vector<Member> configured{};
 };
 
 template <typename T>

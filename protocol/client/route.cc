@@ -52,8 +52,17 @@ bool follow_list(ClientOptions& options, const std::vector<ListedClient>& list) 
     if (known != options.members.end()) members.push_back(*known);
   }
   if (members.empty()) return false;
+  if (options.configured.empty()) options.configured = options.members;
   options.members = std::move(members);
   return true;
+}
+
+const ClientOptions::Member* fallback_of(const ClientOptions& options, NodeId member) {
+  const auto at = std::ranges::find(options.configured, member, &ClientOptions::Member::id);
+  if (at == options.configured.end()) return nullptr;
+  const bool is_listed =
+      std::ranges::count(options.members, at->address, &ClientOptions::Member::address) != 0;
+  return is_listed ? nullptr : &*at;
 }
 
 std::size_t place_of(const ClientOptions& options, NodeId member) {
@@ -84,6 +93,13 @@ Route::Route(ClientOptions options) : options_(std::move(options)) {
   HOLDFAST_REQUIRE(!options_.members.empty());
 }
 
+const ClientOptions::Member& Route::target() const {
+  const ClientOptions::Member& listed = options_.members[target_];
+  const auto* const fallback =
+      silent_.contains(listed.id) ? fallback_of(options_, listed.id) : nullptr;
+  return fallback != nullptr ? *fallback : listed;
+}
+
 bool Route::follow(const std::vector<ListedClient>& list) {
   const NodeId before = target().id;
   if (options_.forward || !follow_list(options_, list)) return false;
@@ -94,6 +110,9 @@ bool Route::follow(const std::vector<ListedClient>& list) {
 // A pause is due after every member was asked, and when the same one is asked again.
 Duration Route::move_on(const Failed& why, std::size_t refusals, Random& random) {
   const NodeId before = target().id;
+  // Any refusal ends a fallback: the machine there may be one that the list has left behind.
+  const bool is_silent = why.kind == ErrorKind::kUnreachable || why.kind == ErrorKind::kRefused;
+  if (silent_.erase(before) == 0 && is_silent) silent_.insert(before);
   maybe(follow(why.members));
   target_ = next_target(options_, target_, why);
   const bool pauses = target().id == before || refusals % options_.members.size() == 0;

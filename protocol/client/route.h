@@ -3,6 +3,7 @@
 // When and where those who write through a cluster try again.
 
 #include <cstddef>
+#include <set>
 #include <vector>
 
 #include "protocol/env/random.h"
@@ -23,6 +24,9 @@ std::size_t next_target(const ClientOptions& options, std::size_t target, const 
 // were; false, and nothing changes, if none is left.
 bool follow_list(ClientOptions& options, const std::vector<ListedClient>& list);
 
+// The member with its configured address; null: there is none besides those in `members`.
+const ClientOptions::Member* fallback_of(const ClientOptions& options, NodeId member);
+
 // Where the member stands in the list; the first place if it has left.
 std::size_t place_of(const ClientOptions& options, NodeId member);
 
@@ -37,7 +41,8 @@ class Route {
 
   const ClientOptions& options() const { return options_; }
 
-  const ClientOptions::Member& target() const { return options_.members[target_]; }
+  // With its configured address, if it was last called in vain at the listed one.
+  const ClientOptions::Member& target() const;
 
   // As follow_list(); the target stays, unless it has left.  Not with ClientOptions::forward.
   bool follow(const std::vector<ListedClient>& list);
@@ -50,6 +55,8 @@ class Route {
   ClientOptions options_;
   // An index into the members.
   std::size_t target_ = 0;
+  // Those that did not answer at their listed addresses.
+  std::set<NodeId> silent_;
 };
 
 }  // namespace holdfast::real

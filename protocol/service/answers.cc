@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "protocol/client/change_progress.h"
 #include "protocol/link/address.h"
 #include "protocol/link/units.h"
 #include "protocol/service/wanted_members.h"
@@ -45,6 +46,19 @@ Failed failed_read(const ReadError& error, Position begin) {
 Failed too_many_reads() {
   return {.kind = ErrorKind::kOverloaded,
           .text = "too many reads in progress on this member; retry"};
+}
+
+// None: the change has succeeded, or may have written a list.
+std::optional<Failed> refusal_in(const ChangeResult& result) {
+  if (result.why.empty()) {
+    const bool is_early =
+        result.failure == Failure::kNotElected || result.failure == Failure::kBusy;
+    return is_early ? std::optional(failed_write(result.failure)) : std::nullopt;
+  }
+  if (result.failure == Failure::kNewMembers) return std::nullopt;
+  const bool waits = result.failure == Failure::kDeadline;
+  return Failed{.kind = waits ? ErrorKind::kNewcomerWaits : ErrorKind::kChangeRefused,
+                .text = result.why};
 }
 
 // A search that a truncation overtakes begins again.
@@ -239,7 +253,7 @@ Answers::Answer Answers::answer(const MembersRequest&, Instant) {
 Answers::Answer Answers::answer(const ChangeMembersRequest& request, Instant deadline) {
   if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
   const MemberList now = present_list();
-  if (is_under_way(now, request)) return members();
+  if (progress_of(request, members()) == ChangeProgress::kUnderWay) return members();
   auto goal = wanted_members(now, request, world_.founders);
   if (!goal) return Failed{.kind = ErrorKind::kChangeRefused, .text = goal.error()};
   const bool replaces =
@@ -249,18 +263,20 @@ Answers::Answer Answers::answer(const ChangeMembersRequest& request, Instant dea
                            now.version,
                            deadline - node_.scheduler().now(),
                            replaces ? OpenGoal::kReplaced : OpenGoal::kStays);
-  // Without a reason it is under way, and goes on.
-  const bool goes_on = result.failure == Failure::kDeadline && result.why.empty();
-  if (result.ok() || goes_on) return members();
-  switch (result.failure) {
-    case Failure::kDeadline:
-      return Failed{.kind = ErrorKind::kNewcomerWaits, .text = result.why};
-    case Failure::kBusy:
-    case Failure::kBadMembers:
-      return Failed{.kind = ErrorKind::kChangeRefused, .text = result.why};
-    default:
-      return failed_write(result.failure);
+  if (auto refusal = refusal_in(result)) return std::move(*refusal);
+  ListOfMembers after = members();
+  const ChangeProgress progress = progress_of(request, after);
+  // A coordinator that has stepped down cannot tell whether a quorum has the last list.
+  const bool coordinates = result.ok() || node_.coordinating();
+  if (progress == ChangeProgress::kUnderWay || (progress == ChangeProgress::kDone && coordinates)) {
+    return after;
   }
+  if (coordinates && after.version != now.members_version()) return overruled(after);
+  return Failed{.kind = ErrorKind::kUnknown,
+                .text =
+                    "outcome unknown: the members may have changed, or may still change; see "
+                    "`holdfast member list`: " +
+                    std::string(failure_text(result.failure))};
 }
 
 // --- machines without a vote

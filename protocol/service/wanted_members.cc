@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "protocol/link/address.h"
+#include "protocol/link/terminal_text.h"
 
 namespace holdfast::real {
 namespace {
@@ -49,9 +50,7 @@ Wanted with_address(const MemberList& now, const ListedClient& moved) {
                   ids_of(now.members));
   }
   for (const std::string& address : {moved.address, moved.client_address})
-    if (const auto parsed = Address::parse(address); !parsed) {
-      return refuse(address + ": " + parsed.error());
-    }
+    if (const auto parsed = Address::parse(address); !parsed) return refuse(parsed.error());
   if (moved.address == moved.client_address) {
     return refuse(moved.address + " is named twice: members and clients need a port each");
   }
@@ -73,11 +72,13 @@ Wanted with_changes(const MemberList& now, const ChangeMembersRequest& request) 
   std::vector<ListedMember> goal = now.members;
   std::vector<std::string> newcomers;
   for (const std::string& address : request.add) {
-    if (const auto parsed = Address::parse(address); !parsed) {
-      return refuse(address + ": " + parsed.error());
-    }
-    if (std::ranges::find(goal, address, &ListedMember::address) == goal.end()) {
+    if (const auto parsed = Address::parse(address); !parsed) return refuse(parsed.error());
+    const auto holder = std::ranges::find(goal, address, &ListedMember::address);
+    if (holder == goal.end()) {
       newcomers.push_back(address);
+    } else if (std::ranges::count(request.remove, holder->id) != 0) {
+      return refuse(address + " is the address of " + name_of(*holder) +
+                    ", which needs no change of the members to come back with an empty directory");
     }
   }
   const bool is_repeated = newcomers.empty() && !request.add.empty();
@@ -127,25 +128,13 @@ Wanted wanted_members(const MemberList& now,
   return goal;
 }
 
-bool is_under_way(const MemberList& now, const ChangeMembersRequest& request) {
-  if (now.goal.empty() || request.purpose != Purpose::kChange || request.moved) return false;
-  const auto is_wanted = [&](const auto& what, auto field) {
-    return std::ranges::find(now.goal, what, field) != now.goal.end();
-  };
-  return std::ranges::all_of(request.add,
-                             [&](const std::string& address) {
-                               return is_wanted(address, &ListedMember::address);
-                             }) &&
-         std::ranges::none_of(request.remove,
-                              [&](NodeId id) { return is_wanted(id, &ListedMember::id); });
-}
-
 std::vector<ListedClient> listed_clients(const std::vector<ListedMember>& members) {
   std::vector<ListedClient> all;
+  // Release 0.2.0 listed any bytes as a host, and gRPC's strings have to be UTF-8.
   for (const ListedMember& member : members)
     all.push_back({member.id,
-                   member.address,
-                   member.client_address,
+                   terminal_text(member.address),
+                   terminal_text(member.client_address),
                    member.http_address,
                    member.grpc_address});
   return all;

@@ -20,9 +20,6 @@ tl::expected<std::vector<ListedMember>, std::string> wanted_members(
     const ChangeMembersRequest& request,
     const std::vector<ListedMember>& founders);
 
-// The change that is under way does what is asked for: the request was repeated.
-bool is_under_way(const MemberList& now, const ChangeMembersRequest& request);
-
 std::vector<ListedClient> listed_clients(const std::vector<ListedMember>& members);
 
 }  // namespace holdfast::real

@@ -48,6 +48,8 @@ TEST(WantedMembers, mistakes_are_refused_with_a_reason) {
   EXPECT_THAT(refusal(three(), {.remove = {{3}}}), HasSubstr("two members survive no loss"));
   EXPECT_THAT(refusal(three(), {.remove = {{1}, {2}, {3}}}), HasSubstr("at least one member"));
   EXPECT_THAT(refusal(three(), {.add = {"nowhere"}}), HasSubstr("not a valid address"));
+  EXPECT_THAT(refusal(three(), {.add = {"c:1"}, .remove = {{3}}, .two = true}),
+              HasSubstr("c:1 is the address of member 3"));
   EXPECT_THAT(refusal(three(), {.version = 3}), HasSubstr("have changed since you looked"));
   EXPECT_EQ(refusal(three(), {.remove = {{3}}, .two = true}), "not refused");
 }
@@ -80,17 +82,17 @@ TEST(WantedMembers, a_member_moves_to_another_address) {
   EXPECT_EQ(refusal(three(), {.moved = ListedClient{{2}, "b:1", "x:2"}}), "not refused");
 }
 
+TEST(WantedMembers, any_bytes_in_a_list_reach_clients_as_text) {
+  const std::vector<ListedClient> listed = listed_clients({at(1, "a\xff\n:1")});
+  EXPECT_THAT(listed.front().address, ::testing::StrCaseEq("a\\xff\\n:1"));
+}
+
 TEST(WantedMembers, one_change_at_a_time) {
   MemberList now = three();
   now.goal = {at(1, "a:1"), at(2, "b:1"), at(0, "d:1")};
   EXPECT_THAT(refusal(now, {.add = {"e:1"}}), HasSubstr("d:1 joins, member 3 leaves"));
   EXPECT_EQ(refusal(now, {.add = {"e:1"}, .instead = true}), "not refused");
   EXPECT_EQ(*wanted_members(now, {.purpose = ChangePurpose::kCancel}, {}), now.members);
-
-  EXPECT_TRUE(is_under_way(now, {.add = {"d:1"}, .remove = {{3}}}));
-  EXPECT_FALSE(is_under_way(now, {.add = {"e:1"}}));
-  EXPECT_FALSE(is_under_way(now, {.remove = {{2}}}));
-  EXPECT_FALSE(is_under_way(three(), {.add = {"d:1"}}));
 }
 
 }  // namespace

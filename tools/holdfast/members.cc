@@ -1,6 +1,8 @@
 #include "tools/holdfast/members.h"
 
 #include <algorithm>
+#include <array>
+#include <csignal>
 #include <cstdio>
 #include <memory>
 #include <optional>
@@ -12,6 +14,9 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 #include <unistd.h>
+
+#include "protocol/client/change_progress.h"
+#include "protocol/link/terminal_text.h"
 
 #include "real/client/retry.h"
 #include "real/config/exit_code.h"
@@ -25,6 +30,7 @@ namespace {
 
 using nlohmann::ordered_json;
 using real::ChangeMembersRequest;
+using real::ChangeProgress;
 using real::Client;
 using real::ErrorKind;
 using real::ExitCode;
@@ -45,23 +51,23 @@ struct MemberArguments : CommonArguments {
 };
 
 constexpr const char* kChangeFooter =
-    "The command waits until the change is done, and says for what it waits; --deadline is how "
-    "long\n"
-    "nothing may happen.  Stopped before every newcomer is ready, it has changed nothing; later "
-    "the\n"
-    "change goes on by itself.  Appends go on meanwhile.  Exit codes: 0 done, 2 bad usage or\n"
-    "configuration, 6 refused (nothing was changed), 7 no answer in time.";
+    "The command waits until the change is done, and says for what it waits; --deadline is how\n"
+    "long nothing may happen.  A change begins when every machine answers at its new addresses,\n"
+    "and then goes on by itself; after Ctrl-C the command says whether it has begun.  Appends go\n"
+    "on meanwhile.  Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no answer in\n"
+    "time (nothing was changed after these three), 8 not done, but the members may have changed:\n"
+    "see `holdfast member list`.";
 
 constexpr const char* kUpgradeFooter =
     "Until --finish the members write what release 0.1.0 understands, and can go back to it.\n"
-    "Changes of the members need --finish.  Exit codes: 0 done, or nothing stands in the way, 2 "
-    "bad\n"
-    "usage or configuration, 6 something does, 7 no answer in time.";
+    "Changes of the members need --finish.  Exit codes: 0 done, or nothing stands in the way,\n"
+    "2 bad usage or configuration, 6 something does, 7 no answer in time, 8 outcome unknown:\n"
+    "repeat the command.";
 
 // How often a change that is under way is looked at.
 constexpr Duration kLook = Duration::milliseconds(200);
 // How long a member may take to say how it is.  Of a change it is asked again and again, so that
-// one that was stopped begins nothing later.
+// a command that is stopped soon has its last answer.
 constexpr Duration kAnswer = Duration::seconds(3);
 
 std::string member_name(const ListedClient& member) {
@@ -86,7 +92,8 @@ class Progress {
     if (text == last_) return now < since_ + patience;
     last_ = text;
     since_ = now;
-    if (!text.empty()) std::fprintf(stderr, is_terminal_ ? "\r\033[K%s" : "%s\n", text.c_str());
+    if (text.empty()) return true;
+    std::fprintf(stderr, is_terminal_ ? "\r\033[K%s" : "%s\n", real::terminal_text(text).c_str());
     return true;
   }
 
@@ -100,6 +107,45 @@ class Progress {
   Instant since_ = real::monotonic_now();
 };
 
+// Holds SIGINT and SIGTERM back while it lives: a request that has left may still begin a change,
+// so the command waits for the answer and reports it.  The signal then ends the process.
+class Interruption {
+ public:
+  Interruption() {
+    ::sigemptyset(&held_);
+    for (const int number : kNumbers) {
+      struct sigaction action {};
+
+      if (::sigaction(number, nullptr, &action) == 0 && action.sa_handler == SIG_DFL) {
+        ::sigaddset(&held_, number);
+      }
+    }
+    ::pthread_sigmask(SIG_BLOCK, &held_, &before_);
+  }
+
+  ~Interruption() {
+    std::fflush(nullptr);
+    ::pthread_sigmask(SIG_SETMASK, &before_, nullptr);
+  }
+
+  Interruption(const Interruption&) = delete;
+  Interruption& operator=(const Interruption&) = delete;
+
+  bool has_come() const {
+    sigset_t pending;
+    ::sigpending(&pending);
+    return std::ranges::any_of(kNumbers, [&](int number) {
+      return ::sigismember(&held_, number) == 1 && ::sigismember(&pending, number) == 1;
+    });
+  }
+
+ private:
+  static constexpr std::array kNumbers{SIGINT, SIGTERM};
+
+  sigset_t held_{};
+  sigset_t before_{};
+};
+
 class Change {
  public:
   Change(const Call& call, ChangeMembersRequest request)
@@ -108,78 +154,103 @@ class Change {
         request_(std::move(request)) {}
 
   int run() {
-    auto list = client_.members(patience_);
-    if (!list) return complain(list.error());
+    auto first = client_.members(patience_);
+    if (!first) return complain(first.error());
+    list_ = std::move(*first);
+    const Interruption interruption;
     while (true) {
-      request_.version = list->version;
+      request_.version = list_.version;
       auto answer = client_.change_members(request_, kAnswer);
-      if (answer) return follow(std::move(*answer));
-      const real::Failed& failed = answer.error();
-      // It knows other members than this request is about, perhaps because of this very request.
-      const bool is_outdated = !failed.members.empty() && failed.members != list->members;
-      // A coordinator that leaves has another one go on, which then knows no such request.
-      if (const auto now = client_.members(kAnswer)) list = now;
-      if (list->version != request_.version && is_done(*list)) return done(*list);
-      const bool may_pass = is_outdated || failed.kind == ErrorKind::kNewcomerWaits ||
-                            real::is_passing(failed.kind) || failed.kind == ErrorKind::kUnknown;
-      if (!may_pass ||
-          !progress_.say(is_outdated ? "the members have changed" : failed.text, patience_)) {
-        progress_.end();
-        return complain(failed);
+      if (answer) {
+        list_ = std::move(*answer);
+        return follow(interruption);
       }
-      real::sleep_until(real::monotonic_now() + kLook);
+      const real::Failed& failed = answer.error();
+      may_have_begun_ |= failed.kind == ErrorKind::kUnknown;
+      look(failed.members);
+      const bool has_changed = list_.version != request_.version;
+      // By an earlier attempt, or by another operator.  To ask again could undo a cancellation.
+      const bool decides = request_.purpose == ChangeMembersRequest::Purpose::kChange;
+      if (has_changed && (progress() != ChangeProgress::kAbsent || (may_have_begun_ && decides))) {
+        return follow(interruption);
+      }
+      const bool may_pass = has_changed || failed.kind == ErrorKind::kNewcomerWaits ||
+                            real::is_passing(failed.kind) || failed.kind == ErrorKind::kUnknown;
+      if (!may_pass || !progress_.say(failed.text, patience_) || !pause(interruption)) {
+        return give_up(failed);
+      }
     }
   }
 
  private:
-  // It is under way, and goes on whether or not anybody looks.
-  int follow(ListOfMembers list) {
-    while (!list.goal.empty()) {
+  ChangeProgress progress() const { return real::progress_of(request_, list_); }
+
+  // False: the command is to end.
+  static bool pause(const Interruption& interruption) {
+    real::sleep_until(real::monotonic_now() + kLook);
+    return !interruption.has_come();
+  }
+
+  // `named`: the members as a refusal has them.  The first that answers may be cut off, and lag.
+  void look(const std::vector<ListedClient>& named = {}) {
+    const auto take = [this](real::ClientResult<ListOfMembers> list) {
+      if (list && list->version >= list_.version) list_ = std::move(*list);
+    };
+    take(client_.members(kAnswer));
+    for (const auto& member : std::vector(client_.options().members)) {
+      if (!named.empty() && named != list_.members) take(client_.members(member.id, kAnswer));
+    }
+  }
+
+  // The change has begun, and goes on whether or not anybody looks.
+  int follow(const Interruption& interruption) {
+    while (progress() == ChangeProgress::kUnderWay) {
       const std::string text = fmt::format("members {} become {}{}{}",
-                                           names_of(list.members),
-                                           names_of(list.goal),
-                                           list.waits_for.empty() ? "" : ": ",
-                                           list.waits_for);
-      if (!progress_.say(text, patience_)) {
+                                           names_of(list_.members),
+                                           names_of(list_.goal),
+                                           list_.waits_for.empty() ? "" : ": ",
+                                           list_.waits_for);
+      if (!progress_.say(text, patience_) || !pause(interruption)) {
         progress_.end();
         return complain(text +
                             "; the change goes on by itself: see `holdfast member list`, or stop "
                             "it with `holdfast member cancel`",
-                        ExitCode::kNoAnswer);
+                        ExitCode::kUnknown);
       }
-      real::sleep_until(real::monotonic_now() + kLook);
-      // Who has an older list has not heard of this change.
-      auto now = client_.members(patience_);
-      if (now && now->version >= list.version) list = std::move(*now);
+      look();
     }
-    return done(list);
-  }
-
-  // An earlier attempt, or another operator, may have done it.
-  bool is_done(const ListOfMembers& list) const {
-    if (request_.moved)
-      return list.goal.empty() && std::ranges::count(list.members, *request_.moved);
-    const auto has = [&](const auto& what, auto field) {
-      return std::ranges::find(list.members, what, field) != list.members.end();
-    };
-    return list.goal.empty() && !(request_.add.empty() && request_.remove.empty()) &&
-           std::ranges::all_of(
-               request_.add,
-               [&](const std::string& address) { return has(address, &ListedClient::address); }) &&
-           std::ranges::none_of(request_.remove,
-                                [&](NodeId id) { return has(id, &ListedClient::id); });
-  }
-
-  int done(const ListOfMembers& list) {
     progress_.end();
-    std::printf("members: %s\n", names_of(list.members).c_str());
+    if (progress() == ChangeProgress::kAbsent) {
+      return complain(real::overruled(list_).text, ExitCode::kUnknown);
+    }
+    std::printf("members: %s\n", names_of(list_.members).c_str());
     return static_cast<int>(ExitCode::kDone);
+  }
+
+  // A refusal says nothing about the attempts before it.
+  int give_up(real::Failed failed) {
+    progress_.end();
+    if (may_have_begun_) {
+      return complain(
+          "outcome unknown: the members may have changed, or may still change; see `holdfast "
+          "member list`; last error: " +
+              failed.text,
+          ExitCode::kUnknown);
+    }
+    if (failed.kind == ErrorKind::kNewcomerWaits) {
+      failed.text += "; nothing was changed";
+      if (request_.moved) failed.kind = ErrorKind::kChangeRefused;
+    }
+    return complain(failed);
   }
 
   Client client_;
   Duration patience_;
   ChangeMembersRequest request_;
   Progress progress_;
+  // The newest that was seen.
+  ListOfMembers list_;
+  bool may_have_begun_ = false;
 };
 
 std::optional<std::vector<NodeId>> ids_of(const std::vector<unsigned>& numbers) {
@@ -223,6 +294,22 @@ int move(const MemberArguments& arguments) {
 
 // --- what there is
 
+// A member of release 0.2.0 sends its list as it is, with any bytes in the addresses.
+real::ClientResult<ListOfMembers> printable_list(Client& client, Duration patience) {
+  auto list = client.members(patience);
+  if (!list) return list;
+  for (auto* const members : {&list->members, &list->goal}) {
+    for (ListedClient& member : *members) {
+      for (std::string* const address :
+           {&member.address, &member.client_address, &member.http_address, &member.grpc_address}) {
+        *address = real::terminal_text(*address);
+      }
+    }
+  }
+  list->waits_for = real::terminal_text(list->waits_for);
+  return list;
+}
+
 ordered_json members_json(const std::vector<ListedClient>& members) {
   ordered_json all = ordered_json::array();
   for (const ListedClient& member : members) {
@@ -237,7 +324,7 @@ int show_list(const MemberArguments& arguments) {
   const auto call = prepare(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
   Client client(call->client);
-  const auto list = client.members(call->patience);
+  const auto list = printable_list(client, call->patience);
   if (!list) return complain(list.error());
   if (arguments.json) {
     std::puts(ordered_json({{"schema", "holdfast/members/1"},
@@ -262,7 +349,11 @@ int show_list(const MemberArguments& arguments) {
   };
   std::string text = line("member", "address", "client address", "status", "learned");
   for (const ListedClient& member : list->members) {
-    const auto status = client.status(member.id, std::min(call->patience, kAnswer));
+    // The client knows no member whose listed address is invalid, unless its file does.
+    const auto& known = client.options().members;
+    const auto status = known[real::place_of(client.options(), member.id)].id == member.id
+                            ? client.status(member.id, std::min(call->patience, kAnswer))
+                            : tl::unexpected(real::Failed{});
     text += line(member_name(member),
                  member.address,
                  member.client_address,
@@ -288,7 +379,7 @@ int show_config(const MemberArguments& arguments) {
   const auto call = prepare(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
   Client client(call->client);
-  const auto list = client.members(call->patience);
+  const auto list = printable_list(client, call->patience);
   if (!list) return complain(list.error());
   std::string founders;
   for (const NodeId id : list->founders)
@@ -297,6 +388,14 @@ int show_config(const MemberArguments& arguments) {
       fmt::format("# In [cluster], since the members have changed:\n# founders = [{}]\n", founders);
   if (list->version == 0) text.clear();
   for (const ListedClient& member : list->members) {
+    for (const std::string& address : {member.address, member.client_address}) {
+      if (address.empty() || real::Address::parse(address)) continue;
+      std::fprintf(stderr,
+                   "holdfast: warning: member %d is listed at %s, which no file accepts; correct "
+                   "that with `holdfast member move`\n",
+                   int{member.id.value},
+                   address.c_str());
+    }
     text += fmt::format("{}[[members]]\nid = {}\naddress = {}\nclient_address = {}\n",
                         text.empty() ? "" : "\n",
                         member.id.value,
@@ -394,8 +493,8 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
                                replace,
                                "The machine's member.address");
   add_choices(replacing);
-  const auto moving =
-      place("move", "Say that a member has other addresses now", move, "Where members reach it");
+  const auto moving = place(
+      "move", "List the new addresses at which a member runs", move, "Where members reach it");
   moving.first
       ->add_option("CLIENTS-HOST:PORT", moving.second->client_address, "Where clients reach it")
       ->required();
@@ -407,6 +506,9 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
       add("cancel", "Stop a change after its present step", [](const MemberArguments& arguments) {
         return change(arguments, Purpose::kCancel);
       });
+  cancelling.first->footer(
+      "Exit codes: 0 no change is under way any more, 2 bad usage or configuration, 6 refused,\n"
+      "7 no answer in time, 8 outcome unknown: see `holdfast member list`.");
   cancelling.first->add_flag("--two", cancelling.second->two, "Also if two members remain");
   add("config", "Print today's [[members]] for configuration files", show_config);
 
