@@ -1,8 +1,8 @@
 # What a member does for its clients, in production and in the simulator.
 holdfast_layer(service
-  HEADERS admission.h answers.h ballast_keeper.h client_line.h departure.h desk.h disk_gauge.h follow_members.h forwarder.h gathering.h leadership.h
+  HEADERS address_guard.h admission.h answers.h ballast_keeper.h client_line.h departure.h desk.h disk_gauge.h follow_members.h forwarder.h gathering.h leadership.h
           reception.h retention_keeper.h stamp_search.h wanted_members.h wanted_retention.h
-  SOURCES admission.cc answers.cc ballast_keeper.cc client_line.cc departure.cc desk.cc disk_gauge.cc follow_members.cc forwarder.cc leadership.cc
+  SOURCES address_guard.cc admission.cc answers.cc ballast_keeper.cc client_line.cc departure.cc desk.cc disk_gauge.cc follow_members.cc forwarder.cc leadership.cc
           reception.cc retention_keeper.cc stamp_search.cc wanted_members.cc wanted_retention.cc
   DEPS protocol calls link)
 

@@ -9,22 +9,26 @@
 namespace holdfast::real {
 
 ClientLine::ClientLine(const Way& way, NodeId member, Events events)
-    : hello_(way.hello),
+    : way_(way),
       events_(std::move(events)),
       late_(way.loop, [this] { end(problem_); }) {
-  hello_.receiver = member;
-  const auto address = Address::parse(way.address_of(member));
-  if (!address) {
-    problem_ = "its client address is not known";
-    late_.set(way.loop.now());
-    return;
-  }
-  late_.set(way.loop.now() + way.call_deadline);
-  connection_ = way.dial(
-      *address,
-      way.limits,
+  way_.hello.receiver = member;
+  const std::string listed = way.address_of(member);
+  if (way.configured_address_of) fallback_ = way.configured_address_of(member);
+  if (fallback_ == listed) fallback_.clear();
+  call(listed);
+}
+
+void ClientLine::call(const std::string& address) {
+  const auto to = Address::parse(address);
+  problem_ = to ? "no answer in time" : "its client address is not known";
+  late_.set(way_.loop.now() + (to ? way_.call_deadline : Duration()));
+  if (!to) return;
+  connection_ = way_.dial(
+      *to,
+      way_.limits,
       {.connected =
-           [this] { connection_->send(std::make_shared<const std::string>(encode(hello_))); },
+           [this] { connection_->send(std::make_shared<const std::string>(encode(way_.hello))); },
        .frame = [this](const Frame& frame) { on_frame(frame); },
        .closed = [this](const std::string& why) { end(why); }});
 }
@@ -56,7 +60,7 @@ void ClientLine::on_frame(const Frame& frame) {
   }
   const auto welcome = decode_welcome(*frame);
   if (!welcome) return end("the server at its client address is not a holdfast member");
-  if (const auto why = refusal_in(*welcome, hello_); !why.empty()) return end(std::string(why));
+  if (const auto why = refusal_in(*welcome, way_.hello); !why.empty()) return end(std::string(why));
   welcome_ = welcome;
   late_.cancel();
   return std::function(events_.up)();
@@ -65,6 +69,7 @@ void ClientLine::on_frame(const Frame& frame) {
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the text may be this object's
 void ClientLine::end(std::string why) {
   if (connection_) connection_->close();
+  if (!is_up() && !fallback_.empty()) return call(std::exchange(fallback_, {}));
   welcome_.reset();
   late_.cancel();
   return std::function(events_.ended)(why);

@@ -29,6 +29,8 @@ class ClientLine {
     Connection::Limits limits;
     // Until the welcome.
     Duration call_deadline = Duration::seconds(1);
+    // The same by this member's file, which is called if the first does not answer.  May be empty.
+    std::function<std::string(NodeId)> configured_address_of = {};
   };
 
   // None is called inside a call of this class; each may destroy the line.
@@ -53,15 +55,19 @@ class ClientLine {
   tl::expected<bool, Failed> send(const Request& request);
 
  private:
+  void call(const std::string& address);
   void on_frame(const Frame& frame);
   void end(std::string why);
 
-  Hello hello_;
+  // Its hello names the member.
+  Way way_;
+  // Empty: there is none, or it has been called.
+  std::string fallback_;
   const Events events_;
   ConnectionPtr connection_;
   std::optional<Welcome> welcome_;
   // Why the line ends when `late_` fires.
-  std::string problem_ = "no answer in time";
+  std::string problem_;
   Timer late_;
 };
 

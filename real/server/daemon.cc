@@ -1,5 +1,6 @@
 #include "real/server/daemon.h"
 
+#include <algorithm>
 #include <array>
 #include <initializer_list>
 #include <memory>
@@ -15,6 +16,7 @@
 
 #include "protocol/client/health.h"
 #include "protocol/link/refusal_log.h"
+#include "protocol/service/address_guard.h"
 #include "protocol/service/admission.h"
 #include "protocol/service/departure.h"
 #include "protocol/service/forwarder.h"
@@ -127,10 +129,9 @@ class Daemon {
         way_(way()),
         forwarder_(member.node(), service_, way_),
         keeper_(member.node(), service_, way_, journal_),
-        admission_(member.loop(),
-                   journal_,
-                   config.roles,
-                   std::bind_front(&Forwarder::handle, &forwarder_)),
+        guard_(member.node(), service_, way_, std::bind_front(&Forwarder::handle, &forwarder_)),
+        admission_(
+            member.loop(), journal_, config.roles, std::bind_front(&AddressGuard::handle, &guard_)),
         client_port_(member.loop(),
                      journal_,
                      client_port_options(),
@@ -209,7 +210,12 @@ class Daemon {
                 },
             .address_of = [this](NodeId id) { return client_address_in(service_.members(), id); },
             .hello = client_port_options().hello,
-            .limits = ReceptionOptions().limits};
+            .limits = ReceptionOptions().limits,
+            .configured_address_of =
+                [this](NodeId id) {
+                  const auto at = std::ranges::find(config_.members, id, &Config::Member::id);
+                  return at == config_.members.end() ? "" : at->client_address.text();
+                }};
   }
 
   ClientPortOptions client_port_options() const {
@@ -396,6 +402,7 @@ class Daemon {
   const ClientLine::Way way_;
   Forwarder forwarder_;
   RetentionKeeper keeper_;
+  AddressGuard guard_;
   Admission admission_;
   ClientPort client_port_;
   Surveyor surveyor_;

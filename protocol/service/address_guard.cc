@@ -1,0 +1,381 @@
+#include "protocol/service/address_guard.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "protocol/client/change_progress.h"
+#include "protocol/codec/codec.h"
+#include "protocol/link/mesh.h"
+#include "protocol/link/terminal_text.h"
+#include "protocol/service/leadership.h"
+#include "protocol/service/wanted_members.h"
+
+namespace holdfast::real {
+namespace {
+
+// Each check has connections of its own.
+constexpr std::size_t kChecksMax = 16;
+// What is left of a client's patience when it gets a refusal; the desk leaves as much.
+constexpr int kPatienceParts = 8;
+
+std::string machine_text(NodeId id) {
+  return id == NodeId{} ? "a machine that is no member" : "member " + std::to_string(int{id.value});
+}
+
+// On every machine it leads to that machine itself.
+bool is_local(const std::string& text) {
+  const auto address = Address::parse(text);
+  if (!address) return false;
+  const std::string& host = address->host;
+  return host.starts_with("127.") || host == "localhost" || host == "0.0.0.0" || host == "::1" ||
+         host == "::";
+}
+
+// The members of the goal that the list lacks, or has at other addresses.
+std::vector<ListedMember> new_in(std::vector<ListedMember> goal, const MemberList& now) {
+  std::erase_if(goal, [&](const ListedMember& wanted) {
+    return std::ranges::count(now.members, wanted) != 0;
+  });
+  return goal;
+}
+
+}  // namespace
+
+// One request.  Each round looks at the present list, and then calls one machine after the other:
+// first as a guest at its port for members, then as a client.  A silent address ends the round.
+class AddressGuard::Check {
+ public:
+  Check(AddressGuard& guard, std::uint64_t number, Request request, Desk::Reply reply)
+      : guard_(guard),
+        node_(guard.node_),
+        way_(guard.way_),
+        number_(number),
+        request_(std::move(request)),
+        reply_(std::move(reply)),
+        end_(way_.loop.now() + request_.patience),
+        network_{.hello = {.cluster = way_.hello.cluster, .log = way_.hello.log}, .members = {}},
+        lines_(way_.loop,
+               way_.dial,
+               network_,
+               {.deliver = [this](LineId, const Frame& frame) { on_standing(frame); },
+                .ended =
+                    [this](LineId, const std::string& why) {
+                      try_again(machine().address + " cannot be reached: " + why);
+                    }}),
+        round_(way_.loop, [this] { begin_round(); }),
+        question_(way_.loop, [this] { ask_standing(); }),
+        late_(way_.loop, [this] { give_up(); }) {
+    round_.set(way_.loop.now());
+    late_.set(way_.loop.now() + (request_.patience - request_.patience / kPatienceParts));
+  }
+
+  // Empty: no address has failed yet.
+  const std::string& waits_for() const { return waits_for_; }
+
+ private:
+  // Any of the following functions may end this object, and so is the last thing its caller does.
+
+  ChangeMembersRequest& change() { return std::get<ChangeMembersRequest>(request_.body); }
+
+  // Has the id 0 if it is a newcomer.
+  const ListedMember& machine() const { return machines_.back(); }
+
+  bool is_move() const { return machine().id != NodeId{}; }
+
+  void begin_round() {
+    if (!node_.coordinating()) return refer();
+    list_ = node_.members().describe();
+    const bool is_repeated =
+        progress_of(change(), guard_.desk_.members()) == ChangeProgress::kUnderWay;
+    const auto goal = wanted_members(list_, change(), {});
+    // The desk says what is wrong with a request.
+    machines_ = goal && !is_repeated ? new_in(*goal, list_) : std::vector<ListedMember>();
+    std::ranges::reverse(machines_);
+    client_addresses_.clear();
+    call_next();
+  }
+
+  // The desk would wait for a coordinator too, but this member may turn out to be that one.
+  void refer() {
+    if (const auto coordinator = node_.coordinator()) {
+      return fail({.kind = ErrorKind::kNotCoordinator,
+                   .text = "nothing was changed: " + machine_text(*coordinator) +
+                           " coordinates, as far as this member knows",
+                   .coordinator = coordinator});
+    }
+    if (node_.image().metadata().status != Status::kVoting) {
+      return fail(failed_write(Failure::kNotVoting));
+    }
+    try_again("");
+  }
+
+  void call_next() {
+    if (machines_.empty()) return pass_on();
+    if (machine().id == node_.options().self) return check_self();
+    call_as_guest();
+  }
+
+  // That this member reaches itself does not show that others do; and behind NAT it may not.
+  void check_self() {
+    for (const auto field : {&ListedMember::address, &ListedMember::client_address}) {
+      const auto is_elsewhere = [&](const ListedMember& other) {
+        return other.id != machine().id && !(other.*field).empty() && !is_local(other.*field);
+      };
+      if (is_local(machine().*field) && std::ranges::any_of(list_.members, is_elsewhere)) {
+        return refuse(machine().*field + " leads to " + machine_text(machine().id) +
+                      " only on its own machine; name an address that other machines reach");
+      }
+    }
+    const bool is_settled =
+        machine().address == list_.find(machine().id)->address ||
+        (list_.members.size() == 1 && machine().address == node_.options().address);
+    if (!is_settled) return call_as_guest();
+    call_as_client(machine().id, node_.options().client_address);
+  }
+
+  void call_as_guest() {
+    called_ = machine().address;
+    line_ = LineId{2 * calls_++ + 1};
+    lines_.call(line_, called_);
+    ask_standing();
+  }
+
+  // A machine that is starting drops the question.
+  void ask_standing() {
+    question_.set(way_.loop.now() + node_.options().resend_min * 2);
+    lines_.send(line_,
+                codec_.encode(LineMessage{.cluster = node_.options().cluster,
+                                          .log = node_.options().log,
+                                          .founders = node_.members().founders(),
+                                          .chosen = {},
+                                          .body = StandingRequest{}}));
+  }
+
+  void on_standing(const Frame& frame) {
+    const auto message = codec_.decode_line(*frame);
+    const auto* const standing = message ? std::get_if<StandingReply>(&message->body) : nullptr;
+    if (standing == nullptr) return;
+    hang_up();
+    if (is_move()) {
+      if (standing->id != machine().id) return refuse_stranger(machine_text(standing->id));
+      return call_as_client(standing->id, standing->client_address);
+    }
+    const ListedMember* const listed = list_.find(standing->id);
+    if (standing->status == Status::kVoting && listed != nullptr &&
+        listed->directory == standing->directory) {
+      return refuse(called_ + " leads to " + machine_text(listed->id) +
+                    ", which is in the list already; `holdfast member move` changes its address");
+    }
+    // The coordinator refuses any other directory, and says why.
+    if (standing->status != Status::kEmpty) return accept();
+    machines_.back().client_address = standing->client_address;
+    if (const auto parsed = Address::parse(standing->client_address); !parsed) {
+      return refuse("the client address of " + called_ + ": " + parsed.error());
+    }
+    if (std::ranges::count(client_addresses_, standing->client_address) != 0) {
+      return refuse("two newcomers have the client address " + standing->client_address +
+                    "; correct member.client_address in their files, and restart them");
+    }
+    call_as_client(standing->id, standing->client_address);
+  }
+
+  // `id`: as the machine says; 0: any.  `own`: its client address by its file.
+  void call_as_client(NodeId id, const std::string& own) {
+    called_ = machine().client_address;
+    silence_.reset();
+    may_be_silent_ = called_ == own;
+    const auto up = [this] {
+      maybe(client_->send({.id = 1, .body = StatusRequest{}}).has_value());
+    };
+    const auto answered = [this, id](const Response& response) { on_status(id, response); };
+    const auto ended = [this](const std::string& why) {
+      silence_ = why;
+      judge_silence();
+    };
+    client_ = call(called_, NodeId{}, {up, answered, ended});
+    for (const ListedClient& other : guard_.desk_.members().members) {
+      if (!may_be_silent_ || other.id == machine().id || other.id == node_.options().self) continue;
+      const auto reached = [this] {
+        may_be_silent_ = false;
+        others_.clear();
+        judge_silence();
+      };
+      const auto missed = [this, other = other.id](const std::string&) {
+        others_.erase(other);
+        judge_silence();
+      };
+      others_[other.id] = call(other.client_address, other.id, {reached, nullptr, missed});
+    }
+  }
+
+  std::unique_ptr<ClientLine> call(const std::string& address,
+                                   NodeId member,
+                                   ClientLine::Events events) const {
+    ClientLine::Way way = way_;
+    way.address_of = [address](NodeId) { return address; };
+    way.configured_address_of = nullptr;
+    return std::make_unique<ClientLine>(way, member, std::move(events));
+  }
+
+  void on_status(NodeId id, const Response& response) {
+    const auto* const status = std::get_if<MemberStatus>(&response.body);
+    if (status == nullptr) return try_again(called_ + " leads to a machine that is not ready");
+    const bool is_empty = status->status == Status::kEmpty;
+    if (is_move() ? status->member != id : !is_empty || (id != NodeId{} && status->member != id)) {
+      return refuse_stranger(machine_text(status->member));
+    }
+    if (is_move() && !is_empty && status->incarnation < machine().first_life) {
+      return refuse_stranger("a former holder of that id");
+    }
+    accept();
+  }
+
+  void judge_silence() {
+    if (!silence_ || !others_.empty()) return;
+    if (may_be_silent_) return accept();
+    const std::string whose = is_move() ? "" : ", the client address of " + machine().address + ",";
+    try_again(called_ + whose + " cannot be reached: " + *silence_);
+  }
+
+  void accept() {
+    hang_up();
+    client_addresses_.push_back(machine().client_address);
+    machines_.pop_back();
+    call_next();
+  }
+
+  void hang_up() {
+    question_.cancel();
+    lines_.hang_up(line_);
+    client_ = nullptr;
+    others_.clear();
+  }
+
+  void try_again(std::string why) {
+    hang_up();
+    waits_for_ = std::move(why);
+    round_.set(way_.loop.now() + node_.options().resend_min);
+  }
+
+  void give_up() {
+    if (!node_.coordinating() || machines_.empty()) {
+      return fail({.kind = ErrorKind::kDeadline,
+                   .text = "nothing was changed: this member knows of no coordinator; check that "
+                           "a quorum of members is up"});
+    }
+    std::string text = waits_for_.empty() ? called_ + " does not answer" : waits_for_;
+    if (is_move()) {
+      text += "; " + machine_text(machine().id) +
+              " has to run at both addresses first: check them, and its file";
+    }
+    fail({.kind = ErrorKind::kNewcomerWaits, .text = terminal_text(text)});
+  }
+
+  void refuse_stranger(const std::string& who) {
+    if (is_move()) {
+      return refuse(called_ + " leads to " + who + ", not to " + machine_text(machine().id) +
+                    "; name the addresses in the file of " + machine_text(machine().id));
+    }
+    refuse(called_ + ", the client address of " + machine().address + ", leads to " + who +
+           "; correct member.client_address in the newcomer's file, and restart it");
+  }
+
+  void refuse(const std::string& why) {
+    fail({.kind = ErrorKind::kChangeRefused, .text = terminal_text(why)});
+  }
+
+  void fail(Failed failed) {
+    if (node_.members().list()) failed.members = guard_.desk_.members().members;
+    const auto self = guard_.checks_.extract(number_);
+    reply_({request_.id, std::move(failed)});
+  }
+
+  // What was checked holds for one list only.
+  void pass_on() {
+    if (node_.members().describe().members_version() != list_.members_version()) {
+      return try_again("");
+    }
+    if (!change().version) change().version = list_.members_version();
+    request_.patience = std::max(end_ - way_.loop.now(), Duration::milliseconds(1));
+    const auto self = guard_.checks_.extract(number_);
+    guard_.next_(std::move(request_), std::move(reply_));
+  }
+
+  AddressGuard& guard_;
+  const Node& node_;
+  const ClientLine::Way& way_;
+  const std::uint64_t number_;
+  Request request_;
+  Desk::Reply reply_;
+  // Of the client's patience.
+  const Instant end_;
+  std::string waits_for_;
+
+  // Of this round: the machines that are left, the next one last, and what those before it have.
+  MemberList list_;
+  std::vector<ListedMember> machines_;
+  std::vector<std::string> client_addresses_;
+  std::string called_;
+
+  Codec codec_;
+  const NetworkOptions network_;
+  LinePort lines_;
+  LineId line_;
+  std::uint64_t calls_ = 0;
+
+  std::unique_ptr<ClientLine> client_;
+  // Why that line has ended.
+  std::optional<std::string> silence_;
+  // The machine's file names the address, and no other member has answered at its client address.
+  bool may_be_silent_ = false;
+  std::map<NodeId, std::unique_ptr<ClientLine>> others_;
+
+  Timer round_;
+  Timer question_;
+  Timer late_;
+};
+
+AddressGuard::AddressGuard(const Node& node,
+                           const Desk& desk,
+                           const ClientLine::Way& way,
+                           Handle next)
+    : node_(node),
+      desk_(desk),
+      way_(way),
+      next_(std::move(next)) {}
+
+AddressGuard::~AddressGuard() = default;
+
+void AddressGuard::handle(Request request, Desk::Reply reply) {
+  if (std::holds_alternative<MembersRequest>(request.body)) reply = with_news(std::move(reply));
+  const auto* const change = std::get_if<ChangeMembersRequest>(&request.body);
+  const bool names_addresses = change != nullptr &&
+                               change->purpose != ChangeMembersRequest::Purpose::kFinishUpgrade &&
+                               (change->moved || !change->add.empty());
+  // The desk refuses everything while the member starts.
+  if (!names_addresses || !node_.is_ready()) return next_(std::move(request), std::move(reply));
+  if (checks_.size() >= kChecksMax) {
+    return reply({request.id,
+                  Failed{.kind = ErrorKind::kOverloaded,
+                         .text = "too many changes of the members wait on this member; retry"}});
+  }
+  ++last_;
+  checks_[last_] = std::make_unique<Check>(*this, last_, std::move(request), std::move(reply));
+}
+
+Desk::Reply AddressGuard::with_news(Desk::Reply reply) const {
+  if (checks_.empty()) return reply;
+  return
+      [reply = std::move(reply), news = checks_.begin()->second->waits_for()](Response response) {
+        auto* const list = std::get_if<ListOfMembers>(&response.body);
+        if (list != nullptr && list->goal.empty() && list->waits_for.empty())
+          list->waits_for = news;
+        reply(std::move(response));
+      };
+}
+
+}  // namespace holdfast::real
