@@ -49,7 +49,7 @@ def life(cluster):
     cluster.kill(dead)
     cluster.change("replace", dead, cluster.addresses[6])
     log.append(3)
-    # The coordinator's place as well, with an id that was free again.
+    # The coordinator's place as well.
     leaver = the_coordinator(cluster)
     cluster.start(7)
     cluster.change("replace", leaver, cluster.addresses[7])
@@ -70,7 +70,7 @@ def life(cluster):
     )
     check(
         not any("member_runs_twice" in cluster.log(machine).read_text() for machine in members),
-        "a removed machine does not call under an id that another one has now",
+        "a removed machine does not call under the id of another one",
         cluster,
     )
     log.append(3)
@@ -142,7 +142,7 @@ def interrupted(cluster):
         said = adding.stderr.readline()
         check("cannot be reached" in said, "it names the machine that it waits for", cluster)
         adding.send_signal(signal.SIGINT)
-    time.sleep(4)
+        check("nothing was changed" in adding.stderr.read(), "it says so", cluster)
     cluster.start(5)
     time.sleep(2)
     check(cluster.machines() == {1, 2, 3}, "nothing has changed", cluster)
