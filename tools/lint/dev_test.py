@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Shows how ./dev sets a machine up, with stand-ins for dpkg-query, apt-get, sudo and id."""
+"""Shows how ./dev sets a machine up, with stand-ins for dpkg, apt, sudo and id."""
 
 import os
 import pathlib
@@ -18,11 +18,28 @@ ninja-build
 clang-tidy
 [long]
 munge
+[peers]
+new-boost | old-boost   # either
 """
-# What the stand-ins do: knows only $INSTALLED; writes down how apt-get was called.
+# Installing X pulls in libX, and removes Y if $CONFLICTS has X:Y.  Calls that change the machine are written down.
+APT_GET = """
+[[ -z ${APT_STATUS:-} ]] || { echo "apt says no" >&2; exit "$APT_STATUS"; }
+for name; do
+  for pair in ${CONFLICTS:-}; do
+    [[ $pair == "$name":* ]] || continue
+    [[ $* != *--no-remove* ]] || exit 100
+    echo "Remv ${pair#*:} [1]"
+  done
+  [[ $name == install || $name == -* ]] || printf 'Inst lib%s (1 Debian)\\nInst %s (1 Debian)\\n' "$name" "$name"
+done
+[[ $* == *--simulate* || $* == *--download-only* ]] || echo "apt-get ${*:3}" >>"$CALLS"
+"""
+# dpkg-query knows only $INSTALLED, and the package libmunge starts a service.
 STUBS = {
     "dpkg-query": 'for p in "${@:3}"; do case " $INSTALLED " in *" $p "*) echo "installed $p" ;; esac; done; exit 1',
-    "apt-get": 'echo "apt-get $*" >>"$CALLS"; echo "apt says no" >&2; exit "${APT_STATUS:-0}"',
+    "apt-get": APT_GET,
+    "apt-config": "echo archives=/nowhere/",
+    "dpkg-deb": '[[ $2 != /nowhere/libmunge_* ]] || echo "deb-systemd-invoke start munge.service"',
     "id": 'echo "$FAKE_UID"',
     "cmake": "mkdir -p build/release && touch build/release/build.ninja",
     "ninja": 'case "$*" in *-n*) echo "ninja: no work to do." ;; esac',
@@ -70,7 +87,7 @@ class DevPackages(unittest.TestCase):
         status, output, calls = self.dev("build", installed="cmake")
         self.assertEqual(status, 0, output)
         self.assertEqual(calls[0].split()[:2], ["apt-get", "update"])
-        self.assertTrue(calls[1].startswith("apt-get install -y --no-install-recommends"), calls)
+        self.assertTrue(calls[1].startswith("apt-get install --yes --no-install-recommends --no-remove"), calls)
         self.assertTrue(calls[1].endswith(" ninja-build"), calls)
         self.assertNotIn("cmake", calls[1])
 
@@ -85,23 +102,45 @@ class DevPackages(unittest.TestCase):
         _, _, calls = self.dev("test", installed="cmake ninja-build clang-tidy")
         self.assertEqual(calls, [])
 
+    def test_it_says_what_it_installs_and_what_starts(self):
+        _, output, _ = self.dev("test", "--long", installed="cmake clang-tidy")
+        self.assertIn("dev: installing ninja-build munge\n", output)
+        self.assertIn("installs or upgrades: libninja-build ninja-build libmunge munge\n", output)
+        self.assertIn("packages that start a service: libmunge\n", output)
+        self.assertIn("packages that start a service: none\n", self.dev("build", installed="cmake")[1])
+
+    def test_a_removal_stops_it(self):
+        status, output, calls = self.dev("build", installed="cmake", CONFLICTS="ninja-build:samurai")
+        self.assertEqual((status, calls), (2, ["apt-get update"]))
+        self.assertIn("nothing was installed: apt would remove samurai\n", output)
+        self.assertIn("\n  apt-get install --no-install-recommends ninja-build\n", output)
+
+    def test_either_of_two_packages_will_do(self):
+        for boost in ("new-boost", "old-boost"):
+            self.assertEqual(self.dev("peers", installed=f"cmake ninja-build {boost}")[2], [])
+        self.assertTrue(self.dev("peers", installed="cmake ninja-build")[2][-1].endswith("--no-remove new-boost"))
+
+    def test_it_takes_the_one_that_removes_nothing(self):
+        _, _, calls = self.dev("peers", installed="cmake ninja-build", CONFLICTS="new-boost:old-headers")
+        self.assertTrue(calls[-1].endswith("--no-remove old-boost"), calls)
+
     def test_sudo_when_not_root(self):
         self.stub("sudo", 'echo "sudo" >>"$CALLS"; exec "$@"')
         status, output, calls = self.dev("build", installed="cmake", uid=1000)
         self.assertEqual(status, 0, output)
-        self.assertEqual([c.split()[0] for c in calls], ["sudo", "apt-get", "sudo", "apt-get"])
+        self.assertEqual([c.split()[0] for c in calls], ["sudo", "apt-get", "sudo", "sudo", "apt-get"])
 
     def test_neither_root_nor_sudo_prints_the_command(self):
         status, output, calls = self.dev("build", installed="cmake", uid=1000)
         self.assertEqual((status, calls), (2, []))
-        self.assertIn("apt-get update && apt-get install -y --no-install-recommends", output)
+        self.assertIn("apt-get update && apt-get install --no-install-recommends --no-remove", output)
         self.assertIn(" ninja-build\n", output)
 
     def test_a_failed_installation_is_reported(self):
         status, output, _ = self.dev("build", installed="cmake", APT_STATUS="100")
         self.assertEqual(status, 1)
         self.assertIn("apt says no", output)
-        self.assertIn("failed (exit 100): apt-get update", output)
+        self.assertRegex(output, r"failed \(exit 100\): .*apt-get .*update")
 
     def test_other_systems_are_told(self):
         os.remove(self.bin / "dpkg-query")
