@@ -39,7 +39,7 @@ jobs:
     steps:
       - name: Tools of the container
         id: packages
-        run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git sudo
+        run: apt-get update && apt-get install -y --no-install-recommends --no-remove ca-certificates git sudo
       - uses: actions/checkout@v4
         with:
           # The commit before; that of a pull request's merge is its base.
@@ -99,7 +99,7 @@ jobs:
     steps:
       - name: Tools of the container
         id: packages
-        run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git sudo
+        run: apt-get update && apt-get install -y --no-install-recommends --no-remove ca-certificates git sudo
       - uses: actions/checkout@v4
       - name: Build
         id: build
@@ -125,7 +125,7 @@ jobs:
     steps:
       - name: Tools of the container
         id: packages
-        run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git sudo
+        run: apt-get update && apt-get install -y --no-install-recommends --no-remove ca-certificates git sudo
       - uses: actions/checkout@v4
       - name: Build
         id: build
