@@ -20,9 +20,13 @@ spec:
       restartPolicy: OnFailure
       # On SIGTERM the runs under way end and are written down.
       terminationGracePeriodSeconds: 60
+      securityContext:
+        # The group of the image's user, who can then write to the volume.
+        fsGroup: 7001
+        fsGroupChangePolicy: OnRootMismatch
       containers:
         - name: sweep
-          image: registry.example.org/holdfast:0.1.0
+          image: registry.example.org/holdfast:0.2.0
           env:
             - name: SHARDS
               value: "8"

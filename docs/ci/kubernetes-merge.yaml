@@ -9,9 +9,13 @@ spec:
   template:
     spec:
       restartPolicy: Never
+      securityContext:
+        # The group of the image's user, who can then write to the volume.
+        fsGroup: 7001
+        fsGroupChangePolicy: OnRootMismatch
       containers:
         - name: merge
-          image: registry.example.org/holdfast:0.1.0
+          image: registry.example.org/holdfast:0.2.0
           env:
             - name: FOLDER
               value: /sweeps/12

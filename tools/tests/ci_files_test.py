@@ -149,7 +149,8 @@ SCHEMA = {
     "metadata": {"name"},
     "spec": {"completionMode", "completions", "parallelism", "backoffLimit", "template"},
     "spec.template": {"spec"},
-    "spec.template.spec": {"restartPolicy", "terminationGracePeriodSeconds", "containers", "volumes"},
+    "spec.template.spec": {"restartPolicy", "terminationGracePeriodSeconds", "securityContext", "containers", "volumes"},
+    "spec.template.spec.securityContext": {"fsGroup", "fsGroupChangePolicy"},
     "spec.template.spec.containers": {"name", "image", "env", "command", "args", "resources", "volumeMounts"},
     "spec.template.spec.containers.env": {"name", "value", "valueFrom"},
     "spec.template.spec.containers.env.valueFrom": {"resourceFieldRef"},
@@ -183,6 +184,11 @@ def manifest(name):
     container = pod["containers"][0]
     check({mount["name"] for mount in container["volumeMounts"]} == {volume["name"] for volume in pod["volumes"]},
           f"{name}: what is mounted is there")
+    root = CI.parents[1]
+    version = re.search(r"project\(holdfast VERSION (\S+)", (root / "CMakeLists.txt").read_text())[1]
+    check(container["image"].endswith(f":{version}"), f"{name}: the image is of version {version}")
+    group = re.search(r"^USER \d+:(\d+)", (root / "tools/package/Containerfile").read_text(), re.M)[1]
+    check(pod["securityContext"]["fsGroup"] == int(group), f"{name}: the image's user can write to the volume")
     # A value is text: YAML must not make a number of it.
     check(all(isinstance(row.get("value", ""), str) for row in container["env"]), f"{name}: values are texts")
     return content["spec"], container
