@@ -384,17 +384,17 @@ Subject subject_of_body(const CloseRequest& body) {
 }
 
 Subject subject_of_body(const RecoverReply& body) {
-  return about({}, body.promised);
+  return {.ballot = body.promised};
 }
 
 Subject subject_of_body(const HeartbeatReply& body) {
-  return about({}, body.promised);
+  return {.ballot = body.promised};
 }
 
 // Of those that are about a ballot, or about nothing.
 template <typename Body>
 Subject subject_of_body(const Body& body) {
-  if constexpr (requires { body.ballot; }) return about({}, body.ballot);
+  if constexpr (requires { body.ballot; }) return {.ballot = body.ballot};
   return {};
 }
 
