@@ -11,6 +11,7 @@ Needs grpcio and protobuf (Debian: python3-grpcio, python3-protobuf), and what p
 with the folder of holdfast.proto (/usr/share/holdfast) as DIR.
 """
 
+import itertools
 import random
 import sys
 import time
@@ -19,9 +20,13 @@ import grpc
 import holdfast_pb2 as api
 import holdfast_pb2_grpc as stubs
 
-PATIENCE = 20  # seconds
-# Kinds of failures after which nothing was written, and soon something may be.
-SOON = {"not_coordinator", "lost_election", "too_few_voters", "not_voting", "not_ready", "stopping", "overloaded"}
+PATIENCE = 30  # seconds without progress, after which it gives up
+ATTEMPT = 5  # seconds for one call: a member that is frozen says nothing
+# A request takes lines until it has so many, or so many bytes; holdfast.proto states the limits.
+BATCH_LINES, BATCH_BYTES = 1000, 1 << 20
+# Kinds of failures after which the same call may succeed soon.
+SOON = {"not_coordinator", "lost_election", "too_few_voters", "not_voting", "not_ready", "stopping", "overloaded",
+        "deadline", "no_quorum", "not_caught_up", "unknown"}
 
 
 def failure_of(error):
@@ -36,65 +41,86 @@ class Log:
     """Calls one member, which passes appends on to the coordinator; another one if that fails."""
 
     def __init__(self, addresses):
-        self.addresses = list(addresses)
-        self.target = self.addresses[0]
-        self.channels = {}
+        self.addresses = itertools.cycle(addresses)
+        self.connect(next(self.addresses))
 
-    def stub(self, address):
-        if address not in self.channels:
-            self.channels[address] = grpc.insecure_channel(address)
-        return stubs.LogStub(self.channels[address])
+    def connect(self, address):
+        options = [("grpc.max_receive_message_length", -1), ("grpc.enable_retries", 0)]
+        self.channel = grpc.insecure_channel(address, options)
+        self.stub = stubs.LogStub(self.channel)
 
-    def turn(self, failure):
+    def turn(self, failure, why, end):
         """To the next member, or to the coordinator if this one could not pass appends on to it."""
-        if failure is not None and failure.coordinator_address:
-            self.target = failure.coordinator_address
-            return
-        index = self.addresses.index(self.target) if self.target in self.addresses else -1
-        self.target = self.addresses[(index + 1) % len(self.addresses)]
+        if failure is not None and failure.kind not in SOON:
+            sys.exit(f"refused: {failure.text}")
+        if time.monotonic() > end:
+            sys.exit(f"no progress for {PATIENCE} s; the last error: {why}")
+        self.channel.close()
         time.sleep(0.1)
+        self.connect(failure and failure.coordinator_address or next(self.addresses))
 
     def append(self, entries):
-        """Each of them, in this order: a list of keyed requests; their positions.
-
-        What was not answered is sent again under its key, and is in the log once."""
-        positions, end = {}, time.monotonic() + PATIENCE
-        while len(positions) < len(entries):
-            left = [entry for entry in entries if entry.key.sequence not in positions]
-            failure = None
+        """Appends keyed requests.  What has no position is sent again under its key, and is in the log once."""
+        end = time.monotonic() + PATIENCE
+        while True:
+            # Results come before the call's time is up, also for entries that failed.
+            request = api.AppendStreamRequest(entries=entries, patience_ms=1000 * (ATTEMPT - 1))
             try:
-                requests = (api.AppendStreamRequest(entries=left[i:i + 16]) for i in range(0, len(left), 16))
-                for number, response in enumerate(self.stub(self.target).AppendStream(requests, timeout=PATIENCE)):
-                    for entry, result in zip(left[16 * number:], response.results):
-                        if not result.HasField("failure"):
-                            positions[entry.key.sequence] = result.position
-                        elif result.failure.kind in SOON | {"unknown", "deadline"}:
-                            failure = result.failure
-                        else:
-                            sys.exit(f"refused: {result.failure.text}")
+                (response,) = self.stub.AppendStream(iter([request]), timeout=ATTEMPT)
             except grpc.RpcError as error:
-                failure = failure_of(error)
-            if len(positions) < len(entries):
-                if time.monotonic() > end:
-                    sys.exit(f"nobody takes it: {failure}")
-                self.turn(failure)
-        return positions
+                self.turn(failure_of(error), error.details(), end)
+                continue
+            failed = [(entry, result.failure) for entry, result in zip(entries, response.results)
+                      if result.HasField("failure")]
+            if not failed:
+                return
+            if len(failed) < len(entries):
+                end = time.monotonic() + PATIENCE
+            entries, failure = [entry for entry, _ in failed], failed[0][1]
+            self.turn(failure, failure.text, end)
 
     def read(self):
         """All of it, with everything that was acknowledged to anybody before."""
-        for page in self.stub(self.target).Read(api.ReadRequest(level=api.LINEARIZABLE), timeout=PATIENCE):
-            yield from page.entries
+        start, end = None, time.monotonic() + PATIENCE
+        while True:
+            # `from` is a keyword of Python.
+            request = api.ReadRequest(level=api.LINEARIZABLE, **{"from": start})
+            try:
+                for page in self.stub.Read(request, timeout=ATTEMPT):
+                    yield from page.entries
+                    start, end = page.next, time.monotonic() + PATIENCE
+                return
+            except grpc.RpcError as error:
+                failure = failure_of(error)
+                if failure is not None and failure.HasField("begin"):
+                    print(f"the log was truncated; it goes on at position {failure.begin}", file=sys.stderr)
+                    start = failure.begin
+                else:
+                    self.turn(failure, error.details(), end)
+
+
+def batches(lines):
+    """Keyed requests.  One batch at a time is under way, so the members still know the keys that are sent again."""
+    client = random.SystemRandom().randrange(1, 1 << 63)
+    batch, size = [], 0
+    for number, line in enumerate(lines, start=1):
+        if batch and (len(batch) == BATCH_LINES or size + len(line) > BATCH_BYTES):
+            yield batch
+            batch, size = [], 0
+        batch.append(api.AppendRequest(entry=line.removesuffix(b"\n"), key=api.Key(client=client, sequence=number)))
+        size += len(line)
+    if batch:
+        yield batch
 
 
 def main():
     if len(sys.argv) < 2:
         sys.exit(__doc__)
     log = Log(sys.argv[1:])
-    client = random.SystemRandom().randrange(1, 1 << 63)
-    log.append([api.AppendRequest(entry=line.rstrip("\n").encode(), key=api.Key(client=client, sequence=number))
-                for number, line in enumerate(sys.stdin, start=1)])
+    for batch in batches(sys.stdin.buffer):
+        log.append(batch)
     for entry in log.read():
-        print(f"{entry.position}\t{entry.entry.decode(errors='replace')}")
+        sys.stdout.buffer.write(b"%d\t%s\n" % (entry.position, entry.entry))
 
 
 if __name__ == "__main__":
