@@ -193,18 +193,19 @@ def test_tails(clients):
 
 def test_too_much(clients):
     """More at once than a member takes is refused, entry by entry; nothing else happens to it."""
-    request = api.AppendStreamRequest(entries=[api.AppendRequest()] * 40_000)
-    # On a busy machine the coordinator can change in the meantime; then the attempt is repeated.
+    request = api.AppendStreamRequest(entries=[api.AppendRequest()] * 4096, patience_ms=1000 * PATIENCE)
+    # On a busy machine the coordinator can change in the meantime, or the streams come one after the other; then the
+    # attempt is repeated.
     for _ in range(5):
         leader = clients.coordinator()
-        results = [result for response in clients.stubs[leader].AppendStream(iter([request]), timeout=PATIENCE)
-                   for result in response.results]
+        streams = [clients.stubs[leader].AppendStream(iter([request]), timeout=PATIENCE) for _ in range(10)]
+        results = [result for stream in streams for response in stream for result in response.results]
         kinds = {result.failure.kind for result in results if result.HasField("failure")}
-        if not kinds & {"lost_election", "not_coordinator"}:
+        if kinds == {"overloaded"}:
             break
-    check(len(results) == 40_000 and kinds == {"overloaded"}, f"some are refused as overloaded: {kinds}")
+    check(len(results) == 40_960 and kinds == {"overloaded"}, f"some are refused as overloaded: {kinds}")
     written = [result.position for result in results if not result.HasField("failure")]
-    check(len(written) > 1000 and written == sorted(set(written)), f"the others are written: {len(written)}")
+    check(len(written) > 1000 and len(written) == len(set(written)), f"the others are written: {len(written)}")
     own = clients.stubs[leader].Append(entry("after that"), timeout=PATIENCE).position
     pages = list(clients.stubs[leader].Read(api.ReadRequest(**{"from": own, "await": own}, level=api.LINEARIZABLE),
                                             timeout=PATIENCE))

@@ -1,0 +1,20 @@
+# Debian's python3, because that is whose gRPC is there.
+function(add_client_test name script)
+  add_test(NAME ${name}
+    COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${ARGN})
+  set_tests_properties(${name} PROPERTIES
+    LABELS "real;${once}" TIMEOUT 600 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
+endfunction()
+
+foreach(fault sigterm sigint sigkill disk_error hand_over connection deadline)
+  foreach(stall no_quorum paused_coordinator)
+    add_client_test(outcomes_${fault}_${stall} outcomes_test.py ${fault} ${stall})
+  endforeach()
+endforeach()
+
+foreach(case limits compression truncated time_to_come keepalive listener listener_roles example)
+  add_client_test(grpc_${case} grpc_contract_test.py ${case})
+endforeach()
+
+# These also run with sanitizers.
+set_tests_properties(outcomes_sigterm_no_quorum grpc_limits grpc_listener PROPERTIES LABELS real)
