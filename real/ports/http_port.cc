@@ -2,8 +2,10 @@
 
 #include "real/ports/http_port.h"
 
+#include <algorithm>
 #include <chrono>
 #include <ctime>
+#include <limits>
 #include <list>
 #include <optional>
 #include <utility>
@@ -29,6 +31,7 @@ class Port;
 
 // Between two questions for an answer that is not there yet.
 constexpr std::chrono::milliseconds kAskAgain(10);
+constexpr std::size_t kDrainBytes = 16 << 10;
 
 // What came is no request, and not only the end of a connection.
 bool is_nonsense(const error_code& error) {
@@ -77,8 +80,9 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
  private:
   void on_read(const error_code& error);
   void await(HttpAnswer first, Instant since);
-  void write(HttpAnswer answer, bool keep_alive);
+  void write(HttpAnswer answer);
   void on_written(const error_code& error, bool keep_alive);
+  void drain();
   void end();
 
   beast::tcp_stream stream_;
@@ -167,9 +171,10 @@ class Port final : public HttpPort {
 void Exchange::read() {
   parser_.emplace();
   parser_->header_limit(static_cast<std::uint32_t>(port_->limits().header_bytes_max));
-  parser_->body_limit(0);
+  // A body is never parsed, whatever its size.
+  parser_->body_limit(std::numeric_limits<std::uint64_t>::max());
   stream_.expires_after(std::chrono::nanoseconds(port_->limits().patience.ns()));
-  http::async_read(
+  http::async_read_header(
       stream_,
       buffer_,
       *parser_,
@@ -178,21 +183,22 @@ void Exchange::read() {
 
 void Exchange::on_read(const error_code& error) {
   if (port_ == nullptr) return;
-  const http::verb method = parser_->get().method();
-  const bool is_get = method == http::verb::get || method == http::verb::head;
-  // What is refused may have a body, which stays unread.
-  const bool has_body = error == http::error::body_limit && !is_get;
-  if (error && !has_body) {
+  if (error && error != http::error::header_limit) {
     if (is_nonsense(error)) port_->refuse(stream_.socket(), "not an HTTP request");
     return end();
   }
   idle_ = false;
+  if (error) {
+    return write({.status = 431,
+                  .body = "the header of the request is larger than " +
+                          std::to_string(port_->limits().header_bytes_max) +
+                          " bytes; send fewer cookies, or a shorter path\n"});
+  }
   const auto& request = parser_->get();
   const std::string_view target(request.target().data(), request.target().size());
-  if (!is_get) {
+  if (request.method() != http::verb::get && request.method() != http::verb::head) {
     port_->refuse(stream_.socket(), "only GET and HEAD are supported");
-    return write({.status = 405, .body = "only GET and HEAD are supported\n"},
-                 request.keep_alive() && !has_body);
+    return write({.status = 405, .body = "only GET and HEAD are supported\n"});
   }
   await(port_->answer(target.substr(0, target.find('?'))), monotonic_now());
 }
@@ -200,26 +206,30 @@ void Exchange::on_read(const error_code& error) {
 void Exchange::await(HttpAnswer first, Instant since) {
   if (port_ == nullptr) return;
   const auto& request = parser_->get();
-  if (!first.instead) return write(std::move(first), request.keep_alive());
+  if (!first.instead) return write(std::move(first));
   const std::string_view target(request.target().data(), request.target().size());
   const std::size_t mark = target.find('?');
   const std::string_view query = mark == std::string_view::npos ? "" : target.substr(mark + 1);
-  if (auto answer = first.instead(query, monotonic_now() - since))
-    return write(std::move(*answer), request.keep_alive());
+  if (auto answer = first.instead(query, monotonic_now() - since)) return write(std::move(*answer));
   pause_.expires_after(kAskAgain);
   pause_.async_wait([self = shared_from_this(), first = std::move(first), since](
                         const error_code&) mutable { self->await(std::move(first), since); });
 }
 
-void Exchange::write(HttpAnswer answer, bool keep_alive) {
+void Exchange::write(HttpAnswer answer) {
   const auto& request = parser_->get();
+  // What is left of a request would be taken for the next one.
+  const bool keep_alive = parser_->is_done() && request.keep_alive();
   response_ =
       http::response<http::string_body>(http::int_to_status(answer.status), request.version());
   response_.set(http::field::content_type, answer.content_type);
   response_.set(http::field::date, http_date());
   response_.set(http::field::cache_control, "no-store");
-  // A page of one member shows what the others say.
-  response_.set(http::field::access_control_allow_origin, "*");
+  const auto origin = request[http::field::origin];
+  if (std::ranges::any_of(answer.readers, [&](const std::string& reader) {
+        return beast::iequals(reader, origin);
+      }))
+    response_.set(http::field::access_control_allow_origin, origin);
   if (answer.status == 405) response_.set(http::field::allow, "GET, HEAD");
   response_.keep_alive(keep_alive);
   response_.body() = std::move(answer.body);
@@ -236,9 +246,23 @@ void Exchange::write(HttpAnswer answer, bool keep_alive) {
 
 void Exchange::on_written(const error_code& error, bool keep_alive) {
   if (port_ == nullptr) return;
-  if (error || !keep_alive) return end();
+  if (error || (!keep_alive && parser_->is_done())) return end();
   idle_ = true;
-  read();
+  if (keep_alive) return read();
+  error_code ignored;
+  stream_.socket().shutdown(tcp::socket::shutdown_send, ignored);
+  drain();
+}
+
+// Closing with unread bytes resets the connection, and the caller may lose the answer.  The
+// deadline of the answer ends this as well.
+void Exchange::drain() {
+  buffer_.clear();
+  stream_.async_read_some(buffer_.prepare(kDrainBytes),
+                          [self = shared_from_this()](const error_code& error, std::size_t) {
+                            if (self->port_ == nullptr) return;
+                            error ? self->end() : self->drain();
+                          });
 }
 
 void Exchange::end() {

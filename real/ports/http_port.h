@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <tl/expected.hpp>
 
@@ -28,6 +29,8 @@ struct HttpAnswer {
   // request, and then every few milliseconds until there is an answer; so there must be one in
   // time.
   std::function<std::optional<HttpAnswer>(std::string_view query, Duration waited)> instead = {};
+  // The origins ("http://HOST:PORT") of other pages that a browser may show this answer to.
+  std::vector<std::string> readers = {};
 };
 
 class HttpPort {
@@ -38,7 +41,8 @@ class HttpPort {
   struct Limits {
     // Of those that come when there are so many, the oldest that waits for a request is closed.
     std::size_t connections_max = 64;
-    std::size_t header_bytes_max = 8 << 10;
+    // A larger header gets the answer 431.  Browsers send the cookies of all ports of a host.
+    std::size_t header_bytes_max = 32 << 10;
     // Without a whole request, or while an answer is not taken.
     Duration patience = Duration::seconds(10);
   };

@@ -21,7 +21,7 @@ class HttpPortTest : public ::testing::Test {
   void open(const HttpPort::Limits& limits = {}) {
     auto opened = HttpPort::open(loop_, {"127.0.0.1", 0}, limits, [this](std::string_view path) {
       ++asked_;
-      if (path == "/there") return HttpAnswer{.body = "it is\n"};
+      if (path == "/there") return HttpAnswer{.body = "it is\n", .readers = {"http://db1:7201"}};
       if (path == "/later") {
         return HttpAnswer{.instead = [](std::string_view query, Duration waited) {
           const HttpAnswer answer{.body = "at last: " + std::string(query) + "\n"};
@@ -114,20 +114,52 @@ TEST_F(HttpPortTest, WhoPostsIsToldWhatIsAllowed) {
 }
 
 TEST_F(HttpPortTest, GarbageEndsTheConnection) {
-  open({.header_bytes_max = 512});
+  open();
   std::vector<std::string> told;
   port_->tell_refusals([&](const Address& from, const std::string& why) {
     EXPECT_GT(from.port, 0);
     told.push_back(from.host + " " + why);
   });
   EXPECT_EQ(ask("what is this\r\n\r\n"), "");
-  EXPECT_EQ(ask("GET /there HTTP/1.1\r\nX: " + std::string(2000, 'x') + "\r\n\r\n"), "");
-  EXPECT_EQ(ask("GET /there HTTP/1.1\r\nContent-Length: 99999\r\n\r\n"), "");
   EXPECT_EQ(asked_, 0);
-  EXPECT_EQ(port_->refused(), 3u);
-  EXPECT_EQ(told, std::vector<std::string>(3, "127.0.0.1 not an HTTP request"));
+  EXPECT_EQ(told, std::vector<std::string>{"127.0.0.1 not an HTTP request"});
   EXPECT_THAT(ask("GET /there HTTP/1.0\r\n\r\n"), HasSubstr("it is"));
-  EXPECT_EQ(port_->refused(), 3u);
+  EXPECT_EQ(port_->refused(), 1u);
+}
+
+TEST_F(HttpPortTest, AHeaderBeyondTheLimitIsToldTheLimit) {
+  open();
+  const auto with_cookie = [this](std::size_t bytes) {
+    return ask("GET /there HTTP/1.0\r\nCookie: " + std::string(bytes, 'x') + "\r\n\r\n");
+  };
+  EXPECT_THAT(with_cookie(20'000), HasSubstr("it is"));
+  for (const std::size_t bytes : {40'000u, 1'000'000u})
+    EXPECT_THAT(with_cookie(bytes), ::testing::ContainsRegex(" 431 Request Header.*32768 bytes"));
+  EXPECT_EQ(port_->refused(), 0u);
+}
+
+TEST_F(HttpPortTest, TheBodyOfAGetIsIgnoredAndNeverTakenForARequest) {
+  open();
+  const std::string get = "GET /there HTTP/1.1\r\nHost: a\r\n";
+  for (const char* const rest : {"Content-Length: 23\r\n\r\nGET /there HTTP/1.0\r\n\r\n",
+                                 "Transfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n"}) {
+    EXPECT_THAT(ask(get + rest), ::testing::ContainsRegex("200 OK.*Connection: close.*it is\n$"));
+  }
+  EXPECT_THAT(ask(get + "Content-Length: 2000000\r\n\r\n" + std::string(2'000'000, 'x')),
+              HasSubstr("it is"));
+  EXPECT_EQ(asked_, 3);
+  EXPECT_EQ(port_->refused(), 0u);
+}
+
+TEST_F(HttpPortTest, OnlyTheNamedPagesMayReadAnAnswer) {
+  open();
+  const auto from = [this](const std::string& path, const std::string& origin) {
+    return ask("GET " + path + " HTTP/1.0\r\nOrigin: " + origin + "\r\n\r\n");
+  };
+  EXPECT_THAT(from("/there", "http://db1:7201"),
+              HasSubstr("Access-Control-Allow-Origin: http://db1:7201\r\n"));
+  EXPECT_THAT(from("/there", "http://db1:7201.example.com"), Not(HasSubstr("Access-Control")));
+  EXPECT_THAT(from("/else", "http://db1:7201"), Not(HasSubstr("Access-Control")));
 }
 
 TEST_F(HttpPortTest, WhoDoesNotAskIsSentAway) {

@@ -83,13 +83,41 @@ ordered_json HttpPages::http_address_of(const ListedClient& listed) const {
   return nullptr;
 }
 
+// The page of a member or listener reads the coordinator's metrics.  No other site may read them.
+std::vector<std::string> HttpPages::origins_of_pages() const {
+  std::vector<std::string> origins;
+  const auto add = [&origins](const std::string& http_address, const std::string& client_address) {
+    const auto http = Address::parse(http_address);
+    if (!http) return;
+    std::vector<std::string> hosts{http->host};
+    // A page that listens at all addresses is opened by the name of its machine.
+    if (const auto client = Address::parse(client_address)) hosts.push_back(client->host);
+    if (http->host == "127.0.0.1" || http->host == "::1") hosts.emplace_back("localhost");
+    for (const std::string& host : hosts) {
+      std::string origin = "http://" + Address{host, http->port}.text();
+      // Browsers leave the default port out.
+      if (origin.ends_with(":80")) origin.resize(origin.size() - 3);
+      origins.push_back(std::move(origin));
+    }
+  };
+  for (const ListedClient& member : sources_.members().members) {
+    const ordered_json http = http_address_of(member);
+    if (http.is_string()) add(http.get<std::string>(), member.client_address);
+  }
+  for (const Branch::Fed& listener : sources_.branch().listeners)
+    add(listener.http_address, listener.client_address);
+  return origins;
+}
+
 HttpPages::HttpPages(const Config& config, Sources sources)
     : config_(config),
       sources_(std::move(sources)) {}
 
 HttpAnswer HttpPages::answer(std::string_view path) const {
   if (path == "/metrics") {
-    return {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = sources_.metrics()};
+    return {.content_type = "text/plain; version=0.0.4; charset=utf-8",
+            .body = sources_.metrics(),
+            .readers = origins_of_pages()};
   }
   // Whoever gets an answer at all knows that the loop turns.
   if (path == "/healthz") return {.body = "ok\n"};

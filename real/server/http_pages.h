@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <nlohmann/json.hpp>
 
@@ -53,6 +54,7 @@ class HttpPages {
   HttpAnswer status_json(const Asked& asked) const;
   HttpAnswer cluster_json(const Asked& asked) const;
   nlohmann::ordered_json http_address_of(const ListedClient& listed) const;
+  std::vector<std::string> origins_of_pages() const;
 
   const Config& config_;
   Sources sources_;

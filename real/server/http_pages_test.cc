@@ -36,6 +36,17 @@ TEST_F(HttpPagesTest, HealthIsToAnswer) {
   EXPECT_EQ(pages_.answer("/healthz").status, 200u);
 }
 
+TEST_F(HttpPagesTest, OnlyPagesOfTheClusterMayReadTheMetrics) {
+  members_.members[1].http_address = "0.0.0.0:80";
+  Branch::Fed& listener = branch_.listeners.emplace_back();
+  listener.http_address = "127.0.0.1:9";
+  EXPECT_THAT(pages_.answer("/metrics").readers,
+              ::testing::IsSupersetOf(
+                  {"http://a:3", "http://b", "http://127.0.0.1:9", "http://localhost:9"}));
+  EXPECT_THAT(pages_.answer("/status.json").readers, ::testing::IsEmpty());
+  EXPECT_THAT(pages_.answer("/cluster.json").readers, ::testing::IsEmpty());
+}
+
 TEST_F(HttpPagesTest, ReadyIsToVoteAndToKnowWhoCoordinates) {
   EXPECT_EQ(pages_.answer("/readyz").status, 200u);
   status_.coordinator.reset();
