@@ -13,6 +13,7 @@
 #include <signal.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "protocol/env/check.h"
 
@@ -28,6 +29,8 @@ constexpr TraceFile::Size kSize{.window_bytes = 512 << 10, .windows = 2};
 constexpr std::uint64_t kLoopSeconds = 600;
 
 constexpr std::array kCrashes{SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
+// As shells and container runtimes report a signal.
+constexpr int kExitBySignal = 128;
 
 // For the handler, which has nothing else: the record, and who handled the signals before.
 TraceFile* crashing = nullptr;
@@ -47,7 +50,10 @@ void on_crash(int number, siginfo_t* info, void*) {
   for (std::size_t i = 0; i < kCrashes.size(); ++i)
     if (kCrashes[i] == number) ::sigaction(number, &handlers_before[i], nullptr);
   // A fault happens again when this returns; what somebody sent has to be sent once more.
-  if (info->si_code <= 0) ::raise(number);
+  if (info->si_code > 0) return;
+  // The kernel drops a signal that process 1 does not handle.
+  if (::getpid() == 1) ::_exit(kExitBySignal + number);
+  ::raise(number);
 }
 
 }  // namespace
@@ -195,8 +201,7 @@ void FlightRecord::end(int exit_code) {
 }
 
 void FlightRecord::catch_crashes() {
-  if (saver_ == nullptr) return;
-  crashing = &saver_->file();
+  crashing = saver_ == nullptr ? nullptr : &saver_->file();
   // A fiber that overflows its stack has none left for a handler.
   static char stack[64 << 10];
   const stack_t other{.ss_sp = stack, .ss_flags = 0, .ss_size = sizeof(stack)};
@@ -206,8 +211,13 @@ void FlightRecord::catch_crashes() {
 
   action.sa_sigaction = on_crash;
   action.sa_flags = SA_SIGINFO | SA_ONSTACK;
-  for (std::size_t i = 0; i < kCrashes.size(); ++i)
-    HOLDFAST_CHECK(::sigaction(kCrashes[i], &action, &handlers_before[i]) == 0);
+  for (std::size_t i = 0; i < kCrashes.size(); ++i) {
+    struct sigaction before {};
+
+    HOLDFAST_CHECK(::sigaction(kCrashes[i], &action, &before) == 0);
+    // A machine that has joined comes here a second time; the handler must not pass on to itself.
+    if (before.sa_sigaction != on_crash) handlers_before[i] = before;
+  }
 }
 
 Duration pause_after(std::uint64_t crashes) {

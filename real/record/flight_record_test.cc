@@ -80,6 +80,17 @@ TEST_F(FlightRecordTest, ACrashIsToldOfAndItsEventsKept) {
   EXPECT_EQ(event_in("flight"), "none");
 }
 
+// As in a machine that has joined, and runs as a member in the same process.
+TEST_F(FlightRecordTest, ACrashEndsAProcessThatCaughtCrashesTwice) {
+  EXPECT_EQ(live_and([](FlightRecord& record) {
+              record.catch_crashes();
+              // A handler that passes on to itself never ends.
+              ::alarm(30);
+              ::abort();
+            }),
+            SIGABRT);
+}
+
 TEST_F(FlightRecordTest, AFaultOfTheProgramIsACrash) {
   const int died_of = live_and([](FlightRecord&) { ::raise(SIGSEGV); });
   // Under a sanitizer, whose handler comes next, it ends in another way.
