@@ -21,6 +21,7 @@
 
 #include "real/disk/machine_files.h"
 #include "real/wire/system_text.h"
+#include "real/wire/whole_file.h"
 #include "storage/durable_store.h"
 
 namespace holdfast::real {
@@ -88,6 +89,9 @@ StoreResult<void> make_directory(const std::string& path) {
 constexpr std::string_view kVersion = "holdfast 2\n";
 constexpr std::string_view kVersionBefore = "holdfast 1\n";
 
+// That of 255 members has about 1 KiB.
+constexpr std::uint64_t kIdentityBytesMax = 64 << 10;
+
 // The content of `identity`.
 std::string identity_of(const Config& config) {
   std::string text = std::string(kVersion) + "cluster " + std::to_string(config.cluster) +
@@ -118,26 +122,20 @@ std::string difference(const std::string& found, const std::string& own) {
 
 // The content of a file; none: there is no such file.
 StoreResult<std::optional<std::string>> read_file(const std::string& path) {
-  const auto failed = [&path] {
-    return fail(StoreError::Kind::kIo,
-                path + ": cannot be read: " + system_text(errno) +
-                    "; give this user read permission, or check the disk for errors");
+  const auto failed = [&path](int code) {
+    return fail(
+        StoreError::Kind::kIo,
+        path + ": cannot be read: " + read_problem(code, kIdentityBytesMax) +
+            (code == EFBIG ? ""
+                           : "; give this user read permission, or check the disk for errors"));
   };
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0 && errno == ENOENT) return std::nullopt;
-  if (fd < 0) return failed();
-  std::string content;
-  char part[4096];
-  ssize_t bytes = 0;
-  while ((bytes = ::read(fd, part, sizeof(part))) > 0)
-    content.append(part, static_cast<std::size_t>(bytes));
-  if (bytes == 0) {
-    ::close(fd);
-    return content;
-  }
-  auto error = failed();
+  if (fd < 0) return failed(errno);
+  auto content = read_to_end(fd, kIdentityBytesMax);
   ::close(fd);
-  return error;
+  if (!content) return failed(content.error());
+  return std::move(*content);
 }
 
 // Whether the directory is of the version before.
