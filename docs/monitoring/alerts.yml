@@ -134,17 +134,18 @@ groups:
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} refuses many connections to its port for {{ $labels.port }}"
           runbook: "operations.md, Ports and certificates; connection_refused in the log names the host"
+      # Members of release 0.2.0 and older name no file.
       - alert: HoldfastCertificateExpires
-        expr: holdfast_certificate_expiry_seconds - time() < 14 * 86400
+        expr: (holdfast_certificate_file_expiry_seconds or ignoring (file) holdfast_certificate_expiry_seconds) - time() < 14 * 86400
         labels: {severity: ticket}
         annotations:
-          summary: "the certificate of member {{ $labels.member }} of {{ $labels.cluster }} expires within two weeks"
+          summary: "a certificate or authority of member {{ $labels.member }} of {{ $labels.cluster }} expires within two weeks: {{ $labels.file }}"
           runbook: "day-2.md, Certificates"
       - alert: HoldfastCertificateExpiresToday
-        expr: holdfast_certificate_expiry_seconds - time() < 86400
+        expr: (holdfast_certificate_file_expiry_seconds or ignoring (file) holdfast_certificate_expiry_seconds) - time() < 86400
         labels: {severity: page}
         annotations:
-          summary: "the certificate of member {{ $labels.member }} of {{ $labels.cluster }} expires within a day, or has: new connections to it fail then"
+          summary: "a certificate or authority of member {{ $labels.member }} of {{ $labels.cluster }} expires within a day, or has, and new connections fail then: {{ $labels.file }}"
           runbook: "day-2.md, Certificates"
       - alert: HoldfastVersionsDiffer
         expr: count by (cluster) (count by (cluster, version, core) (holdfast_build_info)) > 1

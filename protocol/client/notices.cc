@@ -65,7 +65,8 @@ void note_certificates(const Survey& found, Notices& notices) {
                        "The certificate of member " + id_of(row) +
                            (*left < 0 ? " expired " + seconds_text(-*left) + " ago."
                                       : " expires in " + seconds_text(*left) + "."),
-                       "Replace it, and send that member SIGHUP."});
+                       "The date may be an authority's: `holdfastd --check` on that machine names "
+                       "the file. Replace it, and send that member SIGHUP."});
   }
 }
 

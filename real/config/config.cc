@@ -6,6 +6,7 @@
 #include "protocol/env/check.h"
 
 #include "protocol/client/codec.h"
+#include "protocol/link/terminal_text.h"
 #include "protocol/link/units.h"
 #include "protocol/replica_store.h"
 
@@ -24,6 +25,20 @@ using Setting = NodeOptions::Setting;
 
 std::string text_of(const std::optional<Address>& address) {
   return address ? address->text() : "";
+}
+
+// For a name in [roles] that probably no client has; empty: it looks like a name.
+std::string advice_on_name(std::string_view name) {
+  if (name.empty() || name == Roles::kAnybody) return "";
+  if (name.find('=') != std::string_view::npos)
+    return "write the common name alone, without \"CN=\" and the rest of the subject";
+  if (name.find_first_of(",;") != std::string_view::npos)
+    return "give each name quotes of its own, as in [\"audit\", \"shop\"]";
+  if (name.find_first_of("*?") != std::string_view::npos)
+    return "there are no patterns: list each name, or \"*\" alone for all clients";
+  if (name.front() == ' ' || name.back() == ' ' || terminal_text(name) != name)
+    return "remove the spaces around it, and control characters";
+  return "";
 }
 
 // What only a member reads, after what its clients read as well.
@@ -52,8 +67,17 @@ class Loader : public ConfigReader {
   }
 
  private:
+  void warn(const toml::node& where, const std::string& key, const std::string& text) {
+    config_.warnings.push_back({config_.file, where.source().begin.line, key, text});
+  }
+
   // What else [cluster] has.
   void load_choices(const toml::table& cluster) {
+    if (const auto* const name = cluster.get_as<std::string>("name");
+        name != nullptr && terminal_text(name->get()) != name->get()) {
+      warn(
+          *name, "cluster.name", "has control characters, which are shown as escapes; remove them");
+    }
     founders_ = ids(cluster, "founders", "a list of member ids: those that founded the log");
     const std::string type = "\"manual\" or \"auto\"";
     const auto initialise = text(cluster, "initialise", type, Need::kOptional);
@@ -181,6 +205,13 @@ class Loader : public ConfigReader {
       for (const toml::node& entry : *names) {
         std::string name = entry.value_exact<std::string>().value_or("");
         if (name.empty()) fail(entry, full(key), "must be " + type);
+        if (const std::string advice = advice_on_name(name); !advice.empty()) {
+          warn(entry,
+               full(key),
+               "\"" + terminal_text(name) +
+                   "\" matches only a certificate whose common name is exactly that text; " +
+                   advice);
+        }
         config_.roles->grant(static_cast<Role>(role), std::move(name));
       }
     }
@@ -238,6 +269,13 @@ class Loader : public ConfigReader {
       if (const auto value = read(tunables, setting)) setting.set(config_.node, *value);
     }
     known(tunables, names);
+    const std::size_t used = config_.node.as_deployed().key_positions;
+    if (const auto* const key = tunables.get("key_positions");
+        key != nullptr && config_.node.key_positions != used) {
+      warn(*key,
+           "tunables.key_positions",
+           "is ignored; every member uses " + std::to_string(used) + ". Remove the key");
+    }
   }
 
   // None: it is missing, or has no such value.

@@ -70,6 +70,9 @@ struct Config {
   // Free space that a coordinator needs on its file system to accept appends.
   std::uint64_t disk_reserve_bytes = 64 << 20;
 
+  // What is valid, but probably a mistake.
+  ConfigErrors warnings = {};
+
   // Requires: `id` is in the member list.
   const Member& member(NodeId id) const;
 

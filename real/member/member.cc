@@ -12,6 +12,7 @@
 #include "real/config/descriptors.h"
 #include "real/member/event_text.h"
 #include "real/member/frame_kind.h"
+#include "real/wire/tls_care.h"
 
 namespace holdfast::real {
 namespace {
@@ -21,21 +22,38 @@ constexpr std::size_t kLastEvents = 20;
 
 }  // namespace
 
+Certificates::Source certificate_source(const Config& config) {
+  HOLDFAST_REQUIRE(config.tls.has_value());
+  if (!config.self) return {.files = config.tls->files};
+  using WithRoles = Certificates::WithRoles;
+  return {config.tls->files,
+          config.tls->client_authority,
+          config.roles ? WithRoles::kYes : WithRoles::kNo};
+}
+
 tl::expected<Security, std::string> load_security(const Config& config) {
   if (!config.tls) return Security{};
-  auto members = Tls::load(config.tls->files, config.tls->mode, "");
+  const auto certificates = Certificates::read(certificate_source(config));
+  if (!certificates) return tl::unexpected(certificates.error());
+  auto members = Tls::make(*certificates, Tls::Others::kMembers, config.tls->mode);
   if (!members) return tl::unexpected(members.error());
-  TlsFiles files = config.tls->files;
-  files.authority = config.tls->client_authority;
-  auto clients = Tls::load(files, config.tls->mode, config.tls->files.authority);
+  auto clients = Tls::make(*certificates, Tls::Others::kMembersAndClients, config.tls->mode);
   if (!clients) return tl::unexpected(clients.error());
-  if (config.roles && (*clients)->knows_members_only()) {
-    return tl::unexpected(
-        files.authority +
-        ": the members' authority vouches for all clients, so each could act as a "
-        "member; [roles] needs an authority of the clients' own in tls.client_authority");
-  }
   return Security{std::move(*members), std::move(*clients)};
+}
+
+void say_warnings(const Config& config, Journal& journal) {
+  for (const ConfigError& warning : config.warnings)
+    journal.say(Level::kWarning, "configuration_warning", {{"why", warning.to_text()}});
+}
+
+void say_warnings(const Certificates& certificates, Journal& journal) {
+  const std::int64_t now = ::time(nullptr);
+  for (std::string& warning : certificates.warnings(now)) {
+    journal.say(certificates.end().at < now ? Level::kError : Level::kWarning,
+                "certificate_expires",
+                {{"why", std::move(warning)}});
+  }
 }
 
 tl::expected<std::unique_ptr<Member>, ExitCode> Member::open(const Config& config,
@@ -48,6 +66,15 @@ tl::expected<std::unique_ptr<Member>, ExitCode> Member::open(const Config& confi
                 {{"why", security.error()},
                  {"next", "fix that file, or the [tls] section of the configuration"}});
     return tl::unexpected(ExitCode::kUsage);
+  }
+  say_warnings(config, journal);
+  if (security->members != nullptr) {
+    const CertificatesPtr certificates = security->members->certificates();
+    const Certificates::Expiry expiry = certificates->expiry(::time(nullptr));
+    journal.say(Level::kInfo,
+                "certificates_in_use",
+                {{"valid_until", date_text(expiry.at)}, {"file", expiry.file}});
+    say_warnings(*certificates, journal);
   }
   auto directory = DataDirectory::take(config);
   if (!directory) {

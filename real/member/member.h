@@ -23,6 +23,7 @@
 #include "real/ports/machine.h"
 #include "real/record/flight_record.h"
 #include "real/record/recording.h"
+#include "real/wire/certificates.h"
 
 namespace holdfast::real {
 
@@ -32,8 +33,15 @@ struct Security {
   TlsPtr clients;
 };
 
+// The files that the member or client of `config` uses.  Requires: config.tls is set.
+Certificates::Source certificate_source(const Config& config);
+
 // Reads the files of the [tls] section; the error names the file that failed.
 tl::expected<Security, std::string> load_security(const Config& config);
+
+// Log Config::warnings, and Certificates::warnings().
+void say_warnings(const Config& config, Journal& journal);
+void say_warnings(const Certificates& certificates, Journal& journal);
 
 // Options for debugging and tests.
 struct MemberExtras {

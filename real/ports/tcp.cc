@@ -176,6 +176,16 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
     if (events && events->closed) events->closed(why);
   }
 
+  // A connection is classed once, so one whose class has changed ends, and is made again.
+  bool ends_as_outdated() {
+    if (!secured_ || !connected_) return false;
+    const std::uint64_t changes = tls_->changes();
+    if (std::exchange(tls_changes_, changes) == changes) return false;
+    if (!secured_->is_outdated_by(*tls_)) return false;
+    fail("TLS: the new authorities change whether the other side is a member or a client");
+    return true;
+  }
+
   void connect(const FoundAddresses& found) {
     if (!found.error.empty()) return fail(found.error);
     std::vector<tcp::endpoint> endpoints;
@@ -310,6 +320,7 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
   void deliver() {
     reading_ = false;
     if (finishing_) return read();
+    if (ends_as_outdated()) return;
     while (!closed_ && !finishing_ && !paused_) {
       const Frame frame = decoder_.next(arrived_);
       if (decoder_.refused()) {
@@ -337,7 +348,7 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
   }
 
   void flush() {
-    if (closed_ || writing_) return;
+    if (closed_ || writing_ || ends_as_outdated()) return;
     const bool may_send = connected_ && !queue_.empty();
     if (!may_send && !(secured_ && secured_->has_outgoing())) {
       if (finishing_ && connected_) end();
@@ -432,6 +443,8 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
   std::unique_ptr<NameLookup> lookup_;
   tcp::socket socket_;
   TlsPtr tls_;
+  // Tls::changes() when the other side was last classed, or before.
+  std::uint64_t tls_changes_ = tls_ == nullptr ? 0 : tls_->changes();
   // Once the handshake has begun.
   std::optional<TlsSession> secured_;
   tcp::endpoint endpoint_;

@@ -41,6 +41,9 @@ class TlsSession {
   // Requires: established().
   Peer peer() const { return Tls::peer_of(session_.get()); }
 
+  // Requires: established(), and `tls` made the session.
+  bool is_outdated_by(const Tls& tls) const { return tls.is_outdated(session_.get()); }
+
   // Adds to what is to be sent.  Only when established.
   tl::expected<void, std::string> seal(std::string_view bytes);
 

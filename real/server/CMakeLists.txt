@@ -17,10 +17,10 @@ add_custom_command(
 set(then real_config real_disk service real_record real_member real_service real_backup)
 list(TRANSFORM then REPLACE "(.+)" "$<TARGET_OBJECTS:holdfast_\\1>" OUTPUT_VARIABLE objects)
 holdfast_layer(real_server
-  HEADERS chronicle.h daemon.h http_pages.h lookout.h metrics.h preflight.h process_figures.h progress_log.h
-          status_json.h surveyor.h watchdog.h
-  SOURCES chronicle.cc daemon.cc http_pages.cc lookout.cc metrics.cc preflight.cc process_figures.cc progress_log.cc
-          status_json.cc surveyor.cc watchdog.cc ${page} ${objects}
+  HEADERS certificate_keeper.h chronicle.h daemon.h http_pages.h lookout.h metrics.h preflight.h process_figures.h
+          progress_log.h status_json.h surveyor.h watchdog.h
+  SOURCES certificate_keeper.cc chronicle.cc daemon.cc http_pages.cc lookout.cc metrics.cc preflight.cc
+          process_figures.cc progress_log.cc status_json.cc surveyor.cc watchdog.cc ${page} ${objects}
   DEPS ${then} real_client
   LIBS fmt::fmt prometheus-cpp::core nlohmann_json::nlohmann_json ${HOLDFAST_SYSTEMD})
 target_include_directories(holdfast_real_server SYSTEM PRIVATE ${generated})

@@ -1,7 +1,6 @@
 #include "real/server/daemon.h"
 
 #include <algorithm>
-#include <array>
 #include <initializer_list>
 #include <memory>
 #include <optional>
@@ -27,13 +26,13 @@
 #include "real/disk/disk_watch.h"
 #include "real/member/member.h"
 #include "real/record/flight_record.h"
+#include "real/server/certificate_keeper.h"
 #include "real/server/http_pages.h"
 #include "real/server/lookout.h"
 #include "real/server/metrics.h"
 #include "real/server/watchdog.h"
 #include "real/service/client_port.h"
 #include "real/service/service.h"
-#include "real/wire/tls_care.h"
 
 namespace holdfast::real {
 namespace {
@@ -91,6 +90,12 @@ bool pause_in_crash_loop(const FlightRecord& flight, const Signals& signals, Jou
   return signals.pause(pause);
 }
 
+bool have_same_tls(const Config& one, const Config& other) {
+  if (!one.tls || !other.tls) return one.tls.has_value() == other.tls.has_value();
+  return one.tls->files == other.tls->files && one.tls->mode == other.tls->mode &&
+         one.tls->client_authority == other.tls->client_authority;
+}
+
 // One life of a member, with everything around it.
 class Daemon {
  public:
@@ -106,6 +111,7 @@ class Daemon {
         signals_(signals),
         member_(member),
         metrics_(config.cluster_name, config.self->id, options.extras.build),
+        certificates_(member.loop(), journal, member.security(), [this] { tell_fitness(); }),
         ballast_(config.self->data_directory + "/ballast", journal_),
         disk_(member.loop(),
               journal_,
@@ -124,7 +130,8 @@ class Daemon {
                   .describe =
                       [this](MemberStatus& status) {
                         status.version = options_.extras.build.version;
-                        status.certificate_expires = certificate_expires();
+                        if (const auto expiry = certificates_.expiry())
+                          status.certificate_expires = expiry->at;
                       }}),
         way_(way()),
         forwarder_(member.node(), service_, way_),
@@ -138,7 +145,7 @@ class Daemon {
                      [this](Request request, ClientPort::Reply reply) {
                        handle(std::move(request), std::move(reply));
                      }),
-        surveyor_(config),
+        surveyor_(config, member.security().members),
         pages_(config,
                {.status = [this] { return service_.status(); },
                 .members = [this] { return service_.members(); },
@@ -152,7 +159,7 @@ class Daemon {
       return member_.node().is_ready() ? member_.machine().commit_waits() : Duration();
     });
     disk_.tell([this] {
-      if (const auto is_short = service_.news_of_space()) member_.set_short_of_space(*is_short);
+      tell_fitness();
       if (door_ != nullptr) door_->set_ready(is_ready());
     });
   }
@@ -195,6 +202,15 @@ class Daemon {
             .watch_jobs = [this](Lane lane,
                                  Duration waited,
                                  Duration ran) { metrics_.job_ended(lane, waited, ran); }};
+  }
+
+  // A member that clients cannot use leaves coordinating to others, as one without space does.  It
+  // hands over only to a member that is fit, so members that are all unfit stay as they are.
+  void tell_fitness() {
+    if (!member_.node().is_ready()) return;
+    is_short_of_space_ = service_.news_of_space().value_or(is_short_of_space_);
+    const bool is_unfit = is_short_of_space_ || certificates_.are_ending();
+    if (std::exchange(is_unfit_, is_unfit) != is_unfit) member_.set_short_of_space(is_unfit);
   }
 
   bool is_ready() const {
@@ -258,6 +274,7 @@ class Daemon {
         });
     if (!door) return tl::unexpected(door.error());
     door_ = std::move(*door);
+    if (door_ != nullptr) certificates_.supply(*door_);
     return {};
   }
 
@@ -273,6 +290,7 @@ class Daemon {
 
   MetricsMoment moment() const {
     const MemberListPtr& list = member_.node().members().list();
+    const auto expiry = certificates_.expiry();
     return {.status = service_.status(),
             .members = member_.node().members().count(),
             .members_version = list ? list->members_version() : 0,
@@ -284,7 +302,8 @@ class Daemon {
             .clients_refused = client_port_.refused(),
             .http_refused = http_port_ == nullptr ? 0 : http_port_->refused(),
             .grpc_refused = door_ == nullptr ? 0 : door_->refused(),
-            .certificate_expires = certificate_expires(),
+            .certificate_expires = expiry ? std::optional(expiry->at) : std::nullopt,
+            .certificate_file = expiry ? expiry->file : "",
             .requests_waiting = requests_waiting(),
             .jobs_pending = member_.machine().jobs_pending(),
             .disk_free_bytes = disk_.free_bytes(),
@@ -300,58 +319,45 @@ class Daemon {
     return list && !list->goal.empty();
   }
 
-  std::optional<std::int64_t> certificate_expires() const {
-    const TlsPtr& tls = member_.security().members;
-    return tls == nullptr ? std::nullopt : tls->expires();
-  }
-
   std::size_t requests_waiting() const {
     return client_port_.waiting() + (door_ == nullptr ? 0 : door_->waiting());
   }
 
-  // Roles and certificates are read again; connections that stand keep theirs.
+  // Roles and certificates are safe only for each other, so both change or neither does.  Roles
+  // apply to connections that stand as well.  [tls] stays as it was at the start.
   void reload() {
     const auto config = load_config(config_.file);
-    if (config) {
-      if (options_.reread) options_.reread(*config);
-      take_roles(*config);
-    } else {
+    if (!config) {
       for (const ConfigError& error : config.error())
         journal_.say(Level::kError, "configuration_refused", {{"why", error.to_text()}});
+      return certificates_.keep("the configuration was refused");
     }
-    const Security& security = member_.security();
-    if (security.members == nullptr) {
-      journal_.say(Level::kInfo, "certificates_read", {{"tls", "off"}});
-    } else if (const auto done = Tls::reload(std::array{security.members, security.clients});
-               !done) {
-      journal_.say(
-          Level::kError,
-          "certificates_refused",
-          {{"why", done.error()},
-           {"next", "the old certificates stay in use; fix the file, and send SIGHUP again"}});
-    } else {
-      const auto expires = certificate_expires();
-      journal_.say(Level::kInfo,
-                   "certificates_read",
-                   {{"tls", "on"}, {"valid_until", expires ? date_text(*expires) : "unknown"}});
-    }
-  }
-
-  // They apply to connections that stand as well.  [tls] stays as it was at the start.
-  void take_roles(const Config& now) {
-    if (!now.roles && !admission_.has_roles()) return;
-    const TlsPtr& tls = member_.security().clients;
-    if (now.roles &&
-        (tls == nullptr || tls->mode() != TlsMode::kRequire || tls->knows_members_only())) {
+    if (options_.reread) options_.reread(*config);
+    say_warnings(*config, journal_);
+    if (config->roles && (!config_.tls || config_.tls->mode != TlsMode::kRequire)) {
       journal_.say(Level::kError,
                    "configuration_refused",
-                   {{"why",
-                     "roles: this member runs without required TLS, or without an authority of the "
-                     "clients' own; set both, and restart it"}});
-      return;
+                   {{"why", "roles: this member runs without required TLS; restart it"}});
+      return certificates_.keep("the configuration was refused");
     }
-    admission_.set_roles(now.roles);
-    journal_.say(Level::kInfo, "roles_read", {{"roles", now.roles ? "on" : "off"}});
+    if (!have_same_tls(*config, config_)) {
+      journal_.say(
+          Level::kWarning,
+          "configuration_warning",
+          {{"why", config_.file + ": [tls] has changed, and only a restart applies that"}});
+    }
+    const bool is_about_roles = config->roles || admission_.has_roles();
+    using WithRoles = Certificates::WithRoles;
+    if (!certificates_.reload(config->roles ? WithRoles::kYes : WithRoles::kNo)) {
+      if (!is_about_roles) return;
+      return journal_.say(
+          Level::kError,
+          "configuration_refused",
+          {{"why", "roles: the old ones stay, since the certificates were refused"}});
+    }
+    if (!is_about_roles) return;
+    admission_.set_roles(config->roles);
+    journal_.say(Level::kInfo, "roles_read", {{"roles", config->roles ? "on" : "off"}});
   }
 
   void on_ready() {
@@ -396,6 +402,10 @@ class Daemon {
   Member& member_;
   std::optional<int> signal_;
   Metrics metrics_;
+  CertificateKeeper certificates_;
+  // What the node was last told of the disk and the certificates.
+  bool is_short_of_space_ = false;
+  bool is_unfit_ = false;
   Ballast ballast_;
   DiskWatch disk_;
   Service service_;

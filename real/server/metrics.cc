@@ -17,6 +17,7 @@
 #include <prometheus/text_serializer.h>
 
 #include "protocol/events.h"
+#include "protocol/link/terminal_text.h"
 #include "protocol/points.h"
 
 #include "real/member/event_text.h"
@@ -241,6 +242,22 @@ std::uint64_t lag_of(const MemberStatus& status) {
   return *status.end < next ? 0 : status.end->value - next.value + 1;
 }
 
+void add_certificates(prometheus::Registry& moment,
+                      const prometheus::Labels& labels,
+                      const MetricsMoment& now) {
+  if (!now.certificate_expires) return;
+  const auto add = [&](const char* name, const char* help, const prometheus::Labels& more) {
+    prometheus::BuildGauge().Name(name).Help(help).Labels(labels).Register(moment).Add(more).Set(
+        static_cast<double>(*now.certificate_expires));
+  };
+  add("holdfast_certificate_expiry_seconds",
+      "When the first of the member's certificates and authorities expires, in seconds since 1970",
+      {});
+  add("holdfast_certificate_file_expiry_seconds",
+      "The same as holdfast_certificate_expiry_seconds, with the file that has this date",
+      {{"file", terminal_text(now.certificate_file)}});
+}
+
 }  // namespace
 
 MetricsMoment::RefusedFrames refused_frames_of(const TraceRing& tracer) {
@@ -423,11 +440,7 @@ std::string Metrics::text(const MetricsMoment& now) const {
   gauge("holdfast_requests_waiting",
         "Client requests in progress",
         static_cast<double>(now.requests_waiting));
-  if (now.certificate_expires) {
-    gauge("holdfast_certificate_expiry_seconds",
-          "When the member's certificate expires, in seconds since 1970",
-          static_cast<double>(*now.certificate_expires));
-  }
+  add_certificates(moment, impl_->labels, now);
   add_disk(gauge, now);
   add_retention(moment, impl_->labels, gauge, now);
   auto& statuses = prometheus::BuildGauge()

@@ -42,8 +42,9 @@ struct MetricsMoment {
   std::uint64_t clients_refused = 0;
   std::uint64_t http_refused = 0;
   std::uint64_t grpc_refused = 0;
-  // When the member's certificate expires: seconds since 1970; none: it has none.
+  // Certificates::expiry(), in seconds since 1970, and its file; none: it has no certificate.
   std::optional<std::int64_t> certificate_expires;
+  std::string certificate_file = {};
   std::size_t requests_waiting = 0;
   std::size_t jobs_pending = 0;
   std::uint64_t disk_free_bytes = 0;

@@ -30,14 +30,10 @@ Said look_at_certificates(const Config& config) {
   const auto security = load_security(config);
   if (!security) return obstacle(ExitCode::kUsage, security.error());
   if (security->members == nullptr) return "no certificates";
-  const auto expires = security->members->expires();
-  if (!expires)
-    return obstacle(ExitCode::kUsage, config.tls->files.certificate + ": has no expiry date");
-  if (*expires < ::time(nullptr)) {
-    return obstacle(ExitCode::kUsage,
-                    config.tls->files.certificate + ": expired on " + date_text(*expires) +
-                        ", so other members and clients refuse this member; have a new one signed");
-  }
+  const CertificatesPtr certificates = security->members->certificates();
+  const std::int64_t now = ::time(nullptr);
+  if (auto why = certificates->untimely(now); !why.empty())
+    return obstacle(ExitCode::kUsage, std::move(why));
   if (const std::string why = why_members_refuse(*security->members); !why.empty()) {
     return obstacle(ExitCode::kUsage,
                     config.tls->files.certificate + ": the authority in " +
@@ -45,7 +41,8 @@ Said look_at_certificates(const Config& config) {
                         " did not sign this certificate for a member (" + why +
                         "), so other members and clients refuse this member");
   }
-  return "certificate valid until " + date_text(*expires);
+  const Certificates::Expiry expiry = certificates->expiry(now);
+  return "certificate valid until " + date_text(expiry.at) + " (" + expiry.file + ")";
 }
 
 // The store lists its directory, makes files there, reads all of them and writes its lock.
@@ -136,6 +133,17 @@ Said look_before_start(const Config& config) {
   const Said directory = look_at_directory(config);
   if (!directory) return directory;
   return *certificates + "; " + *directory + look_at_addresses(config.self->listens());
+}
+
+std::vector<std::string> warnings_before_start(const Config& config) {
+  std::vector<std::string> all;
+  if (config.tls) {
+    if (const auto certificates = Certificates::read(certificate_source(config)))
+      all = (*certificates)->warnings(::time(nullptr));
+  }
+  for (const ConfigError& warning : config.warnings)
+    all.push_back(warning.to_text());
+  return all;
 }
 
 }  // namespace holdfast::real

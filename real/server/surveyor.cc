@@ -21,9 +21,13 @@ constexpr std::chrono::seconds kIdle(10);
 constexpr Duration kAgeMax = Duration::seconds(15);
 
 // With a member that is silent, there is still time to ask another one for the list of members.
-tl::expected<ClientOptions, std::string> options_of(const Config& config) {
+tl::expected<ClientOptions, std::string> options_of(Config config, const TlsPtr& tls) {
+  // The files may hold certificates that the member has refused.
+  if (tls != nullptr) config.tls.reset();
   auto options = config.client_options();
-  if (options) options->silence = kPatience / 2;
+  if (!options) return options;
+  if (tls != nullptr && tls->mode() != TlsMode::kAllow) options->tls = tls;
+  options->silence = kPatience / 2;
   return options;
 }
 
@@ -71,8 +75,7 @@ void Surveyor::work() {
     lock.unlock();
     tl::expected<Survey, std::string> found;
     if (!client) {
-      // Each time, since certificates are renewed.
-      const auto options = options_of(config_);
+      const auto options = options_of(config_, tls_);
       if (options) client = std::make_unique<Client>(*options);
       if (!options) found = tl::unexpected(options.error());
     }

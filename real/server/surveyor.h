@@ -25,7 +25,10 @@ struct AgedSurvey {
 
 class Surveyor {
  public:
-  explicit Surveyor(Config config) : config_(std::move(config)) {}
+  // It calls with `tls`, the member's own; null: with the files of the configuration, if any.
+  explicit Surveyor(Config config, TlsPtr tls = nullptr)
+      : config_(std::move(config)),
+        tls_(std::move(tls)) {}
 
   // Waits for a survey that is under way: a second for each member that does not answer.
   ~Surveyor();
@@ -38,6 +41,7 @@ class Surveyor {
   void work();
 
   const Config config_;
+  const TlsPtr tls_;
   std::mutex mutex_;
   std::condition_variable changed_;
   bool is_wanted_ = false;

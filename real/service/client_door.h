@@ -28,7 +28,8 @@ class ClientDoor {
   virtual std::uint64_t refused() const = 0;
   virtual void close() = 0;
 
-  // The certificates of the clients' port, after the start and after each reload that passed.
+  // Certificates that passed the member's checks, for new connections: before the first one, and
+  // after each renewal.
   virtual void use_certificates(TlsPtr checked) = 0;
 
   // What it tells those who ask for the member's health; at first: not ready.

@@ -1,7 +1,7 @@
 # What a client needs as well: names, frames, TLS.
 holdfast_layer(real_wire
-  HEADERS framing.h monotonic.h name_lookup.h os_random.h system_text.h tls.h tls_care.h whole_file.h
-  SOURCES framing.cc monotonic.cc name_lookup.cc os_random.cc system_text.cc tls.cc
+  HEADERS certificates.h framing.h monotonic.h name_lookup.h os_random.h system_text.h tls.h tls_care.h whole_file.h
+  SOURCES certificates.cc framing.cc monotonic.cc name_lookup.cc os_random.cc system_text.cc tls.cc
   DEPS env link
   LIBS Threads::Threads OpenSSL::SSL tl::expected)
 

@@ -1,6 +1,5 @@
 #include "real/wire/tls.h"
 
-#include <cerrno>
 #include <cstdint>
 #include <ctime>
 #include <utility>
@@ -11,49 +10,23 @@
 #include <openssl/x509.h>
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
-#include <unistd.h>
 
 #include "protocol/env/check.h"
 
-#include "real/wire/system_text.h"
+#include "real/wire/certificates.h"
 #include "real/wire/tls_care.h"
 
 namespace holdfast::real {
 namespace {
 
+using Bearer = Certificates::Bearer;
+
 // Why the last handshake on this thread did not accept a certificate.  OpenSSL's error queue only
 // says that it did not.
 thread_local std::string rejection;
 
-std::optional<std::int64_t> seconds_of(const ASN1_TIME* time) {
-  constexpr std::int64_t kDay = 86'400;
-  const std::unique_ptr<ASN1_TIME, void (*)(ASN1_TIME*)> epoch(::ASN1_TIME_set(nullptr, 0),
-                                                               ::ASN1_TIME_free);
-  int days = 0;
-  int seconds = 0;
-  if (::ASN1_TIME_diff(&days, &seconds, epoch.get(), time) != 1) return std::nullopt;
-  return days * kDay + seconds;
-}
-
-std::string reason_of(X509_STORE_CTX* check) {
-  const int code = ::X509_STORE_CTX_get_error(check);
-  std::string why = ::X509_verify_cert_error_string(code);
-  const X509* const certificate = ::X509_STORE_CTX_get_current_cert(check);
-  const auto add_date = [&why](const char* what, const ASN1_TIME* time) {
-    if (const auto seconds = seconds_of(time)) why.append(what).append(date_text(*seconds));
-  };
-  if (code == X509_V_ERR_CERT_HAS_EXPIRED) {
-    add_date(", on ", ::X509_get0_notAfter(certificate));
-  } else if (code == X509_V_ERR_CERT_NOT_YET_VALID) {
-    add_date(", not before ", ::X509_get0_notBefore(certificate));
-  } else if (code == X509_V_ERR_INVALID_PURPOSE) {
-    why += ": members need both serverAuth and clientAuth, clients need clientAuth";
-  }
-  return why;
-}
-
 int note_rejection(int accepted, X509_STORE_CTX* check) {
-  if (accepted == 0) rejection = reason_of(check);
+  if (accepted == 0) rejection = why_rejected(check);
   return accepted;
 }
 
@@ -65,62 +38,62 @@ bool is_about_our_certificate(int reason) {
          reason == SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN;
 }
 
-tl::unexpected<std::string> refuse(const std::string& file, const std::string& what) {
-  const std::string why = last_tls_error();
-  // Of a file that cannot be opened OpenSSL says "system lib".
-  const bool is_readable = ::access(file.c_str(), R_OK) == 0;
-  return tl::unexpected(file + ": " + what + ": " + (is_readable ? why : system_text(errno)));
-}
-
-// Where a context keeps a store with the members' authority alone.
-int members_slot() {
+// Where a context keeps the certificates that it was made of.
+int certificates_slot() {
   static const int slot = SSL_CTX_get_ex_new_index(
-      0, nullptr, nullptr, nullptr, [](void*, void* store, CRYPTO_EX_DATA*, int, long, void*) {
-        ::X509_STORE_free(static_cast<X509_STORE*>(store));
+      0, nullptr, nullptr, nullptr, [](void*, void* kept, CRYPTO_EX_DATA*, int, long, void*) {
+        const std::unique_ptr<CertificatesPtr> owned(static_cast<CertificatesPtr*>(kept));
       });
   return slot;
 }
 
-bool trust_members(SSL_CTX* context, const std::string& authority) {
-  X509_STORE* const store = ::X509_STORE_new();
-  HOLDFAST_CHECK(store != nullptr && ::SSL_CTX_set_ex_data(context, members_slot(), store) == 1);
-  return ::X509_STORE_load_file(store, authority.c_str()) == 1 &&
-         ::SSL_CTX_load_verify_file(context, authority.c_str()) == 1;
+const CertificatesPtr& certificates_of(const SSL_CTX* context) {
+  return *static_cast<CertificatesPtr*>(::SSL_CTX_get_ex_data(context, certificates_slot()));
 }
 
-// Whatever the date is.
-bool is_of_members(SSL_CTX* context, X509* certificate, STACK_OF(X509) * chain) {
-  auto* const store = static_cast<X509_STORE*>(::SSL_CTX_get_ex_data(context, members_slot()));
-  if (store == nullptr) return false;
-  const std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)> check(::X509_STORE_CTX_new(),
-                                                                         ::X509_STORE_CTX_free);
-  HOLDFAST_CHECK(check != nullptr &&
-                 ::X509_STORE_CTX_init(check.get(), store, certificate, chain) == 1);
-  ::X509_VERIFY_PARAM_set_flags(::X509_STORE_CTX_get0_param(check.get()),
-                                X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_NO_CHECK_TIME);
-  const bool trusted = ::X509_verify_cert(check.get()) == 1;
-  ::ERR_clear_error();
-  return trusted;
+std::vector<X509*> list_of(const STACK_OF(X509) * stack) {
+  std::vector<X509*> all;
+  for (int i = 0; i < sk_X509_num(stack); ++i)
+    all.push_back(sk_X509_value(stack, i));
+  return all;
 }
 
-std::string common_name_of(const X509* certificate) {
-  const X509_NAME* const subject = ::X509_get_subject_name(certificate);
-  const int at = ::X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-  if (at < 0) return "";
-  unsigned char* bytes = nullptr;
-  const int size =
-      ::ASN1_STRING_to_UTF8(&bytes, ::X509_NAME_ENTRY_get_data(::X509_NAME_get_entry(subject, at)));
-  if (size < 0) return "";
-  std::string name(bytes, bytes + size);
-  OPENSSL_free(bytes);
-  return name;
+Bearer bearer_of(const Certificates& certificates, const SSL* session) {
+  const auto chain = list_of(::SSL_get0_verified_chain(session));
+  if (chain.empty()) return Bearer::kUnknown;
+  return certificates.bearer_of(chain, list_of(::SSL_get_peer_cert_chain(session)));
 }
 
-tl::expected<std::shared_ptr<SSL_CTX>, std::string> read(const TlsFiles& files,
-                                                         const std::string& members_authority) {
+bool has_roles(const Certificates& certificates) {
+  return certificates.source().roles == Certificates::WithRoles::kYes;
+}
+
+// The members' authority may be a root that stands above the clients' authority as well.
+int verify_member(X509_STORE_CTX* check, void* context) {
+  if (::X509_verify_cert(check) != 1) return 0;
+  const Bearer bearer = certificates_of(static_cast<SSL_CTX*>(context))
+                            ->bearer_of(list_of(::X509_STORE_CTX_get0_chain(check)),
+                                        list_of(::X509_STORE_CTX_get0_untrusted(check)));
+  if (bearer == Bearer::kMember) return 1;
+  ::X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REJECTED);
+  rejection = "tls.client_authority signed it, so it is a client's and not a member's";
+  return 0;
+}
+
+void trust(SSL_CTX* context, const Certificates::List& authorities) {
+  for (const auto& authority : authorities)
+    HOLDFAST_CHECK(::X509_STORE_add_cert(::SSL_CTX_get_cert_store(context), authority.get()) == 1);
+}
+
+tl::expected<std::shared_ptr<SSL_CTX>, std::string> context_of(const CertificatesPtr& certificates,
+                                                               Tls::Others others) {
   ::ERR_clear_error();
   const std::shared_ptr<SSL_CTX> context(::SSL_CTX_new(::TLS_method()), ::SSL_CTX_free);
   HOLDFAST_CHECK(context != nullptr);
+  HOLDFAST_CHECK(::SSL_CTX_set_ex_data(context.get(),
+                                       certificates_slot(),
+                                       std::make_unique<CertificatesPtr>(certificates).release()) ==
+                 1);
   ::SSL_CTX_set_min_proto_version(context.get(), TLS1_3_VERSION);
   // Nothing comes later than the handshake that nobody asked for.
   ::SSL_CTX_set_num_tickets(context.get(), 0);
@@ -131,115 +104,113 @@ tl::expected<std::shared_ptr<SSL_CTX>, std::string> read(const TlsFiles& files,
   ::X509_VERIFY_PARAM_set_flags(::SSL_CTX_get0_param(context.get()), X509_V_FLAG_PARTIAL_CHAIN);
   ::SSL_CTX_set_verify(
       context.get(), SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, note_rejection);
-  if (::SSL_CTX_load_verify_file(context.get(), files.authority.c_str()) != 1) {
-    return refuse(files.authority, "cannot be read as the certificates (PEM) of an authority");
+  if (others == Tls::Others::kMembersAndClients) {
+    trust(context.get(), certificates->client_authorities());
+  } else if (has_roles(*certificates)) {
+    ::SSL_CTX_set_cert_verify_callback(context.get(), verify_member, context.get());
   }
-  if (!members_authority.empty() && !trust_members(context.get(), members_authority)) {
-    return refuse(members_authority, "cannot be read as the certificates (PEM) of an authority");
-  }
-  if (::SSL_CTX_use_certificate_chain_file(context.get(), files.certificate.c_str()) != 1) {
-    return refuse(files.certificate, "cannot be read as a certificate (PEM)");
-  }
-  if (::SSL_CTX_use_PrivateKey_file(context.get(), files.key.c_str(), SSL_FILETYPE_PEM) != 1) {
-    return refuse(files.key, "cannot be read as the key (PEM) of " + files.certificate);
-  }
-  if (::SSL_CTX_check_private_key(context.get()) != 1) {
-    return refuse(files.key, "is not the key of " + files.certificate);
-  }
-  return context;
-}
-
-// Why its authority does not vouch for its own certificate, whatever the date is; empty: it does.
-std::string distrust_of(SSL_CTX* context, int purpose) {
-  STACK_OF(X509)* chain = nullptr;
-  ::SSL_CTX_get0_chain_certs(context, &chain);
-  const std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)> check(::X509_STORE_CTX_new(),
-                                                                         ::X509_STORE_CTX_free);
-  HOLDFAST_CHECK(check != nullptr);
-  X509* const own = ::SSL_CTX_get0_certificate(context);
-  HOLDFAST_CHECK(
-      ::X509_STORE_CTX_init(check.get(), ::SSL_CTX_get_cert_store(context), own, chain) == 1);
-  ::X509_VERIFY_PARAM_set_flags(::X509_STORE_CTX_get0_param(check.get()),
-                                X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_NO_CHECK_TIME);
-  ::X509_STORE_CTX_set_purpose(check.get(), purpose);
-  const bool trusted = ::X509_verify_cert(check.get()) == 1;
-  ::ERR_clear_error();
-  return trusted ? "" : reason_of(check.get());
-}
-
-// Members call and are called.
-std::string distrust_of(SSL_CTX* context) {
-  const std::string why = distrust_of(context, X509_PURPOSE_SSL_SERVER);
-  return why.empty() ? distrust_of(context, X509_PURPOSE_SSL_CLIENT) : why;
+  trust(context.get(), certificates->member_authorities());
+  const Certificates::List& own = certificates->own();
+  bool is_taken = ::SSL_CTX_use_certificate(context.get(), own.front().get()) == 1 &&
+                  ::SSL_CTX_use_PrivateKey(context.get(), certificates->key()) == 1;
+  for (std::size_t i = 1; is_taken && i < own.size(); ++i)
+    is_taken = SSL_CTX_add1_chain_cert(context.get(), own[i].get()) == 1;
+  if (is_taken) return context;
+  return tl::unexpected(certificates->source().files.certificate +
+                        ": cannot be used as a certificate: " + last_tls_error());
 }
 
 }  // namespace
 
-std::string Tls::why_distrusted(SSL_CTX* now) const {
-  if (!distrust_of(context_.get()).empty()) return "";
-  const std::string why = distrust_of(now);
-  if (why.empty()) return "";
-  return files_.certificate + ": the authority in " + files_.authority +
-         " did not sign this certificate for a member (" + why +
-         "), so others would refuse this member";
-}
-
-tl::expected<std::shared_ptr<Tls>, std::string> Tls::load(const TlsFiles& files) {
-  return load(files, TlsMode::kRequire, "");
-}
-
-tl::expected<std::shared_ptr<Tls>, std::string> Tls::load(const TlsFiles& files,
-                                                          TlsMode mode,
-                                                          const std::string& members_authority) {
-  auto context = read(files, members_authority);
+tl::expected<TlsPtr, std::string> Tls::make(const CertificatesPtr& certificates,
+                                            Others others,
+                                            TlsMode mode) {
+  auto context = context_of(certificates, others);
   if (!context) return tl::unexpected(std::move(context.error()));
-  std::shared_ptr<Tls> tls(new Tls(files));
-  tls->mode_ = mode;
-  tls->members_authority_ = members_authority;
+  TlsPtr tls(new Tls(others, mode));
   tls->context_ = std::move(*context);
   return tls;
 }
 
-tl::expected<void, std::string> Tls::reload(std::span<const std::shared_ptr<Tls>> all) {
+tl::expected<TlsPtr, std::string> Tls::load(const TlsFiles& files) {
+  return load(files, TlsMode::kRequire, "");
+}
+
+tl::expected<TlsPtr, std::string> Tls::load(const TlsFiles& files,
+                                            TlsMode mode,
+                                            const std::string& members_authority) {
+  Certificates::Source source{.files = files, .client_authority = files.authority};
+  if (!members_authority.empty()) source.files.authority = members_authority;
+  const auto certificates = Certificates::read(std::move(source));
+  if (!certificates) return tl::unexpected(certificates.error());
+  return make(*certificates,
+              members_authority.empty() ? Others::kMembers : Others::kMembersAndClients,
+              mode);
+}
+
+tl::expected<void, std::string> Tls::reload(std::span<const TlsPtr> all) {
+  std::vector<CertificatesPtr> renewed;
+  for (const TlsPtr& tls : all) {
+    const CertificatesPtr old = tls->certificates();
+    auto certificates = old->read_again(old->source().roles);
+    if (!certificates) return tl::unexpected(std::move(certificates.error()));
+    renewed.push_back(std::move(*certificates));
+  }
+  return replace(all, renewed);
+}
+
+tl::expected<void, std::string> Tls::use(std::span<const TlsPtr> all,
+                                         const CertificatesPtr& certificates) {
+  return replace(all, std::vector(all.size(), certificates));
+}
+
+tl::expected<void, std::string> Tls::replace(std::span<const TlsPtr> all,
+                                             std::span<const CertificatesPtr> certificates) {
   std::vector<std::shared_ptr<SSL_CTX>> contexts;
-  for (const auto& tls : all) {
-    auto context = read(tls->files_, tls->members_authority_);
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    auto context = context_of(certificates[i], all[i]->others_);
     if (!context) return tl::unexpected(std::move(context.error()));
-    if (auto why = tls->why_distrusted(context->get()); !why.empty()) {
-      return tl::unexpected(std::move(why));
-    }
     contexts.push_back(std::move(*context));
   }
-  for (std::size_t i = 0; i < all.size(); ++i)
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const std::lock_guard lock(all[i]->mutex_);
     all[i]->context_ = std::move(contexts[i]);
+    ++all[i]->changes_;
+  }
   return {};
 }
 
+CertificatesPtr Tls::certificates() const {
+  const std::lock_guard lock(mutex_);
+  return certificates_of(context_.get());
+}
+
 std::optional<std::int64_t> Tls::expires() const {
-  const X509* const certificate = ::SSL_CTX_get0_certificate(context_.get());
-  HOLDFAST_CHECK(certificate != nullptr);
-  return seconds_of(::X509_get0_notAfter(certificate));
+  return seconds_of(::X509_get0_notAfter(certificates()->own().front().get()));
 }
 
 Peer Tls::peer_of(ssl_st* session) {
-  X509* const certificate = ::SSL_get0_peer_certificate(session);
+  const X509* const certificate = ::SSL_get0_peer_certificate(session);
   if (certificate == nullptr) return {};
-  return {.name = common_name_of(certificate),
-          .is_member = is_of_members(
-              ::SSL_get_SSL_CTX(session), certificate, ::SSL_get_peer_cert_chain(session))};
+  const Bearer bearer = bearer_of(*certificates_of(::SSL_get_SSL_CTX(session)), session);
+  return {.name = common_name_of(certificate), .is_member = bearer == Bearer::kMember};
+}
+
+// A connection whose authority was removed stays, so that authorities can be replaced in steps.
+bool Tls::is_outdated(ssl_st* session) const {
+  const CertificatesPtr now = certificates();
+  if (!has_roles(*now)) return false;
+  const Bearer bearer = bearer_of(*now, session);
+  if (others_ == Others::kMembers) return bearer == Bearer::kClient;
+  return bearer != Bearer::kUnknown && (bearer == Bearer::kMember) != peer_of(session).is_member;
 }
 
 bool Tls::knows_members_only() const {
-  const STACK_OF(X509_OBJECT)* const trusted =
-      ::X509_STORE_get0_objects(::SSL_CTX_get_cert_store(context_.get()));
-  for (int i = 0; i < sk_X509_OBJECT_num(trusted); ++i) {
-    X509* const authority = ::X509_OBJECT_get0_X509(sk_X509_OBJECT_value(trusted, i));
-    if (authority != nullptr && !is_of_members(context_.get(), authority, nullptr)) return false;
-  }
-  return true;
+  return others_ == Others::kMembersAndClients && certificates()->members_vouch_for_clients();
 }
 
 ssl_st* Tls::new_session(Side side) const {
+  const std::lock_guard lock(mutex_);
   SSL* const session = ::SSL_new(context_.get());
   HOLDFAST_CHECK(session != nullptr);
   if (side == Side::kCaller) {
@@ -266,9 +237,7 @@ std::string last_tls_error() {
 }
 
 std::string why_members_refuse(const Tls& tls) {
-  const std::unique_ptr<SSL, void (*)(SSL*)> session(tls.new_session(Tls::Side::kCalled),
-                                                     ::SSL_free);
-  return distrust_of(::SSL_get_SSL_CTX(session.get()));
+  return tls.certificates()->distrust();
 }
 
 void renew_key_if_due(ssl_st* session, std::uint64_t records_per_key) {
@@ -280,6 +249,33 @@ void renew_key_if_due(ssl_st* session, std::uint64_t records_per_key) {
     ::ERR_clear_error();
   }
   SSL_set_app_data(session, reinterpret_cast<void*>(records + 1));
+}
+
+std::optional<std::int64_t> seconds_of(const ASN1_TIME* time) {
+  constexpr std::int64_t kDay = 86'400;
+  const std::unique_ptr<ASN1_TIME, void (*)(ASN1_TIME*)> epoch(::ASN1_TIME_set(nullptr, 0),
+                                                               ::ASN1_TIME_free);
+  int days = 0;
+  int seconds = 0;
+  if (::ASN1_TIME_diff(&days, &seconds, epoch.get(), time) != 1) return std::nullopt;
+  return days * kDay + seconds;
+}
+
+std::string why_rejected(X509_STORE_CTX* check) {
+  const int code = ::X509_STORE_CTX_get_error(check);
+  std::string why = ::X509_verify_cert_error_string(code);
+  const X509* const certificate = ::X509_STORE_CTX_get_current_cert(check);
+  const auto add_date = [&why](const char* what, const ASN1_TIME* time) {
+    if (const auto seconds = seconds_of(time)) why.append(what).append(date_text(*seconds));
+  };
+  if (code == X509_V_ERR_CERT_HAS_EXPIRED) {
+    add_date(", on ", ::X509_get0_notAfter(certificate));
+  } else if (code == X509_V_ERR_CERT_NOT_YET_VALID) {
+    add_date(", not before ", ::X509_get0_notBefore(certificate));
+  } else if (code == X509_V_ERR_INVALID_PURPOSE) {
+    why += ": members need both serverAuth and clientAuth, clients need clientAuth";
+  }
+  return why;
 }
 
 std::string date_text(std::int64_t seconds) {

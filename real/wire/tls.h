@@ -5,8 +5,10 @@
 // Every certificate that the authority signed is let in.  Members and clients are told apart by who
 // signs them; names matter for roles only.
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
@@ -38,9 +40,22 @@ enum class TlsMode : std::uint8_t {
   kRequire,  // TLS only
 };
 
+// real/wire/certificates.h
+class Certificates;
+using CertificatesPtr = std::shared_ptr<const Certificates>;
+
+// May be used on any thread.
 class Tls {
  public:
   enum class Side : std::uint8_t { kCaller, kCalled };
+
+  // Who may be at the other end.  With roles, kMembers refuses whoever counts as a client.
+  enum class Others : std::uint8_t { kMembers, kMembersAndClients };
+
+  // The error names a file that OpenSSL does not take.
+  static tl::expected<std::shared_ptr<Tls>, std::string> make(const CertificatesPtr& certificates,
+                                                              Others others,
+                                                              TlsMode mode);
 
   // The error names the file and what is wrong with it.
   static tl::expected<std::shared_ptr<Tls>, std::string> load(const TlsFiles& files);
@@ -61,24 +76,40 @@ class Tls {
   bool knows_members_only() const;
 
   // Reads the files of all again, for new connections.  On an error, all of them keep what they
-  // read before.  It is also an error if `authority` signed the old certificate but not the new
-  // one.
+  // read before.  Certificates::read_again() says what is an error.
   static tl::expected<void, std::string> reload(std::span<const std::shared_ptr<Tls>> all);
 
+  // All of them use `certificates` for new connections; on an error, none does.
+  static tl::expected<void, std::string> use(std::span<const std::shared_ptr<Tls>> all,
+                                             const CertificatesPtr& certificates);
+
+  CertificatesPtr certificates() const;
+
+  // How often its certificates were replaced.
+  std::uint64_t changes() const { return changes_; }
+
+  // For a session that began before the last change: with roles, the other side must not keep a
+  // standing that the present certificates deny it.  Requires: its handshake is complete.
+  bool is_outdated(ssl_st* session) const;
+
   // When its own certificate expires: seconds since 1970; none: that is no date.
+  // Certificates::expiry() looks at the authorities as well.
   std::optional<std::int64_t> expires() const;
 
   // Of one connection that is about to stand; who asks owns it.
   ssl_st* new_session(Side side) const;
 
  private:
-  std::string why_distrusted(ssl_ctx_st* now) const;
+  Tls(Others others, TlsMode mode) : others_(others), mode_(mode) {}
 
-  explicit Tls(TlsFiles files) : files_(std::move(files)) {}
+  static tl::expected<void, std::string> replace(std::span<const std::shared_ptr<Tls>> all,
+                                                 std::span<const CertificatesPtr> certificates);
 
-  TlsFiles files_;
-  TlsMode mode_ = TlsMode::kRequire;
-  std::string members_authority_;
+  const Others others_;
+  const TlsMode mode_;
+  std::atomic<std::uint64_t> changes_ = 0;
+  // Guards `context_`.
+  mutable std::mutex mutex_;
   std::shared_ptr<ssl_ctx_st> context_;
 };
 

@@ -8,6 +8,8 @@
 #include <CLI/CLI.hpp>
 #include <signal.h>
 
+#include "protocol/link/terminal_text.h"
+
 #include "real/config/config.h"
 #include "real/config/exit_code.h"
 #include "real/config/text_journal.h"
@@ -42,17 +44,22 @@ int exit_with(ExitCode code) {
   return static_cast<int>(code);
 }
 
+// Names and paths in `text` may hold any bytes.
+void complain(const std::string& text) {
+  std::fprintf(stderr, "holdfastd: %s\n", holdfast::real::terminal_text(text).c_str());
+}
+
 int check(const holdfast::real::Config& config) {
   const auto looked = holdfast::real::look_before_start(config);
   if (!looked) {
-    std::fprintf(stderr, "holdfastd: %s\n", looked.error().text.c_str());
+    complain(looked.error().text);
     return exit_with(looked.error().code);
   }
-  std::printf("%s: member %d of cluster %s; %s\n",
-              config.file.c_str(),
-              int{config.self->id.value},
-              config.cluster_name.c_str(),
-              looked->c_str());
+  for (const std::string& warning : holdfast::real::warnings_before_start(config))
+    complain("warning: " + warning);
+  const std::string line = config.file + ": member " + std::to_string(int{config.self->id.value}) +
+                           " of cluster " + config.cluster_name + "; " + *looked;
+  std::puts(holdfast::real::terminal_text(line).c_str());
   return exit_with(std::fflush(stdout) == 0 ? ExitCode::kDone : ExitCode::kStorage);
 }
 
@@ -122,20 +129,19 @@ int main(int argc, char** argv) {
   options.extras.clock_rate.permille =
       std::isfinite(clock_rate) ? std::llround(clock_rate * 1000) : 0;
   if (!options.extras.clock_rate.is_valid()) {
-    std::fprintf(stderr, "holdfastd: --clock-rate: must be 0.1 to 10\n");
+    complain("--clock-rate: must be 0.1 to 10");
     return exit_with(ExitCode::kUsage);
   }
   const auto config = holdfast::real::load_config(file);
   if (!config) {
     for (const auto& error : config.error())
-      std::fprintf(stderr, "holdfastd: %s\n", error.to_text().c_str());
+      complain(error.to_text());
     return exit_with(ExitCode::kUsage);
   }
   if (!config->self) {
-    std::fprintf(stderr,
-                 "holdfastd: %s: has no [member] table, so it is a client's configuration; to run "
-                 "a member, add [member] with id and data_directory\n",
-                 file.c_str());
+    complain(file +
+             ": has no [member] table, so it is a client's configuration; to run "
+             "a member, add [member] with id and data_directory");
     return exit_with(ExitCode::kUsage);
   }
   return only_check ? check(*config) : run(*config, std::move(options));

@@ -78,7 +78,9 @@ void examine_member(const Survey::Row& row, std::size_t answering, Findings& fin
       !trouble.empty())
     add(kProblem, trouble, "Run `holdfast doctor` on that machine.");
   if (real::certificate_seconds_left(status).value_or(0) < 0)
-    add(kProblem, "accepts no new connections", "Replace its certificate, which has expired.");
+    add(kProblem,
+        "accepts no new connections",
+        "Its certificate or an authority has expired; `holdfastd --check` there names the file.");
   if (status.connected + 1 < answering) {
     add(kWarning,
         fmt::format(

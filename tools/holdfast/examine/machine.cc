@@ -15,6 +15,7 @@
 #include "protocol/link/units.h"
 
 #include "real/config/descriptors.h"
+#include "real/member/member.h"
 #include "real/server/preflight.h"
 #include "real/wire/monotonic.h"
 #include "real/wire/system_text.h"
@@ -28,8 +29,6 @@ namespace {
 namespace fs = std::filesystem;
 using enum Finding::Level;
 
-constexpr std::int64_t kDay = 86'400;
-constexpr std::int64_t kRenewalDays = 30;
 constexpr std::size_t kSyncsMax = 40;
 constexpr Duration kSyncTimeMax = Duration::seconds(2);
 // Each append waits for a sync.
@@ -50,16 +49,26 @@ Finding examine_clock() {
           "Run a time service, such as systemd-timesyncd or chrony."};
 }
 
-Finding examine_certificate(const real::TlsFiles& files) {
-  const auto tls = real::Tls::load(files);
-  if (!tls) return {kProblem, "certificate", tls.error(), "Correct the [tls] table, or the file."};
-  const std::int64_t expires = (*tls)->expires().value_or(0);
-  const std::int64_t left = expires - std::time(nullptr);
-  const std::string date = real::date_text(expires);
-  const char* const renew = "Have a new one signed; SIGHUP makes a member read it.";
-  if (left < 0) return {kProblem, "certificate", "expired on " + date, renew};
-  if (left < kRenewalDays * kDay) return {kWarning, "certificate", "expires on " + date, renew};
-  return {kFine, "certificate", "is valid until " + date};
+void examine_certificates(const real::Config& config, Findings& findings) {
+  const auto add = [&findings](Finding::Level level, std::string text, const char* step) {
+    findings.push_back({level, "certificate", std::move(text), step});
+  };
+  const auto read = real::Certificates::read(real::certificate_source(config));
+  const auto tls = read.and_then([&](const real::CertificatesPtr& certificates) {
+    return real::Tls::make(certificates, real::Tls::Others::kMembers, config.tls->mode);
+  });
+  if (!tls) return add(kProblem, tls.error(), "Correct the [tls] table, or the file.");
+  const real::Certificates& certificates = **read;
+  const std::int64_t now = std::time(nullptr);
+  const char* const reload = "SIGHUP makes a member read the new file.";
+  if (auto why = certificates.untimely(now); !why.empty())
+    return add(kProblem, std::move(why), reload);
+  const std::vector<std::string> warnings = certificates.warnings(now);
+  for (const std::string& warning : warnings)
+    add(kWarning, warning, reload);
+  if (!warnings.empty()) return;
+  const real::Certificates::Expiry expiry = certificates.expiry(now);
+  add(kFine, "is valid until " + real::date_text(expiry.at) + " (" + expiry.file + ")", "");
 }
 
 void examine_modes(const real::Config& config, Findings& findings) {
@@ -192,7 +201,9 @@ Finding examine_limits() {
 
 Findings examine_machine(const real::Config& config) {
   Findings findings{examine_clock()};
-  if (config.tls) findings.push_back(examine_certificate(config.tls->files));
+  if (config.tls) examine_certificates(config, findings);
+  for (const real::ConfigError& warning : config.warnings)
+    findings.push_back({kWarning, "file", warning.to_text(), "Correct the file."});
   examine_modes(config, findings);
   if (!config.self) return findings;
   findings.push_back(examine_start(config));

@@ -195,12 +195,22 @@ def troubles_of_clients(alerts):
         story.change(frames % "stale", grows(1))
     story = alerts.story("strangers", [("Strangers", {"member": "2", "port": "clients"})], MINUTE)
     story.change('holdfast_refused_connections_total{member="2",port="clients"}', grows(1))
+
+
+def troubles_of_certificates(alerts):
     expiry = 'holdfast_certificate_expiry_seconds{member="2"}'
-    soon = [("CertificateExpires", TWO)]
+    of_file = 'holdfast_certificate_file_expiry_seconds{member="2"}'
+    named = {**TWO, "file": labels_of(select(alerts.states["well"], of_file)[0])["file"]}
+    soon = [("CertificateExpires", named)]
+    today = [*soon, ("CertificateExpiresToday", named)]
     # The clock of promtool begins at 0.
-    alerts.story("expires", soon, MINUTE).change(expiry, 13 * DAY)
-    today = [*soon, ("CertificateExpiresToday", TWO)]
-    alerts.story("expires today", today, MINUTE).change(expiry, 20 * HOUR)
+    for name, fires, at in (("expires", soon, 13 * DAY), ("expires today", today, 20 * HOUR)):
+        story = alerts.story(name, fires, MINUTE)
+        story.change(expiry, at)
+        story.change(of_file, at)
+    story = alerts.story("older release", [("CertificateExpires", {**TWO, "file": ""})], MINUTE)
+    story.change(expiry, 13 * DAY)
+    story.change(of_file, None)
 
 
 def check_exported(expressions, well):
@@ -220,6 +230,7 @@ def check_alerts(states, folder):
     metrics = check_exported((rule["expr"] for rule in alerts.rules.values()), states["well"])
     for tell in (real_outages, troubles_of_members, troubles_of_disks, troubles_of_clients):
         tell(alerts)
+    troubles_of_certificates(alerts)
     check(alerts.fired == set(alerts.rules), f"no case for {set(alerts.rules) - alerts.fired}")
     play(alerts.stories, folder, metrics, [RULES])
     print(f"{len(alerts.rules)} alerts in {len(alerts.stories)} cases")

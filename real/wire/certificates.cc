@@ -1,0 +1,311 @@
+#include "real/wire/certificates.h"
+
+#include <algorithm>
+#include <ctime>
+#include <optional>
+#include <utility>
+
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/x509.h>
+#include <openssl/x509_vfy.h>
+#include <openssl/x509v3.h>
+
+#include "protocol/env/check.h"
+
+#include "real/wire/tls_care.h"
+#include "real/wire/whole_file.h"
+
+namespace holdfast::real {
+namespace {
+
+using List = Certificates::List;
+using Chain = Certificates::Chain;
+using Expiry = Certificates::Expiry;
+
+constexpr std::int64_t kRenewalSeconds = std::int64_t{30} * 86'400;
+// The clock of the machine that signed may be ahead.
+constexpr std::int64_t kEarlySeconds = 60;
+constexpr int kAnyPurpose = 0;
+
+// What `parse` makes of the file; it returns null if the text is not what it should be.
+template <typename Parse>
+auto read_pem(const std::string& file, const std::string& what, Parse parse)
+    -> tl::expected<decltype(parse(nullptr)), std::string> {
+  const auto refuse = [&](const std::string& why) {
+    return tl::unexpected(file + ": cannot be read as " + what + ": " + why);
+  };
+  const auto text = read_whole_file(file, Certificates::kFileBytesMax);
+  if (!text) return refuse(text.error());
+  ::ERR_clear_error();
+  const std::unique_ptr<BIO, int (*)(BIO*)> in(
+      ::BIO_new_mem_buf(text->data(), static_cast<int>(text->size())), ::BIO_free);
+  HOLDFAST_CHECK(in != nullptr);
+  auto parsed = parse(in.get());
+  if (!parsed) return refuse(last_tls_error());
+  return parsed;
+}
+
+std::optional<List> parse_certificates(BIO* in) {
+  List all;
+  while (X509* const next = ::PEM_read_bio_X509_AUX(in, nullptr, nullptr, nullptr))
+    all.emplace_back(next, ::X509_free);
+  const bool is_end = ::ERR_GET_REASON(::ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+  if (all.empty() || !is_end) return std::nullopt;
+  ::ERR_clear_error();
+  return all;
+}
+
+std::vector<X509*> pointers_to(const List& list) {
+  std::vector<X509*> all;
+  for (const auto& each : list)
+    all.push_back(each.get());
+  return all;
+}
+
+bool have_same_key(const X509* one, const X509* other) {
+  const EVP_PKEY* const first = ::X509_get0_pubkey(one);
+  const EVP_PKEY* const second = ::X509_get0_pubkey(other);
+  const bool same = first != nullptr && second != nullptr && ::EVP_PKEY_eq(first, second) == 1;
+  ::ERR_clear_error();
+  return same;
+}
+
+// The chain from `leaf` to an authority of `store`, by way of `helpers`, whatever the date is; or
+// why there is none.
+tl::expected<List, std::string> chain_to(X509_STORE* store,
+                                         X509* leaf,
+                                         Chain helpers,
+                                         int purpose = kAnyPurpose) {
+  const std::unique_ptr<STACK_OF(X509), void (*)(STACK_OF(X509)*)> untrusted(
+      sk_X509_new_null(), [](STACK_OF(X509) * stack) { sk_X509_free(stack); });
+  for (X509* const helper : helpers)
+    HOLDFAST_CHECK(sk_X509_push(untrusted.get(), helper) > 0);
+  const std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)> check(::X509_STORE_CTX_new(),
+                                                                         ::X509_STORE_CTX_free);
+  HOLDFAST_CHECK(check != nullptr &&
+                 ::X509_STORE_CTX_init(check.get(), store, leaf, untrusted.get()) == 1);
+  ::X509_VERIFY_PARAM_set_flags(::X509_STORE_CTX_get0_param(check.get()),
+                                X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_NO_CHECK_TIME);
+  if (purpose != kAnyPurpose) ::X509_STORE_CTX_set_purpose(check.get(), purpose);
+  const bool trusted = ::X509_verify_cert(check.get()) == 1;
+  ::ERR_clear_error();
+  if (!trusted) return tl::unexpected(why_rejected(check.get()));
+  List chain;
+  const STACK_OF(X509)* const found = ::X509_STORE_CTX_get0_chain(check.get());
+  for (int i = 0; i < sk_X509_num(found); ++i) {
+    ::X509_up_ref(sk_X509_value(found, i));
+    chain.emplace_back(sk_X509_value(found, i), ::X509_free);
+  }
+  return chain;
+}
+
+// How far up in `chain` the first key of `authorities` is; SIZE_MAX: nowhere.
+std::size_t distance_to(const List& authorities, const List& chain) {
+  for (std::size_t at = 0; at < chain.size(); ++at) {
+    for (const auto& authority : authorities)
+      if (have_same_key(authority.get(), chain[at].get())) return at;
+  }
+  return SIZE_MAX;
+}
+
+// The last date of the certificates in `list` that have the subject and the key of `wanted`.
+std::optional<Expiry> last_date_of(const X509* wanted, const List& list, const std::string& file) {
+  std::optional<Expiry> last;
+  for (const auto& each : list) {
+    if (::X509_subject_name_cmp(each.get(), wanted) != 0 || !have_same_key(each.get(), wanted))
+      continue;
+    const std::int64_t at = seconds_of(::X509_get0_notAfter(each.get())).value_or(0);
+    if (!last || at > last->at) last = Expiry{at, file, common_name_of(wanted)};
+  }
+  return last;
+}
+
+}  // namespace
+
+std::string common_name_of(const X509* certificate) {
+  const X509_NAME* const subject = ::X509_get_subject_name(certificate);
+  const int at = ::X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+  if (at < 0) return "";
+  unsigned char* bytes = nullptr;
+  const int size =
+      ::ASN1_STRING_to_UTF8(&bytes, ::X509_NAME_ENTRY_get_data(::X509_NAME_get_entry(subject, at)));
+  if (size < 0) return "";
+  std::string name(bytes, bytes + size);
+  OPENSSL_free(bytes);
+  return name;
+}
+
+std::string Certificates::Expiry::text(std::int64_t now) const {
+  return file + (at < now ? ": expired on " : ": expires on ") + date_text(at) +
+         (name.empty() ? "" : " (the certificate of \"" + name + "\")");
+}
+
+auto Certificates::Authorities::read(const std::string& file)
+    -> tl::expected<Authorities, std::string> {
+  auto list = read_pem(file, "the certificates (PEM) of an authority", parse_certificates);
+  if (!list) return tl::unexpected(std::move(list.error()));
+  Authorities found{.all = std::move(**list), .store = {::X509_STORE_new(), ::X509_STORE_free}};
+  for (const auto& each : found.all) {
+    HOLDFAST_CHECK(::X509_STORE_add_cert(found.store.get(), each.get()) == 1);
+    const std::int64_t at = seconds_of(::X509_get0_notAfter(each.get())).value_or(0);
+    found.dates.push_back(last_date_of(each.get(), found.all, file).value_or(Expiry{at, file, ""}));
+  }
+  return found;
+}
+
+tl::expected<void, std::string> Certificates::read_files() {
+  const TlsFiles& files = source_.files;
+  auto members = Authorities::read(files.authority);
+  if (!members) return tl::unexpected(std::move(members.error()));
+  auto clients = source_.client_authority == files.authority
+                     ? members
+                     : Authorities::read(source_.client_authority);
+  if (!clients) return tl::unexpected(std::move(clients.error()));
+  auto own = read_pem(files.certificate, "a certificate (PEM)", parse_certificates);
+  if (!own) return tl::unexpected(std::move(own.error()));
+  auto key = read_pem(files.key, "the key (PEM) of " + files.certificate, [](BIO* in) {
+    return std::shared_ptr<EVP_PKEY>(::PEM_read_bio_PrivateKey(in, nullptr, nullptr, nullptr),
+                                     ::EVP_PKEY_free);
+  });
+  if (!key) return tl::unexpected(std::move(key.error()));
+  if (::X509_check_private_key((*own)->front().get(), key->get()) != 1) {
+    return tl::unexpected(files.key + ": is not the key of " + files.certificate + ": " +
+                          last_tls_error());
+  }
+  members_ = std::move(*members);
+  clients_ = std::move(*clients);
+  own_ = std::move(**own);
+  key_ = std::move(*key);
+  end_ = find_end();
+  return {};
+}
+
+tl::expected<CertificatesPtr, std::string> Certificates::read(Source source) {
+  if (source.client_authority.empty()) source.client_authority = source.files.authority;
+  const std::shared_ptr<Certificates> made(new Certificates(std::move(source)));
+  if (auto done = made->read_files(); !done) return tl::unexpected(std::move(done.error()));
+  if (made->source_.roles == WithRoles::kNo) return made;
+  if (auto why = made->why_unfit_for_roles(); !why.empty()) return tl::unexpected(std::move(why));
+  return made;
+}
+
+tl::expected<CertificatesPtr, std::string> Certificates::read_again(WithRoles roles) const {
+  auto made = read({source_.files, source_.client_authority, roles});
+  if (!made) return made;
+  if (const std::string why = (*made)->distrust(); !why.empty() && distrust().empty()) {
+    return tl::unexpected(source_.files.certificate + ": the authority in " +
+                          source_.files.authority +
+                          " did not sign this certificate for a member (" + why +
+                          "), so others would refuse this member");
+  }
+  const std::int64_t now = std::time(nullptr);
+  if (auto why = (*made)->untimely(now); !why.empty() && untimely(now).empty())
+    return tl::unexpected(std::move(why));
+  return made;
+}
+
+std::string Certificates::why_unfit_for_roles() const {
+  if (members_vouch_for_clients()) {
+    return source_.client_authority + ": the members' authority in " + source_.files.authority +
+           " vouches for all clients, so each could act as a member; [roles] needs an authority "
+           "of the clients' own in tls.client_authority, and tls.authority without it or its root";
+  }
+  if (bearer_of(pointers_to(own_), pointers_to(own_)) != Bearer::kClient) return "";
+  return source_.client_authority + ": has the authority that signed " + source_.files.certificate +
+         ", so this member would count as a client; [roles] needs an authority of the clients' "
+         "own in tls.client_authority: remove the members' authority from that file";
+}
+
+Certificates::Bearer Certificates::bearer_of(Chain chain, Chain extra) const {
+  HOLDFAST_REQUIRE(!chain.empty());
+  std::vector<X509*> all(chain.begin(), chain.end());
+  all.insert(all.end(), extra.begin(), extra.end());
+  const List to_members = chain_to(members_.store.get(), chain.front(), chain).value_or(List());
+  std::size_t client = distance_to(clients_.all, to_members);
+  const auto follow = [&](X509* link, std::size_t height) {
+    const List rest = chain_to(clients_.store.get(), link, all).value_or(List());
+    if (const std::size_t more = distance_to(clients_.all, rest); more != SIZE_MAX)
+      client = std::min(client, height + more);
+  };
+  follow(chain.front(), 0);
+  // Of two certificates for one intermediate authority, OpenSSL follows only the first.
+  for (std::size_t height = 1; height + 1 < to_members.size(); ++height) {
+    for (X509* const other : extra)
+      if (have_same_key(other, to_members[height].get())) follow(other, height);
+  }
+  if (distance_to(members_.all, to_members) < client) return Bearer::kMember;
+  return client == SIZE_MAX ? Bearer::kUnknown : Bearer::kClient;
+}
+
+bool Certificates::members_vouch_for_clients() const {
+  return std::ranges::all_of(clients_.all, [this](const auto& authority) {
+    return chain_to(members_.store.get(), authority.get(), {}).has_value();
+  });
+}
+
+// Members call and are called.
+std::string Certificates::distrust() const {
+  for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
+    const auto chain = chain_to(members_.store.get(), own_[0].get(), pointers_to(own_), purpose);
+    if (!chain) return chain.error();
+  }
+  return "";
+}
+
+Expiry Certificates::find_end() const {
+  const X509* const leaf = own_.front().get();
+  std::vector<Expiry> dates{{seconds_of(::X509_get0_notAfter(leaf)).value_or(0),
+                             source_.files.certificate,
+                             common_name_of(leaf)}};
+  const auto add = [&dates](const std::optional<Expiry>& date) {
+    if (date) dates.push_back(*date);
+  };
+  // A client does not have the authority that signed its certificate.
+  const List chain =
+      chain_to(members_.store.get(), own_.front().get(), pointers_to(own_)).value_or(own_);
+  for (const auto& link : chain) {
+    add(last_date_of(link.get(), members_.all, source_.files.authority));
+    // Nobody looks at a root that is sent along.
+    if (::X509_self_signed(link.get(), 0) != 1)
+      add(last_date_of(link.get(), own_, source_.files.certificate));
+  }
+  for (const Authorities* const authorities : {&members_, &clients_})
+    dates.push_back(std::ranges::max(authorities->dates, {}, &Expiry::at));
+  return std::ranges::min(dates, {}, &Expiry::at);
+}
+
+std::string Certificates::untimely(std::int64_t now) const {
+  if (end_.at < now) {
+    return end_.text(now) + ", so new connections that need it fail; have a new one signed";
+  }
+  const std::int64_t begin = seconds_of(::X509_get0_notBefore(own_.front().get())).value_or(0);
+  if (begin <= now + kEarlySeconds) return "";
+  return source_.files.certificate + ": is valid only from " + date_text(begin) + ", in " +
+         std::to_string(begin - now) + " s, so others refuse it; wait, or correct the clock";
+}
+
+Expiry Certificates::expiry(std::int64_t now) const {
+  const Expiry* first = &end_;
+  for (const Authorities* const authorities : {&members_, &clients_}) {
+    for (const Expiry& date : authorities->dates)
+      if (date.at >= now && date.at < first->at) first = &date;
+  }
+  return *first;
+}
+
+std::vector<std::string> Certificates::warnings(std::int64_t now) const {
+  if (end_.at < now) return {untimely(now)};
+  std::vector<std::string> all;
+  if (end_.at < now + kRenewalSeconds) all.push_back(end_.text(now) + "; have a new one signed");
+  for (const Authorities* const authorities : {&members_, &clients_}) {
+    for (const Expiry& date : authorities->dates) {
+      if (date.at >= now + kRenewalSeconds || date.text(now) == end_.text(now)) continue;
+      std::string text = date.text(now) + "; renew that authority, or remove it if it is unused";
+      if (std::ranges::count(all, text) == 0) all.push_back(std::move(text));
+    }
+  }
+  return all;
+}
+
+}  // namespace holdfast::real
