@@ -154,6 +154,7 @@ class Daemon {
                 .survey = [this] { return surveyor_.look(); }}),
         watchdog_(member.loop()),
         departure_(member.loop(), member.node(), service_, doors()) {
+    forwarder_.require_of_listener([this] { return !config_.tls || admission_.has_roles(); });
     disk_.watch_silence([this] {
       // To open a directory takes as long as it is large.
       return member_.node().is_ready() ? member_.machine().commit_waits() : Duration();
