@@ -5,9 +5,9 @@ set_target_properties(hosted_sum PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_B
 
 # Debian's python3, because that is whose gRPC is there.
 foreach(case chains hosted reload standing grpc_files dates hand_over all_expire files process_one)
-  add_test(NAME certificates_${case}
+  add_test(NAME tls_${case}
     COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/certificates_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${case}
             $<TARGET_FILE:hosted_sum>)
-  set_tests_properties(certificates_${case} PROPERTIES
+  set_tests_properties(tls_${case} PROPERTIES
     LABELS real TIMEOUT 600 SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
 endforeach()
