@@ -34,6 +34,8 @@ from cluster_testing import (
 from links import Links
 
 PHONE, DESKTOP = 390, 1200
+# The page must find it in the metrics, where quotes are escaped.
+NAME = 'orders "EU"'
 LISTENER, NEWCOMER = 4, 5
 # Well above kFarBehind of protocol/client/survey.h.
 BACKLOG = 30000
@@ -173,7 +175,7 @@ class Operator:
 def all_well(cluster, operator):
     operator.open(next(member for member in ALL if member != the_coordinator(cluster)))
     operator.finds("Appends work.", "well", notice="^$|Appends work. member status")
-    check(operator.driver.title == "orders - holdfast", f"the title: {operator.driver.title}")
+    check(operator.driver.title == f"{NAME} - holdfast", f"the title: {operator.driver.title}")
     check(operator.get("/readyz") == "ready\n", "probes get what release 0.1.0 answered", cluster)
 
     def is_plotted():
@@ -319,6 +321,8 @@ def main():
         pictures.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="holdfast-page-") as folder:
         cluster = Growing(sys.argv[1], pathlib.Path(folder) / "orders", (LISTENER, NEWCOMER))
+        for config in cluster.folder.glob("*.toml"):
+            config.write_text(config.read_text().replace('name = "orders"', f"name = '{NAME}'"))
         driver = browser.start(width=PHONE)
         try:
             cluster.start_all()
