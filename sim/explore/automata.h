@@ -11,8 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include <boost/unordered/unordered_flat_map.hpp>
-
+#include "sim/explore/hash_tables.h"
 #include "sim/explore/state_space.h"
 
 namespace holdfast::explore {
@@ -92,7 +91,7 @@ class Automata : public StateSpace {
 
  private:
   // Two numbers as one key, to what was found of them.
-  using Memory = boost::unordered_flat_map<std::uint64_t, std::uint32_t>;
+  using Memory = HashMap<std::uint64_t, std::uint32_t>;
 
   const Reaction& reaction(Node node, LocalState state, Message message);
   Judgement judged(Judgement now, Observation seen);

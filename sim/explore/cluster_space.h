@@ -14,6 +14,7 @@
 
 #include "sim/explore/bounds.h"
 #include "sim/explore/fair_run.h"
+#include "sim/explore/hash_tables.h"
 #include "sim/explore/members.h"
 #include "sim/explore/referee.h"
 #include "sim/explore/state_space.h"
@@ -147,7 +148,7 @@ class ClusterSpace : public StateSpace {
   std::vector<Fingerprint> worths_of_rulings_;
   Budget last_budget_;
   std::optional<Fingerprint> worth_of_last_;
-  boost::unordered_flat_map<std::uint64_t, std::uint32_t> known_rulings_;
+  HashMap<std::uint64_t, std::uint32_t> known_rulings_;
   std::vector<std::uint32_t> next_;
   std::vector<bool> is_met_;  // by local state
   LocalsMet met_;

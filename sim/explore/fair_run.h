@@ -13,8 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include <boost/unordered/unordered_flat_set.hpp>
-
+#include "sim/explore/hash_tables.h"
 #include "sim/explore/members.h"
 
 namespace holdfast::explore {
@@ -82,7 +81,7 @@ class FairRun {
 
   Members& members_;
   Goal goal_;
-  boost::unordered_flat_set<Fingerprint, Names> good_;
+  HashSet<Fingerprint, Names> good_;
   std::uint64_t runs_ = 0;
   std::uint64_t steps_ = 0;
 };

@@ -14,12 +14,11 @@
 #include <string>
 #include <vector>
 
-#include <boost/unordered/unordered_flat_map.hpp>
-
 #include "protocol/env/check.h"
 
 #include "sim/explore/automata.h"
 #include "sim/explore/bounds.h"
+#include "sim/explore/hash_tables.h"
 #include "sim/explore/life.h"
 #include "sim/explore/referee.h"
 #include "sim/explore/spares.h"
@@ -190,20 +189,20 @@ class Members {
   const Company& company_;
   Terms terms_;
   std::vector<Local> locals_;
-  boost::unordered_flat_map<Fingerprint, LocalState, Names> known_locals_;
+  HashMap<Fingerprint, LocalState, Names> known_locals_;
   std::vector<Mail> messages_;
-  boost::unordered_flat_map<Fingerprint, Message, Names> known_messages_;
+  HashMap<Fingerprint, Message, Names> known_messages_;
   Interned<Image> images_;
   Interned<Observed> observations_;
   std::deque<Reaction> reactions_;
   std::vector<Fingerprint> effects_;  // of each reaction
   std::vector<Deaf> deaf_;            // the same
-  boost::unordered_flat_map<std::uint64_t, std::uint32_t> known_reactions_;
-  boost::unordered_flat_map<LocalState, std::vector<LocalState>> known_crashes_;
-  boost::unordered_flat_map<std::uint64_t, std::vector<Reaction>> known_interruptions_;
+  HashMap<std::uint64_t, std::uint32_t> known_reactions_;
+  HashMap<LocalState, std::vector<LocalState>> known_crashes_;
+  HashMap<std::uint64_t, std::vector<Reaction>> known_interruptions_;
   // With an audit, by local state.
-  boost::unordered_flat_map<LocalState, std::vector<OtherWay>> other_ways_;
-  boost::unordered_flat_map<LocalState, std::vector<LocalEvent>> events_at_;
+  HashMap<LocalState, std::vector<OtherWay>> other_ways_;
+  HashMap<LocalState, std::vector<LocalEvent>> events_at_;
   std::uint64_t audits_ = 0;
   Spares spares_;
   std::string problem_;

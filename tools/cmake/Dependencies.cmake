@@ -15,7 +15,7 @@ else()
 endif()
 
 set(Boost_USE_STATIC_LIBS ON)
-find_package(Boost 1.81 CONFIG ${needed} COMPONENTS context)
+find_package(Boost 1.74 CONFIG ${needed} COMPONENTS context)
 find_package(leveldb CONFIG ${needed})
 find_package(fmt CONFIG ${needed})
 find_package(nlohmann_json CONFIG ${needed})

@@ -262,7 +262,9 @@ def check_life(folder, package):
 def check_libraries(package, root):
     """That programs can be built with it is shown by examples_test.py."""
     depends = run("dpkg-deb", "-f", package, "Depends").strip().split(", ")
-    run("dpkg-query", "-W", *depends)
+    installed = run("dpkg-query", "-W", "-f=${db:Status-Status} ${Package}\\n").splitlines()
+    for need in depends:
+        check(any(f"installed {name}" in installed for name in need.split(" | ")), f"{need} is installed here")
     run("dpkg-deb", "-x", package, root)
     there = {str(path.relative_to(root)) for path in root.rglob("*") if path.is_file()}
     for file in ("lib/cmake/holdfast/holdfastConfig.cmake", "lib/holdfast/libholdfast_real_client.a",

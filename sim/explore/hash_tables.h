@@ -1,0 +1,26 @@
+#pragma once
+
+// Hash tables for look-ups.  Nothing may depend on their order.  Boost has its faster, flat ones
+// from version 1.81 on.
+
+#if __has_include(<boost/unordered/unordered_flat_map.hpp>)
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <boost/unordered/unordered_flat_set.hpp>
+#define HOLDFAST_BOOST_TABLE(kind) boost::unordered_flat_##kind
+#else
+#include <boost/unordered/unordered_map.hpp>  // lint: allow(unordered) never iterated
+#include <boost/unordered/unordered_set.hpp>  // lint: allow(unordered) never iterated
+#define HOLDFAST_BOOST_TABLE(kind) boost::unordered_##kind
+#endif
+
+namespace holdfast::explore {
+
+template <typename Key, typename Value, typename Hash = boost::hash<Key>>
+using HashMap = HOLDFAST_BOOST_TABLE(map)<Key, Value, Hash>;
+
+template <typename Key, typename Hash>
+using HashSet = HOLDFAST_BOOST_TABLE(set)<Key, Hash>;
+
+}  // namespace holdfast::explore
+
+#undef HOLDFAST_BOOST_TABLE
