@@ -21,6 +21,8 @@ namespace {
 constexpr std::string_view kMagic = "holdfast-recording 1\n";
 constexpr std::size_t kSizeBytes = 4;
 constexpr std::size_t kHeadBytes = 16;
+// A message is one step of a member.
+constexpr std::uint64_t kMessageBytesMax = std::uint64_t{1} << 30;
 
 bool write_all(int file, std::string_view bytes) {
   while (!bytes.empty()) {
@@ -56,7 +58,7 @@ RecordingWriter::~RecordingWriter() {
 
 bool RecordingWriter::add(const google::protobuf::MessageLite& message) {
   buffer_.assign(kHeadBytes, '\0');
-  if (!message.AppendToString(&buffer_) || buffer_.size() > UINT32_MAX) {
+  if (!message.AppendToString(&buffer_) || buffer_.size() > kMessageBytesMax) {
     errno = EFBIG;
     return false;
   }
@@ -114,6 +116,11 @@ bool RecordingReader::next(google::protobuf::MessageLite& message) {
   const std::uint64_t hash_of_size = hash_bytes(head.substr(0, kSizeBytes)) & UINT32_MAX;
   const std::uint64_t size = take_number(head, kSizeBytes);
   if (take_number(head, 4) != hash_of_size) return damaged();
+  if (size > kMessageBytesMax) {
+    problem_ = path_ + ": the message at byte " + std::to_string(begin) +
+               " is larger than the limit of 1 GiB; check that it is the right file";
+    return false;
+  }
   const std::uint64_t hash = take_number(head, 8);
   if (!read(size)) return cut_off();
   if (hash_bytes(bytes_) != hash || !message.ParseFromString(bytes_)) return damaged();
