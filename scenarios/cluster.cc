@@ -88,6 +88,8 @@ class Cluster::Member final : public Process {
         application_(node_, ports, cluster.notebook_, cluster.application_settings_),
         front_(front_ports_ ? cluster.make_front(*front_ports_, node_) : nullptr),
         host_(cluster.guests_ != nullptr ? cluster.guests_->move_in(id, node_, files) : nullptr) {
+    // As in holdfastd, so that runs show whether our own code fits.
+    if (!host_) node_.scheduler().use_small_stacks();
     cluster_.machine(id_).member = this;
     cluster_.machine(id_).front = front_.get();
   }

@@ -61,7 +61,9 @@ Crowd::Crowd(const Ports& ports,
       loop_(ports.clock),
       streams_(ports.network, loop_, host_.self, host_.life),
       scheduler_(loop_, &stacks),
-      machine_{scheduler_, streams_, ports.random} {}
+      machine_{scheduler_, streams_, ports.random} {
+  scheduler_.use_small_stacks();
+}
 
 void Crowd::start() {
   scheduler_.spawn([this] { probe(); });

@@ -248,7 +248,7 @@ bool Engine::start(FiberState& fiber) {
     finish(fiber);
     return false;
   }
-  fiber.stack = pool().take();
+  fiber.stack = small_stacks_ ? pool().take_small() : pool().take();
   fiber.context.start(fiber.stack, &Engine::run_fiber, &fiber);
   return true;
 }
@@ -461,6 +461,10 @@ Scheduler::Scheduler(Clock& clock, StackPool* stacks)
     : engine_(std::make_unique<internal::Engine>(clock, stacks)) {}
 
 Scheduler::~Scheduler() = default;
+
+void Scheduler::use_small_stacks() {
+  engine_->use_small_stacks();
+}
 
 Fiber Scheduler::spawn(std::function<void()> body) {
   return Fiber(engine_->spawn(std::move(body)));

@@ -88,6 +88,8 @@ class Engine {
   Engine(const Engine&) = delete;
   Engine& operator=(const Engine&) = delete;
 
+  void use_small_stacks() { small_stacks_ = true; }
+
   std::shared_ptr<FiberState> spawn(std::function<void()> body);
   void run();
   void shut_down();
@@ -164,6 +166,7 @@ class Engine {
   Instant alarm_ = Instant::never();  // what the clock was asked for last
   std::exception_ptr failure_;        // escaped a fiber, not rethrown yet
   bool shut_down_ = false;
+  bool small_stacks_ = false;
 
   const StateWatch* watch_ = nullptr;
   // While states are watched: names the step, and counts what is named after it.

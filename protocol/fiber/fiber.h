@@ -12,7 +12,7 @@
 // the fiber unwinds stops the process.  Exceptions may cross frames of a fiber, and a fiber may
 // wait inside a catch block: what it caught stays its own.
 //
-// The stack is StackPool::kStackBytes; an overflow is a segmentation fault at the guard page.
+// The stack is as large as a thread's (stack_pool.h); an overflow is a segmentation fault.
 
 #include <cstdint>
 #include <memory>

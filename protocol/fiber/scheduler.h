@@ -33,6 +33,10 @@ class Scheduler {
   Scheduler(const Scheduler&) = delete;
   Scheduler& operator=(const Scheduler&) = delete;
 
+  // Fibers that start from now on get small stacks, which saves address space.  Only for a
+  // scheduler that runs nothing but holdfast's own code.
+  void use_small_stacks();
+
   // A new fiber, ready behind all that are ready now; callable from anywhere on the thread.  An
   // exception other than Cancelled that escapes `body` is rethrown by run().  `body` is destroyed
   // when the fiber ends.

@@ -1,9 +1,10 @@
 #include "protocol/fiber/stack_pool.h"
 
+#include <algorithm>
 #include <cerrno>
+#include <utility>
 
 #include <sys/mman.h>
-#include <unistd.h>
 
 #include "protocol/env/check.h"
 
@@ -21,29 +22,42 @@ constexpr std::size_t kStaggerRange = 4096;
 static_assert(kStaggerBytes % 64 == 0);
 // A context keeps its own state at the top (Context::start).
 static_assert((StackPool::kStackBytes + kStaggerRange) % 64 == 0);
+static_assert((StackPool::kSmallStackBytes + kStaggerRange) % 64 == 0);
 
-std::size_t guard_bytes() {
-  return static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
+constexpr const char* kNoStack =
+    "no fiber stack: run fewer fibers at once, or raise ulimit -v or vm.max_map_count; errno";
+
+// kStackBytes or kSmallStackBytes.
+std::size_t promised_bytes(std::span<std::byte> stack) {
+  return stack.size() >= StackPool::kStackBytes ? StackPool::kStackBytes
+                                                : StackPool::kSmallStackBytes;
 }
 
-std::size_t mapped_bytes() {
-  return guard_bytes() + StackPool::kStackBytes + kStaggerRange;
+std::size_t guard_bytes(std::size_t bytes) {
+  return std::min(bytes, StackPool::kGuardBytes);
+}
+
+std::size_t mapped_bytes(std::size_t bytes) {
+  return guard_bytes(bytes) + bytes + kStaggerRange;
 }
 
 // `nth` counts the stacks of the pool.
-std::span<std::byte> map_stack(std::size_t nth) {
+std::span<std::byte> map_stack(std::size_t bytes, std::size_t nth) {
   void* const mapping = ::mmap(nullptr,
-                               mapped_bytes(),
-                               PROT_READ | PROT_WRITE,
+                               mapped_bytes(bytes),
+                               PROT_NONE,
                                MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_STACK,
                                -1,
                                0);
-  HOLDFAST_CHECK(mapping != MAP_FAILED, "no fiber stack: raise vm.max_map_count; errno", errno);
-  const int failed = ::mprotect(mapping, guard_bytes(), PROT_NONE);
-  HOLDFAST_CHECK(failed == 0, "no fiber stack: raise vm.max_map_count; errno", errno);
+  HOLDFAST_CHECK(mapping != MAP_FAILED, kNoStack, errno);
+  std::byte* const lowest = static_cast<std::byte*>(mapping) + guard_bytes(bytes);
+  const std::size_t size = bytes + kStaggerRange;
+  const int failed = ::mprotect(lowest, size, PROT_READ | PROT_WRITE);
+  HOLDFAST_CHECK(failed == 0, kNoStack, errno);
+  // Else the first touch may take 2 MiB.  A kernel without huge pages refuses the call.
+  if (bytes == StackPool::kStackBytes) maybe(::madvise(lowest, size, MADV_NOHUGEPAGE) == 0);
   const std::size_t lowered = nth * kStaggerBytes % kStaggerRange / 64 * 64;
-  return {static_cast<std::byte*>(mapping) + guard_bytes(),
-          StackPool::kStackBytes + kStaggerRange - lowered};
+  return {lowest, size - lowered};
 }
 
 }  // namespace
@@ -51,29 +65,41 @@ std::span<std::byte> map_stack(std::size_t nth) {
 StackPool::~StackPool() {
   HOLDFAST_REQUIRE(idle_.size() == mapped_, idle_.size(), mapped_);
   for (const std::span<std::byte>& stack : idle_) {
-    const int failed = ::munmap(stack.data() - guard_bytes(), mapped_bytes());
+    const std::size_t bytes = promised_bytes(stack);
+    const int failed = ::munmap(stack.data() - guard_bytes(bytes), mapped_bytes(bytes));
     HOLDFAST_CHECK(failed == 0, errno);
   }
 }
 
 std::span<std::byte> StackPool::take() {
-  if (idle_.empty()) {
-    const std::span<std::byte> stack = map_stack(mapped_++);
-    // Room for every stack at once, so that giving back never allocates.
-    if (idle_.capacity() < mapped_) idle_.reserve(2 * mapped_);
+  return take_of(kStackBytes);
+}
+
+std::span<std::byte> StackPool::take_small() {
+  return take_of(kSmallStackBytes);
+}
+
+// Nearly every pool has stacks of one size, so the search ends at once.
+std::span<std::byte> StackPool::take_of(std::size_t bytes) {
+  for (auto place = idle_.rbegin(); place != idle_.rend(); ++place) {
+    if (promised_bytes(*place) != bytes) continue;
+    const std::span<std::byte> stack = std::exchange(*place, idle_.back());
+    idle_.pop_back();
     return stack;
   }
-  const std::span<std::byte> stack = idle_.back();
-  idle_.pop_back();
+  const std::span<std::byte> stack = map_stack(bytes, mapped_++);
+  // Room for every stack at once, so that giving back never allocates.
+  if (idle_.capacity() < mapped_) idle_.reserve(2 * mapped_);
   return stack;
 }
 
 void StackPool::give_back(std::span<std::byte> stack) {
-  HOLDFAST_REQUIRE(stack.size() >= kStackBytes, stack.size());
+  HOLDFAST_REQUIRE(stack.size() >= kSmallStackBytes, stack.size());
   HOLDFAST_REQUIRE(idle_.size() < mapped_, mapped_);
   HOLDFAST_REQUIRE(idle_.empty() || idle_.back().data() != stack.data(), "given back twice");
   HOLDFAST_CHECK(mapped_ <= idle_.capacity(), mapped_, idle_.capacity());
-  internal::unpoison(stack);
+  // Only the outermost frames of a fiber neither return nor unwind, and so stay poisoned.
+  internal::unpoison(stack.last(kSmallStackBytes));
   idle_.push_back(stack);
 }
 

@@ -18,9 +18,10 @@ TEST(StackPool, GivesStacksThatCanBeWrittenWhole) {
   std::vector<std::span<std::byte>> stacks;
   std::set<std::uintptr_t> starts;
   for (int i = 0; i < 40; ++i) {
-    stacks.push_back(pool.take());
+    const bool is_small = i % 10 != 0;
+    stacks.push_back(is_small ? pool.take_small() : pool.take());
     const std::span<std::byte> stack = stacks.back();
-    EXPECT_GE(stack.size(), StackPool::kStackBytes);
+    EXPECT_GE(stack.size(), is_small ? StackPool::kSmallStackBytes : StackPool::kStackBytes);
     const auto end = reinterpret_cast<std::uintptr_t>(stack.data() + stack.size());
     EXPECT_EQ(end % 64, 0u);
     starts.insert(reinterpret_cast<std::uintptr_t>(stack.data()));
@@ -49,6 +50,30 @@ TEST(StackPool, TakesTheLastGivenBackFirst) {
   pool.give_back(b);
 }
 
+TEST(StackPool, KeepsTheSizesApart) {
+  StackPool pool;
+  const auto small = pool.take_small();
+  pool.give_back(small);
+  const auto large = pool.take();
+  EXPECT_GE(large.size(), StackPool::kStackBytes);
+  pool.give_back(large);
+  EXPECT_EQ(pool.take_small().data(), small.data());
+  pool.give_back(small);
+}
+
+TEST(StackPoolDeathTest, TheWholeGuardFaults) {
+  StackPool pool;
+  const auto stack = pool.take();
+  // The next mapping usually lies right below.
+  const auto neighbour = pool.take();
+  for (const std::size_t below : {std::size_t{1}, std::size_t{100'000}, StackPool::kGuardBytes}) {
+    volatile std::byte* const byte = stack.data() - below;
+    EXPECT_DEATH(*byte = std::byte{1}, "") << below;
+  }
+  pool.give_back(neighbour);
+  pool.give_back(stack);
+}
+
 TEST(StackPoolDeathTest, EveryStackComesBack) {
   EXPECT_DEATH({ StackPool().take(); }, "require failed.*idle_");
 }
@@ -65,11 +90,22 @@ TEST(StackPoolDeathTest, AnOverflowHitsTheGuardPage) {
   ManualClock clock;
   Scheduler scheduler(clock);
   int sum = 0;
-  scheduler.spawn([&] { sum = recurse(50); });
+  scheduler.spawn([&] { sum = recurse(10'000); });
   scheduler.run();
   EXPECT_GT(sum, 0);
   scheduler.spawn([&] { sum = recurse(100'000); });
   EXPECT_EXIT(scheduler.run(), ::testing::KilledBySignal(SIGSEGV), "");
+}
+
+TEST(StackPool, ASchedulerOfOwnCodeTakesSmallStacks) {
+  ManualClock clock;
+  StackPool pool;
+  Scheduler scheduler(clock, &pool);
+  scheduler.use_small_stacks();
+  scheduler.spawn([] {});
+  scheduler.run();
+  pool.give_back(pool.take_small());
+  EXPECT_EQ(pool.mapped(), 1u);
 }
 
 }  // namespace

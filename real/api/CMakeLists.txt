@@ -71,6 +71,8 @@ holdfast_api(client LAYER real_calls)
 if(HOLDFAST_HAS_MEMBER)
   list(APPEND public_headers member.h log.h)
   holdfast_api(member LAYER real_member LIBS holdfast_client)
+  # A function with a large frame then touches it page by page, and cannot skip the guard below a fiber's stack.
+  target_compile_options(holdfast_member INTERFACE $<$<COMPILE_LANGUAGE:C,CXX>:-fstack-clash-protection>)
 endif()
 if(PROJECT_IS_TOP_LEVEL)
   list(APPEND public_headers testing/gtest.h testing/protocol.h testing/rapidcheck.h testing/simulation.h)

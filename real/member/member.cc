@@ -12,6 +12,7 @@
 #include "real/config/descriptors.h"
 #include "real/member/event_text.h"
 #include "real/member/frame_kind.h"
+#include "real/member/overflow_line.h"
 #include "real/wire/tls_care.h"
 
 namespace holdfast::real {
@@ -210,6 +211,7 @@ void Member::on_event(const TracedEvent& event) {
 }
 
 tl::expected<void, ExitCode> Member::boot(Callbacks callbacks) {
+  log_stack_overflows(config_.logging);
   callbacks_ = std::move(callbacks);
   Process& process = recording_ == nullptr ? node_ : recording_->wrap(node_);
   if (const auto booted = machine_.boot(process); !booted) {
@@ -221,6 +223,8 @@ tl::expected<void, ExitCode> Member::boot(Callbacks callbacks) {
 }
 
 void Member::run_until(const std::function<bool()>& done) {
+  // This may be another thread than that of boot().
+  log_stack_overflows(config_.logging);
   loop_.run_until([&] { return failed() || invited_ || done(); });
 }
 

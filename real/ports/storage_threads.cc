@@ -8,6 +8,8 @@
 
 #include <pthread.h>
 
+#include "real/trace/stack_overflow.h"
+
 namespace holdfast::real {
 
 // Runs tasks one after the other on a thread of its own.
@@ -39,6 +41,7 @@ class StorageThreads::Worker {
 
  private:
   void run() {
+    use_signal_stack();
     std::unique_lock lock(mutex_);
     while (true) {
       wake_.wait(lock, [this] { return ending_ || !tasks_.empty(); });

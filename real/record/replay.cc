@@ -375,6 +375,7 @@ class Replay {
                         .stopped = nullptr,
                         .elected = [this](std::uint64_t) { answers_->on_term(); },
                         .lost = [this](std::uint64_t, Failure) { answers_->on_term(); }});
+    node_->scheduler().use_small_stacks();
     answers_ =
         std::make_unique<Answers>(*node_,
                                   Answers::Limits{},

@@ -173,6 +173,7 @@ class Daemon {
   }
 
   ExitCode run() {
+    member_.node().scheduler().use_small_stacks();
     member_.loop().catch_signals(Signals::kNumbers, [this](int number) {
       if (number == SIGHUP) return reload();
       signal_ = number;

@@ -1,7 +1,7 @@
 # What a member did last, for after its death: in memory, and in a file.
 holdfast_layer(real_trace
-  HEADERS trace_file.h trace_ring.h
-  SOURCES trace_file.cc trace_ring.cc
+  HEADERS stack_overflow.h trace_file.h trace_ring.h
+  SOURCES stack_overflow.cc trace_file.cc trace_ring.cc
   DEPS env real_wire)
 
 holdfast_rest_is_for_developers()

@@ -56,7 +56,9 @@ class LogActor final : public explore::Actor {
               {.ready = nullptr, .stopped = [this](const StoreError&) { ended_ = true; }},
               &stacks),
         writer_(node_.log().writer()),
-        reader_(node_.log().reader()) {}
+        reader_(node_.log().reader()) {
+    node_.scheduler().use_small_stacks();
+  }
 
   void start() override { node_.start(); }
 

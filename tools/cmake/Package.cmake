@@ -58,15 +58,17 @@ install(FILES ${PROJECT_SOURCE_DIR}/tools/cmake/holdfastConfig.cmake ${PROJECT_B
               ${PROJECT_SOURCE_DIR}/tools/cmake/holdfastSimulations.cmake ${PROJECT_SOURCE_DIR}/tools/cmake/holdfastSimulationTests.cmake
         DESTINATION ${config} COMPONENT dev)
 
-# holdfast_pkg_config(<name> <description> LAYERS <layer>... REQUIRES <package>... [LIBS <library>...])
+# holdfast_pkg_config(<name> <description> LAYERS <layer>... REQUIRES <package>... [LIBS <library>...]
+#                     [FLAGS <compiler option>...])
 function(holdfast_pkg_config name description)
-  cmake_parse_arguments(ARG "" "" "LAYERS;REQUIRES;LIBS" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "LAYERS;REQUIRES;LIBS;FLAGS" ${ARGN})
   # A library comes before those that it links.
   list(REVERSE ARG_LAYERS)
   list(TRANSFORM ARG_LAYERS PREPEND -lholdfast_)
   list(JOIN ARG_LAYERS " " archives)
   list(JOIN ARG_REQUIRES ", " requires)
   list(JOIN ARG_LIBS " " libs)
+  list(JOIN ARG_FLAGS " " flags)
   file(RELATIVE_PATH up /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
   configure_file(${PROJECT_SOURCE_DIR}/tools/cmake/holdfast.pc.in ${PROJECT_BINARY_DIR}/holdfast-${name}.pc @ONLY)
   install(FILES ${PROJECT_BINARY_DIR}/holdfast-${name}.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
@@ -74,7 +76,8 @@ endfunction()
 holdfast_pkg_config(client "calls a cluster of the replicated log holdfast"
   LAYERS ${client_layers} REQUIRES protobuf-lite "openssl >= 3" LIBS -pthread)
 holdfast_pkg_config(member "a member of the replicated log holdfast, inside a program"
-  LAYERS ${member_layers} REQUIRES "holdfast-client = ${PROJECT_VERSION}" protobuf-lite fmt LIBS -lleveldb -lboost_context)
+  LAYERS ${member_layers} REQUIRES "holdfast-client = ${PROJECT_VERSION}" protobuf-lite fmt LIBS -lleveldb -lboost_context
+  FLAGS -fstack-clash-protection)
 
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/examples/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libholdfast-dev/examples COMPONENT dev)
 install(FILES ${from}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libholdfast-dev COMPONENT dev)

@@ -1,0 +1,23 @@
+#pragma once
+
+// What a signal handler needs to report a stack overflow, of a fiber or of a thread.
+
+#include <csignal>
+#include <string_view>
+
+namespace holdfast::real {
+
+// For programs that run users' code in the simulator or the checker.
+inline constexpr std::string_view kStackOverflowText =
+    "Stack overflow: the code needs more than the 8 MiB that a fiber or a thread has.  Look for "
+    "deep recursion\n(std::regex on long input is one) or a large local array.\n";
+
+// Gives the calling thread a stack for handlers with SA_ONSTACK, until the thread ends.  Only the
+// first call on a thread does anything.
+void use_signal_stack();
+
+// Whether the signal is a fault of code that has run out of stack.  The arguments are those of a
+// handler with SA_SIGINFO.  Always false on processors other than x86-64 and AArch64.
+bool is_stack_overflow(const siginfo_t& info, const void* context);
+
+}  // namespace holdfast::real
