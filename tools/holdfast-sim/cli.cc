@@ -1,7 +1,5 @@
 #include "tools/holdfast-sim/cli.h"
 
-#include <cstdio>
-
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
@@ -9,8 +7,11 @@
 
 #include "scenarios/guest.h"
 #include "tools/common/build.h"
+#include "tools/common/decimal.h"
 #include "tools/common/manual.h"
 #include "tools/common/own_program.h"
+#include "tools/holdfast-sim/base/print.h"
+#include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/cli_explore.h"
 #include "tools/holdfast-sim/cli_farm.h"
 #include "tools/holdfast-sim/flags.h"
@@ -333,11 +334,12 @@ Command parse_command_line(int argc, char** argv) {
   app.require_subcommand(0, 1);
   app.footer(kExitCodes);
   Commands commands;
-  commands.run.campaign.program = argv[0];
-  commands.soak.campaign.program = argv[0];
-  commands.shrink.program = argv[0];
-  commands.sweep.campaign.program = argv[0];
-  commands.merge.program = argv[0];
+  const std::string program = shell_word(argv[0]);
+  commands.run.campaign.program = program;
+  commands.soak.campaign.program = program;
+  commands.shrink.program = program;
+  commands.sweep.campaign.program = program;
+  commands.merge.program = program;
   if (scenarios::plays_guests()) commands.exported.folder = "regress";
   add_run(app, commands.run, commands.later);
   add_replay(app, commands.replay, commands.later);
@@ -354,6 +356,7 @@ Command parse_command_line(int argc, char** argv) {
   add_list(app, commands.list);
   add_describe(app, commands.describe, commands.later);
   if (scenarios::plays_guests()) fit_to_guests(app, commands);
+  make_integers_decimal(app);
   add_manual(
       app,
       {.section = 1,
@@ -366,14 +369,10 @@ Command parse_command_line(int argc, char** argv) {
   } catch (const CLI::ParseError& error) {
     if (error.get_exit_code() == 0) return Finished{app.exit(error)};
     const auto used = app.get_subcommands();
-    std::fprintf(stderr,
-                 "%s: %s\n"
-                 "Run %s%s%s --help for usage.\n",
-                 simulator_name().c_str(),
-                 error.what(),
-                 simulator_name().c_str(),
-                 used.empty() ? "" : " ",
-                 used.empty() ? "" : used.front()->get_name().c_str());
+    print_error("{0}: {1}\nRun {0}{2} --help for usage.\n",
+                simulator_name(),
+                error.what(),
+                used.empty() ? "" : " " + used.front()->get_name());
     return Finished{kExitUsage};
   }
 }

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "tools/common/decimal.h"
+
 namespace holdfast::tools {
 
 namespace {
@@ -83,6 +85,7 @@ void add_walks(CLI::App& explore, ExploreCommand& command) {
           },
           "walk by priorities of links and members, which change D - 1 times on the way")
       ->type_name("D")
+      ->transform(decimal())
       ->check(CLI::Range(1u, 100u));
 }
 
@@ -122,6 +125,7 @@ void add_limits(CLI::App& explore, ExploreCommand& command) {
           },
           "stop when visited states and frontier use this many megabytes")
       ->type_name("MB")
+      ->transform(decimal())
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1'000'000}));
 }
 

@@ -5,6 +5,7 @@
 #include "tools/common/build.h"
 #include "tools/common/files.h"
 #include "tools/common/interrupt.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/cli.h"
 #include "tools/holdfast-sim/list.h"
@@ -76,7 +77,7 @@ int execute(const ListCommand& command) {
 int execute(const DescribeCommand& command) {
   const auto plan = plan_of(command.choice, command.seed);
   if (!plan) return complain("describe", plan.error());
-  fmt::print("{}", describe_plan(*plan));
+  print_text("{}", describe_plan(*plan));
   return kExitPassed;
 }
 

@@ -1,12 +1,12 @@
 # One run and its record, for every command: how it is chosen, played in a worker, told and named.
 holdfast_layer(sim_base PARSED tool TOGETHER
   HEADERS
-    capsule.h choice.h event_text.h failure.h fresh.h load.h play.h pool.h record.h state.h text.h trace.h
-    trail.h
+    capsule.h choice.h event_text.h failure.h fresh.h input.h load.h play.h pool.h print.h record.h state.h
+    text.h trace.h trail.h
   SOURCES
-    capsule.cc choice.cc event_text.cc failure.cc fresh.cc load.cc play.cc pool.cc record.cc state.cc text.cc
-    trace.cc trail.cc
-  DEPS tool_common scenarios codec
+    capsule.cc choice.cc event_text.cc failure.cc fresh.cc input.cc load.cc play.cc pool.cc print.cc record.cc
+    state.cc text.cc trace.cc trail.cc
+  DEPS tool_common scenarios codec real_trace
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
 
-holdfast_test(sim_base_test SOURCES event_text_test.cc play_test.cc pool_test.cc record_test.cc DEPS sim_base)
+holdfast_test(sim_base_test SOURCES event_text_test.cc play_test.cc pool_test.cc print_test.cc record_test.cc DEPS sim_base)

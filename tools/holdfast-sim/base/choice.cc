@@ -8,6 +8,7 @@
 
 #include "scenarios/client_stories.h"
 #include "scenarios/guest.h"
+#include "tools/holdfast-sim/base/text.h"
 
 namespace holdfast::tools {
 namespace {
@@ -98,10 +99,7 @@ std::vector<std::string> arguments_of(const Choice& choice) {
 }
 
 std::string line_of(const Choice& choice) {
-  std::string line;
-  for (const std::string& argument : arguments_of(choice))
-    line += (line.empty() ? "" : " ") + argument;
-  return line;
+  return shell_line(arguments_of(choice));
 }
 
 std::string_view name_of(sim::Profile profile) {

@@ -15,6 +15,8 @@
 #include "sim/streams.h"
 #include "sim/text.h"
 
+#include "tools/holdfast-sim/base/print.h"
+
 namespace holdfast::tools {
 namespace {
 
@@ -409,7 +411,7 @@ std::string event_line(std::string_view time,
                      event_name(kind),
                      words_text(kind, words),
                      bytes.empty() ? "" : ": ",
-                     bytes);
+                     printable_line(bytes));
 }
 
 std::string words_text(EventKind kind, std::span<const std::uint64_t> words) {

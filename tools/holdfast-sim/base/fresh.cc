@@ -14,6 +14,7 @@
 #include "sim/text.h"
 
 #include "tools/common/files.h"
+#include "tools/holdfast-sim/base/input.h"
 
 namespace holdfast::tools {
 namespace {
@@ -119,7 +120,7 @@ tl::expected<sim::EventLog, std::string> events_afresh(const FreshRun& run) {
   arguments.insert(arguments.end(), {"--save-events", file.path()});
   const auto output = output_of(arguments);
   if (!output) return Error(output.error());
-  const auto bytes = read_file(file.path());
+  const auto bytes = read_file(file.path(), kEventsBytesMax);
   if (!bytes) return Error(bytes.error());
   return sim::EventLog::load(*bytes);
 }

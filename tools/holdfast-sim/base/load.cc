@@ -7,7 +7,7 @@
 #include "sim/text.h"
 
 #include "tools/common/build.h"
-#include "tools/common/files.h"
+#include "tools/holdfast-sim/base/input.h"
 
 namespace holdfast::tools {
 
@@ -30,7 +30,7 @@ tl::expected<scenarios::PlanFile, std::string> load_run(const std::string& what,
 }
 
 tl::expected<scenarios::PlanFile, std::string> load_decision_file(const std::string& path) {
-  const auto text = read_file(path);
+  const auto text = read_text(path, kPlanBytesMax);
   if (!text) return Error(text.error());
   auto file = scenarios::parse_plan_file(*text);
   const auto core = scenarios::recorded_core(*text);

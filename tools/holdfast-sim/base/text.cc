@@ -1,13 +1,13 @@
 #include "tools/holdfast-sim/base/text.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <map>
 #include <sstream>
 
 #include <fmt/format.h>
 
 #include "tools/common/own_program.h"
+#include "tools/holdfast-sim/base/print.h"
 
 namespace holdfast::tools {
 namespace {
@@ -41,13 +41,13 @@ std::string indented(const std::string& text, std::string_view by) {
 }
 
 std::string found_text(const Found& found) {
-  return fmt::format("  {} ({}) at event {}, {}, {}\n    {}\n    check {}\n",
+  return fmt::format("  {} ({}) at event {}, {}, {}\n{}    check {}\n",
                      found.property,
                      found.kind,
                      found.event,
                      seconds_text(found.time_ns),
                      found.node == 0 ? "no single node" : fmt::format("node {}", found.node),
-                     found.text,
+                     indented(found.text, "    "),
                      found.check);
 }
 
@@ -83,10 +83,23 @@ std::string shell_word(std::string_view text) {
   if (!text.empty() && text.find_first_not_of(kPlain) == std::string_view::npos) {
     return std::string(text);
   }
+  if (printable_line(text) != text) {
+    std::string escaped;
+    for (const char c : text)
+      escaped += c == '\'' || c == '\\' ? std::string{'\\', c} : std::string(1, c);
+    return "$'" + printable_line(escaped) + "'";
+  }
   std::string quoted = "'";
   for (const char c : text)
     quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
   return quoted + "'";
+}
+
+std::string shell_line(const std::vector<std::string>& words) {
+  std::string line;
+  for (const std::string& word : words)
+    line += (line.empty() ? "" : " ") + shell_word(word);
+  return line;
 }
 
 std::string describe_plan(const scenarios::RunPlan& plan) {
@@ -146,11 +159,7 @@ std::string account_of(const SeedRecord& record, int exit_code) {
 
 int complain(std::string_view command, const std::string& problem, int code) {
   if (problem.empty()) return code;
-  std::fprintf(stderr,
-               "%s %s: %s\n",
-               simulator_name().c_str(),
-               std::string(command).c_str(),
-               problem.c_str());
+  print_error("{} {}: {}\n", simulator_name(), command, problem);
   return code == kExitPassed ? kExitUsage : code;
 }
 

@@ -21,8 +21,11 @@ double ratio_of(double amount, std::int64_t real_ns);
 // "1234567" as "1,234,567".
 std::string grouped(std::uint64_t value);
 
-// An argument as a shell takes it: quoted if it must be.
+// An argument as a shell takes it: quoted if it must be, and as $'...' if it is not printable.
 std::string shell_word(std::string_view text);
+
+// Arguments, each as shell_word(), with spaces between them.
+std::string shell_line(const std::vector<std::string>& words);
 
 // Everything that was drawn: settings with units, and how many faults and operations of each kind.
 std::string describe_plan(const scenarios::RunPlan& plan);

@@ -7,6 +7,7 @@
 #include "sim/topology.h"
 
 #include "tools/holdfast-sim/base/event_text.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/state.h"
 #include "tools/holdfast-sim/base/text.h"
 
@@ -25,7 +26,8 @@ void Trace::line(Instant at,
                  const std::string& text) {
   latest_ = at;
   if (over_) return;
-  fmt::print(out_, "{:>14} {:>4}  {:<20} {}\n", seconds_text(at.ns()), who, what, text);
+  fmt::print(
+      out_, "{:>14} {:>4}  {:<20} {}\n", seconds_text(at.ns()), who, what, printable_line(text));
 }
 
 bool Trace::shows(NodeId node, const Subject& subject) const {

@@ -8,6 +8,7 @@
 
 #include "tools/common/interrupt.h"
 #include "tools/holdfast-sim/base/load.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explain/laboratory.h"
 
@@ -31,10 +32,10 @@ void print_parting(const DiffCommand& command,
                    const std::vector<std::string>& first,
                    const std::vector<std::string>& second,
                    std::size_t at) {
-  fmt::print("the runs differ after {} equal lines\n", grouped(at));
+  print_text("the runs differ after {} equal lines\n", grouped(at));
   for (std::size_t i = at - std::min(at, kBefore); i < at; ++i)
-    fmt::print("  {}\n", first[i]);
-  fmt::print("{}:\n  {}\n{}:\n  {}\n",
+    print_text("  {}\n", first[i]);
+  print_text("{}:\n  {}\n{}:\n  {}\n",
              command.first,
              line_or_end(first, at),
              command.second,
@@ -53,7 +54,7 @@ int diff_command(const DiffCommand& command) {
   Laboratory laboratory({.jobs = command.jobs, .budget = {}});
   const auto records = laboratory.play_all(plans, Laboratory::Until::kEndTold);
   if (records.size() < plans.size()) {
-    fmt::print("interrupted\n");
+    print_text("interrupted\n");
     return 128 + interrupt_signal();
   }
   for (std::size_t i = 0; i < records.size(); ++i) {
@@ -76,7 +77,7 @@ int diff_command(const DiffCommand& command) {
     print_parting(command, first, second, at);
     return kExitDiffer;
   }
-  fmt::print("the runs are the same: {} lines\n", grouped(first.size()));
+  print_text("the runs are the same: {} lines\n", grouped(first.size()));
   return kExitPassed;
 }
 

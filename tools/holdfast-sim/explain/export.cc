@@ -12,7 +12,9 @@
 #include "scenarios/plan_file.h"
 #include "tools/common/files.h"
 #include "tools/common/own_program.h"
+#include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/load.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 
 namespace holdfast::tools {
@@ -60,7 +62,7 @@ std::string comments_of(const std::string& text) {
 }  // namespace
 
 int export_command(const ExportCommand& command) {
-  const auto text = read_file(command.file);
+  const auto text = read_text(command.file, kPlanBytesMax);
   if (!text) return complain("export", text.error());
   const auto file = scenarios::parse_plan_file(*text);
   if (!file) return complain("export", command.file + ": " + file.error());
@@ -88,11 +90,13 @@ int export_command(const ExportCommand& command) {
   const std::string problem =
       write_file(path, scenarios::save_plan_file(file->plan, file->recording, comments_of(*text)));
   if (!problem.empty()) return complain("export", problem);
-  fmt::print("wrote {}\n", path);
+  print_text("wrote {}\n", path);
   if (file->plan.faults.size() + file->plan.operations.size() > 30) {
-    fmt::print("it is large: {} shrink {} makes it smaller\n", simulator_name(), command.file);
+    print_text("it is large: {} shrink {} makes it smaller\n",
+               shell_word(simulator_name()),
+               shell_word(command.file));
   }
-  fmt::print(
+  print_text(
       "{} plays it from now on, and passes once the bug is fixed;\n"
       "describe the bug in comments (#) at the top of that file: what went wrong, and the fix\n",
       scenarios::plays_guests() ? "CTest" : "regress_test");

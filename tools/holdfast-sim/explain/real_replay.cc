@@ -14,6 +14,7 @@
 #include "tools/common/interrupt.h"
 #include "tools/common/progress_line.h"
 #include "tools/holdfast-sim/base/event_text.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 
 namespace holdfast::tools {
@@ -36,14 +37,14 @@ const char* asked_in_vain(const ReplayCommand& command) {
 }
 
 void print_report(const ReplayReport& report) {
-  if (report.config_file.empty()) return fmt::print("the process died before the member started\n");
-  fmt::print("member {} of {}, holdfastd {}, core {}{}\n",
+  if (report.config_file.empty()) return print_text("the process died before the member started\n");
+  print_text("member {} of {}, holdfastd {}, core {}{}\n",
              report.member.value,
              report.config_file,
              report.version,
              report.core,
              report.core == hex16(core_hash()) ? "" : ", which is not this program's");
-  fmt::print(
+  print_text(
       "{} steps in {} of the member's time: {} frames, {} alarms, {} ends of disk jobs, {} "
       "ends of connections, {} requests\n",
       grouped(report.steps),
@@ -53,12 +54,12 @@ void print_report(const ReplayReport& report) {
       grouped(report.jobs),
       grouped(report.disconnects),
       grouped(report.requests));
-  fmt::print("{} events, {} frames sent, {} writes of the store\n",
+  print_text("{} events, {} frames sent, {} writes of the store\n",
              grouped(report.events),
              grouped(report.sent),
              grouped(report.writes));
   if (report.died) {
-    fmt::print(
+    print_text(
         "the recording ends in the last step, as when the process dies in it; that has been done "
         "again, what came of it then is not known\n");
   }
@@ -68,11 +69,11 @@ void print_report(const ReplayReport& report) {
 
 int replay_recording_command(const ReplayCommand& command) {
   if (const char* flags = asked_in_vain(command)) {
-    fmt::print(stderr,
-               "holdfast-sim replay: {} are for runs of the simulator; {} is a recording of "
-               "holdfastd\n",
-               flags,
-               command.what);
+    print_error(
+        "holdfast-sim replay: {} are for runs of the simulator; {} is a recording of "
+        "holdfastd\n",
+        flags,
+        command.what);
     return kExitUsage;
   }
   note_interrupts();
@@ -82,7 +83,7 @@ int replay_recording_command(const ReplayCommand& command) {
                        EventKind kind,
                        std::initializer_list<std::uint64_t> words,
                        std::string_view bytes) {
-      fmt::print(
+      print_text(
           "{}\n",
           event_line(seconds_text(at.ns()), kind, std::span(words.begin(), words.size()), bytes));
     };
@@ -100,25 +101,25 @@ int replay_recording_command(const ReplayCommand& command) {
     report = real::replay_recording(command.what, options);
   }
   if (!report) {
-    fmt::print(stderr, "holdfast-sim replay: {}\n", report.error());
+    print_error("holdfast-sim replay: {}\n", report.error());
     return kExitUsage;
   }
   const bool quiet = command.verbosity == Verbosity::kQuiet;
   if (!quiet) print_report(*report);
   if (interrupt_signal() != 0) {
-    fmt::print("interrupted\n");
+    print_text("interrupted\n");
     return 128 + interrupt_signal();
   }
   if (const auto& other = report->divergence) {
     if (!quiet)
-      fmt::print("step {}, {} after the birth of the node, at {}: {}\n",
+      print_text("step {}, {} after the birth of the node, at {}: {}\n",
                  grouped(other->step),
                  seconds_text(other->after.ns()),
                  other->given,
                  other->text);
     return kExitNotDeterministic;
   }
-  if (!quiet) fmt::print("the replay matches the recording\n");
+  if (!quiet) print_text("the replay matches the recording\n");
   return kExitPassed;
 }
 

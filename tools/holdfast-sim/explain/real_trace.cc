@@ -23,6 +23,8 @@
 #include "properties/panel.h"
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/base/event_text.h"
+#include "tools/holdfast-sim/base/input.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 
 namespace holdfast::tools {
@@ -33,7 +35,7 @@ using real::TracedEvent;
 using real::TraceReader;
 
 int refuse_traces(const std::string& text) {
-  fmt::print(stderr, "holdfast-sim: {}\n", text);
+  print_error("holdfast-sim: {}\n", text);
   return kExitUsage;
 }
 
@@ -131,13 +133,23 @@ class NoteSource final : public Source {
   }
 
   bool next(Happening& happening) override {
-    std::string line;
     if (!error_.empty()) return false;
-    if (!std::getline(in_, line)) {
-      if (in_.bad()) error_ = path_ + ": cannot be read to its end";
+    ++line_;
+    if (!in_.getline(buffer_.data(), static_cast<std::streamsize>(buffer_.size()))) {
+      if (in_.bad()) {
+        error_ = path_ + ": cannot be read to its end";
+      } else if (!in_.eof()) {
+        error_ = fmt::format(
+            "{}:{}: is longer than the limit of {} KiB; check that it is the right file",
+            path_,
+            line_,
+            kLineBytesMax >> 10);
+      }
       return false;
     }
-    ++line_;
+    // The count includes the newline.
+    const std::string line(buffer_.data(),
+                           static_cast<std::size_t>(in_.gcount()) - (in_.eof() ? 0 : 1));
     const std::int64_t before = happening_at_;
     std::string wrong = parse(line, happening);
     happening_at_ = happening.at;
@@ -174,6 +186,7 @@ class NoteSource final : public Source {
 
   std::string path_;
   std::ifstream in_;
+  std::string buffer_ = std::string(kLineBytesMax + 1, '\0');
   std::size_t line_ = 0;
   std::int64_t happening_at_ = 0;
   std::string error_;
@@ -333,13 +346,13 @@ void print_verdict(const Court& court, bool json) {
     return;
   }
   for (const properties::Violation* violation : violations)
-    fmt::print("{}\n", violation->describe());
-  fmt::print("{}: {} events, judged by {} properties\n",
+    print_text("{}\n", violation->describe());
+  print_text("{}: {} events, judged by {} properties\n",
              violations.empty() ? "clean" : "violated",
              grouped(court.events()),
              court.properties().size());
   for (const auto& [kind, count] : court.event_counts())
-    fmt::print("  {:<20} {:>12}\n", event_name(kind), grouped(count));
+    print_text("  {:<20} {:>12}\n", event_name(kind), grouped(count));
 }
 
 }  // namespace
@@ -354,17 +367,17 @@ int flight_command(const FlightCommand& command) {
     if (command.last > 0 && last.size() > command.last) last.pop_front();
   }
   const real::TraceHead& head = (*reader)->head();
-  fmt::print("member {} of cluster {}, log {}\nstarted {}, {}\n",
+  print_text("member {} of cluster {}, log {}\nstarted {}, {}\n",
              head.member.value,
              head.cluster,
              head.log,
              time_text(head.started),
              end_text((*reader)->end()));
-  if (head.crashes > 0) fmt::print("{} lives before it crashed as well\n", head.crashes);
-  fmt::print("{} events, the last {}; times to the last one\n", grouped(events), last.size());
+  if (head.crashes > 0) print_text("{} lives before it crashed as well\n", head.crashes);
+  print_text("{} events, the last {}; times to the last one\n", grouped(events), last.size());
   for (const TracedEvent& event : last) {
     const std::string time = "-" + seconds_text((last.back().at - event.at).ns());
-    fmt::print("{}\n", event_line(time, event.kind, event.words, event.bytes));
+    print_text("{}\n", event_line(time, event.kind, event.words, event.bytes));
   }
   if (!(*reader)->damage().empty()) return refuse_traces((*reader)->damage());
   return kExitPassed;

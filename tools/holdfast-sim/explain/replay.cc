@@ -17,8 +17,10 @@
 #include "tools/common/interrupt.h"
 #include "tools/common/own_program.h"
 #include "tools/holdfast-sim/base/capsule.h"
+#include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/load.h"
 #include "tools/holdfast-sim/base/pool.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/base/trace.h"
@@ -74,7 +76,7 @@ class EventFinder final : public sim::Observer, public sim::EventSink {
 
 // The line that plays the run of `command` again, whatever else was asked for.
 std::string replay_line_of(const ReplayCommand& command) {
-  std::string line = simulator_name() + " replay " + shell_word(command.what);
+  std::string line = shell_word(simulator_name()) + " replay " + shell_word(command.what);
   if (sim::parse_unsigned(command.what)) line += " " + line_of(command.choice);
   return line;
 }
@@ -110,7 +112,7 @@ class Replayer {
     }
     hooks.watcher = &watchers_;
     if (command_.until) {
-      hooks.at_end = [](scenarios::Cluster& cluster) { fmt::print("{}", state_text(cluster)); };
+      hooks.at_end = [](scenarios::Cluster& cluster) { print_text("{}", state_text(cluster)); };
     }
     if (!attach_events(hooks)) return invalid();
     if (command_.draws()) attach_recorder(hooks);
@@ -151,7 +153,7 @@ class Replayer {
   bool attach_events(RunHooks& hooks) {
     if (!command_.save_events.empty()) hooks.events = &log_.emplace();
     if (command_.compare_events.empty()) return true;
-    const auto bytes = read_file(command_.compare_events);
+    const auto bytes = read_file(command_.compare_events, kEventsBytesMax);
     if (!bytes) problem_ = "--compare-events: " + bytes.error();
     if (!bytes) return false;
     auto log = sim::EventLog::load(*bytes);
@@ -239,18 +241,18 @@ std::string unusual_text(const RunPlan& plan) {
 }
 
 void print_provenance(const ReplayCommand& command, const scenarios::PlanFile& file) {
-  fmt::print("{}\nscenario {}, profile {}, seed {}\n",
+  print_text("{}\nscenario {}, profile {}, seed {}\n",
              program_line(),
              file.plan.scenario,
              name_of(file.plan.world.profile),
              file.plan.world.seed);
-  fmt::print(
+  print_text(
       "{}", sim::parse_unsigned(command.what) ? describe_plan(file.plan) : unusual_text(file.plan));
   for (const std::string& line : file.skipped)
-    fmt::print("left out, as this build cannot read it: {}\n", line);
-  if (file.edited) fmt::print("{} was edited: its fingerprint is not compared\n", command.what);
+    print_text("left out, as this build cannot read it: {}\n", line);
+  if (file.edited) print_text("{} was edited: its fingerprint is not compared\n", command.what);
   if (file.recording && file.recording->core != core_hash()) {
-    fmt::print("{} was recorded by core {}: its fingerprint is not compared\n",
+    print_text("{} was recorded by core {}: its fingerprint is not compared\n",
                command.what,
                hex16(file.recording->core));
   }
@@ -260,10 +262,10 @@ void print_provenance(const ReplayCommand& command, const scenarios::PlanFile& f
 void print_result(const SeedRecord& record, int code) {
   if (code == kExitPassed) {
     const bool undecided = record.figures.outcome == scenarios::RunOutcome::kUndecided;
-    fmt::print("{}\n", undecided ? "undecided: " + record.note : "passed");
+    print_text("{}\n", undecided ? "undecided: " + record.note : "passed");
     return;
   }
-  fmt::print("{}", account_with_stake(record, code));
+  print_text("{}", account_with_stake(record, code));
 }
 
 // Of the model checker.
@@ -293,13 +295,13 @@ int replay_command(const ReplayCommand& command) {
   if (!quiet && !command.break_at) print_provenance(command, *file);
   std::optional<SeedRecord> record = play_in_worker(command, *file);
   if (!record || record->interrupted) {
-    fmt::print("interrupted\n");
+    print_text("interrupted\n");
     return 128 + interrupt_signal();
   }
   if (!record->invalid.empty()) return complain("replay", record->invalid);
-  std::fprintf(stderr, "%s", record->output.c_str());
+  print_error("{}", record->output);
   if (command.draws() && !record->crash.empty()) {
-    std::fprintf(stderr, "holdfast-sim replay: %s\n", kNoPicture);
+    print_error("holdfast-sim replay: {}\n", kNoPicture);
   }
   const std::uint64_t fingerprint = record->figures.fingerprint;
   const bool whole = record->crash.empty() && !command.until;
@@ -314,9 +316,9 @@ int replay_command(const ReplayCommand& command) {
   const int code = record->exit_code();
   if (!quiet) print_result(*record, code);
   if (!quiet && whole && file->recording) {
-    fmt::print("{}{}", compared_with(*file->recording, *record), record->telling);
+    print_text("{}{}", compared_with(*file->recording, *record), record->telling);
   }
-  if (whole) fmt::print("fingerprint {}\n", hex16(fingerprint));
+  if (whole) print_text("fingerprint {}\n", hex16(fingerprint));
   return code;
 }
 

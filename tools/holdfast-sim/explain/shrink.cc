@@ -11,6 +11,7 @@
 #include "tools/common/progress_line.h"
 #include "tools/holdfast-sim/base/capsule.h"
 #include "tools/holdfast-sim/base/load.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explain/explain.h"
 #include "tools/holdfast-sim/explain/laboratory.h"
@@ -135,7 +136,8 @@ std::string small_run_text(const Shrunk& shrunk) {
 }
 
 std::string where_text(const std::string& program, const std::string& path) {
-  return fmt::format("  decisions: {}\n  replay:    {} replay {}\n", path, program, path);
+  return fmt::format(
+      "  decisions: {}\n  replay:    {} replay {}\n", path, program, shell_word(path));
 }
 
 int shrink_command(const ShrinkCommand& command) {
@@ -143,7 +145,7 @@ int shrink_command(const ShrinkCommand& command) {
   if (!file) return complain("shrink", file.error());
   const auto shrunk = shrink(file->plan, command.options);
   if (!shrunk && interrupt_signal() != 0) {
-    fmt::print("interrupted\n");
+    print_text("interrupted\n");
     return 128 + interrupt_signal();
   }
   if (!shrunk) return complain("shrink", command.what + ": " + shrunk.error());
@@ -159,7 +161,7 @@ int shrink_command(const ShrinkCommand& command) {
   if (const std::string problem = write_small_plan(*shrunk, path); !problem.empty()) {
     return complain("shrink", problem);
   }
-  fmt::print("{}{}", story_of(*shrunk), where_text(command.program, path));
+  print_text("{}{}", story_of(*shrunk), where_text(command.program, path));
   return interrupt_signal() != 0 ? 128 + interrupt_signal() : kExitPassed;
 }
 

@@ -59,7 +59,7 @@ struct ShrinkCommand {
   ShrinkOptions options;
   // Where the small one goes; empty: beside the file, or into holdfast-failures.
   std::string out;
-  // As this program was called.
+  // As this program was called, quoted for the shell.
   std::string program = "holdfast-sim";
 };
 

@@ -9,7 +9,8 @@
 
 namespace holdfast::tools {
 
-// While it lives, a process that aborts prints the last words first, and exits with kExitCrash.
+// While it lives, a process that aborts, uses a bad address or overflows a stack prints the last
+// words first, and exits with kExitCrash.
 class ExploreAbort {
  public:
   // What to say is asked of `words`, which must outlive it.

@@ -11,6 +11,7 @@
 #include "tools/common/build.h"
 #include "tools/common/files.h"
 #include "tools/common/interrupt.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explore/watch.h"
@@ -117,13 +118,13 @@ std::string json_of(const std::vector<Row>& rows) {
 
 int calibrate_command(const CalibrateCommand& command) {
   const auto usage = [](const std::string& problem) {
-    std::fprintf(stderr, "holdfast-sim calibrate: %s\n", problem.c_str());
+    print_error("holdfast-sim calibrate: {}\n", problem);
     return kExitUsage;
   };
   const auto models = chosen(command.names);
   if (!models) return usage(models.error());
   std::vector<Row> rows;
-  fmt::print("{:<5} {:<16} {:>12} {:>12} {:>7} {:>9}  {:>8}  {}\n",
+  print_text("{:<5} {:<16} {:>12} {:>12} {:>7} {:>9}  {:>8}  {}\n",
              "",
              "",
              "states",
@@ -135,16 +136,16 @@ int calibrate_command(const CalibrateCommand& command) {
   for (const Calibration* calibration : *models) {
     Row row = run_calibration(*calibration);
     if (row.count.ending == Ending::kStopped) {
-      std::fprintf(stderr, "interrupted in %s\n", calibration->name.c_str());
+      print_error("interrupted in {}\n", calibration->name);
       return 128 + interrupt_signal();
     }
-    fmt::print("{}", row_text(row));
+    print_text("{}", row_text(row));
     std::fflush(stdout);
     rows.push_back(std::move(row));
   }
   const auto exact =
       std::count_if(rows.begin(), rows.end(), [](const Row& row) { return row.exact(); });
-  fmt::print("{} of {} models are exact\n", exact, rows.size());
+  print_text("{} of {} models are exact\n", exact, rows.size());
   if (!command.json.empty()) {
     if (const std::string problem = write_file(command.json, json_of(rows)); !problem.empty()) {
       return usage(problem);

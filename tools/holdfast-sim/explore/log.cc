@@ -12,6 +12,7 @@
 
 #include "tools/common/files.h"
 #include "tools/common/interrupt.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explore/abort.h"
@@ -28,13 +29,13 @@ using explore::Ending;
 using scenarios::Configuration;
 
 int usage(const std::string& problem) {
-  std::fprintf(stderr, "holdfast-sim explore: %s\n", problem.c_str());
+  print_error("holdfast-sim explore: {}\n", problem);
   return kExitUsage;
 }
 
 int list_configurations() {
   for (const Configuration& each : scenarios::configurations()) {
-    fmt::print(
+    print_text(
         "{:<10} {}\n{:<10} by default: {}\n", each.name, each.text, "", bounds_text(each.bounds));
   }
   return kExitPassed;
@@ -42,7 +43,7 @@ int list_configurations() {
 
 // Repeats what was asked for, whatever is to be written of it.
 std::string command_line(const ExploreCommand& command) {
-  std::string line = "holdfast-sim explore " + command.configuration;
+  std::string line = "holdfast-sim explore " + shell_word(command.configuration);
   const auto add = [&](bool given, const std::string& flag) {
     if (given) line += " " + flag;
   };
@@ -79,7 +80,7 @@ std::string draw(const ExploreCommand& command, const ExploreReport& report) {
   if (command.html.empty()) return {};
   const Picture picture = picture_of(report, replay_line(command));
   std::string problem = write_file(command.html, page_of(picture));
-  if (problem.empty()) fmt::print("page: {}\n", command.html);
+  if (problem.empty()) print_text("page: {}\n", command.html);
   return problem;
 }
 
@@ -144,11 +145,11 @@ int replay_schedule(const ExploreCommand& command) {
       .storage = {},
       .tried = scenarios::try_events(
           configuration, options, scenarios::events_of(played.counterexample))};
-  fmt::print("{}", happened_text(played.counterexample, 0));
+  print_text("{}", happened_text(played.counterexample, 0));
   if (!played.confirmed.empty()) {
-    fmt::print(
+    print_text(
         "after event {} (line {}): {}\n", count, schedule.lines[count - 1], played.confirmed);
-    fmt::print("{}", tried_text(report));
+    print_text("{}", tried_text(report));
     if (const std::string problem = draw(command, report); !problem.empty()) return usage(problem);
     return report.tried->agrees(count) ? kExitSafety : kExitNotDeterministic;
   }
@@ -159,7 +160,7 @@ int replay_schedule(const ExploreCommand& command) {
                     schedule.lines[count],
                     event_line(schedule.events[count])));
   }
-  fmt::print("{} events, and nothing is wrong\n{}", count, tried_text(report));
+  print_text("{} events, and nothing is wrong\n{}", count, tried_text(report));
   if (!report.tried->violations.empty()) return kExitSafety;
   return report.tried->agrees(count) ? kExitPassed : kExitNotDeterministic;
 }
@@ -299,12 +300,12 @@ class Exploration {
           fmt::format("{} can not be reached: {}", configuration_.name, explored_.unreachable));
     }
     ExploreReport report = this->report();
-    fmt::print("{}", certificate_text(report));
-    fmt::print("{}", resumed_.last_line(explored_.result.ending));
+    print_text("{}", certificate_text(report));
+    print_text("{}", resumed_.last_line(explored_.result.ending));
     if (command_.options.trace_stores && explored_.result.ending != Ending::kViolation) {
       std::fflush(stdout);
       report.storage = check_stores(configuration_, command_, explored_.stores);
-      fmt::print("{}", storage_text(report));
+      print_text("{}", storage_text(report));
     }
     if (const std::string problem = write(report); !problem.empty()) return usage(problem);
     if (const std::string problem = attempt(report); !problem.empty()) return usage(problem);
@@ -327,7 +328,7 @@ class Exploration {
       configuration_.bounds.budget = rung;
       explore();
       if (explored_.result.ending != Ending::kExhausted || &rung == &rungs.back()) return;
-      fmt::print("exhausted with {}: {} states\n",
+      print_text("exhausted with {}: {} states\n",
                  bounds_text(configuration_.bounds),
                  grouped(explored_.result.progress.states));
       std::fflush(stdout);
@@ -350,10 +351,10 @@ class Exploration {
   std::string write(const ExploreReport& report) const {
     std::string problem;
     if (explored_.result.ending == Ending::kViolation) {
-      fmt::print("{}", counterexample_text(report));
+      print_text("{}", counterexample_text(report));
       if (!command_.save.empty()) problem = write_file(command_.save, schedule_of(report));
       if (!problem.empty()) return problem;
-      if (!command_.save.empty()) fmt::print("replay: {}\n", replay_line(command_));
+      if (!command_.save.empty()) print_text("replay: {}\n", replay_line(command_));
       problem = draw(command_, report);
     }
     if (problem.empty() && !command_.json.empty()) {
@@ -373,7 +374,7 @@ class Exploration {
     all.bounds = explored_.bounds;
     report.tried =
         scenarios::try_events(all, options_, scenarios::events_of(explored_.counterexample));
-    fmt::print("{}", tried_text(report));
+    print_text("{}", tried_text(report));
     return command_.json.empty() ? "" : write_file(command_.json, certificate_json(report));
   }
 

@@ -15,6 +15,7 @@
 #include "protocol/env/hash.h"
 
 #include "tools/common/build.h"
+#include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/text.h"
 
 namespace holdfast::tools {
@@ -24,7 +25,6 @@ using SortedJson = nlohmann::json;
 
 constexpr std::string_view kMagic = "holdfast-exploration 1\n";
 constexpr std::size_t kStateBytes = 16;
-constexpr std::size_t kLineMax = 1 << 16;
 
 struct Close {
   void operator()(std::FILE* file) const { std::fclose(file); }
@@ -88,7 +88,7 @@ std::string difference(const std::string& there, const std::string& here) {
   const SortedJson was = SortedJson::parse(there);
   const SortedJson wanted = SortedJson::parse(here);
   for (const auto& [name, value] : wanted.items()) {
-    const SortedJson before = was.value(name, SortedJson());
+    const SortedJson before = was.contains(name) ? was.at(name) : SortedJson();
     if (before != value) return fmt::format("{} {}, not {}", name, before.dump(), value.dump());
   }
   return {};
@@ -163,7 +163,7 @@ tl::expected<std::unique_ptr<ExplorationReader>, std::string> ExplorationReader:
     const std::string& path, const std::string& what) {
   File stream(std::fopen(path.c_str(), "rb"));
   if (!stream) return tl::unexpected(failed(path, "cannot be read"));
-  std::string line(kLineMax, '\0');
+  std::string line(kLineBytesMax, '\0');
   const auto read_line = [&] {
     return std::fgets(line.data(), static_cast<int>(line.size()), stream.get()) != nullptr;
   };
@@ -177,7 +177,7 @@ tl::expected<std::unique_ptr<ExplorationReader>, std::string> ExplorationReader:
     return tl::unexpected(
         fmt::format("'{}' is damaged or cut off: remove it, and start again", path));
   };
-  if (!read_line()) return damaged();
+  if (!read_line() || is_nested_too_deep(line.c_str())) return damaged();
   ExplorationFile file;
   try {
     file = file_of(SortedJson::parse(line.c_str()));

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <fstream>
 #include <optional>
 #include <span>
 #include <string>
@@ -12,7 +11,7 @@
 
 #include "sim/text.h"
 
-#include "tools/common/files.h"
+#include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/explore/bounds.h"
 
 namespace holdfast::tools {
@@ -211,9 +210,7 @@ std::string event_line(const SystemEvent& event) {
 }
 
 bool is_schedule(const std::string& path) {
-  std::ifstream file(path);
-  std::string line;
-  return std::getline(file, line) && line == kHeader;
+  return has_first_line(path, kHeader);
 }
 
 tl::expected<Schedule, std::string> parse_schedule(std::string_view text) {
@@ -253,7 +250,7 @@ tl::expected<Schedule, std::string> parse_schedule(std::string_view text) {
 }
 
 tl::expected<LoadedSchedule, std::string> load_schedule(const std::string& path) {
-  const auto text = read_file(path);
+  const auto text = read_text(path, kListBytesMax);
   if (!text) return tl::unexpected(text.error());
   auto schedule = parse_schedule(*text);
   if (!schedule) return tl::unexpected(fmt::format("{}: {}", path, schedule.error()));

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "tools/holdfast-sim/base/load.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 
 namespace holdfast::tools {
@@ -209,7 +210,7 @@ int exit_code_of(const Merged& merged) {
 int merge_command(const MergeCommand& command) {
   const auto merged = merge(command.folders);
   if (!merged) return complain("merge", merged.error());
-  fmt::print("{}", summary_text(*merged, command.program));
+  print_text("{}", summary_text(*merged, command.program));
   const Report report = report_of(*merged, command.program);
   return complain("merge", publish(report, command.files), report.exit_code);
 }

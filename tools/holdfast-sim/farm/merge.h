@@ -53,7 +53,7 @@ Report report_of(const Merged& merged, std::string_view program);
 struct MergeCommand {
   std::vector<std::string> folders;
   ReportFiles files;
-  // As this program was called.
+  // As this program was called, quoted for the shell.
   std::string program = "holdfast-sim";
 };
 

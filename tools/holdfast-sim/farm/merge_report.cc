@@ -5,6 +5,7 @@
 #include "properties/stakes.h"
 #include "tools/common/build.h"
 #include "tools/common/own_program.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explain/story.h"
 #include "tools/holdfast-sim/farm/merge.h"
@@ -37,8 +38,8 @@ std::string needs_text(const FailedSeed& story) {
 
 std::string replay_of(const Merged& merged, const FailedSeed& story, std::string_view program) {
   const std::string& file = story.smallest_file();
-  if (!file.empty()) return fmt::format("{} replay {}", program, file);
-  return fmt::format("{} replay {} {}", program, story.seed, joined(merged.sweep.arguments));
+  if (!file.empty()) return fmt::format("{} replay {}", program, shell_word(file));
+  return fmt::format("{} replay {} {}", program, story.seed, shell_line(merged.sweep.arguments));
 }
 
 std::string class_text(const Merged& merged,
@@ -52,7 +53,7 @@ std::string class_text(const Merged& merged,
                         needs_text(story),
                         story.seed,
                         story.event,
-                        story.text,
+                        printable_line(story.text),
                         replay_of(merged, story, program));
   }
   return text;

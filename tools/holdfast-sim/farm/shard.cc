@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "tools/common/build.h"
-#include "tools/common/files.h"
+#include "tools/holdfast-sim/base/input.h"
 
 namespace holdfast::tools {
 namespace {
@@ -128,7 +128,7 @@ template <typename T>
 tl::expected<T, std::string> load(const std::string& path,
                                   std::string_view schema,
                                   const std::function<T(const Json&)>& parse) {
-  const auto text = read_file(path);
+  const auto text = read_text(path, kPlanBytesMax);
   if (!text) return Error(text.error());
   const auto damaged = [&](std::string_view what) {
     return Error(fmt::format(
@@ -136,6 +136,8 @@ tl::expected<T, std::string> load(const std::string& path,
         path,
         what));
   };
+  if (is_nested_too_deep(*text))
+    return damaged(fmt::format("it is nested deeper than the limit of {}", kJsonDepthMax));
   try {
     const Json json = Json::parse(*text);
     const auto found = json.at("schema").get<std::string>();

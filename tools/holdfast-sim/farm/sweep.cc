@@ -1,14 +1,17 @@
 #include "tools/holdfast-sim/farm/sweep.h"
 
+#include <cerrno>
 #include <cstdio>
 #include <filesystem>
 #include <set>
 #include <utility>
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include "tools/common/files.h"
 #include "tools/common/interrupt.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/farm/shard.h"
 #include "tools/holdfast-sim/run/report.h"
@@ -26,6 +29,22 @@ constexpr std::uint64_t kExamplesMax = 3;
 bool exists(const std::string& path) {
   std::error_code ignored;
   return fs::exists(path, ignored);
+}
+
+// Empty, unless this process lacks the permission to write into the folder, or to make it.
+std::string permission_problem(const std::string& folder) {
+  std::error_code ignored;
+  fs::path nearest = fs::absolute(folder, ignored);
+  while (!exists(nearest.string()) && nearest.has_relative_path())
+    nearest = nearest.parent_path();
+  if (::access(nearest.c_str(), W_OK) == 0 || errno != EACCES) return "";
+  return fmt::format(
+      "\nThis process runs as user {0} and group {1}, and may not write to '{2}'.  Name another "
+      "folder with --out,\nor give that user write access.  In Kubernetes, set "
+      "securityContext.fsGroup of the pod to {1}",
+      ::getuid(),
+      ::getgid(),
+      nearest.string());
 }
 
 // Compares the sweep with the one in the folder, or puts it there.  What is wrong, or nothing.
@@ -68,7 +87,7 @@ class Shard {
     const auto first = plan_of(campaign_.choice, campaign_.seeds.left().first);
     if (!first) return complain("sweep", first.error());
     if (std::string problem = join(command_.folder, result_.sweep); !problem.empty()) {
-      return complain("sweep", problem);
+      return complain("sweep", problem + permission_problem(command_.folder));
     }
     if (exists(finished_path_)) return leave_finished();
     if (exists(part_path_)) {
@@ -77,16 +96,17 @@ class Shard {
       result_ = std::move(*there);
     }
     print_banner(campaign_, text_);
-    if (result_.account.seeds != 0) fmt::print("goes on after {}\n", came_out(result_.account));
+    if (result_.account.seeds != 0) print_text("goes on after {}\n", came_out(result_.account));
     std::fflush(stdout);
     // A folder that cannot be written is known before anything is played.
-    if (std::string problem = flush(); !problem.empty()) return complain("sweep", problem);
+    if (std::string problem = flush(); !problem.empty())
+      return complain("sweep", problem + permission_problem(command_.folder));
     campaign_.seeds.done = result_.account.seeds;
     if (campaign_.seeds.left().count != 0) {
       CampaignResult played = play(campaign_, std::move(result_.account));
       if (played.end == End::kInvalid) return complain("sweep", played.problem);
       if (overtaken_) {
-        fmt::print("another process has finished {}\n", text_);
+        print_text("another process has finished {}\n", text_);
         remove_part();
         return kExitPassed;
       }
@@ -121,7 +141,7 @@ class Shard {
   int leave_finished() const {
     const auto there = load_own(finished_path_);
     if (!there) return complain("sweep", there.error());
-    fmt::print("{} is finished already: {}\n", text_, came_out(there->account));
+    print_text("{} is finished already: {}\n", text_, came_out(there->account));
     return kExitPassed;
   }
 
@@ -150,7 +170,7 @@ class Shard {
 
   int leave_unfinished(int code) const {
     if (std::string problem = flush(); !problem.empty()) return give_up(problem);
-    fmt::print(
+    print_text(
         "{} is unfinished: {}; the same command goes on\n", text_, came_out(result_.account));
     return code;
   }
@@ -177,11 +197,11 @@ class Shard {
       // It could have become smaller still.
       if (interrupt_signal() != 0) return false;
       if (!shrunk) {
-        fmt::print("seed {} was not shrunk: {}\n", failed.seed, shrunk.error());
+        print_text("seed {} was not shrunk: {}\n", failed.seed, shrunk.error());
         continue;
       }
       failed = std::move(small);
-      fmt::print("seed {} made small: {} to {}: {}\n",
+      print_text("seed {} made small: {} to {}: {}\n",
                  failed.seed,
                  to_string(shrunk->before),
                  to_string(shrunk->after),
@@ -205,7 +225,7 @@ class Shard {
       return give_up(problem);
     }
     remove_part();
-    fmt::print("{} is finished: {}\n", text_, came_out(result_.account));
+    print_text("{} is finished: {}\n", text_, came_out(result_.account));
     return kExitPassed;
   }
 

@@ -4,7 +4,6 @@
 #include <cerrno>
 #include <cstdio>
 #include <ctime>
-#include <fstream>
 #include <optional>
 
 #include <fmt/format.h>
@@ -13,6 +12,8 @@
 #include "scenarios/guests/explore/search.h"
 #include "tools/common/files.h"
 #include "tools/common/interrupt.h"
+#include "tools/holdfast-sim/base/input.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explore/abort.h"
@@ -29,7 +30,7 @@ using explore::Ending;
 
 int usage(std::string_view command, const std::string& problem) {
   std::fflush(stdout);
-  fmt::print(stderr, "{} {}: {}\n", ::program_invocation_short_name, command, problem);
+  print_error("{} {}: {}\n", ::program_invocation_short_name, command, problem);
   return kExitUsage;
 }
 
@@ -53,9 +54,9 @@ int tell_violation(const OwnSearch& search, const guest::Searched& searched) {
   const guest::Setup& setup = search.setup;
   const guest::Played& played = searched.confirmed;
   const std::string& violation = searched.result.violation.text;
-  fmt::print("{}", story_text(setup, played));
+  print_text("{}", story_text(setup, played));
   if (searched.not_deterministic || played.violation != violation) {
-    fmt::print(
+    print_text(
         "not_deterministic: {}{}\n"
         "The machine keeps something that the checker cannot see: a field that its digest leaves "
         "out,\na global variable, an order of addresses, or a local variable that the "
@@ -65,13 +66,13 @@ int tell_violation(const OwnSearch& search, const guest::Searched& searched) {
         violation);
     return kExitNotDeterministic;
   }
-  fmt::print("{}no schedule is shorter, and new members repeat it from their boots on\n",
+  print_text("{}no schedule is shorter, and new members repeat it from their boots on\n",
              site_text(*setup.definition, violation));
   if (const std::string problem = write_file(search.save, own_schedule_text(setup, played));
       !problem.empty()) {
     return usage("explore", problem);
   }
-  fmt::print(
+  print_text(
       "replay: {} replay {}\n", shell_word(::program_invocation_name), shell_word(search.save));
   return exit_code_of(violation);
 }
@@ -88,7 +89,7 @@ guest::Searched search_aloud(const guest::Setup& setup, ExploreWatch& watch) {
 
 int explore_own(const testing::Definition& definition, std::span<const std::string> arguments) {
   if (std::ranges::count(arguments, "--help") + std::ranges::count(arguments, "-h") > 0) {
-    fmt::print("{}", own_search_help(definition));
+    print_text("{}", own_search_help(definition));
     return kExitPassed;
   }
   const auto search = parse_own_search(definition, arguments);
@@ -106,7 +107,7 @@ int explore_own(const testing::Definition& definition, std::span<const std::stri
   watch.reset();
   if (!searched.unreachable.empty()) return usage("explore", searched.unreachable);
 
-  fmt::print("{}", certificate_text(report));
+  print_text("{}", certificate_text(report));
   int code = interrupt_signal() != 0 ? 128 + interrupt_signal() : kExitUnfinished;
   if (searched.result.ending == Ending::kViolation) code = tell_violation(*search, searched);
   if (searched.result.ending == Ending::kExhausted) {
@@ -118,24 +119,24 @@ int explore_own(const testing::Definition& definition, std::span<const std::stri
 }
 
 bool is_own_schedule(const std::string& path) {
-  std::string begin(kOwnScheduleHeader.size(), '\0');
-  std::ifstream(path).read(begin.data(), static_cast<std::streamsize>(begin.size()));
-  return begin == kOwnScheduleHeader;
+  return has_first_line(path, kOwnScheduleHeader);
 }
 
-std::string simulation_of_own_schedule(const std::string& path) {
-  return simulation_named_in(read_file(path).value_or(""));
+tl::expected<std::string, std::string> simulation_of_own_schedule(const std::string& path) {
+  return read_text(path, kListBytesMax).map(simulation_named_in);
 }
 
 int replay_own_schedule(const testing::Definition& definition, const std::string& path) {
-  const auto text = read_file(path);
+  const auto text = read_text(path, kListBytesMax);
   if (!text) return usage("replay", text.error());
   const auto schedule = parse_own_schedule(definition, *text);
   if (!schedule) return usage("replay", path + ": " + schedule.error());
+  const scenarios::LastWords no_words;
+  const ExploreAbort abort(path, no_words);
   const guest::Played played = guest::play(schedule->setup, schedule->events);
-  fmt::print("{}", story_text(schedule->setup, played));
+  print_text("{}", story_text(schedule->setup, played));
   if (!played.violation.empty()) {
-    fmt::print("{}", site_text(definition, played.violation));
+    print_text("{}", site_text(definition, played.violation));
     return exit_code_of(played.violation);
   }
   if (played.events.size() < schedule->events.size()) {
@@ -144,10 +145,10 @@ int replay_own_schedule(const testing::Definition& definition, const std::string
                              "here; if the machine has changed, search again: explore {} {}",
                              path,
                              schedule->lines[played.events.size()],
-                             definition.name,
-                             fmt::join(arguments_of(schedule->setup), " ")));
+                             shell_word(definition.name),
+                             shell_line(arguments_of(schedule->setup))));
   }
-  fmt::print("{} events, and nothing is wrong\n", played.events.size());
+  print_text("{} events, and nothing is wrong\n", played.events.size());
   return kExitPassed;
 }
 

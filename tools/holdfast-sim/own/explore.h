@@ -5,6 +5,8 @@
 #include <span>
 #include <string>
 
+#include <tl/expected.hpp>
+
 #include "scenarios/guests/definition.h"
 
 namespace holdfast::tools {
@@ -15,8 +17,9 @@ int explore_own(const testing::Definition& definition, std::span<const std::stri
 // Whether there is a file that says it is a schedule that explore_own() has saved.
 bool is_own_schedule(const std::string& path);
 
-// The name of the simulation that such a file is of; empty if it names none.
-std::string simulation_of_own_schedule(const std::string& path);
+// The name of the simulation that such a file is of; empty if it names none.  The error says why
+// the file cannot be read.
+tl::expected<std::string, std::string> simulation_of_own_schedule(const std::string& path);
 
 // Plays it again and tells its story.  Returns the exit code, which is 2 if the machine has changed
 // so much that an event of the file is no longer possible.

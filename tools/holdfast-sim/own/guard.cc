@@ -5,12 +5,13 @@
 #include <cstdio>
 #include <cstring>
 #include <string_view>
-#include <vector>
 
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <sys/time.h>
 #include <unistd.h>
+
+#include "real/trace/stack_overflow.h"
 
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/holdfast-sim/own/stack.h"
@@ -20,7 +21,6 @@ namespace {
 
 // Of processor time, which a busy machine and a debugger do not use up.
 constexpr int kStepSecondsMax = 4;
-constexpr std::size_t kSignalStackBytes = 256 << 10;
 
 struct Watch {
   bool is_on = false;
@@ -41,7 +41,7 @@ void tell(std::string_view text) {
   ::_exit(kExitCrash);
 }
 
-void on_second(int /*signal*/) {
+void on_second(int /*signal*/, siginfo_t* /*info*/, void* /*context*/) {
   if (!watch.is_on) return;
   watch.seconds_in_step = watch.seconds_in_step + 1;
   if (watch.seconds_in_step < kStepSecondsMax) return;
@@ -51,26 +51,27 @@ void on_second(int /*signal*/) {
       "Follower::next() or Scheduler::sleep_for().\n");
 }
 
-void on_fault(int signal) {
-  tell(signal == SIGSEGV
-           ? "The state machine has used a bad address, or more stack than a fiber has.\n"
-           : "The process has aborted.\n");
+void on_fault(int signal, siginfo_t* info, void* context) {
+  if (real::is_stack_overflow(*info, context)) {
+    tell(real::kStackOverflowText);
+  } else {
+    tell(signal == SIGSEGV ? "The state machine has used a bad address.\n"
+                           : "The process has aborted.\n");
+  }
   ::signal(signal, SIG_DFL);
   ::raise(signal);
 }
 
 class Guard final : public testing::Warden {
  public:
-  explicit Guard(bool allows_clock) : signal_stack_(kSignalStackBytes) {
+  explicit Guard(bool allows_clock) {
     prepare_stack();
-    // The stack of a fiber may be full.
-    const stack_t stack{.ss_sp = signal_stack_.data(), .ss_flags = 0, .ss_size = kSignalStackBytes};
-    ::sigaltstack(&stack, &stack_before_);
+    real::use_signal_stack();
     for (Handled& each : handled_) {
       struct sigaction action {};
 
-      action.sa_handler = each.signal == SIGVTALRM ? on_second : on_fault;
-      action.sa_flags = SA_ONSTACK | SA_RESTART;
+      action.sa_sigaction = each.signal == SIGVTALRM ? on_second : on_fault;
+      action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESTART;
       ::sigaction(each.signal, nullptr, &each.before);
       // A sanitizer says more about a fault.
       const bool is_taken = each.signal != SIGVTALRM && each.before.sa_handler != SIG_DFL;
@@ -88,7 +89,6 @@ class Guard final : public testing::Warden {
     ::setitimer(ITIMER_VIRTUAL, &timer_before_, nullptr);
     for (const Handled& each : handled_)
       ::sigaction(each.signal, &each.before, nullptr);
-    ::sigaltstack(&stack_before_, nullptr);
   }
 
   void after_event() override { watch.seconds_in_step = 0; }
@@ -100,8 +100,6 @@ class Guard final : public testing::Warden {
     struct sigaction before {};
   };
 
-  std::vector<char> signal_stack_;
-  stack_t stack_before_{};
   std::array<Handled, 3> handled_{{{SIGVTALRM}, {SIGSEGV}, {SIGABRT}}};
   itimerval timer_before_{};
 };

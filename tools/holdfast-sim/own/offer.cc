@@ -1,6 +1,7 @@
 #include "tools/holdfast-sim/own/offer.h"
 
 #include <cerrno>
+#include <cstdint>
 #include <set>
 
 #include "protocol/env/hash.h"
@@ -14,7 +15,7 @@ namespace {
 
 // Never 0.  A program that cannot read itself is taken for the same in all builds.
 std::uint64_t digest_of_program() {
-  const auto bytes = read_file("/proc/self/exe");
+  const auto bytes = read_file("/proc/self/exe", UINT64_MAX);
   return (bytes ? hash_bytes(*bytes) : 0) | 1;
 }
 

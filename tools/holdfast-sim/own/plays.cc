@@ -11,11 +11,12 @@
 
 #include "sim/text.h"
 
-#include "tools/common/files.h"
 #include "tools/holdfast-sim/base/capsule.h"
+#include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/load.h"
 #include "tools/holdfast-sim/base/play.h"
 #include "tools/holdfast-sim/base/pool.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explain/laboratory.h"
 #include "tools/holdfast-sim/explain/replay.h"
@@ -31,8 +32,8 @@ using tools::SeedRecord;
 
 constexpr Duration kShrinkBudget = Duration::seconds(40);
 
-Result failure(std::string text) {
-  return {.passed = false, .text = std::move(text)};
+Result failure(std::string_view text) {
+  return {.passed = false, .text = tools::printable(text)};
 }
 
 unsigned cores() {
@@ -90,8 +91,8 @@ Result explain(const tools::Choice& choice, const SeedRecord& record) {
   const std::string page = file + ".html";
   if (tools::draw_run({.what = file, .choice = choice, .html = page}).empty())
     text += fmt::format("  page:   {}\n", page);
-  text += fmt::format("  replay: HOLDFAST_REPLAY={} and this test\n", file);
-  return {.passed = false, .text = std::move(text), .file = file};
+  text += fmt::format("  replay: HOLDFAST_REPLAY={} and this test\n", tools::shell_word(file));
+  return {.passed = false, .text = tools::printable(text), .file = file};
 }
 
 struct Tally {
@@ -143,7 +144,8 @@ std::ostream& operator<<(std::ostream& out, const Result& result) {
 Result play_seeds(const Definition& simulation, std::uint64_t seeds) {
   if (const char* const file = std::getenv("HOLDFAST_REPLAY"); file != nullptr && *file != '\0') {
     // The program's other simulations run as always.
-    const std::string owner = simulation_in(tools::read_file(file).value_or(""));
+    const std::string owner =
+        simulation_in(tools::read_text(file, tools::kPlanBytesMax).value_or(""));
     if (owner.empty() || owner == simulation.name) return play_file(simulation, file);
   }
   std::uint64_t first = 1;

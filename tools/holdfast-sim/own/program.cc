@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/commands.h"
@@ -44,8 +45,9 @@ int replay_schedule(const Definitions& all, Words words) {
     return tools::complain(
         "replay", words.front() + " is a schedule of the model checker, which takes no flags");
   }
-  const Definition* const definition =
-      find(all, "replay", tools::simulation_of_own_schedule(words.front()));
+  const auto name = tools::simulation_of_own_schedule(words.front());
+  if (!name) return tools::complain("replay", name.error());
+  const Definition* const definition = find(all, "replay", *name);
   return definition == nullptr ? tools::kExitUsage
                                : tools::replay_own_schedule(*definition, words.front());
 }
@@ -58,7 +60,7 @@ int main_of(int argc, char** argv, std::initializer_list<AnySimulation> simulati
     definitions.push_back(&simulation.definition());
   const auto offer = tools::Offer::of(definitions);
   if (!offer) {
-    std::fprintf(stderr, "%s: %s\n", ::program_invocation_short_name, offer.error().c_str());
+    tools::print_error("{}: {}\n", ::program_invocation_short_name, offer.error());
     return tools::kExitUsage;
   }
   const std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);

@@ -114,7 +114,7 @@ void print_stack() {
     std::snprintf(words[i].data(), words[i].size(), "%#jx", static_cast<std::uintmax_t>(address));
     arguments[used++] = words[i].data();
   }
-  // Too large for the stack of a fiber, and the process is about to end.
+  // The stack may be nearly full, and the process is about to end.
   static std::array<char, 1 << 17> buffer;
   if (print_lines(output_of(arguments.data(), buffer.data(), buffer.size())) > 0) return;
   say("  for files and lines, compile with -g and install addr2line (binutils)\n");

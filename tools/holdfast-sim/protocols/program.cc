@@ -1,6 +1,7 @@
 #include "tools/holdfast-sim/protocols/program.h"
 
 #include <algorithm>
+#include <array>
 #include <csignal>
 #include <cstdio>
 #include <map>
@@ -11,6 +12,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "real/trace/stack_overflow.h"
 #include "sim/text.h"
 
 #include "scenarios/plan_items.h"
@@ -18,6 +20,8 @@
 #include "scenarios/protocols/seeds.h"
 #include "scenarios/shrink.h"
 #include "tools/common/files.h"
+#include "tools/holdfast-sim/base/input.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/protocols/page.h"
 
@@ -114,9 +118,19 @@ tl::expected<Command, std::string> parse(std::span<const std::string> words) {
 // find that in a static.
 class LastWords {
  public:
-  LastWords() { handle(&say); }
+  LastWords() {
+    real::use_signal_stack();
+    struct sigaction action = {};
+    action.sa_sigaction = &say;
+    action.sa_flags = SA_SIGINFO | SA_ONSTACK;
+    for (const int signal : kSignals)
+      ::sigaction(signal, &action, nullptr);
+  }
 
-  ~LastWords() { handle(SIG_DFL); }
+  ~LastWords() {
+    for (const int signal : kSignals)
+      std::signal(signal, SIG_DFL);
+  }
 
   LastWords(const LastWords&) = delete;
   LastWords& operator=(const LastWords&) = delete;
@@ -124,13 +138,15 @@ class LastWords {
   void are(std::string_view text) { last_size = text.copy(last_text, sizeof last_text); }
 
  private:
-  static void handle(void (*handler)(int)) {
-    for (const int signal : {SIGABRT, SIGSEGV, SIGFPE, SIGILL, SIGBUS})
-      std::signal(signal, handler);
+  static constexpr std::array kSignals{SIGABRT, SIGSEGV, SIGFPE, SIGILL, SIGBUS};
+
+  static void write_error(std::string_view text) {
+    maybe(::write(STDERR_FILENO, text.data(), text.size()) < 0);
   }
 
-  static void say(int) {
-    [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, last_text, last_size);
+  static void say(int /*signal*/, siginfo_t* info, void* context) {
+    if (real::is_stack_overflow(*info, context)) write_error(real::kStackOverflowText);
+    write_error({last_text, last_size});
     ::_exit(kExitCrash);
   }
 
@@ -150,7 +166,7 @@ class Program {
       return complain("the description of the protocol: " + problem);
     }
     if (std::ranges::count(words, "--help") > 0) {
-      fmt::print(kUsage,
+      print_text(kUsage,
                  name_,
                  protocol.switches.empty() ? "none"
                                            : fmt::format("{}", fmt::join(protocol.switches, ", ")));
@@ -170,7 +186,7 @@ class Program {
  private:
   int complain(const std::string& problem, int code = kExitUsage) const {
     std::fflush(stdout);
-    fmt::print(stderr, "{}: {}\n", name_, problem);
+    print_error("{}: {}\n", name_, problem);
     return code;
   }
 
@@ -181,7 +197,7 @@ class Program {
   std::string replay_line(std::uint64_t seed) const {
     std::string line = replay_line(std::to_string(seed));
     for (const std::string& each : variant_.switches)
-      line += " --with " + each;
+      line += " --with " + shell_word(each);
     return line;
   }
 
@@ -205,9 +221,9 @@ class Program {
       events += account.world_events;
       if (!account.undecided) continue;
       ++undecided;
-      fmt::print("seed {} is undecided: its events ran out; {}\n", seed, replay_line(seed));
+      print_text("seed {} is undecided: its events ran out; {}\n", seed, replay_line(seed));
     }
-    fmt::print("{}: {} seeds passed, {} undecided; {} events\n",
+    print_text("{}: {} seeds passed, {} undecided; {} events\n",
                variant_.protocol.name,
                grouped(command_.seeds - undecided),
                undecided,
@@ -222,7 +238,7 @@ class Program {
   }
 
   int not_deterministic(const std::string& problem) const {
-    fmt::print(
+    print_text(
         "FAILED: not deterministic: {}\n  look for a static, the real clock, an order by address, "
         "or state that digest() leaves out\n",
         problem);
@@ -248,22 +264,22 @@ class Program {
   }
 
   int shrink_and_keep(const scenarios::RunPlan& plan, const own::Breach& breach) {
-    fmt::print("seed {} breaks {}\n", plan.world.seed, breach.judge);
+    print_text("seed {} breaks {}\n", plan.world.seed, breach.judge);
     std::fflush(stdout);
     const scenarios::RunPlan small = smallest(plan, breach);
     const scenarios::RunPlan large = own::draw_plan(variant_.protocol, small.world.seed);
-    fmt::print("seed {} made small: {} faults and {} requests became {} and {}\n",
+    print_text("seed {} made small: {} faults and {} requests became {} and {}\n",
                small.world.seed,
                large.faults.size(),
                large.operations.size(),
                small.faults.size(),
                small.operations.size());
     for (const auto& [name, value] : scenarios::list_unusual_settings(small))
-      fmt::print("  setting  {} {}\n", name, value);
+      print_text("  setting  {} {}\n", name, value);
     for (const sim::Fault& fault : small.faults)
-      fmt::print("  fault    {}\n", to_string(fault));
+      print_text("  fault    {}\n", to_string(fault));
     for (const scenarios::Operation& operation : small.operations)
-      fmt::print("  request  {}\n", own::request_text(operation));
+      print_text("  request  {}\n", own::request_text(operation));
     return keep({variant_, small}, std::to_string(small.world.seed));
   }
 
@@ -276,7 +292,7 @@ class Program {
     std::string bounds;
     for (const testing::ProtocolRequest& request : protocol.requests)
       bounds += fmt::format("{} {}, ", request.name, request.explored);
-    fmt::print(
+    print_text(
         "{}: {} states, {} transitions\n  bounds: {}crashes {}, alarms {}, duplicates {}, disk "
         "errors {}, wipes {}\n",
         protocol.name,
@@ -290,13 +306,13 @@ class Program {
         protocol.wipes);
     switch (found.end) {
       case End::kExhausted:
-        fmt::print("exhausted: no judge objects to any schedule within the bounds\n");
+        print_text("exhausted: no judge objects to any schedule within the bounds\n");
         return kExitPassed;
       case End::kBreach:
-        fmt::print("a shortest schedule that fails has {} events\n", found.schedule.size());
+        print_text("a shortest schedule that fails has {} events\n", found.schedule.size());
         return keep({variant_, found.schedule}, "explored");
       case End::kTooMany:
-        fmt::print(
+        print_text(
             "not finished: raise --states, lower the bounds, or give the process a digest()\n");
         return kExitUnfinished;
       case End::kNotDeterministic:
@@ -321,11 +337,13 @@ class Program {
     const std::string problem =
         write_file(path, save_case(failed, account->breach->judge + ": " + account->breach->text));
     if (!problem.empty()) return complain(problem, code);
-    fmt::print("  replay: {}\n", replay_line(path));
+    print_text("  replay: {}\n", replay_line(path));
     return code;
   }
 
   int replay() const {
+    LastWords last_words;
+    last_words.are("FAILED: the process died; run the same command in a debugger\n");
     const auto seed = sim::parse_unsigned(command_.what);
     if (seed) {
       const own::Case drawn{variant_, own::draw_plan(variant_.protocol, *seed)};
@@ -333,7 +351,7 @@ class Program {
     }
     if (!command_.with.empty())
       return complain("--with is for seeds; edit the line 'scenario with' of the file");
-    const auto text = read_file(command_.what);
+    const auto text = read_text(command_.what, kPlanBytesMax);
     if (!text) return complain(text.error());
     const auto read = own::parse_case(variant_.protocol, *text);
     if (!read) return complain(command_.what + ": " + read.error());
@@ -346,21 +364,21 @@ class Program {
     const std::vector<std::string> lines = story_lines(account, command_.trace);
     const std::size_t first =
         command_.trace ? 0 : lines.size() - std::min(lines.size(), kLinesShown);
-    if (first > 0) fmt::print("  ... lines left out: {} (--trace shows all)\n", first);
+    if (first > 0) print_text("  ... lines left out: {} (--trace shows all)\n", first);
     for (const std::string& line : std::span(lines).subspan(first))
-      fmt::print("{}\n", line);
+      print_text("{}\n", printable_line(line));
     int code = kExitPassed;
     if (const auto& breach = account.breach) {
       code = exit_code_of(*breach);
-      fmt::print("FAILED: {} ({}) at #{}: {}\n",
+      print_text("FAILED: {} ({}) at #{}: {}\n",
                  breach->judge,
                  exit_name(code),
                  breach->event,
-                 breach->text);
+                 printable_line(breach->text));
       const std::string stake = stake_of(variant_.protocol, *breach);
-      if (!stake.empty()) fmt::print("  at stake: {}\n", stake);
+      if (!stake.empty()) print_text("  at stake: {}\n", stake);
     } else {
-      fmt::print("{}\n", account.undecided ? "undecided: the events ran out" : "passed");
+      print_text("{}\n", account.undecided ? "undecided: the events ran out" : "passed");
     }
     if (command_.html.empty()) return code;
     const auto page = page_of(played, account, replay);

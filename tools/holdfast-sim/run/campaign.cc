@@ -18,6 +18,7 @@
 #include "tools/common/progress_line.h"
 #include "tools/holdfast-sim/base/capsule.h"
 #include "tools/holdfast-sim/base/pool.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/run/guide.h"
 #include "tools/holdfast-sim/run/report.h"
@@ -164,8 +165,7 @@ class Loop {
   void take(SeedRecord record) {
     if (!record.output.empty()) {
       line_.emplace();
-      std::fprintf(
-          stderr, "seed %s wrote:\n%s", std::to_string(record.seed).c_str(), record.output.c_str());
+      print_error("seed {} wrote:\n{}", std::to_string(record.seed), record.output);
     }
     if (campaign_.guide != nullptr) campaign_.guide->note(record);
     if (campaign_.strikes != nullptr) campaign_.strikes->add(record.telling);
@@ -210,7 +210,7 @@ class Loop {
     if (!count(failed)) return;
     write_decisions(failed);
     line_.emplace();
-    fmt::print("{}", failure_text(failed, campaign_.program, line_of(campaign_.choice)));
+    print_text("{}", failure_text(failed, campaign_.program, line_of(campaign_.choice)));
     std::fflush(stdout);
     account_.failures.push_back(std::move(failed));
   }
@@ -223,7 +223,7 @@ class Loop {
     const std::string about = fmt::format(
         "{0} replay [--trace] THIS_FILE plays it again; this seed was drawn by\n"
         "{0} replay {1} {2}\n",
-        simulator_name(),
+        shell_word(simulator_name()),
         failed.seed,
         line_of(campaign_.choice));
     const std::string path =
@@ -234,7 +234,7 @@ class Loop {
       return;
     }
     if (problem_.empty()) problem_ = problem;
-    std::fprintf(stderr, "holdfast-sim: %s\n", problem.c_str());
+    print_error("holdfast-sim: {}\n", problem);
   }
 
   const Campaign& campaign_;
@@ -270,7 +270,7 @@ CampaignResult play(const Campaign& campaign, Account before) {
 }
 
 void print_banner(const Campaign& campaign, std::string_view seeds) {
-  fmt::print("{}\nscenario {}, profile {}, {}, {} job{}\n",
+  print_text("{}\nscenario {}, profile {}, {}, {} job{}\n",
              program_line(),
              campaign.choice.scenario->name,
              name_of(campaign.choice.profile),

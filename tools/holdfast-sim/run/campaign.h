@@ -55,7 +55,7 @@ struct Campaign {
   Strikes* strikes = nullptr;
   // Where decision files go.
   std::string out = "holdfast-failures";
-  // As this program was called.
+  // As this program was called, quoted for the shell.
   std::string program = "holdfast-sim";
 };
 

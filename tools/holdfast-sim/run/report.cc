@@ -8,6 +8,8 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/link/terminal_text.h"
+
 #include "properties/catalog.h"
 #include "scenarios/guest.h"
 #include "tools/common/files.h"
@@ -19,10 +21,17 @@ namespace {
 // Of a long list people read the beginning; programs read all of it.
 constexpr std::size_t kLinesMax = 20;
 
-// For text and attributes of XML 1.0, in ASCII; what XML cannot say is '?'.
+// For text and attributes of XML 1.0, in UTF-8.  What XML cannot hold is written as \xNN.
 std::string xml_escaped(std::string_view text) {
+  std::string valid = real::terminal_lines(text);
+  // U+FFFE and U+FFFF.
+  for (const unsigned last : {0xbeu, 0xbfu}) {
+    const std::string refused{'\xef', '\xbf', static_cast<char>(last)};
+    for (std::size_t at = 0; (at = valid.find(refused, at)) != std::string::npos;)
+      valid.replace(at, refused.size(), fmt::format("\\xef\\xbf\\x{:02x}", last));
+  }
   std::string out;
-  for (const char c : text) {
+  for (const char c : valid) {
     switch (c) {
       case '&':
         out += "&amp;";
@@ -39,10 +48,11 @@ std::string xml_escaped(std::string_view text) {
       case '\n':
         out += "&#10;";
         break;
+      case '\t':
+        out += "&#9;";
+        break;
       default:
-        // XML 1.0 has no other control characters, and the bytes may be of no known encoding.
-        out +=
-            static_cast<unsigned char>(c) < 0x20 || static_cast<unsigned char>(c) > 0x7e ? '?' : c;
+        out += c;
     }
   }
   return out;
@@ -131,6 +141,14 @@ class JunitSuite {
   std::size_t skipped_ = 0;
 };
 
+// No line of the text can close it.
+std::string fenced(const std::string& text) {
+  std::string fence = "```";
+  while (text.find(fence) != std::string::npos)
+    fence += '`';
+  return fmt::format("{0}\n{1}{2}{0}\n", fence, text, text.ends_with('\n') ? "" : "\n");
+}
+
 // Those that count, those that are quarantined, and how to play both again.
 std::string incidents_section(const Report& report) {
   std::string counted;
@@ -153,16 +171,8 @@ std::string incidents_section(const Report& report) {
   std::string text;
   if (!counted.empty()) text += fmt::format("\n**Failed**\n\n{}{}", kHead, counted);
   if (!quarantined.empty()) text += fmt::format("\n**Quarantined**\n\n{}{}", kHead, quarantined);
-  if (!lines.empty()) text += fmt::format("\nReplay with\n\n```\n{}```\n", lines);
+  if (!lines.empty()) text += "\nReplay with\n\n" + fenced(lines);
   return text;
-}
-
-// No line of the text can close it.
-std::string fenced(const std::string& text) {
-  std::string fence = "```";
-  while (text.find(fence) != std::string::npos)
-    fence += '`';
-  return fmt::format("{0}\n{1}{2}{0}\n", fence, text, text.ends_with('\n') ? "" : "\n");
 }
 
 std::string list_section(std::string_view title, const std::vector<std::string>& lines) {
@@ -299,7 +309,7 @@ std::string to_annotations(const Report& report) {
 }
 
 std::string publish(const Report& report, const ReportFiles& files) {
-  if (files.annotate) fmt::print("{}", to_annotations(report));
+  if (files.annotate) fmt::print("{}", real::terminal_lines(to_annotations(report)));
   std::fflush(stdout);
   std::string problem;
   if (!files.json.empty()) {

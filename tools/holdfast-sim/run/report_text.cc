@@ -116,7 +116,7 @@ std::string progress_text(const Account& account) {
 std::string replay_line(const FailedSeed& failed,
                         std::string_view program,
                         std::string_view choice) {
-  if (!failed.file.empty()) return fmt::format("{} replay {}", program, failed.file);
+  if (!failed.file.empty()) return fmt::format("{} replay {}", program, shell_word(failed.file));
   return fmt::format("{} replay {} {}", program, failed.seed, choice);
 }
 

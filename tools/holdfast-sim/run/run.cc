@@ -10,8 +10,9 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "tools/common/files.h"
 #include "tools/common/interrupt.h"
+#include "tools/holdfast-sim/base/input.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explain/replay.h"
 #include "tools/holdfast-sim/explain/story.h"
@@ -49,7 +50,7 @@ tl::expected<Course, std::string> course_toward(const RunCommand& command) {
 
 // Most changes have files without points, and many have no others.
 tl::expected<Course, std::string> course_of_change(const RunCommand& command) {
-  const auto list = read_file(command.changed);
+  const auto list = read_text(command.changed, kListBytesMax);
   if (!list) return tl::unexpected("--changed: " + list.error());
   const std::uint64_t count = command.campaign.seeds.count;
   Course course{.targets = {}, .learning = std::min(count / 2, Guide::kLearning), .one_in = 5};
@@ -95,21 +96,21 @@ void shrink_failures(const RunCommand& command, std::vector<FailedSeed>& failure
     const std::chrono::nanoseconds spent = std::chrono::steady_clock::now() - began;
     const Duration left = command.shrink_budget - Duration::nanoseconds(spent.count());
     if (left.ns() <= 0) {
-      fmt::print("no time is left to shrink {}; {} shrink {} does\n",
+      print_text("no time is left to shrink {}; {} shrink {} does\n",
                  to_string(failed.what.name),
                  campaign.program,
-                 failed.file);
+                 shell_word(failed.file));
       continue;
     }
     const auto shrunk =
         shrink_failure(failed, campaign.choice, {.jobs = campaign.jobs, .budget = left});
     if (shrunk) {
-      fmt::print("shrunk: seed {}, {}{}",
+      print_text("shrunk: seed {}, {}{}",
                  failed.seed,
                  story_of(*shrunk),
                  where_text(campaign.program, failed.small_file));
     } else {
-      fmt::print("seed {} was not shrunk: {}\n", failed.seed, shrunk.error());
+      print_text("seed {} was not shrunk: {}\n", failed.seed, shrunk.error());
     }
     std::fflush(stdout);
   }
@@ -137,7 +138,7 @@ class Session {
     first_plan_ = *first;
     if (std::string problem = set_course(); !problem.empty()) return problem;
     if (!command_.quarantine.empty()) {
-      const auto text = read_file(command_.quarantine);
+      const auto text = read_text(command_.quarantine, kListBytesMax);
       if (!text) return "--quarantine: " + text.error();
       auto quarantine = Quarantine::parse(*text, command_.quarantine, today());
       if (!quarantine) return "--quarantine: " + quarantine.error();
@@ -153,14 +154,14 @@ class Session {
   int run() {
     print_seeds();
     if (campaign_.choice.scenario->planted) {
-      fmt::print("this scenario has a bug planted in it: it is expected to fail\n");
+      print_text("this scenario has a bug planted in it: it is expected to fail\n");
     }
     std::fflush(stdout);
     if (!play_capsules()) {
-      fmt::print("interrupted\n");
+      print_text("interrupted\n");
       return 128 + interrupt_signal();
     }
-    if (campaign_.seeds.count == 1) fmt::print("{}", describe_plan(first_plan_));
+    if (campaign_.seeds.count == 1) print_text("{}", describe_plan(first_plan_));
     CampaignResult result = play(campaign_);
     if (result.end == End::kInvalid) return complain("run", result.problem);
     if (wants_shrinking(command_)) shrink_failures(command_, result.account.failures);
@@ -188,9 +189,9 @@ class Session {
                  campaign_.guide == nullptr
                      ? seeds_text(seeds)
                      : fmt::format("{} of the seeds from {} on", seeds.count, seeds.first));
-    if (!seeds.commit.empty()) fmt::print("seeds drawn from commit {}\n", seeds.commit);
+    if (!seeds.commit.empty()) print_text("seeds drawn from commit {}\n", seeds.commit);
     if (campaign_.guide == nullptr && !command_.changed.empty()) {
-      fmt::print("no file in {} has points: no seed is steered\n", command_.changed);
+      print_text("no file in {} has points: no seed is steered\n", command_.changed);
     }
   }
 
@@ -200,7 +201,7 @@ class Session {
         play_past(std::move(capsules_), campaign_.jobs, [this](PastRun& run) { tell(run); });
     if (!past) return false;
     past_ = std::move(*past);
-    fmt::print("past capsules of {}: {}\n", command_.first, past_text(past_));
+    print_text("past capsules of {}: {}\n", command_.first, past_text(past_));
     std::fflush(stdout);
     return true;
   }
@@ -209,17 +210,17 @@ class Session {
     const std::string& scenario = run.capsule.file.plan.scenario;
     played_.capsules.insert(run.capsule.name);
     ++played_.runs[scenario];
-    std::fprintf(stderr, "%s", run.record.output.c_str());
+    print_error("{}", run.record.output);
     for (const std::string& line : run.capsule.file.skipped)
-      fmt::print("past capsule {}: left out: {}\n", run.capsule.name, line);
+      print_text("past capsule {}: left out: {}\n", run.capsule.name, line);
     if (!run.record.failed()) return;
     run.quarantined = quarantine_.excuse(
         {.scenario = scenario, .capsule = run.capsule.name, .record = run.record});
-    fmt::print("past capsule {} {}",
+    print_text("past capsule {} {}",
                run.capsule.name,
                account_with_stake(run.record, run.record.exit_code()));
-    if (!run.quarantined.empty()) fmt::print("  quarantined: {}\n", run.quarantined);
-    fmt::print("  replay:    {} replay {}\n", campaign_.program, run.capsule.path);
+    if (!run.quarantined.empty()) print_text("  quarantined: {}\n", run.quarantined);
+    print_text("  replay:    {} replay {}\n", campaign_.program, shell_word(run.capsule.path));
   }
 
   // Only a run that came to its end can say that something no longer fails.
@@ -238,19 +239,19 @@ class Session {
     const std::string idle =
         command_.gate_faults ? strikes_.missed(*choice.scenario, choice.profile) : std::string();
     if (code == kExitPassed && !(missed.empty() && idle.empty())) code = kExitPoints;
-    fmt::print("{}", end_text(result.end, campaign_));
+    print_text("{}", end_text(result.end, campaign_));
     if (campaign_.seeds.count == 1) {
-      if (account.passed == 1) fmt::print("seed {} passed\n", campaign_.seeds.first);
+      if (account.passed == 1) print_text("seed {} passed\n", campaign_.seeds.first);
       for (const auto& [reason, count] : account.undecided_reasons)
-        fmt::print("seed {} is undecided: {}\n", campaign_.seeds.first, reason);
+        print_text("seed {} is undecided: {}\n", campaign_.seeds.first, reason);
     }
-    if (campaign_.guide != nullptr) fmt::print("{}\n", guide_.summary());
-    fmt::print("{}", summary_text(account, command_.detail));
-    if (!missed.empty()) fmt::print("points missed, which is a failure:\n{}", missed);
-    if (!idle.empty()) fmt::print("faults missed, which is a failure:\n{}", idle);
+    if (campaign_.guide != nullptr) print_text("{}\n", guide_.summary());
+    print_text("{}", summary_text(account, command_.detail));
+    if (!missed.empty()) print_text("points missed, which is a failure:\n{}", missed);
+    if (!idle.empty()) print_text("faults missed, which is a failure:\n{}", idle);
     if (code == kExitPassed && campaign_.seeds.count > 1 &&
         campaign_.choice.scenario->guest == nullptr && ::isatty(STDOUT_FILENO) == 1) {
-      fmt::print("to see how a failure is found and replayed: {} run canary --seed 1 --seeds 40\n",
+      print_text("to see how a failure is found and replayed: {} run canary --seed 1 --seeds 40\n",
                  campaign_.program);
     }
     const RunResult all{.command = command_,
@@ -260,7 +261,7 @@ class Session {
                         .guide = campaign_.guide,
                         .exit_code = code};
     for (const std::string& note : all.stale)
-      fmt::print("{}\n", note);
+      print_text("{}\n", note);
     std::string problem = publish(report_of(all), command_.files);
     if (problem.empty() && !command_.html.empty()) problem = draw_first(account.failures);
     return complain("run", problem, code);
@@ -273,7 +274,7 @@ class Session {
     if (what.empty()) what = std::to_string(failures.front().seed);
     const std::string problem =
         draw_run({.what = what, .choice = campaign_.choice, .html = command_.html});
-    if (problem.empty()) fmt::print("picture of {}: {}\n", what, command_.html);
+    if (problem.empty()) print_text("picture of {}: {}\n", what, command_.html);
     return problem;
   }
 

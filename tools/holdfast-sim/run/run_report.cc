@@ -190,7 +190,7 @@ Report report_of(const RunResult& result) {
                 .json = json_of(result)};
   for (const PastRun& run : result.past) {
     const std::string who = "past capsule " + run.capsule.name;
-    const std::string replay = campaign.program + " replay " + run.capsule.path;
+    const std::string replay = campaign.program + " replay " + shell_word(run.capsule.path);
     Json json = record_json(run.record, run.quarantined, replay);
     json.update({{"name", run.capsule.name},
                  {"file", run.capsule.path},

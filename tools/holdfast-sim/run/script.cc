@@ -6,6 +6,8 @@
 
 #include "scenarios/script/driver.h"
 #include "tools/common/files.h"
+#include "tools/holdfast-sim/base/input.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 
 namespace holdfast::tools {
@@ -13,27 +15,27 @@ namespace {
 
 int compare(const std::string& file, const scenarios::script::Play& play) {
   if (play.passed()) {
-    fmt::print("{}: as written\n", file);
+    print_text("{}: as written\n", file);
     return kExitPassed;
   }
-  fmt::print("{}", scenarios::script::describe(play, file));
+  print_text("{}", scenarios::script::describe(play, file));
   return kExitSafety;
 }
 
 // Not even then may a judge object.
 int rewrite(const std::string& file, const scenarios::script::Play& play) {
   if (!play.violations.empty()) {
-    fmt::print("{}", scenarios::script::describe(play, file));
+    print_text("{}", scenarios::script::describe(play, file));
     return kExitSafety;
   }
   const std::string problem = write_file(file, play.text);
   if (!problem.empty()) return complain("script", problem);
-  fmt::print("{}: {}\n", file, play.mismatches.empty() ? "as written" : "rewritten");
+  print_text("{}: {}\n", file, play.mismatches.empty() ? "as written" : "rewritten");
   return kExitPassed;
 }
 
 int play_file(const std::string& file, ScriptCommand::Do what) {
-  const auto text = read_file(file);
+  const auto text = read_text(file, kListBytesMax);
   if (!text) return complain("script", text.error());
   const auto played = scenarios::script::play(*text);
   if (!played) return complain("script", fmt::format("{}: {}", file, played.error()));

@@ -15,6 +15,8 @@
 
 #include "tools/common/build.h"
 #include "tools/common/files.h"
+#include "tools/holdfast-sim/base/input.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/run/date.h"
 #include "tools/holdfast-sim/run/guide.h"
@@ -105,19 +107,19 @@ class Soak {
                                   range_.profile));
     }
     print_banner(campaign_, fmt::format("seeds from {} on", range_.first));
-    fmt::print("ledger {}\n", command_.ledger);
+    print_text("ledger {}\n", command_.ledger);
     std::fflush(stdout);
     CampaignResult result = has_halves() ? play_halves() : play(campaign_);
     if (result.end == End::kInvalid) return complain("soak", result.problem);
     campaign_.keep(result);
     const SoakTotal total = after(result.account).total(range_);
     if (first_half_) {
-      fmt::print("{}\n", guide_.summary());
+      print_text("{}\n", guide_.summary());
       const std::uint64_t fingerprint = mix(first_half_->fingerprint, result.account.fingerprint);
       result.account = *first_half_ += result.account;
       result.account.fingerprint = fingerprint;
     }
-    fmt::print("{}this core, {}, profile {}, in all: {}\n",
+    print_text("{}this core, {}, profile {}, in all: {}\n",
                summary_text(result.account, Detail::kWhole),
                range_.scenario,
                range_.profile,
@@ -171,7 +173,7 @@ class Soak {
     if (account.seeds < seeds_to_reach(scenario)) return true;
     const std::string missed = missed_points(account.points, scenario);
     if (missed.empty()) return true;
-    fmt::print("points that {} seeds did not reach, rare ones included:\n{}",
+    print_text("points that {} seeds did not reach, rare ones included:\n{}",
                grouped(account.seeds),
                missed);
     return false;
@@ -220,7 +222,7 @@ int soak_command(const SoakCommand& command) {
   }
   std::string text;
   if (std::filesystem::exists(command.ledger)) {
-    const auto content = read_file(command.ledger);
+    const auto content = read_text(command.ledger, kListBytesMax);
     if (!content) return complain("soak", content.error());
     text = *content;
   }
