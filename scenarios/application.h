@@ -70,6 +70,8 @@ class Application {
     Duration patience = Duration::seconds(5);
     // Goes on with its writer after a write failed, until it is told that it is not elected.
     bool careless = false;
+    // Appends come with the time of the node's clock (Log::Writer::append_at).
+    bool gives_times = false;
     // The machine is up, and never was a member.
     std::function<bool(NodeId)> is_newcomer = [](NodeId) { return false; };
   };

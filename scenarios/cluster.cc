@@ -52,9 +52,13 @@ EarlierMember* earlier_member(const Rollout* rollout, NodeId id) {
 // Of a member of either release, if one runs.
 EarlierMember::Standing standing_of(const Node* node, const EarlierMember* earlier) {
   if (node == nullptr) return earlier == nullptr ? EarlierMember::Standing{} : earlier->standing();
+  const auto is = [&](Status status) {
+    return node->is_ready() && node->image().metadata().status == status;
+  };
   return {.ready = node->is_ready(),
-          .votes = node->is_ready() && node->image().metadata().status == Status::kVoting,
+          .votes = is(Status::kVoting),
           .coordinates = node->coordinating(),
+          .is_newcomer = is(Status::kEmpty) && node->directory() != DirectoryId{},
           .coordinator = node->coordinator()};
 }
 
@@ -234,6 +238,7 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
       application_settings_{.entry_bytes_max = std::max<std::size_t>(options.entry_bytes_max, 24),
                             .patience = options.election_deadline,
                             .careless = options.careless_clients != 0,
+                            .gives_times = visitors.rollout != nullptr,
                             .is_newcomer = [this](NodeId id) { return is_newcomer(id); }},
       panel_(members_of(world_options, options),
              world_options.profile == sim::Profile::kBeyond ? properties::Profile::kBeyond
@@ -291,8 +296,14 @@ void Cluster::initialise(NodeId id) {
   voting_ = voting_ | sim::NodeSet::of(id);
   Files& files = world_->disk(id).files();
   if (rollout_ != nullptr && rollout_->has_earlier(id)) {
-    return rollout_->release().initialise(
-        {options_, nodes_, id, files, notebook_, application_settings_});
+    return rollout_->release().initialise({options_,
+                                           nodes_,
+                                           id,
+                                           0,
+                                           world_->disk(id).log_padding(),
+                                           files,
+                                           notebook_,
+                                           application_settings_});
   }
   const auto store = make_store(id, files);
   const auto opened = store->open();
@@ -314,9 +325,16 @@ std::unique_ptr<Process> Cluster::boot(NodeId id, const Ports& ports, Files& fil
 
 std::unique_ptr<Process> Cluster::boot_earlier(NodeId id, const Ports& ports, Files& files) {
   if (copies_.is_suspect(id)) {
-    beyond_promise_ = "an older copy came back, and was started by a release that cannot tell";
+    beyond_promise_ = "an older copy came back, and an earlier release started on it";
   }
-  return rollout_->boot({options_, nodes_, id, files, notebook_, application_settings_},
+  return rollout_->boot({options_,
+                         nodes_,
+                         id,
+                         life(id),
+                         world_->disk(id).log_padding(),
+                         files,
+                         notebook_,
+                         application_settings_},
                         ports,
                         [this, id] { world_->end_process(id); });
 }
@@ -432,9 +450,7 @@ std::vector<Cluster::List> Cluster::lists_in_use() const {
 }
 
 bool Cluster::is_newcomer(NodeId id) {
-  const Node* other = id.value > nodes_ ? nullptr : node(id);
-  return other != nullptr && other->is_ready() &&
-         other->image().metadata().status == Status::kEmpty && other->directory() != DirectoryId{};
+  return id.value <= nodes_ && standing_of(node(id), earlier_member(rollout_, id)).is_newcomer;
 }
 
 void Cluster::note_list(const sim::TraceEvent& event) {
@@ -624,8 +640,12 @@ void Cluster::tell_of_space(const sim::FaultNote& note) {
   const bool is_short = note.moment == sim::FaultMoment::kBegan;
   if (!is_short && note.moment != sim::FaultMoment::kEnded) return;
   world_->at(note.at, [this, id = note.node, is_short] {
-    if (machine(id).member == nullptr || !world_->up(id) || world_->paused(id)) return;
-    world_->step(id, [&] { node(id)->set_short_of_space(is_short); });
+    if (!world_->up(id) || world_->paused(id)) return;
+    if (EarlierMember* const earlier = earlier_member(rollout_, id)) {
+      world_->step(id, [&] { earlier->set_short_of_space(is_short); });
+    } else if (machine(id).member != nullptr) {
+      world_->step(id, [&] { node(id)->set_short_of_space(is_short); });
+    }
   });
 }
 

@@ -13,7 +13,8 @@ const EarlierRelease* earlier_release_of(const RunPlan& plan) {
 }
 
 std::string validate_rollout(const RunPlan& plan) {
-  if (earlier_release_of(plan) == nullptr) {
+  const EarlierRelease* const release = earlier_release_of(plan);
+  if (release == nullptr) {
     if (std::ranges::none_of(plan.operations, changes_release)) return "";
     return "this program has no earlier release for scenario '" + plan.scenario +
            "'; use holdfast-upgrades, which wrote the file";
@@ -22,9 +23,9 @@ std::string validate_rollout(const RunPlan& plan) {
   if (cluster.store != StoreKind::kLevelDb) {
     return "releases share their directories as files; set store to leveldb";
   }
-  if (cluster.newcomers != 0 || cluster.clients.on != 0) {
-    return "an earlier release plays neither changes of the members nor clients; set "
-           "log.newcomers and service.on to 0";
+  if (cluster.clients.on != 0) return "an earlier release plays no clients; set service.on to 0";
+  if (cluster.newcomers != 0 && !release->has_member_lists()) {
+    return "release " + plan.scenario + " cannot change its members; set log.newcomers to 0";
   }
   return "";
 }

@@ -3,6 +3,7 @@
 // What a run needs to know of an earlier release whose members live beside today's, and who runs
 // which.  scenarios/releases implements it.
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -25,6 +26,8 @@ class EarlierMember : public Process {
     bool ready = false;
     bool votes = false;
     bool coordinates = false;
+    // It is up, and never was a member.
+    bool is_newcomer = false;
     // Whom it takes for the coordinator.
     std::optional<NodeId> coordinator;
   };
@@ -34,6 +37,9 @@ class EarlierMember : public Process {
   // It has refused its directory, by a fault of its release that is known and has been corrected.
   // The judges see a crash, and the machine is upgraded: today's code has to open the directory.
   virtual bool needs_upgrade() const = 0;
+
+  // A step: Node::set_short_of_space(), if the release has it.
+  virtual void set_short_of_space(bool is_short) = 0;
 
   // Each is a step, and does what the function of Application with the same name does.
   virtual void perform(const Operation& operation) = 0;
@@ -48,6 +54,10 @@ class EarlierRelease {
     const ClusterOptions& cluster;
     int members = 0;
     NodeId id;
+    // Counts the lives of its process.
+    std::uint64_t life = 0;
+    // See storage::DurableOptions.
+    std::size_t log_zeros = 0;
     // The log is in kLogDirectory.
     Files& files;
     Notebook& notebook;
@@ -57,6 +67,9 @@ class EarlierRelease {
   static constexpr const char* kLogDirectory = "/log";
 
   virtual ~EarlierRelease() = default;
+
+  // Its members can change, and its entries have stamps from the first change on.
+  virtual bool has_member_lists() const = 0;
 
   // What an operator does once, before the member ever runs.
   virtual void initialise(const Seat& seat) const = 0;

@@ -1,8 +1,10 @@
 # Earlier releases beside today's code (docs/testing.md, "Upgrades").
 
-# Every release, as VERSION=COMMIT.  The folder VERSION says how its core is built.
+# Every release, as VERSION=COMMIT.  The folder VERSION says how its core is built, and the
+# folder `adapter` has what all of them need.
 set(releases
-  0.1.0=4e87213)
+  0.1.0=4e87213
+  0.2.0=05fd93a)
 
 holdfast_layer(releases
   HEADERS mixed_company.h plug.h plugged_ports.h release.h upgrades.h
@@ -33,6 +35,20 @@ function(holdfast_release_sources commit tree)
   file(REMOVE ${tree}.tar)
 endfunction()
 
+# Generates the release's code for its records and frames, and lists it in `schemas`.
+macro(holdfast_release_schemas)
+  set(schemas)
+  foreach(schema log wire)
+    list(APPEND schemas ${CMAKE_CURRENT_BINARY_DIR}/protocol/codec/${schema}.pb.cc)
+  endforeach()
+  add_custom_command(OUTPUT ${schemas}
+    COMMAND protobuf::protoc -I . --cpp_out=${CMAKE_CURRENT_BINARY_DIR}
+            protocol/codec/log.proto protocol/codec/wire.proto
+    WORKING_DIRECTORY ${tree}
+    VERBATIM)
+  set_source_files_properties(${schemas} PROPERTIES HEADER_FILE_ONLY ON)
+endmacro()
+
 # holdfast_release_unit(<name> <source of the release>...)
 # Adds one translation unit with all these sources to `units`: most of a source's cost is its headers.
 function(holdfast_release_unit name)
@@ -44,10 +60,13 @@ function(holdfast_release_unit name)
   set(units ${units} ${unit} PARENT_SCOPE)
 endfunction()
 
+set(adapter adapter/company.h adapter/company_source.h adapter/member.h adapter/world_ports.h)
+list(TRANSFORM adapter PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+
 # holdfast_release_plug_in(<source>...), in the folder of a release: makes ${plug_in}.
 # Sources include the release's headers as <protocol/node.h>.  Nothing but the entry is exported.
 function(holdfast_release_plug_in)
-  add_library(${plug_in} MODULE ${ARGN})
+  add_library(${plug_in} MODULE ${ARGN} ${adapter})
   target_include_directories(${plug_in} SYSTEM PRIVATE ${tree} ${CMAKE_CURRENT_BINARY_DIR})
   target_include_directories(${plug_in} PRIVATE ${PROJECT_BINARY_DIR}/releases/include)
   target_compile_options(${plug_in} PRIVATE -O1 -ffile-prefix-map=${tree}/=${version}/)

@@ -39,6 +39,8 @@ class Ports {
   virtual void note(std::string_view text) = 0;
 };
 
+enum class WriteBack : std::uint8_t { kBegin, kFinish };
+
 class File {
  public:
   virtual ~File() = default;
@@ -46,11 +48,11 @@ class File {
   virtual int read(std::uint64_t at, std::size_t bytes, char* to, std::size_t* got) const = 0;
   virtual int write(std::uint64_t at, std::string_view bytes) = 0;
   virtual int truncate(std::uint64_t bytes) = 0;
-  virtual int write_back(std::uint64_t from, std::uint64_t to) = 0;
+  virtual int write_back(std::uint64_t from, std::uint64_t to, WriteBack how) = 0;
   virtual int sync() = 0;
 };
 
-enum class Opening : std::uint8_t { kRead, kEmpty, kKeep };
+enum class Opening : std::uint8_t { kRead, kEmpty, kPatient, kKeep };
 
 class Files {
  public:
@@ -68,6 +70,7 @@ class Files {
   virtual int list(const std::string& path, std::vector<std::string>* names) = 0;
   virtual int sync_directory(const std::string& path) = 0;
   virtual void schedule(void (*work)(void*), void* argument) = 0;
+  virtual void pause(std::int64_t time) = 0;
 };
 
 // What the clients of a run know together (scenarios::Notebook).
@@ -94,8 +97,11 @@ struct Settings {
   std::uint64_t cluster = 0;
   std::uint64_t log = 0;
   std::uint8_t self = 0;
+  // The founders.
   std::vector<std::uint8_t> members;
   std::vector<std::uint8_t> preference;
+  std::string address;
+  std::vector<std::string> contacts;
   std::string directory;
   // Today's tunables by their names, and those of the store and the application.  A release takes
   // the ones that it has.
@@ -111,6 +117,12 @@ class Process {
   virtual void on_alarm() = 0;
 };
 
+struct Operation {
+  std::uint8_t kind = 0;
+  std::uint32_t arg = 0;
+  std::vector<std::uint8_t> members;
+};
+
 // One life of a member in the simulator.
 class Member : public Process {
  public:
@@ -121,9 +133,11 @@ class Member : public Process {
   virtual bool coordinates() const = 0;
   // 0: it knows of none.
   virtual std::uint8_t coordinator() const = 0;
+  virtual bool is_newcomer() const = 0;
   virtual bool needs_upgrade() const = 0;
 
-  virtual void perform(std::uint8_t kind, std::uint32_t arg) = 0;
+  virtual void set_short_of_space(bool is_short) = 0;
+  virtual void perform(const Operation& operation) = 0;
   virtual void catch_up_then(std::function<void()> done) = 0;
   virtual void persist_until_appended(std::function<void()> done) = 0;
 };
@@ -163,6 +177,8 @@ struct Machine {
   std::shared_ptr<Files> files;
   Notebook& notebook;
   std::function<void()> stopped;
+  // Of any machine of the cluster.
+  std::function<bool(std::uint8_t)> is_newcomer;
 };
 
 class Core {

@@ -6,6 +6,8 @@
 
 #include "protocol/link/hello.h"
 
+#include "sim/frame_lines.h"
+
 #include "scenarios/releases/plugged_ports.h"
 
 namespace holdfast::scenarios {
@@ -23,8 +25,8 @@ class PluggedFile final : public plug::File {
 
   int truncate(std::uint64_t bytes) override { return file_->truncate(bytes); }
 
-  int write_back(std::uint64_t from, std::uint64_t to) override {
-    return file_->write_back(from, to, WriteBack::kFinish);
+  int write_back(std::uint64_t from, std::uint64_t to, plug::WriteBack how) override {
+    return file_->write_back(from, to, static_cast<WriteBack>(how));
   }
 
   int sync() override { return file_->sync(); }
@@ -38,11 +40,8 @@ class PluggedFiles final : public plug::Files {
   explicit PluggedFiles(holdfast::Files& files) : files_(files) {}
 
   int open(const std::string& path, plug::Opening how, std::unique_ptr<plug::File>* file) override {
-    const Opening own = how == plug::Opening::kRead    ? Opening::kRead
-                        : how == plug::Opening::kEmpty ? Opening::kEmpty
-                                                       : Opening::kKeep;
     std::unique_ptr<OpenFile> opened;
-    const int error = files_.open(path, own, &opened);
+    const int error = files_.open(path, static_cast<Opening>(how), &opened);
     if (error == 0) *file = std::make_unique<PluggedFile>(std::move(opened));
     return error;
   }
@@ -77,6 +76,8 @@ class PluggedFiles final : public plug::Files {
   int sync_directory(const std::string& path) override { return files_.sync_directory(path); }
 
   void schedule(void (*work)(void*), void* argument) override { files_.schedule(work, argument); }
+
+  void pause(std::int64_t time) override { files_.pause(Duration::nanoseconds(time)); }
 
  private:
   holdfast::Files& files_;
@@ -122,6 +123,8 @@ plug::Settings settings_of(const EarlierRelease::Seat& seat) {
   plug::Settings settings{.cluster = options.cluster,
                           .log = options.log,
                           .self = options.self.value,
+                          .address = options.address,
+                          .contacts = options.contacts,
                           .directory = EarlierRelease::kLogDirectory};
   for (const NodeId id : options.membership.founders().members)
     settings.members.push_back(id.value);
@@ -130,8 +133,14 @@ plug::Settings settings_of(const EarlierRelease::Seat& seat) {
   settings.numbers = {
       {"auto_initialise", static_cast<std::int64_t>(options.auto_initialise)},
       {"elections", static_cast<std::int64_t>(options.elections)},
+      {"comparisons", static_cast<std::int64_t>(options.comparisons)},
+      {"newcomer", options.newcomer ? 1 : 0},
+      {"life", static_cast<std::int64_t>(seat.life)},
       {"first_position", static_cast<std::int64_t>(seat.cluster.first_position)},
       {"write_buffer_bytes", seat.cluster.write_buffer_bytes},
+      {"compact_after_erased", seat.cluster.compact_after_erased},
+      {"compact_after_bytes", seat.cluster.compact_after_bytes},
+      {"log_zeros", static_cast<std::int64_t>(seat.log_zeros)},
       {"clients.entry_bytes_max", static_cast<std::int64_t>(seat.application.entry_bytes_max)},
       {"clients.patience", seat.application.patience.ns()},
       {"clients.careless", seat.application.careless ? 1 : 0}};
@@ -149,11 +158,15 @@ class PluggedMember final : public EarlierMember {
       : release_(release),
         ports_(ports),
         notebook_(seat.notebook),
-        member_(release.core().boot(settings_of(seat),
-                                    {.ports = ports_,
-                                     .files = std::make_shared<PluggedFiles>(seat.files),
-                                     .notebook = notebook_,
-                                     .stopped = std::move(stopped)})) {}
+        member_(
+            release.core().boot(settings_of(seat),
+                                {.ports = ports_,
+                                 .files = std::make_shared<PluggedFiles>(seat.files),
+                                 .notebook = notebook_,
+                                 .stopped = std::move(stopped),
+                                 .is_newcomer = [&application = seat.application](std::uint8_t id) {
+                                   return application.is_newcomer(NodeId{id});
+                                 }})) {}
 
   void start() override {
     member_->start();
@@ -174,13 +187,19 @@ class PluggedMember final : public EarlierMember {
     return {.ready = member_->is_ready(),
             .votes = member_->votes(),
             .coordinates = member_->coordinates(),
+            .is_newcomer = member_->is_newcomer(),
             .coordinator = coordinator == NodeId{} ? std::nullopt : std::optional(coordinator)};
   }
 
   bool needs_upgrade() const override { return member_->needs_upgrade(); }
 
+  void set_short_of_space(bool is_short) override { member_->set_short_of_space(is_short); }
+
   void perform(const Operation& operation) override {
-    member_->perform(static_cast<std::uint8_t>(operation.kind), operation.arg);
+    plug::Operation plugged{.kind = static_cast<std::uint8_t>(operation.kind),
+                            .arg = operation.arg};
+    for_each_node(operation.members, [&](NodeId id) { plugged.members.push_back(id.value); });
+    member_->perform(plugged);
   }
 
   void catch_up_then(std::function<void()> done) override {
@@ -219,6 +238,15 @@ tl::expected<std::unique_ptr<Release>, std::string> Release::load(std::string ve
   }
   release->wire_version_ = *common;
   return release;
+}
+
+bool Release::is_sent(const Frame& frame) const {
+  if (sim::FrameLines::is_on_a_line(*frame)) return has_member_lists();
+  return version_of_(*frame) <= wire_version_;
+}
+
+bool Release::has_member_lists() const {
+  return wire_version_ >= real::kListsVersion;
 }
 
 void Release::initialise(const Seat& seat) const {

@@ -32,8 +32,9 @@ class Release final : public EarlierRelease {
 
   // Whether a connection to a member of this release carries the frame.  It drops what the wire
   // version of the hello lacks, and the sender is not told (protocol/link/mesh.cc).
-  bool is_sent(const Frame& frame) const { return version_of_(*frame) <= wire_version_; }
+  bool is_sent(const Frame& frame) const;
 
+  bool has_member_lists() const override;
   void initialise(const Seat& seat) const override;
   std::unique_ptr<EarlierMember> boot(const Seat& seat,
                                       const Ports& ports,

@@ -20,10 +20,13 @@ using sim::KeyedRandom;
 
 constexpr std::int64_t kChangesMax = 40;
 
-// A change of the members ends the time in which a cluster can go back.
-RunPlan draw_without_changes(std::uint64_t seed, sim::Profile profile) {
+// Beside a release without lists, a change of the members ends the time in which a cluster can go
+// back.  Beside the others the members change in half of the runs.
+RunPlan draw_members(const EarlierRelease& release, std::uint64_t seed, sim::Profile profile) {
+  const bool changes =
+      release.has_member_lists() && sim::chance(KeyedRandom(seed).at("lists").draw(), 500'000);
   RunPlan plan = draw_members_only(seed, profile);
-  for (std::uint64_t attempt = 1; plan.cluster.newcomers != 0; ++attempt)
+  for (std::uint64_t attempt = 1; (plan.cluster.newcomers != 0) != changes; ++attempt)
     plan = draw_members_only(mix(seed, attempt), profile);
   plan.world.seed = seed;
   return plan;
@@ -51,7 +54,7 @@ void change_release(RunPlan& plan, Operation change, const KeyedRandom& key, Dur
 }  // namespace
 
 RunPlan draw_upgrades(std::string scenario, std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = draw_without_changes(seed, profile);
+  RunPlan plan = draw_members(*find_scenario(scenario)->earlier, seed, profile);
   plan.scenario = std::move(scenario);
   plan.cluster.store = StoreKind::kLevelDb;
   const KeyedRandom key = KeyedRandom(seed).at("upgrades");
@@ -93,8 +96,13 @@ RunPlan draw_upgrades(std::string scenario, std::uint64_t seed, sim::Profile pro
   return plan;
 }
 
-RunPlan draw_without_upgrades(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = draw_upgrades("today", seed, profile);
+std::string control_of(const std::string& scenario) {
+  return "without-" + scenario;
+}
+
+RunPlan draw_without_upgrades(std::string scenario, std::uint64_t seed, sim::Profile profile) {
+  RunPlan plan = draw_upgrades(std::move(scenario), seed, profile);
+  plan.scenario = control_of(plan.scenario);
   std::erase_if(plan.operations, changes_release);
   return plan;
 }

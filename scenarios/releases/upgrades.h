@@ -9,11 +9,14 @@
 
 namespace holdfast::scenarios {
 
-// A run of the swarm, on LevelDB and with members that stay the same, in which an operator changes
-// their releases one at a time.  `scenario` names one with an earlier release.
+// A run of the swarm, on LevelDB, in which an operator changes the releases of the members one at a
+// time.  Requires: `scenario` names one with an earlier release.
 RunPlan draw_upgrades(std::string scenario, std::uint64_t seed, sim::Profile profile);
 
 // The same run with today's code on every machine: what fails here is no incompatibility.
-RunPlan draw_without_upgrades(std::uint64_t seed, sim::Profile profile);
+RunPlan draw_without_upgrades(std::string scenario, std::uint64_t seed, sim::Profile profile);
+
+// The name of the scenario that has those runs.
+std::string control_of(const std::string& scenario);
 
 }  // namespace holdfast::scenarios

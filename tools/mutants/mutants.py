@@ -138,10 +138,11 @@ def check_story(mutant, program, result):
 def check_harmless_alone(mutant, program, result):
     """An incompatibility needs two releases; otherwise it is an ordinary bug.  What is wrong, or None."""
     for first, count in ((result["seed"], 1), (FIRST_SEED, CONTROL_SEEDS)):
-        alone = play(program, "run", "today", "--seed", first, "--seeds", count, "--jobs", 1, "--no-shrink",
+        control = f"without-{mutant.scenario}"
+        alone = play(program, "run", control, "--seed", first, "--seeds", count, "--jobs", 1, "--no-shrink",
                      cwd=WORK / mutant.name)
         if alone.returncode != 0:
-            return f"it fails without the earlier release, too: run today --seed {first} --seeds {count}"
+            return f"it fails without the earlier release, too: run {control} --seed {first} --seeds {count}"
     return None
 
 

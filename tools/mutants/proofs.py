@@ -36,7 +36,7 @@ COLUMNS = ("core", "proof", "slice", "commit", "seconds", "result")
 RESULT = re.compile(r"passed, .* failed|\d states|at seed|\"verdict\"|number_of_executed_units")
 SIM = "build/release/bin/holdfast-sim"
 UPGRADES = "build/release/bin/holdfast-upgrades"
-RELEASES = ("0.1.0",)
+RELEASES = ("0.1.0", "0.2.0")
 FAILED, USAGE, UNFINISHED, INTERRUPTED = 1, 2, 14, 130
 
 Command = tuple[str, ...]

@@ -17,7 +17,8 @@ build/releases/ once.  All members start with the older release.  Before any fau
 one after the other and taken back under load, and no append may fail; the same goes on while there
 are faults, but members of the older release get none of those in chaos_surroundings.py.  The
 programs of this build judge all of them; each release replays the runs of its own members.  In the
-end the members change for the first time: that is refused while one of them is old.
+end, if the older release cannot change its members, they change for the first time: that is refused
+while one of them is old.
 """
 
 import argparse

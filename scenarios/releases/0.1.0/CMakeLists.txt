@@ -1,13 +1,5 @@
 # The core of release 0.1.0, with the code that wrote its files in production.
-set(schemas)
-foreach(schema log wire)
-  list(APPEND schemas ${CMAKE_CURRENT_BINARY_DIR}/protocol/codec/${schema}.pb.cc)
-endforeach()
-add_custom_command(OUTPUT ${schemas}
-  COMMAND protobuf::protoc -I . --cpp_out=${CMAKE_CURRENT_BINARY_DIR} protocol/codec/log.proto protocol/codec/wire.proto
-  WORKING_DIRECTORY ${tree}
-  VERBATIM)
-set_source_files_properties(${schemas} PROPERTIES HEADER_FILE_ONLY ON)
+holdfast_release_schemas()
 
 file(GLOB core RELATIVE ${tree} ${tree}/protocol/env/*.cc ${tree}/protocol/fiber/*.cc ${tree}/protocol/*.cc)
 file(GLOB store RELATIVE ${tree} ${tree}/protocol/codec/*.cc ${tree}/storage/*.cc)

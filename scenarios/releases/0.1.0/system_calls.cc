@@ -136,7 +136,10 @@ int __wrap_ftruncate(int descriptor, off_t bytes) {
 
 int __wrap_sync_file_range(int descriptor, off_t from, off_t bytes, unsigned) {
   const auto begin = static_cast<std::uint64_t>(from);
-  return result(file_of(descriptor).write_back(begin, begin + static_cast<std::uint64_t>(bytes)));
+  return result(file_of(descriptor)
+                    .write_back(begin,
+                                begin + static_cast<std::uint64_t>(bytes),
+                                holdfast::plug::WriteBack::kFinish));
 }
 
 int __wrap_stat(const char* path, struct stat* found) {

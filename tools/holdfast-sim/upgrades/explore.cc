@@ -30,7 +30,8 @@ using scenarios::Release;
 constexpr const char* kUsage =
     R"(Usage: holdfast-upgrades explore [RELEASE] [OPTIONS]
 
-Searches every schedule of three members, of which member 1 coordinates at first.
+Searches every schedule of three members, of which member 1 coordinates at first.  RELEASE is the
+latest one unless it is given.
 
   --budget LIST     what may happen, on top of append=1,crash=1,upgrade=1,downgrade=1; the other
                     names are those of holdfast-sim explore
@@ -53,7 +54,7 @@ struct Search {
 
 std::string add_to_budget(const std::string& item, explore::Bounds& bounds) {
   const std::string name = item.substr(0, item.find('='));
-  if (name == "change") return "the members cannot change while one runs an earlier release";
+  if (name == "change") return "the members cannot change in this search; `run` changes them";
   if (name != "upgrade" && name != "downgrade") return set_budget(item, bounds);
   const auto amount = sim::parse_unsigned(item.substr(std::min(name.size() + 1, item.size())));
   if (!amount || *amount > 100) return "'" + item + "' needs a number up to 100, such as upgrade=2";
@@ -91,7 +92,7 @@ std::string take_flag(const std::string& flag, const std::string& value, Search&
 
 tl::expected<Search, std::string> parse(std::span<const std::unique_ptr<Release>> releases,
                                         std::span<const std::string> words) {
-  Search search{.release = releases.front().get()};
+  Search search{.release = releases.back().get()};
   explore::Budget& budget = search.bounds.budget;
   budget.operations[static_cast<std::size_t>(LogOperation::kAppend)] = 1;
   budget.operations[MixedCompany::kUpgrade] = budget.operations[MixedCompany::kDowngrade] = 1;

@@ -34,14 +34,17 @@ struct Listed {
 // The list of scenarios/releases/CMakeLists.txt.  Each has a scenario, named by its version.
 constexpr auto kReleases = std::to_array<Listed>({HOLDFAST_RELEASE_ROWS});
 
-template <std::size_t... Index>
+// For each release, a function that calls `Draw` with its version.
+template <auto Draw, std::size_t... Index>
 constexpr auto draws_of(std::index_sequence<Index...>) {
   return std::array{+[](std::uint64_t seed, sim::Profile profile) {
-    return scenarios::draw_upgrades(kReleases[Index].version, seed, profile);
+    return Draw(kReleases[Index].version, seed, profile);
   }...};
 }
 
-constexpr auto kDraws = draws_of(std::make_index_sequence<kReleases.size()>());
+constexpr auto kEach = std::make_index_sequence<kReleases.size()>();
+constexpr auto kDraws = draws_of<scenarios::draw_upgrades>(kEach);
+constexpr auto kControlDraws = draws_of<scenarios::draw_without_upgrades>(kEach);
 
 std::uint16_t version_of(std::string_view frame) {
   return real::version_of_kind(real::frame_kind(frame));
@@ -63,6 +66,8 @@ tl::expected<std::unique_ptr<Release>, std::string> load(const Listed& listed) {
 int run(int argc, char** argv) {
   become_own_program("holdfast-upgrades", 0);
   std::vector<std::unique_ptr<Release>> releases;
+  // Scenarios borrow their names.
+  std::array<std::string, kReleases.size()> controls;
   std::vector<scenarios::Scenario> all;
   for (std::size_t i = 0; i < kReleases.size(); ++i) {
     auto release = load(kReleases[i]);
@@ -76,10 +81,11 @@ int run(int argc, char** argv) {
                    .summary = "the swarm, while members go from this release to today's and back",
                    .draw = kDraws[i],
                    .earlier = releases.back().get()});
+    controls[i] = scenarios::control_of(kReleases[i].version);
+    all.push_back({.name = controls[i],
+                   .summary = "the same runs with today's code only, for comparison",
+                   .draw = kControlDraws[i]});
   }
-  all.push_back({.name = "today",
-                 .summary = "the same runs with today's code only, for comparison",
-                 .draw = scenarios::draw_without_upgrades});
   const std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
   if (!words.empty() && words.front() == "explore") {
     return explore_upgrades(releases, std::span(words).subspan(1));

@@ -14,6 +14,21 @@ PROGRAM, VERSION = sys.argv[1:3]
 SEEDS = 200
 
 
+def deeds_in(trace):
+    """Pairs of a release, and an event or a note of a member that ran it."""
+    runs, deeds = {}, set()
+    for node, event, rest in re.findall(r"(?m)^ *\S+s +(\d+)  (\w+) +#\d+ ?(.*)", trace):
+        if event == "booted":
+            runs[node] = "today"
+        elif event == "noted" and "runs release" in rest:
+            runs[node] = VERSION
+        elif "has an entry with a time" in rest:
+            deeds.add((runs[node], "has an entry with a time"))
+        else:
+            deeds.add((runs[node], event))
+    return deeds
+
+
 class Upgrades(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -49,6 +64,23 @@ class Upgrades(unittest.TestCase):
             if changes >= {(VERSION, "today"), ("today", VERSION)}:
                 return
         self.fail(f"only {changes}")
+
+    @unittest.skipIf(VERSION == "0.1.0", "its members cannot change")
+    def test_both_releases_change_the_members_and_stamp_entries(self):
+        deeds = ("members_changed", "members_stored", "listening", "feeding")
+        wanted = {(release, deed) for release in (VERSION, "today") for deed in deeds}
+        wanted.add((VERSION, "has an entry with a time"))
+        for seed in range(1, 200):
+            if " log.newcomers = 0 " in self.play("describe", VERSION, "--seed", seed):
+                continue
+            wanted -= deeds_in(self.play("replay", seed, "--scenario", VERSION, "--trace"))
+            if not wanted:
+                return
+        self.fail(f"never: {wanted}")
+
+    def test_the_same_runs_pass_without_the_release(self):
+        trace = self.play("replay", 1, "--scenario", f"without-{VERSION}", "--trace")
+        self.assertNotIn("runs release", trace)
 
     def test_a_failure_replays_from_what_was_printed(self):
         # The canary's bug is in today's members only.

@@ -1,0 +1,176 @@
+#pragma once
+
+// What all releases need to run in the simulator.  Names in `holdfast` and headers in angle
+// brackets are those of the release whose plug-in includes this file.  Compile it with
+// -fno-access-control: releases have no way to share a notebook.
+
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <protocol/env/hash.h>
+#include <protocol/events.h>
+#include <protocol/node.h>
+#include <scenarios/application.h>
+
+#include "scenarios/releases/adapter/world_ports.h"
+
+namespace holdfast::plugged {
+
+inline std::vector<NodeId> ids_of(const std::vector<std::uint8_t>& numbers) {
+  std::vector<NodeId> ids;
+  ids.reserve(numbers.size());
+  for (const std::uint8_t number : numbers)
+    ids.push_back(NodeId{number});
+  return ids;
+}
+
+template <typename Number>
+void take(const plug::Settings& settings, const char* name, Number& field) {
+  field = static_cast<Number>(settings.numbers.at(name));
+}
+
+inline void take(const plug::Settings& settings, const char* name, Duration& field) {
+  field = Duration::nanoseconds(settings.numbers.at(name));
+}
+
+// Without the tunables.
+inline NodeOptions basic_options_of(const plug::Settings& settings) {
+  NodeOptions options;
+  options.cluster = settings.cluster;
+  options.log = settings.log;
+  options.self = NodeId{settings.self};
+  options.membership = Membership(ids_of(settings.members));
+  options.preference = ids_of(settings.preference);
+  take(settings, "auto_initialise", options.auto_initialise);
+  take(settings, "elections", options.elections);
+  return options;
+}
+
+inline scenarios::Application::Settings application_of(const plug::Settings& settings) {
+  scenarios::Application::Settings application;
+  take(settings, "clients.entry_bytes_max", application.entry_bytes_max);
+  take(settings, "clients.patience", application.patience);
+  take(settings, "clients.careless", application.careless);
+  return application;
+}
+
+// The clients of both releases share one notebook, so that operations have unique numbers and an
+// append is retried under the other release.  This life writes into a page of its own, which is
+// brought up to date before each step and handed in afterwards.
+class NotebookPorts : public WorldPorts {
+ public:
+  NotebookPorts(plug::Ports& world, plug::Notebook& shared) : WorldPorts(world), shared_(shared) {}
+
+  scenarios::Notebook& page() { return page_; }
+
+  template <typename Step>
+  void step(const Step& body) {
+    page_.ids_.last_ = shared_.last_operation();
+    if (const auto position = shared_.last_acknowledged()) page_.acknowledged(Position{*position});
+    body();
+    shared_.used_operations(page_.ids().last());
+    if (!std::exchange(has_appended_, false)) return;
+    if (const auto position = page_.last_acknowledged()) shared_.acknowledged(position->value);
+    for (const auto& [key, bytes, outcome] : std::exchange(page_.attempts_, {}))
+      shared_.note({key.client, key.sequence, bytes, static_cast<std::uint8_t>(outcome)});
+  }
+
+  // Puts so many earlier appends on the page.
+  void borrow_attempts(std::uint32_t count) {
+    for (std::uint32_t i = 0; i < count; ++i) {
+      const auto attempt = shared_.pick(mix(shared_.last_operation(), i));
+      if (!attempt) return;
+      page_.note({.client = attempt->client, .sequence = attempt->sequence},
+                 attempt->bytes,
+                 static_cast<Outcome>(attempt->outcome));
+    }
+  }
+
+  void submit(Lane lane, Job job, Done done) override {
+    WorldPorts::submit(lane, std::move(job), [this, done = std::move(done)] { step(done); });
+  }
+
+  void record(EventKind kind,
+              std::initializer_list<std::uint64_t> words,
+              std::string_view bytes) override {
+    if (kind == EventKind::kAppendCalled || kind == EventKind::kAppendReturned) {
+      has_appended_ = true;
+    }
+    WorldPorts::record(kind, words, bytes);
+  }
+
+ private:
+  plug::Notebook& shared_;
+  scenarios::Notebook page_;
+  bool has_appended_ = false;
+};
+
+// A node of the release with that release's application.  An adapter adds what only its release
+// has.
+class BasicMember : public plug::Member {
+ public:
+  void start() override {
+    ports().step([&] { node().start(); });
+  }
+
+  void on_alarm() override {
+    ports().step([&] { node().on_alarm(); });
+  }
+
+  bool is_ready() const override { return node().is_ready(); }
+
+  bool votes() const override { return has_status(Status::kVoting); }
+
+  bool coordinates() const override { return node().coordinating(); }
+
+  std::uint8_t coordinator() const override {
+    return node().coordinator().value_or(NodeId{}).value;
+  }
+
+  void catch_up_then(std::function<void()> done) override {
+    act([&] { application().catch_up_then(std::move(done)); });
+  }
+
+  void persist_until_appended(std::function<void()> done) override {
+    act([&] { application().persist_until_appended([done](std::uint64_t) { done(); }); });
+  }
+
+ protected:
+  virtual NotebookPorts& ports() = 0;
+  virtual Node& node() = 0;
+  virtual const Node& node() const = 0;
+  virtual scenarios::Application& application() = 0;
+
+  bool has_status(Status status) const {
+    return is_ready() && node().image().metadata().status == status;
+  }
+
+  void begin(const scenarios::Operation& operation) {
+    act([&] {
+      if (operation.kind == scenarios::OperationKind::kRetry)
+        ports().borrow_attempts(operation.arg);
+      application().perform(operation);
+    });
+  }
+
+ private:
+  void act(const std::function<void()>& action) {
+    ports().step([&] { node().act(action); });
+  }
+};
+
+// What an operator does once, before the member ever runs.
+inline void initialise_log(ReplicaStore& store,
+                           const NodeOptions& options,
+                           const plug::Settings& settings) {
+  const auto opened = store.open();
+  HOLDFAST_CHECK(opened.has_value(), opened ? std::string() : opened.error().text);
+  Position first;
+  take(settings, "first_position", first.value);
+  const auto written = store.write(initial_batch(options, first));
+  HOLDFAST_CHECK(written.has_value(), written ? std::string() : written.error().text);
+}
+
+}  // namespace holdfast::plugged

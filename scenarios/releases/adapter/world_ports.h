@@ -1,0 +1,50 @@
+#pragma once
+
+// The ports of a release on those of the world.  Names in `holdfast` and headers in angle
+// brackets are those of the release whose plug-in includes this file.
+
+#include <cstdint>
+#include <utility>
+
+#include <protocol/env/process.h>
+
+#include "scenarios/releases/plug.h"
+
+namespace holdfast::plugged {
+
+class WorldPorts : public Clock, public Network, public Disk, public Random, public Tracer {
+ public:
+  explicit WorldPorts(plug::Ports& world) : world_(world) {}
+
+  Ports all() { return {*this, *this, *this, *this, *this}; }
+
+  plug::Ports& world() { return world_; }
+
+  Instant now() const override { return Instant::at(world_.now()); }
+
+  void set_alarm(Instant at) override { world_.set_alarm(at.ns()); }
+
+  void send(NodeId to, Frame frame) override { world_.send(to.value, std::move(frame)); }
+
+  void submit(Lane lane, Job job, Done done) override {
+    world_.submit(static_cast<std::uint8_t>(lane), std::move(job), std::move(done));
+  }
+
+  std::uint64_t draw(RandomStream stream) override {
+    return world_.draw(static_cast<std::uint8_t>(stream));
+  }
+
+  void record(EventKind kind,
+              std::initializer_list<std::uint64_t> words,
+              std::string_view bytes) override {
+    world_.record(static_cast<std::uint16_t>(kind), words, bytes);
+  }
+
+  // Points measure what the seeds reach of today's code.
+  void reach(Point) override {}
+
+ private:
+  plug::Ports& world_;
+};
+
+}  // namespace holdfast::plugged
