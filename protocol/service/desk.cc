@@ -127,6 +127,15 @@ void Desk::begin(Request request, Reply reply) {
   set_turn();
 }
 
+void Desk::on_term() {
+  answers_.on_term();
+  on_time();
+}
+
+void Desk::on_time() {
+  if (!gathered_.empty()) set_turn();
+}
+
 void Desk::set_turn() {
   if (std::exchange(turn_set_, true)) return;
   loop_.defer([owner = owner_] {
@@ -137,11 +146,13 @@ void Desk::set_turn() {
 void Desk::end_turn() {
   turn_set_ = false;
   std::vector<Waiting> all = std::exchange(waiting_, {});
-  if (!gathers()) {
+  const std::optional<std::uint64_t> time_ms = time_source_ ? time_source_() : wall_ms();
+  const bool waits_for_time = !time_ms && node_.coordinating() && has_times();
+  if (!waits_for_time && !gathers()) {
     std::move(gathered_.begin(), gathered_.end(), std::back_inserter(all));
     gathered_.clear();
   }
-  if (!all.empty()) begin_all(std::move(all));
+  if (!all.empty()) begin_all(std::move(all), time_ms);
 }
 
 bool Desk::gathers() {
@@ -207,9 +218,9 @@ void Desk::look_at_awaiting() {
   if (next_look_ != Instant::never()) awaiting_deadline_.set(next_look_);
 }
 
-void Desk::begin_all(std::vector<Waiting> all) {
+void Desk::begin_all(std::vector<Waiting> all, std::optional<std::uint64_t> time_ms) {
   std::vector<Asked> asked;
-  const std::uint64_t now_ms = wall_ms();
+  const std::uint64_t now_ms = time_ms ? *time_ms : wall_ms();
   for (Waiting& one : all) {
     const bool append = std::holds_alternative<AppendRequest>(one.request.body);
     if (append) ++appends_;
@@ -222,7 +233,7 @@ void Desk::begin_all(std::vector<Waiting> all) {
                            if (append) --appends_;
                            reply(std::move(response));
                          },
-                     .wall_ms = now_ms});
+                     .wall_ms = append ? time_ms.value_or(Asked::kTimeUnknown) : now_ms});
   }
   const auto begin = [&] { node_.act([&] { answers_.begin(std::move(asked)); }); };
   host_.step([&] {

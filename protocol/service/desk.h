@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "protocol/client/messages.h"
@@ -73,7 +74,7 @@ class Desk {
   std::size_t awaiting() const { return awaiting_.size(); }
 
   // A term of the member began or ended.
-  void on_term() { answers_.on_term(); }
+  void on_term();
 
   // The member learned something, in a step.
   void on_learned();
@@ -85,6 +86,16 @@ class Desk {
   Branch branch() const { return answers_.branch(); }
 
   std::uint64_t wall_ms() const { return host_.wall_ms ? host_.wall_ms() : 0; }
+
+  bool has_times() const { return answers_.has_times(); }
+
+  // Entries get their time from `source`; without one, from the machine's clock.  While the source
+  // knows no time, a coordinator keeps appends waiting until on_time().
+  using TimeSource = std::function<std::optional<std::uint64_t>()>;
+
+  void take_time_from(TimeSource source) { time_source_ = std::move(source); }
+
+  void on_time();
 
   // Not from inside a step.  All that come in one turn of the loop begin in one step, so that their
   // writes are synced together; appends wait for a moment for others (gathering.h).
@@ -110,7 +121,7 @@ class Desk {
   void set_turn();
   void end_turn();
   bool gathers();
-  void begin_all(std::vector<Waiting> all);
+  void begin_all(std::vector<Waiting> all, std::optional<std::uint64_t> time_ms);
   Answers::World world();
   std::optional<std::uint64_t> wanted_bytes() const;
   std::string unready_for_lists() const;
@@ -120,6 +131,7 @@ class Desk {
   Loop& loop_;
   Host host_;
   Limits limits_;
+  TimeSource time_source_;
   // What the node knows of its disk.
   bool is_short_of_space_ = false;
   Answers answers_;

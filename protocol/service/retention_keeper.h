@@ -2,19 +2,17 @@
 
 // Carries the log's retention out while this member coordinates (docs/retention.md).
 //
-// One clock that is ahead must not empty the log, so entries go by their age only at a time that
-// the clocks of a quorum have reached.
+// One wrong clock must not empty the log.  So its QuorumClock gives entries their times, and they
+// go by their age only at a time that the clocks of a quorum have reached.
 
 #include <cstdint>
-#include <map>
-#include <memory>
 #include <optional>
-#include <vector>
 
 #include "protocol/link/journal.h"
 #include "protocol/node.h"
 #include "protocol/service/client_line.h"
 #include "protocol/service/desk.h"
+#include "protocol/service/quorum_clock.h"
 
 namespace holdfast::real {
 
@@ -33,13 +31,9 @@ class RetentionKeeper {
   std::uint64_t removed_bytes() const { return removed_bytes_; }
 
  private:
-  enum class Stage : std::uint8_t { kResting, kAsking, kReadingClocks };
-
   void tick();
   void ask(const RetentionRequest& request);
   void take(const RetentionRequest& request, const Response& response);
-  void read_clocks();
-  void note_clock(NodeId member, std::uint64_t clock_ms);
   void carry_out();
 
   const Node& node_;
@@ -47,12 +41,10 @@ class RetentionKeeper {
   const ClientLine::Way& way_;
   Journal& journal_;
   const Duration interval_;
-  Stage stage_ = Stage::kResting;
+  QuorumClock clock_;
+  bool is_asking_ = false;
   std::optional<RetentionReport> report_;
   std::uint64_t removed_bytes_ = 0;
-  // To those whose clocks are not read yet.
-  std::map<NodeId, std::unique_ptr<ClientLine>> lines_;
-  std::vector<std::uint64_t> clocks_;
   Instant quiet_until_;
   Timer timer_;
 };

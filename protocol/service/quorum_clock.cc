@@ -1,0 +1,148 @@
+#include "protocol/service/quorum_clock.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace holdfast::real {
+namespace {
+
+// While entries wait for readings, an interval has this many ticks.  The wait ends after three
+// intervals: members that cannot reach each other's client addresses must still take appends.
+constexpr int kTicksPerInterval = 4;
+constexpr int kTicksWaitedMax = 3 * kTicksPerInterval;
+// Intervals between two readings of clocks that agree.
+constexpr int kIntervalsAtRest = 10;
+// For a call and its answer.
+constexpr Duration kQuestionMax = Duration::seconds(2);
+
+std::string seconds_text(std::uint64_t ms) {
+  return std::to_string(ms / 1000) + " s";
+}
+
+}  // namespace
+
+QuorumClock::QuorumClock(
+    const Node& node, Desk& desk, const ClientLine::Way& way, Journal& journal, Duration interval)
+    : node_(node),
+      desk_(desk),
+      way_(way),
+      journal_(journal),
+      interval_(interval),
+      readings_(node.options().self),
+      timer_(way.loop, [this] { tick(); }) {
+  desk_.take_time_from([this] { return time_for_entry(); });
+  timer_.set(way_.loop.now() + interval_ / kTicksPerInterval);
+}
+
+QuorumClock::~QuorumClock() {
+  desk_.take_time_from(nullptr);
+}
+
+std::optional<ClockReadings::Bounds> QuorumClock::bounds() {
+  return readings_.bounds(node_.members().now(), look());
+}
+
+// The present moment.  Readings that no longer hold are forgotten, and awaited again.
+ClockReadings::Now QuorumClock::look() {
+  const ClockReadings::Now now{way_.loop.now(), desk_.wall_ms()};
+  for (const NodeId member : readings_.forget_outdated(now))
+    settled_.erase(member);
+  return now;
+}
+
+bool QuorumClock::is_needed() const {
+  return node_.is_ready() && desk_.has_times() && !node_.listener().listens();
+}
+
+bool QuorumClock::agrees(ClockReadings::Now now) const {
+  const auto known = readings_.bounds(node_.members().now(), now);
+  return known && known->width_ms() <= ClockReadings::kErrorMaxMs;
+}
+
+bool QuorumClock::waits(ClockReadings::Now now) const {
+  const auto is_awaited = [this](NodeId member) {
+    return member != node_.options().self && !settled_.contains(member);
+  };
+  return std::ranges::any_of(node_.members().now().members, is_awaited) && !agrees(now);
+}
+
+std::optional<std::uint64_t> QuorumClock::time_for_entry() {
+  if (!is_needed()) return std::nullopt;
+  const ClockReadings::Now now = look();
+  if (!waits(now)) return readings_.time_for_entry(node_.members().now(), now);
+  if (!std::exchange(is_hurrying_, true)) timer_.set(now.steady);
+  return std::nullopt;
+}
+
+void QuorumClock::tick() {
+  const ClockReadings::Now now = look();
+  is_hurrying_ = is_needed() && waits(now);
+  timer_.set(now.steady + (is_hurrying_ ? interval_ / kTicksPerInterval : interval_));
+  std::erase_if(questions_,
+                [&](const auto& each) { return now.steady - each.second.asked > kQuestionMax; });
+  if (!is_needed()) return;
+  const std::vector<NodeId>& members = node_.members().now().members;
+  if (is_hurrying_ && node_.coordinator() && ++ticks_waited_ > kTicksWaitedMax)
+    settled_.insert(members.begin(), members.end());
+  if (!waits(now)) {
+    ticks_waited_ = 0;
+    desk_.on_time();
+    if (node_.coordinating()) warn(now);
+  }
+  if (agrees(now) && now.steady < next_round_) return;
+  next_round_ = now.steady + interval_ * kIntervalsAtRest;
+  for (const NodeId member : members)
+    if (member != node_.options().self && !questions_.contains(member)) ask(member);
+}
+
+void QuorumClock::ask(NodeId member) {
+  const auto up = [this, member] {
+    Question& question = questions_.at(member);
+    question.asked = way_.loop.now();
+    if (!question.line->send({.id = 1, .body = StatusRequest{}}).value_or(false))
+      questions_.erase(member);
+  };
+  const auto answered = [this, member](const Response& response) { take(member, response); };
+  const auto ended = [this, member](const std::string&) { questions_.erase(member); };
+  questions_[member] = {
+      std::make_unique<ClientLine>(way_, member, ClientLine::Events{up, answered, ended}),
+      way_.loop.now()};
+}
+
+void QuorumClock::take(NodeId member, const Response& response) {
+  const Instant asked = questions_.extract(member).mapped().asked;
+  const auto* const status = std::get_if<MemberStatus>(&response.body);
+  if (status == nullptr || !readings_.note(member, status->clock_ms, asked, look())) return;
+  settled_.insert(member);
+  desk_.on_time();
+}
+
+void QuorumClock::warn(ClockReadings::Now now) {
+  if (now.steady < quiet_until_) return;
+  const auto known = readings_.bounds(node_.members().now(), now);
+  std::string why;
+  if (!known) {
+    why =
+        "too few members tell their time at their client addresses; entries get the latest "
+        "time that this member knows";
+  } else if (!agrees(now)) {
+    why = "the clocks of the members that answer differ by " + seconds_text(known->width_ms()) +
+          "; entries get the later time";
+  } else if (now.wall_ms > known->latest_ms + ClockReadings::kErrorMaxMs) {
+    why = "this member's clock is " + seconds_text(now.wall_ms - known->latest_ms) +
+          " ahead of a quorum's; entries get the quorum's time";
+  } else if (now.wall_ms + ClockReadings::kErrorMaxMs < known->earliest_ms) {
+    why = "this member's clock is " + seconds_text(known->earliest_ms - now.wall_ms) +
+          " behind a quorum's; entries get the quorum's time";
+  } else {
+    return;
+  }
+  quiet_until_ = now.steady + OncePerMinute::kMinute;
+  journal_.say(
+      Level::kWarning, "clock_unconfirmed", {{"why", why}, {"next", "run `holdfast doctor`"}});
+}
+
+}  // namespace holdfast::real
