@@ -21,6 +21,7 @@
 #include "properties/real_time_order.h"
 #include "properties/refusals.h"
 #include "properties/steady.h"
+#include "properties/times.h"
 #include "properties/truncation.h"
 #include "properties/truthful.h"
 #include "properties/validity.h"
@@ -58,6 +59,7 @@ constexpr auto kCatalog = std::to_array<CatalogEntry>({
     {&kAvailable, make<Available>},
     {&kTruthful, make<Truthful>},
     {&kConflict, make<Conflict>},
+    {&kTimes, make<Times>},
 });
 
 }  // namespace

@@ -21,6 +21,7 @@ void Panel::seat(std::unique_ptr<Judge> judge) {
   if (&judge->info() == &kBounded) bounded_ = static_cast<Bounded*>(judge.get());
   if (&judge->info() == &kAvailable) available_ = static_cast<Available*>(judge.get());
   if (&judge->info() == &kTruthful) truthful_ = static_cast<Truthful*>(judge.get());
+  if (&judge->info() == &kTimes) times_ = static_cast<Times*>(judge.get());
   if (&judge->info() == &kConflict) conflict_ = static_cast<Conflict*>(judge.get());
   judges_.push_back(std::move(judge));
 }

@@ -17,6 +17,7 @@
 #include "properties/judge.h"
 #include "properties/progress.h"
 #include "properties/steady.h"
+#include "properties/times.h"
 #include "properties/truthful.h"
 #include "properties/verdict.h"
 
@@ -68,6 +69,8 @@ class Panel {
 
   Truthful* truthful() { return truthful_; }
 
+  Times* times() { return times_; }
+
   // Never null.
   Conflict* conflict() { return conflict_; }
 
@@ -94,6 +97,7 @@ class Panel {
   Bounded* bounded_ = nullptr;
   Available* available_ = nullptr;
   Truthful* truthful_ = nullptr;
+  Times* times_ = nullptr;
   Conflict* conflict_ = nullptr;
   std::array<std::vector<Judge*>, kEventNumbers> by_kind_;
   std::uint64_t begins_ = 0;

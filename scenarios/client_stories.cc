@@ -79,6 +79,17 @@ ClusterOptions draw_cluster(const KeyedRandom& key) {
   return o;
 }
 
+// In half of the runs the wall clocks of a minority are wrong, from the start or from some moment.
+void draw_clocks(RunPlan& plan, const KeyedRandom& key) {
+  if (!sim::chance(key.draw(0), 500'000)) return;
+  ClientSettings& clients = plan.cluster.clients;
+  clients.wrong_clocks = sim::uniform(key.draw(1), 1, members_in(plan.world, plan.cluster) / 2);
+  clients.clocks_ahead = sim::chance(key.draw(2), 300'000) ? 1 : 0;
+  clients.clock_error = sim::log_uniform(key.draw(3), ms(200), Duration::seconds(3600));
+  if (sim::chance(key.draw(4), 400'000))
+    clients.clocks_wrong_from = sim::uniform(key.draw(5), ms(1), plan.world.length);
+}
+
 // Disks that have less than their reserve and still work, or that do not answer, for long.
 void add_poor_disks(std::vector<sim::Fault>& faults, const RunPlan& plan, const KeyedRandom& key) {
   if (plan.world.length < ms(600)) return;
@@ -166,6 +177,7 @@ RunPlan draw_clients(std::uint64_t seed, sim::Profile profile) {
   const KeyedRandom key = key_of(seed);
   RunPlan plan{
       .scenario = "clients", .world = draw_world(seed, profile, key), .cluster = draw_cluster(key)};
+  draw_clocks(plan, key.at("clocks"));
   plan.faults = draw_client_faults(plan);
   plan.operations = draw_client_operations(plan);
   return plan;

@@ -168,6 +168,8 @@ class Cluster final : private sim::Cast, private sim::Observer {
   void expect_clients();
   void watch_clients();
   std::unique_ptr<Process> boot_crowd(const Ports& ports);
+  std::uint64_t wall_ms(NodeId id);
+  void excuse_late_times();
   std::unique_ptr<Front> make_front(FrontPorts& ports, Node& node);
   void perform_for_clients(const Operation& operation);
 

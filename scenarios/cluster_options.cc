@@ -61,6 +61,12 @@ void visit_clients(Options& o, Visit& visit) {
       time(
           "service.bound", 100'000'000, "longest time without an append, or with an untrue status"),
       o.bound);
+  visit(count("service.wrong_clocks", 0, 7, "the first so many members have wrong wall clocks"),
+        o.wrong_clocks);
+  visit(count("service.clocks_ahead", 0, 1, "1: wrong clocks are ahead; 0: behind"),
+        o.clocks_ahead);
+  visit(time("service.clock_error", 0, "by how much they are wrong"), o.clock_error);
+  visit(time("service.clocks_wrong_from", 0, "when they become wrong"), o.clocks_wrong_from);
 }
 
 // The catalogue of members (protocol/options.cc).

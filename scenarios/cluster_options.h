@@ -34,6 +34,12 @@ struct ClientSettings {
   std::int64_t reserve_bytes = 2 << 20;
   // What the files of members with even numbers have for `key_positions`; 0: what the others have.
   std::int64_t even_key_positions = 0;
+  // From `clocks_wrong_from` on, the wall clocks of the first `wrong_clocks` members are behind by
+  // `clock_error`, or ahead if `clocks_ahead` is 1.
+  std::int64_t wrong_clocks = 0;
+  std::int64_t clocks_ahead = 0;
+  Duration clock_error;
+  Duration clocks_wrong_from;
   // For the judges `available` and `truthful`; the timeouts of clients are parts of it.
   Duration bound = Duration::seconds(3);
 };

@@ -18,8 +18,6 @@ constexpr std::int64_t kSilenceParts = 6;
 constexpr std::int64_t kCallParts = 20;
 // What a member calls to be another one's client.
 constexpr std::uint8_t kClientPort = static_cast<std::uint8_t>(Certificate::kMember);
-// The machine's clock, in Unix time, when the member's shows 0.
-constexpr std::int64_t kWallAtZeroMs = 1'800'000'000'000;
 // Callers that have not said hello yet, and requests of one connection.
 constexpr std::size_t kStrangersMax = 32;
 constexpr std::size_t kRequestsEach = 16;
@@ -123,10 +121,7 @@ Front::Front(FrontPorts& ports, Node& node, const ClientSettings& settings, Host
                  *this,
                  roles_of_certificates(),
                  std::bind_front(&real::Forwarder::handle, &forwarder_)),
-      reception_(ports.loop(),
-                 *this,
-                 reception_options_,
-                 std::bind_front(&real::Admission::handle, &admission_)),
+      reception_(ports.loop(), *this, reception_options_, std::bind_front(&Front::handle, this)),
       departure_(ports.loop(),
                  node,
                  desk_,
@@ -165,7 +160,7 @@ real::NetworkOptions Front::network_options() const {
 real::Desk::Host Front::desk_host() {
   return {.step = [](const real::Desk::Host::Body& body) { body(); },
           .connected = [this] { return mesh_.versions(); },
-          .wall_ms = [this] { return kWallAtZeroMs + ports_.loop().now().ns() / 1'000'000; }};
+          .wall_ms = host_.wall_ms};
 }
 
 real::ClientLine::Way Front::way() {
@@ -204,6 +199,14 @@ void Front::accept(real::ConnectionPtr connection) {
     return mesh_.accept(std::move(connection));
   sim::Streams::certify(*connection, peer_of(Certificate{port}));
   takes_clients_ ? reception_.accept(std::move(connection)) : connection->close();
+}
+
+void Front::handle(real::Request request, real::Desk::Reply reply) {
+  host_.asked(request);
+  admission_.handle(std::move(request), [this, reply = std::move(reply)](real::Response response) {
+    host_.answered(response);
+    reply(std::move(response));
+  });
 }
 
 bool Front::on_frame(const Frame& frame) {

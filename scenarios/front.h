@@ -84,6 +84,11 @@ class Front final : private real::Journal, private real::LogOutput {
     // Whether the name server answers for that member.
     std::function<bool(NodeId)> finds_name_of;
     std::function<void()> end_process;
+    // The machine's wall clock, in Unix milliseconds.
+    std::function<std::uint64_t()> wall_ms;
+    // For the judges: each request of a client, and each answer.
+    std::function<void(const real::Request&)> asked;
+    std::function<void(const real::Response&)> answered;
   };
 
   // Everything given by reference outlives it.  It ends the node's fibers.
@@ -122,6 +127,7 @@ class Front final : private real::Journal, private real::LogOutput {
   void write(std::string_view) override { log_has_blocked_ |= !has_room(); }
 
   void accept(real::ConnectionPtr connection);
+  void handle(real::Request request, real::Desk::Reply reply);
   real::NetworkOptions network_options() const;
   real::Desk::Host desk_host();
   real::ReceptionOptions reception_options() const;
