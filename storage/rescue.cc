@@ -67,6 +67,8 @@ class KnownLists {
     return latest;
   }
 
+  const std::vector<KnownList>& all() const { return lists_; }
+
  private:
   static std::uint64_t version_of(const KnownList& known) { return known.list.version; }
 
@@ -208,6 +210,31 @@ std::optional<StoreError> refuse_to_merge(const std::vector<Survivor>& survivors
     }
   }
   return std::nullopt;
+}
+
+Retention retention_among(const std::vector<Survivor>& survivors) {
+  const KnownLists lists(survivors);
+  const KnownList* const latest = lists.latest();
+  Retention kept = latest == nullptr ? Retention() : latest->list.retention;
+  // 0 is no limit.
+  const auto wider = [](std::uint64_t a, std::uint64_t b) {
+    return a == 0 || b == 0 ? 0 : std::max(a, b);
+  };
+  for (const KnownList& known : lists.all()) {
+    if (latest != nullptr && known.list.version <= latest->list.version) continue;
+    const Retention& voted = known.list.retention;
+    kept.age_ms = wider(kept.age_ms, voted.age_ms);
+    kept.bytes = wider(kept.bytes, voted.bytes);
+    for (const Retention::Hold& hold : voted.holds) {
+      const auto at = std::ranges::lower_bound(kept.holds, hold.name, {}, &Retention::Hold::name);
+      if (at != kept.holds.end() && at->name == hold.name) {
+        at->from = std::min(at->from, hold.from);
+      } else if (kept.holds.size() < Retention::kHoldsMax) {
+        kept.holds.insert(at, hold);
+      }
+    }
+  }
+  return kept;
 }
 
 std::vector<NodeId> quorum_among(const std::vector<Survivor>& survivors) {

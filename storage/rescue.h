@@ -73,6 +73,10 @@ std::optional<StoreError> refuse_to_merge(const std::vector<Survivor>& survivors
 // nothing is lost.  Otherwise empty.
 std::vector<NodeId> quorum_among(const std::vector<Survivor>& survivors);
 
+// The limits and holds of the latest list that is known to be chosen.  A later list that was only
+// voted for may have been acknowledged too, so whatever such a list keeps is kept as well.
+Retention retention_among(const std::vector<Survivor>& survivors);
+
 enum class Certainty : std::uint8_t {
   kLearned,  // chosen
   kVoted,    // perhaps chosen, perhaps never acknowledged, perhaps not what was chosen

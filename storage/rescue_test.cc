@@ -365,5 +365,32 @@ TEST(SurvivorDirectory, RefusesWhatIsInUseOrNoLog) {
   EXPECT_EQ(nameless.error().kind, StoreError::Kind::kForeign);
 }
 
+// A directory that knows one list with these limits and holds.
+Survivor survivor_with(std::uint64_t version, Retention retention, Certainty certainty) {
+  const Value list = Value::members(MemberListPtr(
+      MemberList{.version = version, .members = seats({1, 2, 3}), .retention = retention}));
+  Action action = learned({version}, list);
+  action.learned = certainty == Certainty::kLearned;
+  return directory_of(1, 3, {action}).survivor;
+}
+
+TEST(RescuedRetention, IsThatOfTheLatestChosenList) {
+  const Retention older{.age_ms = 9000, .holds = {{"released", {1}}}};
+  const Retention newer{.bytes = 5, .holds = {{"billing", {7}}}};
+  EXPECT_EQ(retention_among({survivor_with(3, newer, Certainty::kLearned),
+                             survivor_with(2, older, Certainty::kLearned),
+                             survivor_with(3, older, Certainty::kVoted)}),
+            newer);
+  EXPECT_EQ(retention_among({directory_of(1, 3, {}).survivor}), Retention());
+}
+
+TEST(RescuedRetention, KeepsWhatALaterVoteKeeps) {
+  const Retention chosen{.age_ms = 1000, .bytes = 5, .holds = {{"b", {7}}, {"c", {3}}}};
+  const Retention voted{.age_ms = 2000, .holds = {{"a", {9}}, {"b", {8}}}};
+  EXPECT_EQ(retention_among({survivor_with(2, chosen, Certainty::kLearned),
+                             survivor_with(3, voted, Certainty::kVoted)}),
+            (Retention{.age_ms = 2000, .holds = {{"a", {9}}, {"b", {7}}, {"c", {3}}}}));
+}
+
 }  // namespace
 }  // namespace holdfast::storage

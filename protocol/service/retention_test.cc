@@ -157,6 +157,17 @@ TEST(WantedRetention, a_limit_that_is_not_named_stays) {
   EXPECT_EQ(kept, (Retention{.age_ms = 5000}));
 }
 
+TEST(WantedRetention, a_limit_ends_the_hold_of_a_restore_and_no_other) {
+  Retention kept{.age_ms = 1000, .holds = {restored_hold()}};
+  EXPECT_EQ(apply({.purpose = Purpose::kShow}, kept), "");
+  EXPECT_EQ(kept.holds.size(), 1u);
+  EXPECT_EQ(apply({.purpose = Purpose::kSet, .age_ms = 1000}, kept), "");
+  EXPECT_TRUE(kept.holds.empty());
+  kept.holds = {{restored_hold().name, {5}}};
+  EXPECT_EQ(apply({.purpose = Purpose::kSet, .age_ms = 1000}, kept), "");
+  EXPECT_EQ(kept.holds.size(), 1u);
+}
+
 TEST(WantedRetention, holds_are_sorted_moved_released_and_limited) {
   Retention kept;
   const auto hold = [&](const std::string& name, std::uint64_t from) {

@@ -30,10 +30,15 @@ std::string apply_limits(const RetentionRequest& request, Retention& retention) 
   if (bytes != 0 && bytes < kBytesMin) return "the size must be at least 1MiB";
   retention.age_ms = age_ms;
   retention.bytes = bytes;
+  if (request.age_ms || request.bytes) std::erase(retention.holds, restored_hold());
   return "";
 }
 
 }  // namespace
+
+Retention::Hold restored_hold() {
+  return {.name = "restored", .from = Position{0}};
+}
 
 std::string apply(const RetentionRequest& request, Retention& retention) {
   if (request.purpose == Purpose::kCarryOut) return "";

@@ -6,6 +6,10 @@
 
 namespace holdfast::real {
 
+// `holdfast restore` adds this hold, so that an age limit does not empty an old backup at once.  It
+// ends when a limit is set.
+Retention::Hold restored_hold();
+
 // Changes `retention` as `request` asks.  Returns why it does not; empty: it has.
 std::string apply(const RetentionRequest& request, Retention& retention);
 

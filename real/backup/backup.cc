@@ -1,9 +1,11 @@
 #include "real/backup/backup.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "protocol/node.h"
+#include "protocol/service/wanted_retention.h"
 
 #include "real/backup/backup.pb.h"
 #include "real/backup/record_file.h"
@@ -37,7 +39,31 @@ backup::Record record_of(const BackupHead& head) {
   written.set_begin(head.begin.value);
   written.set_end(head.end.value);
   written.set_taken(head.taken);
+  if (!head.retention) return record;
+  backup::Retention& retention = *written.mutable_retention();
+  retention.set_age_ms(head.retention->age_ms);
+  retention.set_bytes(head.retention->bytes);
+  for (const Retention::Hold& hold : head.retention->holds) {
+    backup::Retention::Hold& added = *retention.add_hold();
+    added.set_name(hold.name);
+    added.set_from(hold.from.value);
+  }
   return record;
+}
+
+// By the rules of `holdfast retention`; the error says which one is broken.
+BackupResult<Retention> retention_of(const backup::Retention& stored) {
+  using Purpose = RetentionRequest::Purpose;
+  Retention retention;
+  std::string wrong = apply(
+      {.purpose = Purpose::kSet, .age_ms = stored.age_ms(), .bytes = stored.bytes()}, retention);
+  for (const backup::Retention::Hold& hold : stored.hold()) {
+    if (!wrong.empty()) break;
+    const Position from{std::min(hold.from(), Position::max().value)};
+    wrong = apply({.purpose = Purpose::kHold, .hold = {hold.name(), from}}, retention);
+  }
+  if (!wrong.empty()) return tl::unexpected(wrong);
+  return retention;
 }
 
 }  // namespace
@@ -106,6 +132,10 @@ BackupResult<void> BackupReader::take_head() {
            .begin = Position{head.begin()},
            .end = Position{head.end()},
            .taken = head.taken()};
+  if (!head.has_retention()) return {};
+  auto retention = retention_of(head.retention());
+  if (!retention) return in_->damaged("the header has an invalid retention: " + retention.error());
+  head_.retention = std::move(*retention);
   return {};
 }
 
@@ -151,7 +181,35 @@ BackupResult<BackupSurvey> survey_backup(
   }
 }
 
+Retention restored_retention(const BackupHead& head) {
+  Retention retention = head.retention.value_or(Retention());
+  // The new cluster gives the positions after the end to other entries.
+  for (Retention::Hold& hold : retention.holds)
+    hold.from = std::min(hold.from, head.end.next());
+  const Retention::Hold guard = restored_hold();
+  if (retention.age_ms == 0 || std::ranges::count(retention.holds, guard) != 0) return retention;
+  const RetentionRequest request{.purpose = RetentionRequest::Purpose::kHold, .hold = guard};
+  const bool is_taken =
+      std::ranges::count(retention.holds, guard.name, &Retention::Hold::name) != 0;
+  if (is_taken || !apply(request, retention).empty()) retention.age_ms = 0;
+  return retention;
+}
+
 namespace {
+
+// What makes the directory a member's.  Limits and holds need a list of members.  It has no
+// addresses, so that all members make the same one whatever their files say.  Its version is that
+// of a log whose upgrade was finished and whose retention was set once.
+WriteBatch first_metadata(const BackupHead& head, const Config& config) {
+  WriteBatch batch = initial_batch(config.node, head.begin);
+  MemberList list = Members(config.node.membership).describe();
+  list.retention = restored_retention(head);
+  if (list.retention == Retention()) return batch;
+  list.version = 2;
+  list.retention_changes = 1;
+  batch.metadata->list = MemberListPtr(std::move(list));
+  return batch;
+}
 
 tl::unexpected<StoreError> failed(StoreError::Kind kind, std::string text) {
   return tl::unexpected(StoreError{kind, std::move(text)});
@@ -221,7 +279,7 @@ StoreResult<void> fill_store(BackupReader& reader,
   while (true) {
     const auto entry = reader.next();
     if (!entry) return failed(StoreError::Kind::kCorrupt, entry.error());
-    if (!*entry) return restorer.finish(head.end, initial_batch(config.node, head.begin));
+    if (!*entry) return restorer.finish(head.end, first_metadata(head, config));
     if (auto added = restorer.add(**entry); !added) return added;
     if (at) at(head, (*entry)->position);
   }

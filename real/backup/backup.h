@@ -26,6 +26,8 @@ struct BackupHead {
   Position end;
   // Seconds since 1970.
   std::uint64_t taken = 0;
+  // The limits and holds of the log; none: the backup does not say.
+  std::optional<Retention> retention{};
 
   bool operator==(const BackupHead&) const = default;
 };
@@ -91,14 +93,19 @@ using BackupProgress = std::function<void(const BackupHead&, Position)>;
 struct BackupSurvey {
   BackupHead head;
   std::uint64_t entries = 0;
-  // The id of the cluster that the backup makes: of everything in it, so that members made from
-  // different ones are never of one cluster.
+  // The id of the cluster that the backup makes: of its entries and its range, so that members made
+  // from different ones are never of one cluster.
   std::uint64_t restored_cluster = 0;
 };
 
 // Reads all of it, once; `at` hears of each position on the way.  The error is BackupReader's.
 BackupResult<BackupSurvey> survey_backup(
     const std::string& file, const std::function<void(const BackupHead&, Position)>& at = nullptr);
+
+// The limits and holds that a cluster restored from this backup begins with: those of the backup,
+// and restored_hold() if there is an age limit.  Where that hold cannot be added, the age limit is
+// left out instead.
+Retention restored_retention(const BackupHead& head);
 
 // Whether `config` is for a member of the cluster that this backup makes.  kForeign: config.cluster
 // is not BackupSurvey::restored_cluster, and the text says which it is.  Reads all of it, and

@@ -35,8 +35,8 @@ class BackupTest : public ::testing::Test {
  protected:
   BackupTest() { file_ = root_ + "/backup"; }
 
-  void write(const std::vector<ReadEntry>& entries) {
-    const auto writer = BackupWriter::create(file_, kHead);
+  void write(const std::vector<ReadEntry>& entries, const BackupHead& head = kHead) {
+    const auto writer = BackupWriter::create(file_, head);
     HOLDFAST_CHECK(writer.has_value());
     for (const ReadEntry& one : entries)
       HOLDFAST_CHECK((*writer)->add(one).has_value());
@@ -154,6 +154,57 @@ TEST_F(BackupTest, MakesADirectoryOfANewCluster) {
     const bool is_entry = i == 1 || i == 2 || i == 5;
     EXPECT_EQ(action.value->type, is_entry ? ValueType::kAppend : ValueType::kNop) << i;
   }
+}
+
+BackupHead head_with(Retention retention) {
+  BackupHead head = kHead;
+  head.retention = std::move(retention);
+  return head;
+}
+
+TEST_F(BackupTest, LimitsAndHoldsReachTheNewClusterButNotItsId) {
+  write({entry(4, "four")});
+  const std::uint64_t without = survey_backup(file_)->restored_cluster;
+  fs::remove(file_);
+  const BackupHead head = head_with({.bytes = 1 << 20, .holds = {{"a", {4}}, {"b", {99}}}});
+  write({entry(4, "four")}, head);
+  EXPECT_EQ(survey_backup(file_)->head, head);
+  const Config made = config(without);
+  ASSERT_TRUE(restore(file_, made).has_value());
+
+  const auto directory = DataDirectory::take(made);
+  const auto opened = make_store(*directory, made)->open();
+  ASSERT_TRUE(opened.has_value()) << opened.error().text;
+  ASSERT_TRUE(opened->metadata.list);
+  EXPECT_EQ(opened->metadata.list->members.size(), 2u);
+  EXPECT_EQ(opened->metadata.list->retention,
+            (Retention{.bytes = 1 << 20, .holds = {{"a", {4}}, {"b", kHead.end.next()}}}));
+}
+
+TEST_F(BackupTest, WithoutLimitsAndHoldsTheDirectoryHasNoList) {
+  write({entry(4, "four")}, head_with({}));
+  const Config made = config(survey_backup(file_)->restored_cluster);
+  ASSERT_TRUE(restore(file_, made).has_value());
+  const auto directory = DataDirectory::take(made);
+  EXPECT_FALSE(make_store(*directory, made)->open().value().metadata.list);
+}
+
+TEST_F(BackupTest, AnInvalidRetentionIsDamage) {
+  write({}, head_with({.holds = {{"a b", {4}}}}));
+  EXPECT_THAT(read(), HasSubstr("invalid retention: the name of a hold"));
+}
+
+TEST(RestoredRetention, AnAgeLimitNeverEmptiesTheLogAtOnce) {
+  const Retention guarded{.age_ms = 1000, .holds = {{"restored", {0}}, {"z", {5}}}};
+  EXPECT_EQ(restored_retention(head_with({.age_ms = 1000, .holds = {{"z", {5}}}})), guarded);
+  EXPECT_EQ(restored_retention(head_with(guarded)), guarded);
+  // A reader has that name, or there is no room for one more hold.
+  EXPECT_EQ(restored_retention(head_with({.age_ms = 1000, .holds = {{"restored", {5}}}})),
+            (Retention{.holds = {{"restored", {5}}}}));
+  Retention full;
+  for (std::size_t i = 0; i < Retention::kHoldsMax; ++i)
+    full.holds.push_back({std::to_string(1000 + i), {5}});
+  EXPECT_EQ(restored_retention(head_with({.age_ms = 1000, .holds = full.holds})), full);
 }
 
 TEST_F(BackupTest, AnotherBackupIsAnotherCluster) {

@@ -1,6 +1,5 @@
 #include "real/backup/survivor_file.h"
 
-#include <fstream>
 #include <sstream>
 #include <utility>
 #include <variant>
@@ -8,16 +7,18 @@
 #include "protocol/membership.h"
 
 #include "real/backup/backup.pb.h"
+#include "real/wire/whole_file.h"
 
 namespace holdfast::real {
 namespace {
 
 constexpr std::string_view kMagic = "holdfast survivor 1\n";
+constexpr std::uint64_t kIdentityBytesMax = 64 << 10;
 
 }  // namespace
 
 std::vector<NodeId> founders_in(const std::string& identity_file, std::uint64_t digest) {
-  std::ifstream in(identity_file);
+  std::istringstream in(read_whole_file(identity_file, kIdentityBytesMax).value_or(""));
   std::string line;
   while (std::getline(in, line) && !line.starts_with("members ")) {
   }

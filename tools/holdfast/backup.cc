@@ -1,5 +1,6 @@
 #include "tools/holdfast/backup.h"
 
+#include <algorithm>
 #include <cinttypes>
 #include <cstdio>
 #include <ctime>
@@ -11,6 +12,10 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 #include <unistd.h>
+
+#include "protocol/link/terminal_text.h"
+#include "protocol/link/units.h"
+#include "protocol/service/wanted_retention.h"
 
 #include "real/backup/backup.h"
 #include "real/backup/import_mesos.h"
@@ -36,8 +41,9 @@ using real::ExitCode;
 using real::Failed;
 
 constexpr const char* kBackupFooter =
-    "The backup holds every entry that was acknowledged before the command started.  FILE\n"
-    "appears only when it is complete.  With --output -, trust the stream only after exit code 0.\n"
+    "The backup holds every entry that was acknowledged before the command started, and the\n"
+    "limits and holds of the log.  FILE appears only when it is complete.  With --output -, trust\n"
+    "the stream only after exit code 0.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, or the file cannot be written, 6\n"
     "refused, 7 no member answered in time.";
 
@@ -125,15 +131,30 @@ void report_backup(const real::BackupHead& head,
                                       {"begin", head.begin.value},
                                       {"end", head.end.value},
                                       {"entries", out.entries()}};
-    std::fprintf(to, "%s\n", said.dump().c_str());
-    return;
+    return print_backup_json(to, said, head.retention);
   }
-  std::fprintf(to,
-               "%" PRIu64 " entries of positions %" PRIu64 " to %" PRIu64 " in %s\n",
-               out.entries(),
-               head.begin.value,
-               head.end.value,
-               arguments.to_pipe() ? "the standard output" : arguments.output.c_str());
+  std::fprintf(
+      to,
+      "%" PRIu64 " entries of positions %" PRIu64 " to %" PRIu64 " in %s; retention: %s\n",
+      out.entries(),
+      head.begin.value,
+      head.end.value,
+      arguments.to_pipe() ? "the standard output" : real::terminal_text(arguments.output).c_str(),
+      stored_retention_text(head.retention).c_str());
+}
+
+// None: the coordinator did not tell, which was said.  A backup without them is better than none.
+std::optional<Retention> ask_retention(Client& client, NodeId member, const Call& call) {
+  // Until the upgrade is finished a log has none, and its coordinator may not know the question.
+  const auto list = client.members(member, call.patience);
+  if (list ? list->version == 0 : list.error().kind == ErrorKind::kRefused) return Retention();
+  const auto report = client.retention({}, call.patience);
+  if (report) return report->retention;
+  std::fprintf(stderr,
+               "holdfast: warning: the limits and holds of the log cannot be read, so this backup "
+               "lacks them: %s; repeat it when `holdfast retention show` works\n",
+               report.error().text.c_str());
+  return std::nullopt;
 }
 
 Copied back_up_once(Client& client, const Call& call, const BackupArguments& arguments) {
@@ -141,6 +162,8 @@ Copied back_up_once(Client& client, const Call& call, const BackupArguments& arg
   if (!member) return complain(member.error());
   const real::Address at =
       client.options().members[real::place_of(client.options(), *member)].address;
+  // Before the end is fixed, so that no reader has gone beyond what the backup holds.
+  const std::optional<Retention> retention = ask_retention(client, *member, call);
   const auto upto = catch_up_visibly(client, at, call.patience);
   if (!upto) return complain(upto.error());
   const auto status = client.status(*member, call.patience);
@@ -153,7 +176,8 @@ Copied back_up_once(Client& client, const Call& call, const BackupArguments& arg
                               .cluster_name = call.config.cluster_name,
                               .begin = status->begin,
                               .end = **upto,
-                              .taken = static_cast<std::uint64_t>(std::time(nullptr))};
+                              .taken = static_cast<std::uint64_t>(std::time(nullptr)),
+                              .retention = retention};
   const auto out = arguments.to_pipe() ? BackupWriter::create(stdout, head)
                                        : BackupWriter::create(arguments.output, head);
   if (!out) return complain_of_file(out.error());
@@ -202,22 +226,43 @@ int check_backup(const CheckArguments& arguments) {
                                       {"entries", survey->entries},
                                       {"taken", taken},
                                       {"restored_cluster", survey->restored_cluster}};
-    std::puts(said.dump().c_str());
+    print_backup_json(stdout, said, head.retention);
     return 0;
   }
   std::puts(fmt::format("{}: intact, {} entries of positions {} to {} of cluster {} (id {}, log "
-                        "{}), taken {}; a cluster restored from it has the id {}",
+                        "{}), taken {}; retention: {}; a cluster restored from it has the id {}",
                         arguments.file,
                         survey->entries,
                         head.begin.value,
                         head.end.value,
-                        head.cluster_name,
+                        real::terminal_text(head.cluster_name),
                         head.cluster,
                         head.log,
                         taken,
+                        stored_retention_text(head.retention),
                         survey->restored_cluster)
                 .c_str());
   return 0;
+}
+
+void report_retention(const real::BackupHead& head) {
+  if (!head.retention) {
+    std::puts(
+        "retention: the backup does not say, so the log keeps every entry; if the old log had "
+        "holds, run `holdfast retention hold` for each before `holdfast retention set`");
+    return;
+  }
+  const Retention kept = real::restored_retention(head);
+  std::printf("retention: %s\n", stored_retention_text(kept).c_str());
+  if (kept.age_ms != head.retention->age_ms) {
+    std::puts(
+        "the age limit is left out, because it might empty the log at once; run `holdfast "
+        "retention set` when the readers have caught up");
+  } else if (std::ranges::count(kept.holds, real::restored_hold()) != 0) {
+    std::puts(
+        "the hold restored keeps every entry, because the age limit might empty the log at "
+        "once; run `holdfast retention release restored` when the readers have caught up");
+  }
 }
 
 int restore(const RestoreArguments& arguments) {
@@ -239,8 +284,9 @@ int restore(const RestoreArguments& arguments) {
               config->cluster_name.c_str(),
               head.begin.value,
               head.end.value,
-              head.cluster_name.c_str(),
+              real::terminal_text(head.cluster_name).c_str(),
               config->self->data_directory.c_str());
+  report_retention(head);
   return 0;
 }
 
@@ -267,6 +313,36 @@ void add_never_started(CLI::App& command, RestoreArguments& arguments) {
 }
 
 }  // namespace
+
+std::string stored_retention_text(const std::optional<Retention>& retention) {
+  if (!retention) return "not in the backup";
+  if (*retention == Retention()) return "no limits, no holds";
+  const auto age = Duration::milliseconds(static_cast<std::int64_t>(retention->age_ms));
+  std::string text = retention->age_ms == 0 ? "no age limit" : "age " + real::write_duration(age);
+  text +=
+      retention->bytes == 0 ? ", no size limit" : ", size " + real::write_size(retention->bytes);
+  for (const Retention::Hold& hold : retention->holds)
+    text += fmt::format(", hold {} from {}", hold.name, hold.from.value);
+  return text;
+}
+
+// With the names of `holdfast retention show --json`.
+void print_backup_json(std::FILE* to,
+                       nlohmann::ordered_json summary,
+                       const std::optional<Retention>& retention) {
+  using Json = nlohmann::ordered_json;
+  Json& kept = summary["retention"];
+  if (retention) {
+    const auto limit = [](std::uint64_t value) { return value == 0 ? Json() : Json(value); };
+    kept = {{"age_ms", limit(retention->age_ms)},
+            {"size_bytes", limit(retention->bytes)},
+            {"holds", Json::array()}};
+    for (const Retention::Hold& hold : retention->holds)
+      kept["holds"].push_back({{"name", hold.name}, {"from", hold.from.value}});
+  }
+  // The name of a file may be any bytes.
+  std::fprintf(to, "%s\n", summary.dump(-1, ' ', false, Json::error_handler_t::replace).c_str());
+}
 
 void add_backup_commands(CLI::App& app, const std::function<void(int)>& done) {
   const auto backup = std::make_shared<BackupArguments>();

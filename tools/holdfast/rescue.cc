@@ -23,6 +23,7 @@
 #include "storage/survivor.h"
 
 #include "tools/common/progress_line.h"
+#include "tools/holdfast/backup.h"
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/directory.h"
 
@@ -147,7 +148,10 @@ std::string why_uncertain(Certainty why, bool is_complete) {
   return is_complete ? "empty: nothing was acknowledged" : "nothing is left";
 }
 
-void report(const Rescue& rescue, const BackupWriter& out, const MergeArguments& arguments) {
+void report(const Rescue& rescue,
+            const Retention& retention,
+            const BackupWriter& out,
+            const MergeArguments& arguments) {
   const RescueReport& said = rescue.report();
   const bool is_complete = said.may_miss.empty();
   if (arguments.json) {
@@ -165,14 +169,14 @@ void report(const Rescue& rescue, const BackupWriter& out, const MergeArguments&
     }
     json["may_miss"] = !is_complete;
     if (!is_complete) json["why"] = said.may_miss;
-    std::puts(json.dump().c_str());
-    return;
+    return print_backup_json(stdout, std::move(json), retention);
   }
-  std::string text = fmt::format("{} entries of positions {} to {} in {}\n",
+  std::string text = fmt::format("{} entries of positions {} to {} in {}; retention: {}\n",
                                  out.entries(),
                                  rescue.begin().value,
                                  rescue.end()->value,
-                                 arguments.output);
+                                 arguments.output,
+                                 stored_retention_text(retention));
   text += said.certain_upto
               ? fmt::format("certain: everything up to position {}\n", said.certain_upto->value)
               : "certain: nothing\n";
@@ -240,11 +244,12 @@ int merge(const MergeArguments& arguments) {
                               .cluster_name = "rescued",
                               .begin = rescue.begin(),
                               .end = *rescue.end(),
-                              .taken = taken};
+                              .taken = taken,
+                              .retention = retention_among(survivors)};
   const auto out = BackupWriter::create(arguments.output, head);
   if (!out) return complain_of_output(out.error());
   const int code = copy(rescue, **out);
-  if (code == 0) report(rescue, **out, arguments);
+  if (code == 0) report(rescue, *head.retention, **out, arguments);
   return code;
 }
 
