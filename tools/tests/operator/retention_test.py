@@ -124,7 +124,7 @@ def times(folder):
         for since, wanted in (("1d", 4), ("2020-02-29", 4), ("0s", 0), ("9999-01-01", 0)):
             check(len(texts(cluster, "--since", since)) == wanted, f"since {since}")
         check(texts(cluster, "--since", "0s", "--to", 1) == [], "a range that ends before the time")
-        for since in ("", "yesterday", "2026-02-30", "25:00", "02:10+5", "7", "2026-03-01T"):
+        for since in ("", "someday", "2026-02-30", "25:00", "02:10+5", "7", "2026-03-01T"):
             run(cluster, "read", f"--since={since}", "--local", code=USAGE, says="--since")
 
         grpc_test.generate(folder)
@@ -226,7 +226,7 @@ def size_and_holds(folder):
         for flags, code in (
             (["--age", "0s"], USAGE),
             (["--age", "7"], USAGE),
-            (["--size", "1GB"], USAGE),
+            (["--size", "1G"], USAGE),
             ([], USAGE),
             (["--size", "1KiB"], REFUSED),
         ):
