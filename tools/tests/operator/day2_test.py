@@ -222,6 +222,14 @@ def renew_certificate(site):
     site.wait(lambda: shown() == new, "db4 presents it")
     site.is_well()
 
+    site.type("openssl x509")
+    renewed = site.hosts["admin"].path("/srv/orders/authorities/members.pem").read_text()
+    site.hosts["db4"].path("/etc/holdfast/orders-members.pem").write_text(renewed)
+    site.type("systemctl reload")
+    reloads = "event=certificates_read"
+    site.wait(lambda: site.hosts["db4"].log().count(reloads) == 2, "db4 takes the new authority")
+    site.is_well()
+
 
 def members_change(site):
     founders = [f"{name}:7001" for name in FOUNDERS]
