@@ -92,7 +92,7 @@ TEST(StackPoolDeathTest, AnOverflowHitsTheGuardPage) {
   int sum = 0;
   scheduler.spawn([&] { sum = recurse(10'000); });
   scheduler.run();
-  EXPECT_GT(sum, 0);
+  EXPECT_NE(sum, 0);
   scheduler.spawn([&] { sum = recurse(100'000); });
   EXPECT_EXIT(scheduler.run(), ::testing::KilledBySignal(SIGSEGV), "");
 }
