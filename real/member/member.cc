@@ -49,6 +49,8 @@ void say_warnings(const Config& config, Journal& journal) {
 }
 
 void say_warnings(const Certificates& certificates, Journal& journal) {
+  if (std::string why = certificates.overlap(); !why.empty())
+    journal.say(Level::kWarning, "configuration_warning", {{"why", std::move(why)}});
   const std::int64_t now = ::time(nullptr);
   for (std::string& warning : certificates.warnings(now)) {
     journal.say(certificates.end().at < now ? Level::kError : Level::kWarning,

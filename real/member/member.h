@@ -39,7 +39,7 @@ Certificates::Source certificate_source(const Config& config);
 // Reads the files of the [tls] section; the error names the file that failed.
 tl::expected<Security, std::string> load_security(const Config& config);
 
-// Log Config::warnings, and Certificates::warnings().
+// Log Config::warnings, and Certificates::overlap() and warnings().
 void say_warnings(const Config& config, Journal& journal);
 void say_warnings(const Certificates& certificates, Journal& journal);
 

@@ -177,6 +177,7 @@ tl::expected<void, std::string> Certificates::read_files() {
   clients_ = std::move(*clients);
   own_ = std::move(**own);
   key_ = std::move(*key);
+  client_signers_ = find_client_signers();
   end_ = find_end();
   return {};
 }
@@ -199,6 +200,14 @@ tl::expected<CertificatesPtr, std::string> Certificates::read_again(WithRoles ro
                           " did not sign this certificate for a member (" + why +
                           "), so others would refuse this member");
   }
+  // It would turn an authority that is in both files from the clients' into the members'.
+  const std::vector<X509*> own = pointers_to((*made)->own_);
+  if (!(*made)->overlap().empty() && !members_vouch_for_clients() &&
+      bearer_of(own, own) == Bearer::kClient) {
+    return tl::unexpected(
+        source_.files.certificate + ": an authority of clients in " + source_.client_authority +
+        " signed it, so those clients would pass all roles; have the members' authority sign it");
+  }
   const std::int64_t now = std::time(nullptr);
   if (auto why = (*made)->untimely(now); !why.empty() && untimely(now).empty())
     return tl::unexpected(std::move(why));
@@ -213,8 +222,8 @@ std::string Certificates::why_unfit_for_roles() const {
   }
   if (bearer_of(pointers_to(own_), pointers_to(own_)) != Bearer::kClient) return "";
   return source_.client_authority + ": has the authority that signed " + source_.files.certificate +
-         ", so this member would count as a client; [roles] needs an authority of the clients' "
-         "own in tls.client_authority: remove the members' authority from that file";
+         ", so this member would count as a client; have the members' authority sign it, and keep "
+         "tls.client_authority for clients alone";
 }
 
 Certificates::Bearer Certificates::bearer_of(Chain chain, Chain extra) const {
@@ -222,10 +231,10 @@ Certificates::Bearer Certificates::bearer_of(Chain chain, Chain extra) const {
   std::vector<X509*> all(chain.begin(), chain.end());
   all.insert(all.end(), extra.begin(), extra.end());
   const List to_members = chain_to(members_.store.get(), chain.front(), chain).value_or(List());
-  std::size_t client = distance_to(clients_.all, to_members);
+  std::size_t client = distance_to(client_signers_, to_members);
   const auto follow = [&](X509* link, std::size_t height) {
     const List rest = chain_to(clients_.store.get(), link, all).value_or(List());
-    if (const std::size_t more = distance_to(clients_.all, rest); more != SIZE_MAX)
+    if (const std::size_t more = distance_to(client_signers_, rest); more != SIZE_MAX)
       client = std::min(client, height + more);
   };
   follow(chain.front(), 0);
@@ -236,6 +245,24 @@ Certificates::Bearer Certificates::bearer_of(Chain chain, Chain extra) const {
   }
   if (distance_to(members_.all, to_members) < client) return Bearer::kMember;
   return client == SIZE_MAX ? Bearer::kUnknown : Bearer::kClient;
+}
+
+// The file of the clients' authority may have the members' as well, to let members use gRPC.
+List Certificates::find_client_signers() const {
+  List signers = clients_.all;
+  const auto chain = chain_to(members_.store.get(), own_.front().get(), pointers_to(own_));
+  if (!chain || members_vouch_for_clients()) return signers;
+  std::erase_if(signers,
+                [&](const auto& each) { return have_same_key(each.get(), chain->back().get()); });
+  return signers;
+}
+
+std::string Certificates::overlap() const {
+  if (source_.roles == WithRoles::kNo || client_signers_.size() == clients_.all.size()) return "";
+  return source_.client_authority + ": also has the members' authority of " +
+         source_.files.authority +
+         ", whose certificates pass all roles, except at the gRPC port; let it sign no client, or "
+         "remove it from this file";
 }
 
 bool Certificates::members_vouch_for_clients() const {

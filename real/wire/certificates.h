@@ -62,10 +62,14 @@ class Certificates {
   // for a reason that the old ones do not have.
   tl::expected<CertificatesPtr, std::string> read_again(WithRoles roles) const;
 
-  // By the nearest configured authority above the first certificate of `chain`; a tie is a client.
-  // Authorities are compared by key, so a second certificate for the clients' authority changes
-  // nothing.  Only `chain` can make a member; `extra` can make a client.  Dates are not looked at.
+  // By the nearest configured authority above the first certificate of `chain`; a tie is a client,
+  // except at the authority of the own certificate.  Authorities are compared by key, so a second
+  // certificate for the clients' authority changes nothing.  Only `chain` can make a member;
+  // `extra` can make a client.  Dates are not looked at.
   Bearer bearer_of(Chain chain, Chain extra) const;
+
+  // With roles: a warning that the own authority is in both files.  Empty: it is not.
+  std::string overlap() const;
 
   // The members' authority is, or vouches for, every authority of clients.
   bool members_vouch_for_clients() const;
@@ -113,12 +117,15 @@ class Certificates {
   tl::expected<void, std::string> read_files();
   std::string why_unfit_for_roles() const;
   Expiry find_end() const;
+  List find_client_signers() const;
 
   Source source_;
   List own_;
   std::shared_ptr<evp_pkey_st> key_;
   Authorities members_;
   Authorities clients_;
+  // Those of `clients_` that make a certificate a client's.
+  List client_signers_;
   Expiry end_;
 };
 

@@ -109,9 +109,32 @@ def chains(cluster):
         check(codes == [StatusCode.OK, StatusCode.PERMISSION_DENIED], f"{name}: {codes}", cluster)
     code = cluster.by_grpc(follower[GRPC_PORT], "member1", "Status")
     check(code == StatusCode.UNAVAILABLE, f"gRPC is for clients only: {code}", cluster)
-    cluster.trust(1, [root], [root, signer.authority("other")])
+    cluster.give(1, signer.leaf("member1", clients), clients, policy)
     done = cluster.check(1)
-    check(done.returncode == USAGE and "count as a client" in done.stderr, "a tie", result=done)
+    check(done.returncode == USAGE and "count as a client" in done.stderr, "a client", result=done)
+
+
+def in_both_files(cluster):
+    """The members' own authority stays theirs, with a warning.  Any other is the clients'."""
+    members, clients = two_authorities(cluster, ROLES)
+    other = cluster.signer.authority("other")
+    for member in ALL:
+        cluster.trust(member, [members, clients], [clients, members, other])
+    shop = cluster.client("shop", cluster.signer.leaf("shop", clients))
+    done, says = cluster.check(1), "clients.pem: also has the members' authority"
+    check(done.returncode == DONE and says in done.stderr, "--check warns", result=done)
+    follower = cluster.run() % 3 + 1
+    ports = cluster.ports_of(follower)
+    cluster.logged(follower, f"configuration_warning.*{says}")
+    done = cluster.ask(shop, "append", "--at", f"127.0.0.1:{ports[CLIENTS_PORT]}", "x")
+    check(done.returncode == DONE, "members pass writes on", cluster, done)
+    done = cluster.ask(cluster.config(1), "truncate", "--to", 1)
+    check(done.returncode == DONE, "a member may do everything", cluster, done)
+    check(cluster.by_grpc(ports[GRPC_PORT], "member1", "Status") == StatusCode.OK, "and use gRPC")
+    cluster.give(follower, cluster.signer.leaf("member", clients))
+    cluster.reload(follower, "certificates_refused.*would pass all roles")
+    check_lacks_role(cluster, shop, "truncate", "--to", 1)
+    check(not cluster.admits(ports[MEMBERS_PORT], "shop"), "a client is no member", cluster)
 
 
 def hosted(cluster):
@@ -357,8 +380,9 @@ def process_one(cluster):
 
 def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("FAILED: told to stop"))
-    cases = (chains, hosted, reload, standing, grpc_files, dates, hand_over, all_expire, files)
-    case = {case.__name__: case for case in (*cases, process_one)}[sys.argv[2]]
+    of_roles = (chains, in_both_files, hosted, reload, standing, grpc_files)
+    others = (dates, hand_over, all_expire, files, process_one)
+    case = {case.__name__: case for case in (*of_roles, *others)}[sys.argv[2]]
     with tempfile.TemporaryDirectory() as scratch:
         cluster = Secured(pathlib.Path(sys.argv[1]).resolve(), pathlib.Path(scratch))
         try:
