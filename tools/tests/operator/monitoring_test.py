@@ -109,7 +109,8 @@ class Alerts:
             alert, labels = f"Holdfast{alert}", {"cluster": "orders", **labels}
             named = re.findall(r"\$labels\.(\w+)", self.rules[alert]["annotations"]["summary"])
             check(set(named) <= set(labels), f"{alert} has the labels of its summary: {named}")
-            samples.append(({"alertname": alert, **labels}, 1))
+            present = {name: value for name, value in labels.items() if value}
+            samples.append(({"alertname": alert, **present}, 1))
             self.fired.add(alert)
         story.expect(firing, begin + after, samples)
         self.stories[name] = story
