@@ -134,7 +134,9 @@ UNFIT = {
     **dict.fromkeys(("late_notice_replaces_tombstone", "witness_counted_twice", "witness_of_the_boot_before"),
                     "wants more kinds of faults and operations in one run than any of the explorations has"),
     **dict.fromkeys(("keys_by_each_file", "log_line_waits", "low_coordinator_stays", "readers_take_every_place",
-                     "retention_ignores_holds", "roles_behind_forwarding", "status_hides_refusal"),
+                     "retention_ignores_holds", "roles_behind_forwarding", "status_hides_refusal",
+                     "entries_by_own_clock", "entries_do_not_wait_for_clocks", "age_by_own_clock",
+                     "election_forgets_the_time"),
                     "is in what a member does for clients, which the checker leaves out"),
     **dict.fromkeys(("truncation_frees_nothing", "written_behind_a_hole"), "needs a disk that is full"),
 }
