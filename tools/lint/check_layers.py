@@ -40,7 +40,7 @@ ALLOWED = {
                      SERVICE, "real/record"],
     "real/service/grpc": ["protocol/env", "real/wire", "real/ports", "real/client", "real/config", "real/service"],
     "real/backup": [*_PROTOCOL, "storage", "real/wire", "real/ports", "real/client", "real/config",
-                    "real/disk", "real/member"],
+                    "real/disk", "real/member", SERVICE],
     "real/server": ["protocol/env", MODEL, "real/wire", "real/trace", "real/ports", "real/client", "real/config", "real/disk",
                     "real/record", "real/member", "real/service", SERVICE],
     # What programs of others include.

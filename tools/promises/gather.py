@@ -42,7 +42,7 @@ def main() -> None:
     parser.add_argument("--sources", type=pathlib.Path, default=ROOT, metavar="DIR",
                         help="what BIN was built from (default: the sources around this file)")
     parser.add_argument("--installed", type=pathlib.Path, metavar="DIR",
-                        help="where its libraries are installed (default: install them anew)")
+                        help="where its libraries are installed (default: install them again)")
     arguments = parser.parse_args()
     if unknown := [topic for topic in arguments.topics if topic not in ALL]:
         parser.error(f"there is no topic {unknown[0]}; there are {', '.join(ALL)}")
