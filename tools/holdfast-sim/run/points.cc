@@ -64,6 +64,7 @@ constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
     {"available", "elector coordinator"},
     {"truthful", "elector"},
     {"conflict", "learner"},
+    {"times", "coordinator elect"},
 };
 
 // Lower is closer; none: it has nothing to do with any failure.
