@@ -167,7 +167,7 @@ class Change {
       }
       const real::Failed& failed = answer.error();
       may_have_begun_ |= failed.kind == ErrorKind::kUnknown;
-      look(failed.members);
+      ask_again(failed.members);
       const bool has_changed = list_.version != request_.version;
       // By an earlier attempt, or by another operator.  To ask again could undo a cancellation.
       const bool decides = request_.purpose == ChangeMembersRequest::Purpose::kChange;
@@ -192,7 +192,7 @@ class Change {
   }
 
   // `named`: the members as a refusal has them.  The first that answers may be cut off, and lag.
-  void look(const std::vector<ListedClient>& named = {}) {
+  void ask_again(const std::vector<ListedClient>& named = {}) {
     const auto take = [this](real::ClientResult<ListOfMembers> list) {
       if (list && list->version >= list_.version) list_ = std::move(*list);
     };
@@ -217,7 +217,7 @@ class Change {
                             "it with `holdfast member cancel`",
                         ExitCode::kUnknown);
       }
-      look();
+      ask_again();
     }
     progress_.end();
     if (progress() == ChangeProgress::kAbsent) {
