@@ -32,6 +32,8 @@ NodeOptions options_of(const plug::Settings& settings) {
 
 // A store with its files, which the jobs of a disk may use after the member's end.
 struct OwningStore {
+  explicit OwningStore(std::shared_ptr<plug::Files> its) : files(std::move(its)) {}
+
   WorldFiles files;
   std::shared_ptr<ReplicaStore> store;
 };
@@ -44,7 +46,7 @@ std::shared_ptr<ReplicaStore> make_store(const plug::Settings& settings,
   take(settings, "compact_after_bytes", options.compact_after_bytes);
   storage::DurableOptions durable;
   take(settings, "log_zeros", durable.log_zeros);
-  const auto owner = std::make_shared<OwningStore>(WorldFiles(std::move(files)), nullptr);
+  const auto owner = std::make_shared<OwningStore>(std::move(files));
   owner->store = storage::make_durable_store(owner->files, settings.directory, options, durable);
   return {owner, owner->store.get()};
 }
