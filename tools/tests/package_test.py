@@ -61,7 +61,8 @@ def check_manual(root, program, section):
         check(complete(file, program, "fli") == ["flight"], "a command is completed")
     else:
         check(complete(file, program, "--conf") == ["--config"], "an option is completed")
-    check(complete(file, program, "--config", "/etc/host.con") == ["/etc/host.conf"], "a file is completed")
+    before = {"holdfast": ("backup", "--config"), "holdfast-sim": ("replay",)}.get(program, ("--config",))
+    check(complete(file, program, *before, "/etc/host.con") == ["/etc/host.conf"], "a file is completed")
 
 
 def without_comments(path):
