@@ -41,7 +41,7 @@ class Route {
 
   const ClientOptions& options() const { return options_; }
 
-  // With its configured address, if it was last called in vain at the listed one.
+  // With its configured address, if it was last called at the listed one and failed.
   const ClientOptions::Member& target() const;
 
   // As follow_list(); the target stays, unless it has left.  Not with ClientOptions::forward.

@@ -49,7 +49,7 @@ class Tls {
  public:
   enum class Side : std::uint8_t { kCaller, kCalled };
 
-  // Who may be at the other end.  With roles, kMembers refuses whoever counts as a client.
+  // Who may be at the other end.  With roles, kMembers refuses a peer that is a client.
   enum class Others : std::uint8_t { kMembers, kMembersAndClients };
 
   // The error names a file that OpenSSL does not take.

@@ -1,7 +1,7 @@
 #pragma once
 
 // Standard output of `holdfast`, of which nothing is lost unnoticed: the disk that it goes to may
-// be full, and whoever reads it may have gone.  On a terminal, control characters other than
+// be full, and its reader may have gone.  On a terminal, control characters other than
 // newlines and tabs are escaped, whichever command prints them.
 
 #include <cstdio>

@@ -67,7 +67,7 @@ def releases() -> list[pathlib.Path]:
 
 
 def require_kept(now: dict[str, Offer], folders: list[pathlib.Path]) -> None:
-    """Compares lists that were made anew with those of the releases; exits if one is broken."""
+    """Compares newly gathered lists with those of the releases; exits if one is broken."""
     found, counts = [], {}
     for release in folders:
         then = {name: read(file) for name in now if (file := release / f"{name}.txt").exists()}
