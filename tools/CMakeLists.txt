@@ -1,3 +1,4 @@
+add_subdirectory(source_hash)
 add_subdirectory(common)
 add_subdirectory(holdfast)
 add_subdirectory(holdfastd)

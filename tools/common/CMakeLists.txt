@@ -1,17 +1,15 @@
 # Linked into whatever links LevelDB (tools/cmake/LevelDb.cmake).
 add_library(holdfast_leveldb_checksum OBJECT leveldb_checksum.cc)
 
-# Programs know the core they run by a hash of the core's sources.
-add_executable(core_hash core_hash.cc)
-target_link_libraries(core_hash PRIVATE holdfast::env holdfast_warnings)
+# Programs print the source hash that they were built with.
 set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
 file(MAKE_DIRECTORY ${generated})
 add_custom_command(
-  OUTPUT ${generated}/core_hash_value.h
-  COMMAND core_hash ${PROJECT_SOURCE_DIR} ${generated}/core_hash_value.h ${generated}/core_hash_value.d
-  DEPENDS core_hash
-  DEPFILE ${generated}/core_hash_value.d
-  COMMENT "Naming the core")
+  OUTPUT ${generated}/source_hash_value.h
+  COMMAND source_hash ${PROJECT_SOURCE_DIR} ${generated}/source_hash_value.h ${generated}/source_hash_value.d
+  DEPENDS source_hash
+  DEPFILE ${generated}/source_hash_value.d
+  COMMENT "Computing the source hash")
 # And the commit they are of.
 set(name_commit ${PROJECT_SOURCE_DIR}/tools/cmake/CommitName.cmake)
 add_custom_command(
@@ -26,7 +24,7 @@ add_custom_command(
 # What programs share.
 holdfast_layer(tool_common PARSED tool TOGETHER
   HEADERS build.h decimal.h files.h interrupt.h latency_histogram.h manual.h own_program.h progress_line.h
-  SOURCES build.cc decimal.cc files.cc interrupt.cc manual.cc ${generated}/commit_name.h ${generated}/core_hash_value.h
+  SOURCES build.cc decimal.cc files.cc interrupt.cc manual.cc ${generated}/commit_name.h ${generated}/source_hash_value.h
   DEPS env link
   LIBS fmt::fmt $<BUILD_INTERFACE:CLI11::CLI11> tl::expected)
 target_include_directories(holdfast_tool_common PRIVATE ${generated})

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "commit_name.h"
-#include "core_hash_value.h"
+#include "source_hash_value.h"
 #include "tools/common/own_program.h"
 
 namespace holdfast::tools {
@@ -39,8 +39,8 @@ const char* commit() {
   return HOLDFAST_COMMIT;
 }
 
-std::uint64_t core_hash() {
-  return HOLDFAST_CORE_HASH ^ identity().digest;
+std::uint64_t source_hash() {
+  return HOLDFAST_SOURCE_HASH ^ identity().digest;
 }
 
 std::string hex16(std::uint64_t value) {
@@ -50,12 +50,12 @@ std::string hex16(std::uint64_t value) {
 std::string program_line() {
   const std::string name =
       identity().digest == 0 ? simulator_name() : simulator_name() + " with holdfast";
-  return fmt::format("{} {}, core {}", name, version(), hex16(core_hash()));
+  return fmt::format("{} {}, core {}", name, version(), hex16(source_hash()));
 }
 
 std::string version_line(std::string_view program) {
   return fmt::format(
-      "{} {} (commit {}, core {})", program, version(), commit(), hex16(core_hash()));
+      "{} {} (commit {}, core {})", program, version(), commit(), hex16(source_hash()));
 }
 
 }  // namespace holdfast::tools

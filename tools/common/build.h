@@ -15,9 +15,9 @@ const char* version();
 // "unknown" if they were no checkout.
 const char* commit();
 
-// Names the build of the core by its sources (tools/common/core_hash.cc): two programs of one hash
+// Names the build of the core by its sources (tools/source_hash/main.cc): two programs of one hash
 // play the same runs.
-std::uint64_t core_hash();
+std::uint64_t source_hash();
 
 // 16 digits, as hashes and fingerprints are printed.
 std::string hex16(std::uint64_t value);

@@ -8,7 +8,7 @@
 namespace holdfast::tools {
 
 // From now on this is a user's program of that name.  `digest` names its code and becomes a part of
-// core_hash(), so that a changed state machine does not pass for the one that wrote a file.
+// source_hash(), so that a changed state machine does not pass for the one that wrote a file.
 void become_own_program(std::string name, std::uint64_t digest);
 
 // What messages call the simulator: "holdfast-sim", or that name.

@@ -68,7 +68,7 @@ Json settings_json() {
 std::string list_json() {
   const Json json = {{"schema", "holdfast-sim/list/1"},
                      {"version", version()},
-                     {"core", hex16(core_hash())},
+                     {"core", hex16(source_hash())},
                      {"scenarios", scenarios_json()},
                      {"properties", properties_json()},
                      {"faults", faults_json()},

@@ -84,7 +84,7 @@ int main(int argc, char** argv) {
   app.add_option("--config", file, "The member's configuration (docs/operations.md)")->required();
   holdfast::real::DaemonOptions options;
   options.extras.build = {.version = holdfast::tools::version(),
-                          .core = holdfast::tools::hex16(holdfast::tools::core_hash())};
+                          .core = holdfast::tools::hex16(holdfast::tools::source_hash())};
   bool only_check = false;
   app.add_flag("--check",
                only_check,

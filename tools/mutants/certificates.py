@@ -25,7 +25,7 @@ import sys
 import tempfile
 import time
 
-from mutant_bench import NOT_CHECKER, ROOT, Tree, core_digest
+from mutant_bench import ROOT, source_hash
 
 FOLDER = ROOT / "scenarios" / "explore" / "certificates"
 # What runs of this script note for the next ones; no part of the tree.
@@ -205,7 +205,7 @@ class Ledger:
 
     def __init__(self, program, file):
         self.path = NOTES / file
-        self.sources = core_digest(Tree(ROOT).files, NOT_CHECKER)[:16]
+        self.sources = source_hash(pathlib.Path(program).with_name("source_hash"), "--with-checker")
         libraries = subprocess.run(["ldd", program], capture_output=True, text=True, check=True).stdout
         self.kind = "sanitized" if "libasan" in libraries else "plain"
         self.commit = clean_commit()

@@ -1,7 +1,7 @@
 """Where mutants are planted: a copy of the sources that is built again for each of them."""
 
-import hashlib
 import pathlib
+import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -12,29 +12,19 @@ from source_copy import Failed, SourceCopy  # noqa: E402
 from tree import Tree  # noqa: E402
 
 WORK = ROOT / "build" / "mutants"
-CORE = ("protocol/", "storage/", "sim/", "scenarios/", "properties/")
-NOT_CORE = ("sim/explore/", "scenarios/calibration/", "scenarios/explore/")
-# Of the core and the checker.
-NOT_CHECKER = ("scenarios/calibration/",)
 
 
-def core_digest(files, left_out=NOT_CORE):
-    """Of the sources that decide how a run goes, as tools/common/core_hash.cc has it."""
-    total = hashlib.sha256()
-    for path in files:
-        stem, _, kind = path.rpartition(".")
-        if path.startswith(CORE) and not path.startswith(left_out) and kind in ("h", "cc", "proto") and not stem.endswith(
-                ("_test", "_bench", "_fuzz")):
-            total.update(path.encode() + b"\0" + (ROOT / path).read_bytes() + b"\0")
-    return total.hexdigest()
+def source_hash(program, *flags):
+    """Of the sources as they are now; `program` is a build of tools/source_hash."""
+    return subprocess.check_output([program, ROOT, *flags], text=True).strip()
 
 
 class Bench(SourceCopy):
     def __init__(self):
         super().__init__(ROOT, [path for path in Tree(ROOT).files if not path.startswith(patches.FOLDER)], WORK)
 
-    def digest(self, left_out=NOT_CORE):
-        return core_digest(self.files, left_out)
+    def digest(self, *flags):
+        return source_hash(self.build(None, "bin/source_hash"), *flags)
 
     def plant(self, mutant):
         """The program that is to find it."""

@@ -21,7 +21,7 @@ import re
 import subprocess
 import time
 
-from mutant_bench import NOT_CHECKER, WORK, Bench, choose, run
+from mutant_bench import WORK, Bench, choose, run
 from source_copy import Failed
 
 CONNECTIONS = ("--links", "connections")
@@ -329,7 +329,7 @@ def main():
     if strangers := UNFIT.keys() - known:
         raise Failed(f"UNFIT names {', '.join(sorted(strangers))}, which is no mutant")
     bench = Bench()
-    sources = bench.digest(NOT_CHECKER)
+    sources = bench.digest("--with-checker")
     # Kept over runs of this script: all of it takes hours, which may be of several days.
     path = WORK / "explored.json"
     rows = json.loads(path.read_text(encoding="utf-8")) if path.exists() else {}

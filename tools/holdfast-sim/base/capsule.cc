@@ -24,7 +24,7 @@ std::string write_capsule(const std::string& path,
                           const scenarios::RunPlan& plan,
                           const SeedRecord& record,
                           std::string_view about) {
-  scenarios::Recording recording{.core = core_hash(), .trail = record.trail};
+  scenarios::Recording recording{.core = source_hash(), .trail = record.trail};
   if (record.crash.empty()) recording.fingerprint = record.figures.fingerprint;
   std::string comment = fmt::format("{}: ", exit_name(record.exit_code()));
   if (!died_first(record) && !record.found.empty()) {

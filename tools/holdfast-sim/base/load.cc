@@ -34,7 +34,7 @@ tl::expected<scenarios::PlanFile, std::string> load_decision_file(const std::str
   if (!text) return Error(text.error());
   auto file = scenarios::parse_plan_file(*text);
   const auto core = scenarios::recorded_core(*text);
-  if (!file && core && *core != core_hash()) file = scenarios::parse_foreign_plan_file(*text);
+  if (!file && core && *core != source_hash()) file = scenarios::parse_foreign_plan_file(*text);
   if (!file) return Error(path + ": " + file.error());
   return file;
 }
@@ -59,7 +59,7 @@ tl::expected<std::vector<std::string>, std::string> list_files(const std::string
 
 bool binds(const scenarios::PlanFile& file) {
   return file.recording && file.recording->fingerprint && !file.edited &&
-         file.recording->core == core_hash();
+         file.recording->core == source_hash();
 }
 
 }  // namespace holdfast::tools

@@ -43,7 +43,7 @@ void print_report(const ReplayReport& report) {
              report.config_file,
              report.version,
              report.core,
-             report.core == hex16(core_hash()) ? "" : ", which is not this program's");
+             report.core == hex16(source_hash()) ? "" : ", which is not this program's");
   print_text(
       "{} steps in {} of the member's time: {} frames, {} alarms, {} ends of disk jobs, {} "
       "ends of connections, {} requests\n",

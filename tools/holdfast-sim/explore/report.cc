@@ -291,7 +291,7 @@ std::string schedule_of(const ExploreReport& report) {
       "disks {}\ndead-frames {}\nbudget {}\n\n# the script\n",
       explored.result.violation.text,
       version(),
-      hex16(core_hash()),
+      hex16(source_hash()),
       report.configuration.name,
       links_text(report.configuration.bounds.links),
       disks_text(report.options.terms.disks),
@@ -378,7 +378,7 @@ void put_walks(const ExploreReport& report, Json& json) {
 
 std::string subject_json(const scenarios::Configuration& configuration,
                          const scenarios::ExploreOptions& options) {
-  const Json json = {{"core", hex16(core_hash())},
+  const Json json = {{"core", hex16(source_hash())},
                      {"version", version()},
                      {"configuration", configuration.name},
                      {"script", configuration.script.size()},
@@ -395,7 +395,7 @@ std::string certificate_json(const ExploreReport& report) {
   const explore::Result& result = report.explored.result;
   Json json = {{"schema", "holdfast-sim/certificate/1"},
                {"version", version()},
-               {"core", hex16(core_hash())},
+               {"core", hex16(source_hash())},
                {"command", report.command},
                {"configuration", report.configuration.name},
                {"budget", budget_text(report.configuration.bounds)},

@@ -171,7 +171,7 @@ std::string certificate_json(const OwnReport& report) {
   };
   add("schema", json_of("holdfast-sim/own-certificate/1"));
   add("version", json_of(version()));
-  add("core", json_of(hex16(core_hash())));
+  add("core", json_of(hex16(source_hash())));
   add("simulation", json_of(setup.definition->name));
   add("arguments", json_list(arguments_of(setup)));
   add("ending", json_of(ending_of(report)));

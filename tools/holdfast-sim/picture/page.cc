@@ -215,7 +215,7 @@ Json run_json(const Picture& picture) {
           {"nodes", picture.nodes},
           {"quorum", picture.quorum},
           {"program", program_line()},
-          {"core", hex16(core_hash())},
+          {"core", hex16(source_hash())},
           {"fingerprint", hex16(result.figures.fingerprint)},
           {"replay", picture.replay},
           {"outcome", outcome_name(result)},

@@ -29,7 +29,7 @@ constexpr std::string_view kPreface =
     "\n"
     "Seeds that were run once and never again. `./dev soak` writes this file: a range of seeds is\n"
     "a row, and `./dev soak --resume` begins after the last one of its core. A core is a hash of\n"
-    "the sources that decide how a run goes (`tools/common/core_hash.cc`); only rows of one core\n"
+    "the sources that decide how a run goes (`tools/source_hash/main.cc`); only rows of one core\n"
     "add up.\n"
     "\n";
 

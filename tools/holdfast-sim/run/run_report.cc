@@ -105,7 +105,7 @@ Json json_of(const RunResult& result) {
   const Account& account = result.seeds.account;
   return {{"schema", "holdfast-sim/run/1"},
           {"version", version()},
-          {"core", hex16(core_hash())},
+          {"core", hex16(source_hash())},
           {"scenario", campaign.choice.scenario->name},
           {"planted", campaign.choice.scenario->planted},
           {"profile", name_of(campaign.choice.profile)},
