@@ -4,7 +4,7 @@
 #include <span>
 #include <vector>
 
-#include "properties/judge.h"
+#include "properties/facts/judge.h"
 
 namespace holdfast::properties {
 

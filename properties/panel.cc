@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "properties/no_abort.h"
+#include "properties/safety/no_abort.h"
 
 namespace holdfast::properties {
 

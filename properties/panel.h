@@ -7,19 +7,19 @@
 #include <string_view>
 #include <vector>
 
-#include "properties/available.h"
-#include "properties/bounded.h"
 #include "properties/catalog.h"
-#include "properties/conflict.h"
-#include "properties/event.h"
-#include "properties/facts.h"
-#include "properties/feeds.h"
-#include "properties/judge.h"
-#include "properties/progress.h"
-#include "properties/steady.h"
-#include "properties/times.h"
-#include "properties/truthful.h"
-#include "properties/verdict.h"
+#include "properties/clients/times.h"
+#include "properties/clients/truthful.h"
+#include "properties/facts/event.h"
+#include "properties/facts/facts.h"
+#include "properties/facts/judge.h"
+#include "properties/facts/verdict.h"
+#include "properties/liveness/available.h"
+#include "properties/liveness/bounded.h"
+#include "properties/liveness/progress.h"
+#include "properties/liveness/steady.h"
+#include "properties/safety/conflict.h"
+#include "properties/safety/feeds.h"
 
 namespace holdfast::properties {
 

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <utility>
 
-#include "protocol/events.h"
 #include "protocol/fiber/stack_note.h"
+#include "protocol/model/events.h"
 
 namespace holdfast {
 namespace {

@@ -12,9 +12,9 @@
 #include <variant>
 #include <vector>
 
-#include "protocol/coordinator.h"
-#include "protocol/member_barrier.h"
-#include "protocol/read_error.h"
+#include "protocol/members/member_barrier.h"
+#include "protocol/model/read_error.h"
+#include "protocol/paxos/coordinator.h"
 
 namespace holdfast {
 
@@ -215,7 +215,7 @@ class Log {
   }
 
   // For judges.  From now on, reads, barriers, catch-ups, appends and truncations are recorded with
-  // their results (protocol/events.h); `next_number` names each call.
+  // their results (protocol/model/events.h); `next_number` names each call.
   void record_calls(std::function<std::uint64_t()> next_number) {
     calls_.next_number = std::move(next_number);
   }

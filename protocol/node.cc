@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "protocol/events.h"
 #include "protocol/fiber/stack_note.h"
-#include "protocol/learner.h"
+#include "protocol/model/events.h"
+#include "protocol/replica/learner.h"
 
 namespace holdfast {
 namespace {

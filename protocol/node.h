@@ -11,18 +11,18 @@
 
 #include "protocol/env/process.h"
 
-#include "protocol/changer.h"
-#include "protocol/comparison.h"
-#include "protocol/elector.h"
-#include "protocol/feeds.h"
 #include "protocol/fiber/scheduler.h"
-#include "protocol/listener.h"
 #include "protocol/log.h"
-#include "protocol/members.h"
-#include "protocol/options.h"
-#include "protocol/recovery.h"
-#include "protocol/replica_store.h"
-#include "protocol/witness.h"
+#include "protocol/members/changer.h"
+#include "protocol/members/feeds.h"
+#include "protocol/members/listener.h"
+#include "protocol/model/replica_store.h"
+#include "protocol/paxos/elector.h"
+#include "protocol/recovery/comparison.h"
+#include "protocol/recovery/recovery.h"
+#include "protocol/recovery/witness.h"
+#include "protocol/replica/members.h"
+#include "protocol/replica/options.h"
 
 namespace holdfast {
 

@@ -7,7 +7,7 @@
 
 #include "protocol/codec/codec.h"
 #include "protocol/node.h"
-#include "protocol/state_names.h"
+#include "protocol/replica/state_names.h"
 
 namespace holdfast {
 

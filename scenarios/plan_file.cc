@@ -5,8 +5,8 @@
 
 #include "protocol/env/hash.h"
 
-#include "sim/plan.h"
-#include "sim/text.h"
+#include "sim/plan/plan.h"
+#include "sim/plan/text.h"
 
 namespace holdfast::scenarios {
 namespace {

@@ -2,7 +2,7 @@
 
 // A whole run as a text file: "decision file".  Written by every failure, taken by `replay`.
 //
-// It is a sim plan (sim/plan.h: settings of the world and faults, one per line) whose scenario
+// It is a sim plan (sim/plan/plan.h: settings of the world and faults, one per line) whose scenario
 // lines hold the rest:
 //
 //   scenario name swarm              what drew it, for people
@@ -26,7 +26,7 @@
 
 #include <tl/expected.hpp>
 
-#include "scenarios/run_plan.h"
+#include "scenarios/plan/run_plan.h"
 
 namespace holdfast::scenarios {
 

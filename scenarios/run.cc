@@ -5,11 +5,11 @@
 #include <optional>
 #include <utility>
 
-#include "sim/keyed_random.h"
+#include "sim/plan/keyed_random.h"
 
-#include "properties/progress_report.h"
-#include "scenarios/guest.h"
-#include "scenarios/rollout.h"
+#include "properties/facts/progress_report.h"
+#include "scenarios/cluster/guest.h"
+#include "scenarios/cluster/rollout.h"
 
 namespace holdfast::scenarios {
 namespace {

@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "properties/verdict.h"
-#include "scenarios/cluster.h"
-#include "scenarios/run_plan.h"
+#include "properties/facts/verdict.h"
+#include "scenarios/cluster/cluster.h"
+#include "scenarios/plan/run_plan.h"
 
 namespace holdfast::scenarios {
 

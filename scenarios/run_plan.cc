@@ -1,9 +1,9 @@
-#include "scenarios/run_plan.h"
+#include "scenarios/plan/run_plan.h"
 
 #include <algorithm>
 
-#include "scenarios/guest.h"
-#include "scenarios/rollout.h"
+#include "scenarios/cluster/guest.h"
+#include "scenarios/cluster/rollout.h"
 
 namespace holdfast::scenarios {
 namespace {

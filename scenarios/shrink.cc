@@ -6,10 +6,10 @@
 #include <string>
 #include <utility>
 
-#include "sim/knobs.h"
-#include "sim/text.h"
+#include "sim/plan/knobs.h"
+#include "sim/plan/text.h"
 
-#include "scenarios/plan_items.h"
+#include "scenarios/plan/plan_items.h"
 
 namespace holdfast::scenarios {
 namespace {

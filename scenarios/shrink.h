@@ -29,7 +29,7 @@
 #include <utility>
 #include <vector>
 
-#include "scenarios/run_plan.h"
+#include "scenarios/plan/run_plan.h"
 
 namespace holdfast::scenarios {
 

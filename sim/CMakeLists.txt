@@ -1,16 +1,10 @@
-include(disk.cmake)
-
 # A world in one thread: machines, links, virtual time, and what goes wrong.
 holdfast_layer(sim
-  HEADERS
-    cast.h determinism.h event_queue.h event_record.h fault_budget.h faults.h fingerprint.h frame_lines.h
-    keyed_random.h knobs.h observer.h options.h plan.h requests.h role.h schedule.h sim_clock.h
-    sim_network.h sim_node.h step_loop.h streams.h text.h topology.h unaccounted_bench.h world.h world_counters.h
-  SOURCES
-    determinism.cc draw_options.cc event_record.cc fault_budget.cc faults.cc frame_lines.cc observer.cc options.cc
-    plan.cc schedule.cc sim_clock.cc sim_network.cc sim_node.cc step_loop.cc streams.cc text.cc topology.cc world.cc
+  HEADERS cast.h determinism.h event_queue.h event_record.h fault_budget.h fingerprint.h observer.h requests.h
+    sim_clock.h sim_node.h toy_cast.h unaccounted_bench.h world.h world_counters.h
+  SOURCES determinism.cc event_record.cc fault_budget.cc observer.cc sim_clock.cc sim_node.cc world.cc
     world_counters.cc world_faults.cc world_lives.cc
-  DEPS env link sim_disk
+  DEPS env link sim_disk sim_plan sim_network
   LIBS tl::expected)
 
 holdfast_rest_is_for_developers()

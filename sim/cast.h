@@ -11,7 +11,7 @@
 #include "protocol/env/node_id.h"
 #include "protocol/env/process.h"
 
-#include "sim/role.h"
+#include "sim/plan/role.h"
 
 namespace holdfast::sim {
 

@@ -11,9 +11,9 @@
 
 #include "protocol/env/node_id.h"
 
-#include "sim/faults.h"
-#include "sim/options.h"
-#include "sim/topology.h"
+#include "sim/plan/faults.h"
+#include "sim/plan/options.h"
+#include "sim/plan/topology.h"
 
 namespace holdfast::sim {
 

@@ -1,4 +1,4 @@
-#include "sim/frame_lines.h"
+#include "sim/network/frame_lines.h"
 
 #include <string>
 #include <utility>

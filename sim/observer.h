@@ -12,8 +12,8 @@
 #include "protocol/env/time.h"
 #include "protocol/env/tracer.h"
 
-#include "sim/faults.h"
-#include "sim/topology.h"
+#include "sim/plan/faults.h"
+#include "sim/plan/topology.h"
 
 namespace holdfast::sim {
 

@@ -1,4 +1,4 @@
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 
 #include <map>
 #include <set>
@@ -7,9 +7,9 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-#include "sim/arbitrary_plan.h"
-#include "sim/knobs.h"
-#include "sim/schedule.h"
+#include "sim/plan/arbitrary_plan.h"
+#include "sim/plan/knobs.h"
+#include "sim/plan/schedule.h"
 #include "sim/toy_cast.h"
 #include "sim/world.h"
 

@@ -1,6 +1,6 @@
 // How the fates of frames are spread.  What faults do to links is in world_link_test.cc.
 
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 
 #include <algorithm>
 #include <memory>

@@ -4,7 +4,7 @@
 
 #include "protocol/env/check.h"
 
-#include "sim/keyed_random.h"
+#include "sim/plan/keyed_random.h"
 
 namespace holdfast::sim {
 

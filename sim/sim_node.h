@@ -14,11 +14,11 @@
 
 #include "protocol/env/process.h"
 
+#include "sim/disk/sim_disk.h"
 #include "sim/observer.h"
-#include "sim/options.h"
+#include "sim/plan/options.h"
 #include "sim/requests.h"
 #include "sim/sim_clock.h"
-#include "sim/sim_disk.h"
 
 namespace holdfast::sim {
 

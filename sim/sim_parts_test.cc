@@ -10,9 +10,9 @@
 
 #include "sim/event_queue.h"
 #include "sim/fault_budget.h"
-#include "sim/keyed_random.h"
+#include "sim/plan/keyed_random.h"
+#include "sim/plan/topology.h"
 #include "sim/sim_clock.h"
-#include "sim/topology.h"
 #include "sim/toy_cast.h"
 
 namespace holdfast::sim {

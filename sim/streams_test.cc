@@ -1,4 +1,4 @@
-#include "sim/streams.h"
+#include "sim/network/streams.h"
 
 #include <deque>
 #include <string>
@@ -10,7 +10,7 @@
 
 #include "protocol/fiber/manual_clock.h"
 
-#include "sim/step_loop.h"
+#include "sim/network/step_loop.h"
 
 namespace holdfast::sim {
 namespace {

@@ -14,8 +14,8 @@
 
 #include "sim/cast.h"
 #include "sim/observer.h"
-#include "sim/options.h"
-#include "sim/topology.h"
+#include "sim/plan/options.h"
+#include "sim/plan/topology.h"
 
 namespace holdfast::sim {
 

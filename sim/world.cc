@@ -7,8 +7,8 @@
 #include "protocol/env/check.h"
 #include "protocol/env/hash.h"
 
-#include "sim/frame_lines.h"
-#include "sim/keyed_random.h"
+#include "sim/network/frame_lines.h"
+#include "sim/plan/keyed_random.h"
 
 namespace holdfast::sim {
 namespace {

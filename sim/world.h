@@ -26,17 +26,17 @@
 #include "protocol/env/time.h"
 
 #include "sim/cast.h"
+#include "sim/disk/sim_disk.h"
 #include "sim/event_queue.h"
 #include "sim/event_record.h"
 #include "sim/fault_budget.h"
-#include "sim/faults.h"
 #include "sim/fingerprint.h"
+#include "sim/network/sim_network.h"
 #include "sim/observer.h"
-#include "sim/options.h"
-#include "sim/sim_disk.h"
-#include "sim/sim_network.h"
+#include "sim/plan/faults.h"
+#include "sim/plan/options.h"
+#include "sim/plan/topology.h"
 #include "sim/sim_node.h"
-#include "sim/topology.h"
 #include "sim/world_counters.h"
 
 namespace holdfast::sim {

@@ -4,7 +4,7 @@
 
 #include <benchmark/benchmark.h>
 
-#include "sim/schedule.h"
+#include "sim/plan/schedule.h"
 #include "sim/world.h"
 
 namespace holdfast::sim {

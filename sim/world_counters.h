@@ -5,9 +5,9 @@
 #include <array>
 #include <cstdint>
 
-#include "sim/disk_options.h"
-#include "sim/faults.h"
-#include "sim/sim_network.h"
+#include "sim/disk/disk_options.h"
+#include "sim/network/sim_network.h"
+#include "sim/plan/faults.h"
 
 namespace holdfast::sim {
 

@@ -5,7 +5,7 @@
 
 #include "protocol/env/check.h"
 
-#include "sim/keyed_random.h"
+#include "sim/plan/keyed_random.h"
 #include "sim/world.h"
 
 namespace holdfast::sim {

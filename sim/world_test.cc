@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "sim/determinism.h"
-#include "sim/schedule.h"
+#include "sim/plan/schedule.h"
 #include "sim/toy_cast.h"
 
 namespace holdfast::sim {

@@ -1,10 +1,11 @@
+# A member's records in LevelDB or in memory, and the programs' ways to inspect and rescue them.
 holdfast_layer(storage
-  HEADERS database.h directory_syncing_env.h durable_store.h fail_stop_env.h file_env.h inspect.h key_format.h learned_mark.h leveldb_store.h log_file.h log_sectors.h
-          memory_store.h null_logger.h overlay_env.h paced_writes.h record_check.h rescue.h restorer.h spare_logs.h survivor.h
-  SOURCES database.cc directory_syncing_env.cc durable_store.cc fail_stop_env.cc file_env.cc inspect.cc inspect_report.cc key_format.cc
-          learned_mark.cc leveldb_store.cc log_file.cc log_sectors.cc memory_store.cc overlay_env.cc paced_writes.cc record_check.cc
-          rescue.cc restorer.cc spare_logs.cc survivor.cc
-  DEPS protocol codec
+  HEADERS database.h durable_store.h inspect.h key_format.h learned_mark.h leveldb_store.h memory_store.h
+    record_check.h rescue.h restorer.h survivor.h
+  SOURCES database.cc durable_store.cc inspect.cc inspect_report.cc key_format.cc learned_mark.cc leveldb_store.cc
+    memory_store.cc record_check.cc rescue.cc restorer.cc survivor.cc
+  WITH_OBJECTS_OF store_files
+  DEPS protocol codec store_files
   LIBS leveldb::leveldb fmt::fmt nlohmann_json::nlohmann_json)
 
 holdfast_rest_is_for_developers()

@@ -5,8 +5,8 @@
 #include <cstdio>
 #include <utility>
 
-#include "storage/log_file.h"
-#include "storage/overlay_env.h"
+#include "storage/files/log_file.h"
+#include "storage/files/overlay_env.h"
 
 namespace holdfast::storage {
 

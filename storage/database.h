@@ -15,9 +15,9 @@
 #include <leveldb/env.h>
 #include <leveldb/options.h>
 
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
-#include "storage/null_logger.h"
+#include "storage/files/null_logger.h"
 
 namespace holdfast::storage {
 

@@ -1,6 +1,6 @@
 #include "storage/durable_store.h"
 
-#include "storage/directory_syncing_env.h"
+#include "storage/files/directory_syncing_env.h"
 
 namespace holdfast::storage {
 namespace {

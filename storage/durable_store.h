@@ -6,9 +6,9 @@
 
 #include "protocol/env/files.h"
 
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
-#include "storage/file_env.h"
+#include "storage/files/file_env.h"
 #include "storage/leveldb_store.h"
 
 namespace holdfast::storage {

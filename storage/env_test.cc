@@ -6,10 +6,10 @@
 #include <gtest/gtest.h>
 
 #include "storage/database.h"
-#include "storage/directory_syncing_env.h"
-#include "storage/fail_stop_env.h"
+#include "storage/files/directory_syncing_env.h"
+#include "storage/files/fail_stop_env.h"
+#include "storage/files/overlay_env.h"
 #include "storage/leveldb_store.h"
-#include "storage/overlay_env.h"
 
 namespace holdfast::storage {
 namespace {

@@ -11,10 +11,10 @@
 #include <unistd.h>
 
 #include "storage/database.h"
+#include "storage/files/log_file.h"
+#include "storage/files/overlay_env.h"
 #include "storage/key_format.h"
 #include "storage/learned_mark.h"
-#include "storage/log_file.h"
-#include "storage/overlay_env.h"
 #include "storage/record_check.h"
 #include "storage/restorer.h"
 

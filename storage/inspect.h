@@ -12,8 +12,8 @@
 
 #include <leveldb/env.h>
 
-#include "protocol/interval_set.h"
-#include "protocol/replica_store.h"
+#include "protocol/model/interval_set.h"
+#include "protocol/model/replica_store.h"
 
 namespace holdfast::storage {
 

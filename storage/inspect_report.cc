@@ -5,7 +5,7 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
-#include "protocol/text.h"
+#include "protocol/model/text.h"
 
 #include "storage/inspect.h"
 

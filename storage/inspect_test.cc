@@ -14,9 +14,9 @@
 
 #include "protocol/env/hash.h"
 
+#include "storage/files/log_file.h"
+#include "storage/files/overlay_env.h"
 #include "storage/leveldb_store.h"
-#include "storage/log_file.h"
-#include "storage/overlay_env.h"
 #include "storage/test_records.h"
 
 namespace holdfast::storage {

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "protocol/types.h"
+#include "protocol/model/types.h"
 
 namespace holdfast::storage {
 

@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "protocol/codec/codec.h"
-#include "protocol/position_map.h"
-#include "protocol/replica_store.h"
+#include "protocol/model/position_map.h"
+#include "protocol/model/replica_store.h"
 
 namespace holdfast::storage {
 

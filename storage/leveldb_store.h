@@ -10,10 +10,10 @@
 #include <leveldb/write_batch.h>
 
 #include "protocol/codec/codec.h"
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
 #include "storage/database.h"
-#include "storage/fail_stop_env.h"
+#include "storage/files/fail_stop_env.h"
 #include "storage/learned_mark.h"
 
 namespace holdfast::storage {

@@ -8,9 +8,9 @@
 #include <gtest/gtest.h>
 #include <leveldb/comparator.h>
 
+#include "storage/files/log_file.h"
+#include "storage/files/overlay_env.h"
 #include "storage/key_format.h"
-#include "storage/log_file.h"
-#include "storage/overlay_env.h"
 #include "storage/test_records.h"
 
 namespace holdfast::storage {

@@ -1,11 +1,11 @@
-#include "storage/log_file.h"
+#include "storage/files/log_file.h"
 
 #include <algorithm>
 
 #include <gtest/gtest.h>
 
+#include "storage/files/overlay_env.h"
 #include "storage/leveldb_store.h"
-#include "storage/overlay_env.h"
 #include "storage/test_records.h"
 
 namespace holdfast::storage {

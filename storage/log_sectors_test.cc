@@ -1,4 +1,4 @@
-#include "storage/log_sectors.h"
+#include "storage/files/log_sectors.h"
 
 #include <algorithm>
 #include <cerrno>

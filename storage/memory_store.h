@@ -8,7 +8,7 @@
 #include <optional>
 #include <vector>
 
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
 namespace holdfast::storage {
 

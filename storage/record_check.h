@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "protocol/codec/codec.h"
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
 namespace holdfast::storage {
 

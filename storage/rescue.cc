@@ -8,8 +8,8 @@
 
 #include <fmt/core.h>
 
-#include "protocol/quorum.h"
-#include "protocol/text.h"
+#include "protocol/model/quorum.h"
+#include "protocol/model/text.h"
 
 namespace holdfast::storage {
 namespace {

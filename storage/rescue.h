@@ -37,8 +37,8 @@
 #include <string>
 #include <vector>
 
-#include "protocol/interval_set.h"
-#include "protocol/replica_store.h"
+#include "protocol/model/interval_set.h"
+#include "protocol/model/replica_store.h"
 
 namespace holdfast::storage {
 

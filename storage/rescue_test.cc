@@ -8,8 +8,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "storage/files/overlay_env.h"
 #include "storage/leveldb_store.h"
-#include "storage/overlay_env.h"
 #include "storage/survivor.h"
 #include "storage/test_records.h"
 

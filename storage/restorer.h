@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "protocol/codec/codec.h"
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
 namespace holdfast::storage {
 

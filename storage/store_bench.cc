@@ -5,10 +5,10 @@
 
 #include <benchmark/benchmark.h>
 
-#include "storage/directory_syncing_env.h"
+#include "storage/files/directory_syncing_env.h"
+#include "storage/files/overlay_env.h"
 #include "storage/leveldb_store.h"
 #include "storage/memory_store.h"
-#include "storage/overlay_env.h"
 
 namespace holdfast::storage {
 namespace {

@@ -15,7 +15,7 @@
 
 #include <gtest/gtest.h>
 
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
 #include "storage/test_records.h"
 

@@ -9,9 +9,9 @@
 
 #include "protocol/env/hash.h"
 
+#include "storage/files/overlay_env.h"
 #include "storage/leveldb_store.h"
 #include "storage/memory_store.h"
-#include "storage/overlay_env.h"
 #include "storage/store_conformance.h"
 
 namespace holdfast::storage {

@@ -4,8 +4,8 @@
 #include <variant>
 
 #include "storage/database.h"
+#include "storage/files/overlay_env.h"
 #include "storage/learned_mark.h"
-#include "storage/overlay_env.h"
 #include "storage/record_check.h"
 #include "storage/restorer.h"
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
 namespace holdfast::storage {
 

@@ -3,6 +3,7 @@ add_subdirectory(common)
 add_subdirectory(holdfast)
 add_subdirectory(holdfastd)
 add_subdirectory(holdfast-sim)
+add_subdirectory(testing)
 
 # What man(1) and the shells know of them.
 set(manual ${PROJECT_BINARY_DIR}/manual)

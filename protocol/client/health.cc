@@ -1,7 +1,7 @@
 #include "protocol/client/health.h"
 
 #include "protocol/link/units.h"
-#include "protocol/quorum.h"
+#include "protocol/model/quorum.h"
 
 namespace holdfast::real {
 namespace {

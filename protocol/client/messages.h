@@ -12,10 +12,10 @@
 
 #include "protocol/env/time.h"
 
-#include "protocol/action.h"
 #include "protocol/link/peer.h"
-#include "protocol/text.h"
-#include "protocol/types.h"
+#include "protocol/model/action.h"
+#include "protocol/model/text.h"
+#include "protocol/model/types.h"
 
 namespace holdfast::real {
 
@@ -31,7 +31,7 @@ enum class ErrorKind : std::uint8_t {
   kTooLarge = 7,        // the entry is over entry_bytes_max
   kBadTruncate = 8,     // not begin <= to <= the acknowledged end + 1
 
-  // Errors of reads (protocol/read_error.h).
+  // Errors of reads (protocol/model/read_error.h).
   kBadRange = 9,
   kTruncated = 10,
   kPastEnd = 11,

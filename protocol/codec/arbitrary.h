@@ -16,8 +16,8 @@
 
 #include <rapidcheck.h>
 
-#include "protocol/messages.h"
-#include "protocol/metadata.h"
+#include "protocol/model/messages.h"
+#include "protocol/model/metadata.h"
 
 namespace holdfast::codec {
 

@@ -14,9 +14,9 @@
 
 #include "protocol/env/network.h"
 
-#include "protocol/line_messages.h"
-#include "protocol/messages.h"
-#include "protocol/metadata.h"
+#include "protocol/model/line_messages.h"
+#include "protocol/model/messages.h"
+#include "protocol/model/metadata.h"
 
 namespace holdfast {
 

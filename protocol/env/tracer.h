@@ -6,10 +6,10 @@
 
 namespace holdfast {
 
-// What happened; the protocol's kinds are listed in protocol/events.h.
+// What happened; the protocol's kinds are listed in protocol/model/events.h.
 enum class EventKind : std::uint16_t;
 
-// A rare path worth knowing was taken; the list is in protocol/points.h.
+// A rare path worth knowing was taken; the list is in protocol/model/points.h.
 enum class Point : std::uint16_t;
 
 // Where a node says what it did.  Saying it changes nothing: no decision depends on a tracer.

@@ -15,7 +15,7 @@
 #include "protocol/env/node_id.h"
 #include "protocol/env/time.h"
 
-#include "protocol/membership.h"
+#include "protocol/model/membership.h"
 
 namespace holdfast::real {
 

@@ -5,7 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "protocol/test_cluster.h"
+#include "protocol/tests/test_cluster.h"
 
 namespace holdfast::real {
 namespace {

@@ -1,7 +1,7 @@
 #pragma once
 
-// Finds positions by the stamps of entries (protocol/action.h), in a number of reads that grows
-// with the logarithm of the log's length.
+// Finds positions by the stamps of entries (protocol/model/action.h), in a number of reads that
+// grows with the logarithm of the log's length.
 //
 // Entries without a stamp come before all others.  Nothing is known of their age but that they are
 // older than the first stamped entry, so they go with that one.

@@ -8,7 +8,7 @@
 #include <tl/expected.hpp>
 
 #include "protocol/client/messages.h"
-#include "protocol/member_list.h"
+#include "protocol/model/member_list.h"
 
 namespace holdfast::real {
 

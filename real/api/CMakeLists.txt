@@ -1,17 +1,18 @@
 # What programs of others include and link: <holdfast/client.h> by holdfast::client, <holdfast/member.h> and
 # <holdfast/log.h> by holdfast::member, <holdfast/testing/...> by holdfast::testing.
 #
-# Our sources include each other by paths from the root, such as "protocol/types.h", which a program may have as
+# Our sources include each other by paths from the root, such as "protocol/model/types.h", which a program may have as
 # well.  So others get copies, all below holdfast/, that include each other by where they lie (StageHeaders.cmake).
 set(HOLDFAST_API ${PROJECT_BINARY_DIR}/api)
 set(client_layers env model link calls real_wire real_calls)
-set(member_layers fiber codec protocol storage service real_trace real_ports real_config real_disk real_record real_member)
+set(member_layers fiber codec replica paxos recovery members protocol store_files storage service real_trace real_ports
+  real_config real_disk real_record real_member)
 # What release 0.1 had besides.
 set(rest_layers real_client real_service real_backup real_server)
 # What holdfast::testing links.  Of their headers, others get only those that <holdfast/testing/...> includes.
-set(testing_layers sim_disk sim explore properties scenarios script calibration log_explore guest_terms guests
-  guest_explore tool_common sim_base sim_picture sim_explore sim_explain sim_run sim_farm sim_cli sim_own_explore sim_own
-  protocols sim_protocols)
+set(testing_layers sim_disk sim_plan sim_network sim explore facts safety_judges client_judges liveness_judges properties
+  run_plan catalog cluster scenarios script calibration log_explore guest_terms guests guest_explore protocols tool_common
+  sim_base sim_picture sim_explore sim_explain sim_run sim_farm sim_cli sim_own)
 foreach(component client member rest testing)
   string(TOUPPER ${component} name)
   set_property(GLOBAL PROPERTY HOLDFAST_${name}_LAYERS ${${component}_layers})
@@ -75,17 +76,15 @@ if(HOLDFAST_HAS_MEMBER)
   target_compile_options(holdfast_member INTERFACE $<$<COMPILE_LANGUAGE:C,CXX>:-fstack-clash-protection>)
 endif()
 if(PROJECT_IS_TOP_LEVEL)
-  list(APPEND public_headers testing/gtest.h testing/protocol.h testing/rapidcheck.h testing/simulation.h)
-  holdfast_api(testing LAYER sim_own LIBS holdfast_member $<LINK_ONLY:holdfast_sim_protocols>)
+  holdfast_api(testing LAYER sim_own LIBS holdfast_member)
 endif()
 list(TRANSFORM public_headers PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 
 set(public_layers ${client_layers} ${member_layers} ${rest_layers})
 if(PROJECT_IS_TOP_LEVEL)
   # Installed, with a header at each path that release 0.1 had, for programs that name its folder by hand.
-  set(own ${PROJECT_SOURCE_DIR}/tools/holdfast-sim/own)
-  list(APPEND public_headers ${own}/plays.h ${own}/program.h)
-  foreach(header scenarios/protocols/protocol.h sim/faults.h sim/role.h sim/topology.h tools/holdfast-sim/protocols/program.h)
+  get_property(testing GLOBAL PROPERTY HOLDFAST_TESTING_HEADERS)
+  foreach(header IN LISTS testing)
     list(APPEND public_headers ${PROJECT_SOURCE_DIR}/${header})
   endforeach()
   holdfast_stage(LAYERS ${public_layers} guest_terms FILES ${public_headers} OPTIONS -D OLD_PATHS=ON)
@@ -106,7 +105,3 @@ foreach(layer IN LISTS public_layers)
   set_target_properties(holdfast_${layer} PROPERTIES POSITION_INDEPENDENT_CODE ON)
   target_compile_options(holdfast_${layer} PRIVATE -fno-semantic-interposition)
 endforeach()
-
-holdfast_rest_is_for_developers()
-
-holdfast_test(simulation_test SOURCES testing/simulation_test.cc DEPS sim_own LIBS rapidcheck rapidcheck_gtest)

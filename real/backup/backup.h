@@ -10,7 +10,7 @@
 #include <string>
 
 #include "protocol/client/messages.h"
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
 #include "real/backup/record_file.h"
 #include "real/config/config.h"

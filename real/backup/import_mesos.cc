@@ -9,7 +9,7 @@
 
 #include "real/disk/machine_files.h"
 #include "real/member/data_directory.h"
-#include "storage/file_env.h"
+#include "storage/files/file_env.h"
 #include "storage/inspect.h"
 
 namespace holdfast::real {

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
 #include "real/config/config.h"
 

@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "protocol/membership.h"
+#include "protocol/model/membership.h"
 
 #include "real/backup/backup.pb.h"
 #include "real/wire/whole_file.h"

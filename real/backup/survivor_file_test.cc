@@ -8,7 +8,7 @@
 
 #include "protocol/env/check.h"
 
-#include "protocol/membership.h"
+#include "protocol/model/membership.h"
 
 #include "real/wire/test_folder.h"
 

@@ -8,7 +8,7 @@
 #include "protocol/client/codec.h"
 #include "protocol/link/terminal_text.h"
 #include "protocol/link/units.h"
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
 #include "real/client/config_reader.h"
 #include "real/client/toml.h"

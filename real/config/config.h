@@ -10,8 +10,8 @@
 #include <tl/expected.hpp>
 
 #include "protocol/client/roles.h"
-#include "protocol/member_list.h"
-#include "protocol/options.h"
+#include "protocol/model/member_list.h"
+#include "protocol/replica/options.h"
 
 #include "real/client/client.h"
 #include "real/client/cluster_config.h"

@@ -2,7 +2,7 @@
 
 // How the programs end (docs/operations.md lists them).
 
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
 namespace holdfast::real {
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "protocol/options.h"
+#include "protocol/replica/options.h"
 
 namespace holdfast::real {
 

@@ -13,7 +13,7 @@
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
 #include "real/wire/test_folder.h"
 #include "storage/durable_store.h"

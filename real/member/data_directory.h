@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
 #include "real/config/config.h"
 

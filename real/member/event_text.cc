@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "protocol/coordinator.h"
-#include "protocol/events.h"
-#include "protocol/text.h"
+#include "protocol/model/events.h"
+#include "protocol/model/text.h"
+#include "protocol/paxos/coordinator.h"
 
 namespace holdfast::real {
 namespace {

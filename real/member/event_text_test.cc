@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "protocol/coordinator.h"
-#include "protocol/events.h"
+#include "protocol/model/events.h"
+#include "protocol/paxos/coordinator.h"
 
 #include "real/config/text_journal.h"
 

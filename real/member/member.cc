@@ -6,7 +6,7 @@
 
 #include <time.h>
 
-#include "protocol/events.h"
+#include "protocol/model/events.h"
 #include "protocol/service/follow_members.h"
 
 #include "real/config/descriptors.h"

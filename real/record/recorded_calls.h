@@ -16,7 +16,7 @@
 
 #include "protocol/client/messages.h"
 #include "protocol/codec/codec.h"
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
 #include "real/record/recording.pb.h"
 

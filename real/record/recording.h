@@ -18,7 +18,7 @@
 #include "protocol/env/process.h"
 
 #include "protocol/link/journal.h"
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 #include "protocol/service/answers.h"
 
 #include "real/config/config.h"

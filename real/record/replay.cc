@@ -11,7 +11,7 @@
 #include "protocol/env/process.h"
 
 #include "protocol/client/codec.h"
-#include "protocol/events.h"
+#include "protocol/model/events.h"
 #include "protocol/node.h"
 #include "protocol/service/answers.h"
 

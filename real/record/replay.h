@@ -15,7 +15,7 @@
 #include "protocol/env/time.h"
 #include "protocol/env/tracer.h"
 
-#include "protocol/types.h"
+#include "protocol/model/types.h"
 
 namespace holdfast::real {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "protocol/points.h"
+#include "protocol/model/points.h"
 
 namespace holdfast::real {
 namespace {

@@ -16,9 +16,9 @@
 #include <prometheus/registry.h>
 #include <prometheus/text_serializer.h>
 
-#include "protocol/events.h"
 #include "protocol/link/terminal_text.h"
-#include "protocol/points.h"
+#include "protocol/model/events.h"
+#include "protocol/model/points.h"
 
 #include "real/member/event_text.h"
 #include "real/member/frame_kind.h"

@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "protocol/events.h"
-#include "protocol/points.h"
+#include "protocol/model/events.h"
+#include "protocol/model/points.h"
 
 namespace holdfast::real {
 namespace {

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "protocol/link/journal.h"
-#include "protocol/types.h"
+#include "protocol/model/types.h"
 
 namespace holdfast::real {
 

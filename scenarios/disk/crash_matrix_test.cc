@@ -11,9 +11,9 @@
 
 #include "protocol/env/hash.h"
 
-#include "sim/disk_options.h"
-#include "sim/file_system.h"
-#include "sim/sim_files.h"
+#include "sim/disk/disk_options.h"
+#include "sim/disk/file_system.h"
+#include "sim/disk/sim_files.h"
 
 #include "scenarios/disk/leveldb_fixture.h"
 

@@ -1,6 +1,6 @@
 // The contents of LevelDB's files, also after a power loss.
 
-#include "storage/file_env.h"
+#include "storage/files/file_env.h"
 
 #include <memory>
 #include <set>
@@ -12,8 +12,8 @@
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
 
-#include "sim/sim_files.h"
-#include "storage/overlay_env.h"
+#include "sim/disk/sim_files.h"
+#include "storage/files/overlay_env.h"
 
 namespace holdfast::scenarios {
 namespace {

@@ -8,9 +8,9 @@
 
 #include "protocol/env/check.h"
 
-#include "sim/sim_disk.h"
-#include "sim/sim_files.h"
-#include "storage/file_env.h"
+#include "sim/disk/sim_disk.h"
+#include "sim/disk/sim_files.h"
+#include "storage/files/file_env.h"
 
 namespace holdfast::sim {
 namespace {

@@ -12,10 +12,10 @@
 #include <leveldb/db.h>
 #include <leveldb/write_batch.h>
 
-#include "sim/sim_files.h"
+#include "sim/disk/sim_files.h"
 #include "storage/database.h"
-#include "storage/directory_syncing_env.h"
-#include "storage/file_env.h"
+#include "storage/files/directory_syncing_env.h"
+#include "storage/files/file_env.h"
 
 namespace holdfast::scenarios {
 

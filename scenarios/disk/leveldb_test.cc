@@ -10,7 +10,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sim/disk_host_fixture.h"
+#include "sim/disk/disk_host_fixture.h"
 
 #include "scenarios/disk/leveldb_fixture.h"
 

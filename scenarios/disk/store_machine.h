@@ -6,9 +6,9 @@
 #include <memory>
 #include <string>
 
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
-#include "sim/sim_files.h"
+#include "sim/disk/sim_files.h"
 #include "storage/durable_store.h"
 
 namespace holdfast::scenarios {

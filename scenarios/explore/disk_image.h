@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
 #include "sim/explore/company.h"
 

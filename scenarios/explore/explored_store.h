@@ -6,7 +6,7 @@
 
 #include "protocol/env/state_hash.h"
 
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
 #include "sim/explore/company.h"
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/file_system.h"
+#include "sim/disk/file_system.h"
 
 #include "scenarios/explore/disk_image.h"
 #include "scenarios/explore/explored_store.h"

@@ -8,11 +8,11 @@
 #include "protocol/fiber/stack_note.h"
 #include "protocol/node.h"
 
-#include "sim/frame_lines.h"
+#include "sim/network/frame_lines.h"
 
-#include "scenarios/client_events.h"
+#include "scenarios/cluster/client_events.h"
+#include "scenarios/cluster/wanted_members.h"
 #include "scenarios/explore/disk_image.h"
-#include "scenarios/wanted_members.h"
 
 namespace holdfast::scenarios {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "protocol/fiber/stack_pool.h"
-#include "protocol/options.h"
+#include "protocol/replica/options.h"
 
 #include "sim/explore/company.h"
 #include "sim/explore/fair_run.h"

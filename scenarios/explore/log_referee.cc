@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "protocol/events.h"
+#include "protocol/model/events.h"
 
 #include "scenarios/explore/log_company.h"
 #include "scenarios/explore/voting_memory.h"

@@ -6,11 +6,11 @@
 #include <cstddef>
 #include <memory>
 
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
-#include "sim/disk_options.h"
-#include "sim/file_system.h"
-#include "sim/sim_files.h"
+#include "sim/disk/disk_options.h"
+#include "sim/disk/file_system.h"
+#include "sim/disk/sim_files.h"
 
 #include "scenarios/explore/disk_image.h"
 #include "scenarios/explore/store_trace.h"

@@ -5,7 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "protocol/events.h"
+#include "protocol/model/events.h"
 
 #include "scenarios/explore/log_company.h"
 #include "scenarios/explore/log_referee.h"

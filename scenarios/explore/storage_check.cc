@@ -10,7 +10,7 @@
 #include "protocol/env/check.h"
 #include "protocol/env/state_hash.h"
 
-#include "sim/file_system.h"
+#include "sim/disk/file_system.h"
 
 #include "scenarios/explore/disk_image.h"
 #include "scenarios/explore/machine.h"

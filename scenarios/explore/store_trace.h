@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "protocol/replica_store.h"
+#include "protocol/model/replica_store.h"
 
 #include "sim/explore/company.h"
 

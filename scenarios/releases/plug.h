@@ -4,8 +4,9 @@
 // called holdfast::Node, so this header knows those of neither: only numbers and bytes cross.  Both
 // sides are compiled from it in one build, so it may change freely.
 //
-// Functions without a comment mean what their namesakes in protocol/env, scenarios/rollout.h and
-// sim/explore/company.h mean.  Times are nanoseconds, and enumerations their numbers.
+// Functions without a comment mean what their namesakes in protocol/env,
+// scenarios/cluster/rollout.h and sim/explore/company.h mean.  Times are nanoseconds, and
+// enumerations their numbers.
 
 #include <array>
 #include <cstddef>

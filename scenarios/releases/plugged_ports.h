@@ -4,7 +4,7 @@
 
 #include "protocol/env/process.h"
 
-#include "protocol/events.h"
+#include "protocol/model/events.h"
 
 #include "scenarios/releases/plug.h"
 

@@ -6,7 +6,7 @@
 
 #include "protocol/link/hello.h"
 
-#include "sim/frame_lines.h"
+#include "sim/network/frame_lines.h"
 
 #include "scenarios/releases/plugged_ports.h"
 

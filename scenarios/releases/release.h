@@ -9,8 +9,8 @@
 
 #include <tl/expected.hpp>
 
+#include "scenarios/cluster/rollout.h"
 #include "scenarios/releases/plug.h"
-#include "scenarios/rollout.h"
 
 namespace holdfast::scenarios {
 

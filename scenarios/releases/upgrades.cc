@@ -7,10 +7,10 @@
 
 #include "protocol/env/hash.h"
 
-#include "sim/keyed_random.h"
+#include "sim/plan/keyed_random.h"
 
-#include "scenarios/catalog.h"
-#include "scenarios/rollout.h"
+#include "scenarios/catalog/catalog.h"
+#include "scenarios/cluster/rollout.h"
 
 namespace holdfast::scenarios {
 namespace {

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "scenarios/run_plan.h"
+#include "scenarios/plan/run_plan.h"
 
 namespace holdfast::scenarios {
 

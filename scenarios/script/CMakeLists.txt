@@ -5,3 +5,9 @@ holdfast_layer(script
           driver.cc frame_text.cc mail.cc stage.cc trace.cc
   DEPS scenarios codec
   LIBS fmt::fmt tl::expected)
+
+holdfast_rest_is_for_developers()
+
+holdfast_test(script_test SOURCES script_test.cc DEPS script)
+target_compile_definitions(script_test
+  PRIVATE HOLDFAST_GOLDEN_DIRECTORY="${PROJECT_SOURCE_DIR}/scenarios/golden")

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "sim/text.h"
+#include "sim/plan/text.h"
 
 namespace holdfast::scenarios::script {
 

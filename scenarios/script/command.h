@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "protocol/types.h"
+#include "protocol/model/types.h"
 
 #include "scenarios/script/stage.h"
 

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "scenarios/client_events.h"
+#include "scenarios/cluster/client_events.h"
 #include "scenarios/script/commands.h"
 
 namespace holdfast::scenarios::script {

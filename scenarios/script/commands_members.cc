@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "scenarios/cluster/wanted_members.h"
 #include "scenarios/script/commands.h"
-#include "scenarios/wanted_members.h"
 
 namespace holdfast::scenarios::script {
 namespace {

@@ -1,8 +1,8 @@
 #include <fmt/format.h>
 
-#include "protocol/text.h"
+#include "protocol/model/text.h"
 
-#include "sim/text.h"
+#include "sim/plan/text.h"
 
 #include "scenarios/script/commands.h"
 #include "scenarios/script/frame_text.h"

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "protocol/text.h"
+#include "protocol/model/text.h"
 
 namespace holdfast::scenarios::script {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "protocol/line_messages.h"
-#include "protocol/messages.h"
+#include "protocol/model/line_messages.h"
+#include "protocol/model/messages.h"
 
 namespace holdfast::scenarios::script {
 

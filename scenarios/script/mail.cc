@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/frame_lines.h"
+#include "sim/network/frame_lines.h"
 
 #include "scenarios/script/frame_text.h"
 

@@ -18,7 +18,7 @@
 #include "protocol/env/time.h"
 
 #include "protocol/codec/codec.h"
-#include "protocol/line_messages.h"
+#include "protocol/model/line_messages.h"
 
 #include "sim/world.h"
 

@@ -13,7 +13,7 @@
 #include "protocol/fiber/stack_pool.h"
 #include "protocol/log.h"
 
-#include "scenarios/cluster.h"
+#include "scenarios/cluster/cluster.h"
 #include "scenarios/script/mail.h"
 #include "scenarios/script/trace.h"
 

@@ -7,8 +7,8 @@
 #include <fmt/args.h>
 #include <fmt/format.h>
 
-#include "protocol/coordinator.h"
-#include "protocol/text.h"
+#include "protocol/model/text.h"
+#include "protocol/paxos/coordinator.h"
 
 #include "scenarios/script/frame_text.h"
 

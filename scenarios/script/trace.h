@@ -17,9 +17,9 @@
 #include <string_view>
 #include <vector>
 
-#include "protocol/events.h"
-#include "protocol/line_messages.h"
-#include "protocol/messages.h"
+#include "protocol/model/events.h"
+#include "protocol/model/line_messages.h"
+#include "protocol/model/messages.h"
 
 #include "sim/event_record.h"
 #include "sim/observer.h"

@@ -4,7 +4,7 @@
 
 #include "sim/unaccounted_bench.h"
 
-#include "scenarios/catalog.h"
+#include "scenarios/catalog/catalog.h"
 #include "scenarios/run.h"
 
 namespace holdfast::bench {

@@ -7,7 +7,7 @@
 
 #include "protocol/fiber/stack_pool.h"
 
-#include "scenarios/cluster.h"
+#include "scenarios/cluster/cluster.h"
 
 namespace holdfast::bench {
 

@@ -2,6 +2,8 @@
 function(holdfast_place path result)
   if(path MATCHES "^real/api/(.*)")
     set(${result} holdfast/${CMAKE_MATCH_1} PARENT_SCOPE)
+  elseif(path MATCHES "^tools/(testing/[^/]*)$")
+    set(${result} holdfast/${CMAKE_MATCH_1} PARENT_SCOPE)
   else()
     set(${result} holdfast/detail/${path} PARENT_SCOPE)
   endif()

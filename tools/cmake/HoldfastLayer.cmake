@@ -37,10 +37,14 @@ endfunction()
 # One static library holdfast::<name> per folder.  Its headers are checked to stand alone
 # (all_verify_interface_header_sets), and the link test link_<name> proves that the folder needs
 # nothing but what it declares: the whole archive is linked into an empty main.
+#
+# WITH_OBJECTS_OF <layer>...: the archive also holds the code of these layers, because it did so in a release, whose
+# programs may name archives by hand.
 function(holdfast_layer name)
-  cmake_parse_arguments(ARG "TOGETHER" "PARSED" "HEADERS;SOURCES;DEPS;LIBS" ${ARGN})
+  cmake_parse_arguments(ARG "TOGETHER" "PARSED" "HEADERS;SOURCES;WITH_OBJECTS_OF;DEPS;LIBS" ${ARGN})
   set(target holdfast_${name})
-  add_library(${target} STATIC ${ARG_SOURCES})
+  list(TRANSFORM ARG_WITH_OBJECTS_OF REPLACE "(.+)" "$<TARGET_OBJECTS:holdfast_\\1>")
+  add_library(${target} STATIC ${ARG_SOURCES} ${ARG_WITH_OBJECTS_OF})
   add_library(holdfast::${name} ALIAS ${target})
   foreach(dep IN LISTS ARG_DEPS)
     target_link_libraries(${target} PUBLIC holdfast::${dep})

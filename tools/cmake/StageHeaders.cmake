@@ -1,8 +1,9 @@
 # cmake -D FROM=<root> -D TO=<folder> -D LIST=<file> -D MOVED=<file> [-D OLD_PATHS=ON] -P StageHeaders.cmake
 #
 # Copies the headers that the file lists (paths from the root, a list of CMake's) so that programs of others can include
-# them whatever headers these have themselves: real/api/x.h becomes holdfast/x.h, any other holdfast/detail/PATH, and
-# they include each other by where they lie, which a compiler searches before any include folder.
+# them whatever headers these have themselves: real/api/x.h becomes holdfast/x.h, tools/testing/x.h
+# holdfast/testing/x.h, any other holdfast/detail/PATH, and they include each other by where they lie, which a
+# compiler searches before any include folder.
 #
 # MOVED has lines "OLD: NEW" (real/api/moved_headers.txt): holdfast/detail/OLD leads to holdfast/detail/NEW.
 #
@@ -27,13 +28,13 @@ endfunction()
 function(lead path copy)
   cmake_path(GET path PARENT_PATH folder)
   cmake_path(RELATIVE_PATH copy BASE_DIRECTORY ${folder} OUTPUT_VARIABLE there)
-  write(${path} "// A path of release 0.1: new programs include <holdfast/client.h>, <holdfast/member.h> or <holdfast/log.h>.\n#pragma once\n\n#include \"${there}\"\n")
+  write(${path} "// A path of an earlier release: new programs include <holdfast/client.h>, <holdfast/member.h> or <holdfast/log.h>.\n#pragma once\n\n#include \"${there}\"\n")
 endfunction()
 
 file(STRINGS ${MOVED} moves REGEX "^[^#]")
 foreach(move IN LISTS moves)
   string(REGEX MATCH "^(.+): (.+)$" _ "${move}")
-  set(old_path_of_${CMAKE_MATCH_2} ${CMAKE_MATCH_1})
+  list(APPEND old_paths_of_${CMAKE_MATCH_2} ${CMAKE_MATCH_1})
   if(OLD_PATHS AND NOT CMAKE_MATCH_2 IN_LIST headers)
     message(FATAL_ERROR "${MOVED}: ${CMAKE_MATCH_2} is in no list of headers that others may have")
   endif()
@@ -60,15 +61,15 @@ foreach(header IN LISTS headers)
   endforeach()
   if(copy MATCHES "^holdfast/detail/")
     string(PREPEND content "// No API by this path: include <holdfast/client.h>, <holdfast/member.h> or <holdfast/log.h>.\n")
-    set(old_path ${header})
-    if(old_path_of_${header})
-      set(old_path ${old_path_of_${header}})
+    foreach(old_path IN LISTS old_paths_of_${header})
       lead(holdfast/detail/${old_path} ${copy})
       list(APPEND written holdfast/detail/${old_path})
-    endif()
+    endforeach()
     if(OLD_PATHS)
-      lead(holdfast/${old_path} ${copy})
-      list(APPEND written holdfast/${old_path})
+      foreach(old_path ${header} ${old_paths_of_${header}})
+        lead(holdfast/${old_path} ${copy})
+        list(APPEND written holdfast/${old_path})
+      endforeach()
     endif()
   endif()
   write(${copy} "${content}")

@@ -18,8 +18,6 @@ holdfast_layer(sim_cli PARSED tool TOGETHER
   DEPS sim_farm
   LIBS fmt::fmt $<BUILD_INTERFACE:CLI11::CLI11> nlohmann_json::nlohmann_json)
 
-add_subdirectory(own)
-add_subdirectory(protocols)
 add_subdirectory(upgrades)
 
 add_executable(holdfast-sim main.cc)

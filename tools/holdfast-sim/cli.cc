@@ -3,9 +3,9 @@
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
-#include "sim/text.h"
+#include "sim/plan/text.h"
 
-#include "scenarios/guest.h"
+#include "scenarios/cluster/guest.h"
 #include "tools/common/build.h"
 #include "tools/common/decimal.h"
 #include "tools/common/manual.h"

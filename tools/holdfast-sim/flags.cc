@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
-#include "sim/knobs.h"
-#include "sim/text.h"
+#include "sim/plan/knobs.h"
+#include "sim/plan/text.h"
 
 namespace holdfast::tools {
 namespace {

@@ -4,11 +4,11 @@
 
 #include <fmt/format.h>
 
-#include "protocol/points.h"
+#include "protocol/model/points.h"
 
-#include "sim/faults.h"
+#include "sim/plan/faults.h"
 
-#include "scenarios/guest.h"
+#include "scenarios/cluster/guest.h"
 #include "tools/common/build.h"
 
 namespace holdfast::tools {

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "properties/judge.h"
+#include "properties/facts/judge.h"
 #include "tools/holdfast-sim/base/choice.h"
 
 namespace holdfast::tools {

@@ -1,10 +1,10 @@
 #include <nlohmann/json.hpp>
 
-#include "protocol/points.h"
+#include "protocol/model/points.h"
 
-#include "sim/faults.h"
+#include "sim/plan/faults.h"
 
-#include "scenarios/guest.h"
+#include "scenarios/cluster/guest.h"
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/list.h"
 

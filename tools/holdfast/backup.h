@@ -10,7 +10,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "protocol/member_list.h"
+#include "protocol/model/member_list.h"
 
 namespace holdfast::tools {
 

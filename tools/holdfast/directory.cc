@@ -19,7 +19,7 @@
 #include "real/disk/machine_files.h"
 #include "real/member/data_directory.h"
 #include "real/wire/system_text.h"
-#include "storage/file_env.h"
+#include "storage/files/file_env.h"
 #include "storage/inspect.h"
 
 #include "tools/holdfast/call.h"

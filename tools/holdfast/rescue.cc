@@ -12,13 +12,13 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "protocol/text.h"
+#include "protocol/model/text.h"
 
 #include "real/backup/backup.h"
 #include "real/backup/survivor_file.h"
 #include "real/config/exit_code.h"
 #include "real/disk/machine_files.h"
-#include "storage/file_env.h"
+#include "storage/files/file_env.h"
 #include "storage/rescue.h"
 #include "storage/survivor.h"
 

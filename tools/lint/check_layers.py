@@ -1,12 +1,10 @@
 """Who may include whom (docs/architecture.md, "Layers")."""
 
-import functools
 import re
 
-from tree import Finding, Tree
+from tree import Finding
 
-# The values everything else is about: not a folder, but the files that protocol/CMakeLists.txt lists as
-# holdfast_layer(model ...).  The codec lies between them and the rest of protocol/.
+# A folder without an entry of its own belongs to the layer of the folder above it.
 MODEL = "protocol/model"
 _PROTOCOL = ["protocol/env", "protocol/fiber", MODEL, "protocol/codec", "protocol"]
 LINK, CLIENT, SERVICE = "protocol/link", "protocol/client", "protocol/service"
@@ -67,10 +65,8 @@ PROGRAMS = {
                                 "tools/holdfast-sim/run"],
 }
 PROGRAMS["tools/holdfast-sim"] = list(PROGRAMS)
-PROGRAMS["tools/holdfast-sim/own"] = list(PROGRAMS)
 PROGRAMS["tools/holdfast-sim/upgrades"] = list(PROGRAMS)
-PROGRAMS["tools/holdfast-sim/protocols"] = ["tools/common", "tools/holdfast-sim/base", "tools/holdfast-sim/picture"]
-PROGRAMS["real/api/testing"] = ["tools/holdfast-sim/own", "tools/holdfast-sim/protocols"]
+PROGRAMS["tools/testing"] = list(PROGRAMS)
 ALLOWED |= {room: [*ALLOWED, *theirs] for room, theirs in PROGRAMS.items()}
 # Benchmarks, tests, examples.
 ALLOWED["tools"] = list(ALLOWED)
@@ -98,19 +94,8 @@ EXTERNAL = {
 TEST_LIBRARIES = ("gtest/", "gmock/", "rapidcheck")
 
 
-def model_files(tree: Tree) -> set[str]:
-    """Whose layer is MODEL."""
-    lists = "protocol/CMakeLists.txt"
-    if lists not in tree.files:
-        return set()
-    m = re.search(r"holdfast_layer\(\s*model\b([^)]*)\)", tree.read(lists))
-    return {f"protocol/{name}" for name in re.findall(r"[\w/]+\.(?:h|cc)\b", m.group(1))} if m else set()
-
-
-def _layer_of(path, model):
-    """The layer that `path` is in: the model, or the innermost folder; or None."""
-    if path in model:
-        return MODEL
+def _layer_of(path):
+    """The innermost layer that `path` is in, or None."""
     return max((l for l in ALLOWED if path.startswith(l + "/")), key=len, default=None)
 
 
@@ -158,7 +143,7 @@ def _external(source, own, line, header, for_tests):
     if is_standard:
         return
     if header.startswith(TEST_LIBRARIES):
-        if not for_tests and own not in ("scenarios", "tools"):
+        if not for_tests and own not in ("scenarios", "tools", "tools/testing"):
             yield Finding(source.path, line, "layer",
                           f"<{header}> is for tests; this file is part of the product")
         return
@@ -169,10 +154,9 @@ def _external(source, own, line, header, for_tests):
 
 
 def check(tree):
-    layer_of = functools.partial(_layer_of, model=model_files(tree))
     tests_only = test_headers(tree)
     for source in tree.sources:
-        own = layer_of(source.path)
+        own = _layer_of(source.path)
         if own is None:
             yield Finding(source.path, 1, "layer",
                           "this folder is in no layer; move the file, or add the layer to "
@@ -181,7 +165,7 @@ def check(tree):
         for line, name in source.includes:
             header = name[1:-1]
             if name[0] == '"':
-                yield from _internal(source, own, layer_of(header), line, header)
+                yield from _internal(source, own, _layer_of(header), line, header)
             else:
                 for_tests = _is_test(source.path) or source.path in tests_only
                 yield from _external(source, own, line, header, for_tests)

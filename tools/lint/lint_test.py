@@ -304,8 +304,8 @@ class Trees(unittest.TestCase):
 
     def test_what_documents_name_exists(self):
         files = dict(CLEAN)
-        files["scenarios/catalog.cc"] = 'const char* names[] = {"duel"};\n'
-        files["scenarios/CMakeLists.txt"] = "catalog.cc a_test.cc\n"
+        files["scenarios/catalog/catalog.cc"] = 'const char* names[] = {"duel"};\n'
+        files["scenarios/CMakeLists.txt"] = "catalog/catalog.cc a_test.cc\n"
         files["scenarios/a_test.cc"] = "TEST(A, Is) { EXPECT_TRUE(true); }\n"
         named = "`scenarios/a_test.cc`: `A.Is`; scenario `duel`; `scenarios/compat/NAME.plan`\n"
         files["docs/fine.md"] = named
@@ -325,23 +325,16 @@ class Trees(unittest.TestCase):
                 with self.subTest(f"{own} -> {theirs}"):
                     self.assertEqual(self.layers(f"{own}/x.cc", f'"{theirs}/y.h"'), set() if legal else {"layer"})
 
-    def test_the_model_is_a_layer_of_its_own(self):
-        files = {
-            "protocol/CMakeLists.txt": "holdfast_layer(model HEADERS types.h SOURCES types.cc DEPS env)\n",
-            "protocol/types.cc": '#include "protocol/node.h"\n',
-            "protocol/codec/parse.cc": '#include "protocol/types.h"\n#include "protocol/node.h"\n',
-            "protocol/node.cc": '#include "protocol/codec/codec.h"\n#include "protocol/types.h"\n',
-            "storage/store.cc": '#include "protocol/types.h"\n',
-        }
-        self.assertEqual(self.found(check_layers.check, files),
-                         {("protocol/types.cc", "layer"), ("protocol/codec/parse.cc", "layer")})
+    def test_a_folder_belongs_to_the_layer_above_it(self):
+        self.assertEqual(self.layers("protocol/paxos/x.cc", '"protocol/codec/y.h"'), set())
+        self.assertEqual(self.layers("storage/files/x.cc", '"protocol/paxos/y.h"'), {"layer"})
 
-    def test_a_folder_of_programs_has_few_sources(self):
+    def test_a_folder_has_few_sources(self):
         most = {f"tools/x/{number}.py": "" for number in range(rooms.SOURCES_MAX)}
         self.assertEqual(self.found(rooms.check, most | {"tools/x/page.html": "", "tools/x/y/z.cc": ""}), set())
         self.assertEqual(self.found(rooms.check, most | {"tools/x/z.cc": ""}), {("tools/x/0.py", "room-size")})
         core = {path.replace("tools/", "protocol/"): text for path, text in most.items()}
-        self.assertEqual(self.found(rooms.check, core | {"protocol/x/z.cc": ""}), set())
+        self.assertEqual(self.found(rooms.check, core | {"protocol/x/z.cc": ""}), {("protocol/x/0.py", "room-size")})
 
     def test_folders_in_a_circle(self):
         files = {
@@ -352,17 +345,6 @@ class Trees(unittest.TestCase):
         files["real/c/c_test.cc"] = '#include "real/a/more.h"\n'
         self.assertEqual(self.found(rooms.check, files), {
             ("real/a/a.h", "room-cycle"), ("real/b/b.h", "room-cycle"), ("real/c/c_test.cc", "room-cycle")})
-
-    def test_the_model_is_a_room_of_its_own(self):
-        files = {
-            "protocol/CMakeLists.txt": "holdfast_layer(model HEADERS types.h DEPS env)\n", "protocol/types.h": "",
-            "protocol/codec/codec.h": '#include "protocol/types.h"\n',
-            "protocol/node.cc": '#include "protocol/codec/codec.h"\n',
-        }
-        self.assertEqual(self.found(rooms.check, files), set())
-        files["protocol/types.h"] = '#include "protocol/codec/codec.h"\n'
-        self.assertEqual(self.found(rooms.check, files),
-                         {("protocol/types.h", "room-cycle"), ("protocol/codec/codec.h", "room-cycle")})
 
     def test_what_only_benchmarks_may_include(self):
         self.assertEqual(self.layers("sim/x_bench.cc", '"sim/y_bench.h"'), set())
@@ -377,8 +359,7 @@ class Trees(unittest.TestCase):
         self.assertFalse({"sim", "storage"} & set(table["properties"]), "judges know events only")
         self.assertFalse({"protocol", "storage", "sim"} & set(table["real/ports"]), "real/ports knows no Paxos")
         for layer, may in table.items():
-            # The headers of holdfast::testing offer the simulator's commands, and count as a part of it.
-            programs = ("tools", "real/api/testing")
+            programs = "tools"
             self.assertTrue(layer.startswith(programs) or not any(l.startswith(programs) for l in may),
                             f"{layer} includes a program")
 

@@ -110,7 +110,7 @@ def wrong_in_header(mutant, tree):
 @functools.cache
 def properties_of(tree):
     """The headers of the judges, one text."""
-    return "\n".join(tree.read(p) for p in tree.files if re.fullmatch(r"properties/\w+\.h", p))
+    return "\n".join(tree.read(p) for p in tree.files if re.fullmatch(r"properties/[\w/]+\.h", p))
 
 
 def wrong_in_diff(mutant):

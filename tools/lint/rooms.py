@@ -5,13 +5,10 @@ What is in a circle can only be read, built and tested as one."""
 import collections
 from collections.abc import Iterator
 
-from check_layers import MODEL, model_files
 from tree import Finding, Tree
 
 SOURCES_MAX = 45
 COUNTED = (".h", ".cc", ".py", ".js")
-# The folders below the others are the core, whose files a recorded run knows by their paths.
-CAPPED = ("real/", "tools/")
 
 # Folder -> folder that it includes -> the first place where it does.
 Graph = dict[str, dict[str, tuple[str, int, str]]]
@@ -22,7 +19,7 @@ def _folder(path: str) -> str:
 
 
 def _sizes(tree: Tree) -> Iterator[Finding]:
-    sources = [path for path in tree.files if path.startswith(CAPPED) and path.endswith(COUNTED)]
+    sources = [path for path in tree.files if path.endswith(COUNTED)]
     for folder, count in collections.Counter(map(_folder, sources)).items():
         if count > SOURCES_MAX:
             first = next(path for path in sources if _folder(path) == folder)
@@ -32,13 +29,12 @@ def _sizes(tree: Tree) -> Iterator[Finding]:
 
 
 def _graph(tree: Tree) -> Graph:
-    model = model_files(tree)
     graph: Graph = {}
     for source in tree.sources:
-        own = MODEL if source.path in model else _folder(source.path)
+        own = _folder(source.path)
         for line, name in source.includes:
             header = name[1:-1]
-            theirs = MODEL if header in model else _folder(header)
+            theirs = _folder(header)
             if name[0] == '"' and header in tree.files and theirs != own:
                 graph.setdefault(own, {}).setdefault(theirs, (source.path, line, header))
     return graph

@@ -13,7 +13,8 @@ FILE_LINES_MAX = 800
 
 # Code that must replay exactly: everything but real/, tools/, benchmarks, and the suites that the real
 # ports must pass too.
-DETERMINISTIC = ("protocol/", "storage/", "sim/", "scenarios/", "properties/")
+DETERMINISTIC = ("protocol/", "storage/", "sim/", "scenarios/", "properties/", "tools/testing/definition/",
+                 "tools/testing/machines/", "tools/testing/protocols/")
 
 # rule, what is banned (in code without comments and strings), what to do.
 BANNED = [
@@ -207,7 +208,7 @@ def _text_files(tree):
 _NAMED_TESTS = re.compile(r"`([\w/]+/\w+\.(?:cc|h))`: ((?:`\w+\.\w+`(?:, )?)+)")
 _NAMED_FILE = re.compile(r"`((?:protocol|storage|sim|scenarios|properties|real|tools)/[\w/.]+\.(?:cc|h|txt|plan|py|proto))`")
 _NAMED_SCENARIO = re.compile(r"scenario `(\w+)`")
-_CATALOG = "scenarios/catalog.cc"
+_CATALOG = "scenarios/catalog/catalog.cc"
 
 
 def _documents(tree):
@@ -226,6 +227,10 @@ def _documents(tree):
                             if not re.search(rf"\(\s*{suite},\s*{name}\b", code)]
             for name in missing:
                 yield Finding(path, number, "doc-link", f"{name} does not exist; name what does, or write it")
+
+
+# Users include these.
+_PUBLIC = re.compile(r"(?:real/api|tools/testing)/\w+\.h")
 
 
 def _dead_files(tree):
@@ -257,7 +262,7 @@ def _dead_files(tree):
         if not is_listed(source.path):
             yield Finding(source.path, 1, "dead-file",
                           "in no CMakeLists.txt of its folder or above; list it or remove it")
-        elif source.path.endswith(".h") and source.path not in included and not source.path.startswith("real/api/"):
+        elif source.path.endswith(".h") and source.path not in included and not _PUBLIC.fullmatch(source.path):
             yield Finding(source.path, 1, "dead-file", "nobody includes this header; use it or remove it")
     for path in tree.files:
         if path.rsplit("/", 1)[-1] == "CMakeLists.txt" or path.endswith(".cmake"):

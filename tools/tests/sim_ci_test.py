@@ -178,7 +178,7 @@ def annotations(folder):
         file, line, title, message = lines[0]
         source = (ROOT / file).read_text().splitlines()[int(line) - 1]
         check("violated(" in source, f"{file}:{line} is a check of a judge, not {source!r}", result)
-        check(file == f"properties/{title.split()[0]}.cc" and "(safety)" in title, "of the property it names", result)
+        check(file.startswith("properties/") and file.endswith(f"/{title.split()[0]}.cc") and "(safety)" in title, "of the property it names", result)
         check(f"check {file}:{line}" in result.stdout, "text and annotation agree", result)
         check("%0Areplay: " in message, "it says how to replay it", result)
     (folder / "known.txt").write_text("capsule mesos_g1-1.plan issue=#7 50% done\nproperty mesos_g1 steady issue=#8 x\n")

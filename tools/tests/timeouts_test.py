@@ -19,7 +19,7 @@ sys.path[:0] = [str(ROOT / "tools" / "lint"), str(ROOT / "tools" / "mutants")]
 from source_copy import SourceCopy  # noqa: E402
 from tree import Tree  # noqa: E402
 
-SETTINGS = "scenarios/cluster_options.cc"
+SETTINGS = "scenarios/plan/cluster_options.cc"
 # Where a member gets its options, and every time among them is made longer.
 HERE = "  NodeOptions member = options;\n"
 LONGER = """  for (const Setting& setting : NodeOptions::settings())

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include "sim/knobs.h"
-#include "sim/schedule.h"
-#include "sim/text.h"
+#include "sim/plan/knobs.h"
+#include "sim/plan/schedule.h"
+#include "sim/plan/text.h"
 
-#include "scenarios/client_stories.h"
-#include "scenarios/guest.h"
+#include "scenarios/catalog/client_stories.h"
+#include "scenarios/cluster/guest.h"
 #include "tools/holdfast-sim/base/text.h"
 
 namespace holdfast::tools {

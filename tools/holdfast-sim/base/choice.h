@@ -13,8 +13,8 @@
 
 #include "protocol/env/time.h"
 
-#include "scenarios/catalog.h"
-#include "scenarios/run_plan.h"
+#include "scenarios/catalog/catalog.h"
+#include "scenarios/plan/run_plan.h"
 
 namespace holdfast::tools {
 

@@ -4,16 +4,16 @@
 
 #include <fmt/format.h>
 
-#include "protocol/coordinator.h"
-#include "protocol/line_messages.h"
 #include "protocol/log.h"
-#include "protocol/messages.h"
-#include "protocol/replica_store.h"
-#include "protocol/text.h"
+#include "protocol/model/line_messages.h"
+#include "protocol/model/messages.h"
+#include "protocol/model/replica_store.h"
+#include "protocol/model/text.h"
+#include "protocol/paxos/coordinator.h"
 
-#include "sim/frame_lines.h"
-#include "sim/streams.h"
-#include "sim/text.h"
+#include "sim/network/frame_lines.h"
+#include "sim/network/streams.h"
+#include "sim/plan/text.h"
 
 #include "tools/holdfast-sim/base/print.h"
 

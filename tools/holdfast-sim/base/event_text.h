@@ -1,6 +1,7 @@
 #pragma once
 
-// What nodes say, in words: events of protocol/events.h and frames of protocol/messages.h.
+// What nodes say, in words: events of protocol/model/events.h and frames of
+// protocol/model/messages.h.
 
 #include <cstdint>
 #include <optional>
@@ -9,8 +10,8 @@
 #include <string_view>
 
 #include "protocol/codec/codec.h"
-#include "protocol/events.h"
-#include "protocol/interval_set.h"
+#include "protocol/model/events.h"
+#include "protocol/model/interval_set.h"
 
 namespace holdfast::tools {
 

@@ -5,10 +5,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "protocol/line_messages.h"
-#include "protocol/text.h"
+#include "protocol/model/line_messages.h"
+#include "protocol/model/text.h"
 
-#include "sim/frame_lines.h"
+#include "sim/network/frame_lines.h"
 
 namespace holdfast::tools {
 namespace {

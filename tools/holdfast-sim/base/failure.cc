@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "properties/no_abort.h"
+#include "properties/safety/no_abort.h"
 
 namespace holdfast::tools {
 namespace {

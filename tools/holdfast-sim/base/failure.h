@@ -24,7 +24,7 @@ struct FailureName {
   auto operator<=>(const FailureName&) const = default;
 };
 
-// "agreement (safety), check properties/agreement.cc:41"
+// "agreement (safety), check properties/safety/agreement.cc:41"
 std::string to_string(const FailureName& name);
 
 // None: the run did not fail, or only in that it was not the same twice.

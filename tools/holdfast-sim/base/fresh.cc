@@ -11,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "sim/text.h"
+#include "sim/plan/text.h"
 
 #include "tools/common/files.h"
 #include "tools/holdfast-sim/base/input.h"

@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include "sim/text.h"
+#include "sim/plan/text.h"
 
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/base/input.h"

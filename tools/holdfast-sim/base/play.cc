@@ -4,7 +4,7 @@
 
 #include "protocol/env/hash.h"
 
-#include "scenarios/guest.h"
+#include "scenarios/cluster/guest.h"
 #include "scenarios/run.h"
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/base/capsule.h"

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "properties/no_abort.h"
-#include "properties/verdict.h"
+#include "properties/facts/verdict.h"
+#include "properties/safety/no_abort.h"
 
 namespace holdfast::tools {
 namespace {

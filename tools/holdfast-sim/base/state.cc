@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "protocol/text.h"
+#include "protocol/model/text.h"
 
 namespace holdfast::tools {
 namespace {

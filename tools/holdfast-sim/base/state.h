@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "protocol/interval_set.h"
-#include "protocol/types.h"
+#include "protocol/model/interval_set.h"
+#include "protocol/model/types.h"
 
-#include "scenarios/cluster.h"
+#include "scenarios/cluster/cluster.h"
 
 namespace holdfast::tools {
 

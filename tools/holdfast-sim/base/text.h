@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "scenarios/run_plan.h"
+#include "scenarios/plan/run_plan.h"
 #include "tools/holdfast-sim/base/record.h"
 
 namespace holdfast::tools {

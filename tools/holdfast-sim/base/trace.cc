@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "protocol/points.h"
+#include "protocol/model/points.h"
 
-#include "sim/topology.h"
+#include "sim/plan/topology.h"
 
 #include "tools/holdfast-sim/base/event_text.h"
 #include "tools/holdfast-sim/base/print.h"

@@ -12,7 +12,7 @@
 
 #include "sim/observer.h"
 
-#include "scenarios/cluster.h"
+#include "scenarios/cluster/cluster.h"
 #include "tools/holdfast-sim/base/event_text.h"
 
 namespace holdfast::tools {

@@ -4,7 +4,7 @@
 
 #include "protocol/env/hash.h"
 
-#include "protocol/events.h"
+#include "protocol/model/events.h"
 
 #include "tools/holdfast-sim/base/event_text.h"
 #include "tools/holdfast-sim/base/text.h"

@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <string>
 
-#include "scenarios/cluster.h"
+#include "scenarios/cluster/cluster.h"
 #include "tools/holdfast-sim/base/trail.h"
 
 namespace holdfast::tools {

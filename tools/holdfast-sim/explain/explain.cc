@@ -9,8 +9,8 @@
 
 #include <fmt/format.h>
 
-#include "scenarios/guest.h"
-#include "scenarios/plan_items.h"
+#include "scenarios/cluster/guest.h"
+#include "scenarios/plan/plan_items.h"
 #include "tools/holdfast-sim/base/text.h"
 
 namespace holdfast::tools {

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "scenarios/run_plan.h"
+#include "scenarios/plan/run_plan.h"
 #include "tools/holdfast-sim/base/failure.h"
 #include "tools/holdfast-sim/explain/laboratory.h"
 

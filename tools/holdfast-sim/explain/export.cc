@@ -6,9 +6,9 @@
 
 #include <fmt/format.h>
 
-#include "sim/text.h"
+#include "sim/plan/text.h"
 
-#include "scenarios/guest.h"
+#include "scenarios/cluster/guest.h"
 #include "scenarios/plan_file.h"
 #include "tools/common/files.h"
 #include "tools/common/own_program.h"

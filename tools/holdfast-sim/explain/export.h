@@ -11,7 +11,7 @@ struct ExportCommand {
   std::string file;
   // What it is about, in a few words: lost_vote; empty: the property that it broke.
   std::string name;
-  // Where the tests look (scenarios/regress_test.cc).
+  // Where the tests look (scenarios/tests/regress_test.cc).
   std::string folder = "scenarios/regress";
 };
 

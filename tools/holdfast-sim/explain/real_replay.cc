@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "protocol/events.h"
+#include "protocol/model/events.h"
 
 #include "real/record/replay.h"
 

@@ -23,7 +23,8 @@ int flight_command(const FlightCommand& command);
 // Traces of members end with the life that wrote them.  What clients saw, and what was done to
 // members, is text, by time, a line each:
 //
-//   TIME NODE append_called WORD...      an event of protocol/events.h; a client is a node of a
+//   TIME NODE append_called WORD...      an event of protocol/model/events.h; a client is a node of
+//   a
 //                                        number that no member has
 //   TIME NODE crash|wipe|disk            its process ended; its directory was lost, or not what it
 //                                        wrote

@@ -7,9 +7,9 @@
 
 #include "real/record/recording_file.h"
 #include "sim/determinism.h"
-#include "sim/text.h"
+#include "sim/plan/text.h"
 
-#include "scenarios/guest.h"
+#include "scenarios/cluster/guest.h"
 #include "scenarios/plan_file.h"
 #include "scenarios/run.h"
 #include "tools/common/build.h"

@@ -9,7 +9,7 @@
 
 #include <tl/expected.hpp>
 
-#include "scenarios/run_plan.h"
+#include "scenarios/plan/run_plan.h"
 #include "tools/holdfast-sim/base/choice.h"
 #include "tools/holdfast-sim/base/failure.h"
 

@@ -11,8 +11,8 @@
 
 #include <fmt/format.h>
 
-#include "protocol/messages.h"
-#include "protocol/text.h"
+#include "protocol/model/messages.h"
+#include "protocol/model/text.h"
 
 #include "properties/stakes.h"
 #include "scenarios/run.h"

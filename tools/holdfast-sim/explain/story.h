@@ -17,7 +17,7 @@
 
 #include "protocol/fiber/stack_pool.h"
 
-#include "scenarios/run_plan.h"
+#include "scenarios/plan/run_plan.h"
 #include "tools/holdfast-sim/base/record.h"
 
 namespace holdfast::tools {

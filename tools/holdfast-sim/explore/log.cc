@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "sim/text.h"
+#include "sim/plan/text.h"
 
 #include "tools/common/files.h"
 #include "tools/common/interrupt.h"

@@ -10,10 +10,10 @@
 
 #include "protocol/env/check.h"
 
-#include "protocol/events.h"
-#include "protocol/text.h"
+#include "protocol/model/events.h"
+#include "protocol/model/text.h"
 
-#include "sim/topology.h"
+#include "sim/plan/topology.h"
 
 #include "tools/holdfast-sim/explore/bounds.h"
 #include "tools/holdfast-sim/picture/recorder.h"

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-#include "sim/text.h"
+#include "sim/plan/text.h"
 
 #include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/explore/bounds.h"

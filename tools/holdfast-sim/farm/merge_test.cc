@@ -248,7 +248,7 @@ TEST_F(Merging, RefusesWhatDoesNotAddUp) {
 TEST_F(Merging, FailuresOfOneClassAreOneAndTheirStoriesGoByFaults) {
   const Sweep sweep = sweep_of(1, 40, 4);
   const std::string folder = begin("a", sweep);
-  const FailureClass here = failure_at("properties/agreement.cc:32");
+  const FailureClass here = failure_at("properties/safety/agreement.cc:32");
   const auto shrunk =
       [](std::uint64_t seed, const FailureClass& what, std::vector<std::string> faults) {
         return FailedSeed{.seed = seed,
@@ -267,7 +267,7 @@ TEST_F(Merging, FailuresOfOneClassAreOneAndTheirStoriesGoByFaults) {
                 shard == 2 ? std::vector<std::string>{"wipe"}
                            : std::vector<std::string>{"cut", "freeze"}));
     fail(result, {.seed = seed + 1, .what = here, .event = 2, .text = "u", .faults = {"x"}});
-    if (shard == 3) fail(result, shrunk(39, failure_at("properties/agreement.cc:54"), {}));
+    if (shard == 3) fail(result, shrunk(39, failure_at("properties/safety/agreement.cc:54"), {}));
     put(folder, result);
   }
   const Merged all = merged({folder});
@@ -283,7 +283,8 @@ TEST_F(Merging, FailuresOfOneClassAreOneAndTheirStoriesGoByFaults) {
   const std::string text = summary_text(all, "holdfast-sim");
   EXPECT_THAT(
       text,
-      HasSubstr("agreement (safety), check properties/agreement.cc:32, on accepted: 8 seeds"));
+      HasSubstr(
+          "agreement (safety), check properties/safety/agreement.cc:32, on accepted: 8 seeds"));
   EXPECT_THAT(text, HasSubstr("needs no fault: seed 39"));
   EXPECT_THAT(text, HasSubstr("replay: holdfast-sim replay " + folder + "/capsules/5.plan"));
 }

@@ -35,9 +35,10 @@ ShardResult example() {
   account.undecided_reasons = {{"lost \"too\" much", 1}};
   account.digest = kMax - 1;
   account.faults = {{"cut", 7}};
-  const FailureClass what{
-      .name = {.kind = "safety", .property = "agreement", .check = "properties/agreement.cc:32"},
-      .event_kind = "accepted"};
+  const FailureClass what{.name = {.kind = "safety",
+                                   .property = "agreement",
+                                   .check = "properties/safety/agreement.cc:32"},
+                          .event_kind = "accepted"};
   account.classes[what] = {.exit_code = 12, .seeds = 2};
   account.failures.push_back({.seed = kMax - 1,
                               .what = what,
@@ -96,7 +97,7 @@ constexpr const char* kReleased = R"({
          "real_ns": 113808209, "digest": "9e4caea8043fa5a0", "undecided_reasons": {},
          "faults": {"bit_flip": 0, "cut": 30}, "points": {"kAppendJoined": 0}},
 "failures": [{"property": "monotonic", "kind": "safety", "event_kind": "accepted",
-              "check": "properties/monotonic.cc:254", "exit_code": 12, "seeds": 2,
+              "check": "properties/safety/monotonic.cc:254", "exit_code": 12, "seeds": 2,
               "examples": [{"seed": "11", "event": 56, "text": "below the promise",
                             "file": "capsules/mesos_g1-11.small.plan",
                             "faults": ["cut", "freeze"], "shrunk": true},

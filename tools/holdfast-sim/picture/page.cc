@@ -7,10 +7,10 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "protocol/text.h"
+#include "protocol/model/text.h"
 
 #include "picture_template.h"
-#include "scenarios/guest.h"
+#include "scenarios/cluster/guest.h"
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/picture/picture.h"

@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "protocol/text.h"
+#include "protocol/model/text.h"
 
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/picture/picture.h"

@@ -5,13 +5,13 @@
 
 #include <fmt/format.h>
 
-#include "protocol/events.h"
 #include "protocol/log.h"
-#include "protocol/points.h"
-#include "protocol/text.h"
+#include "protocol/model/events.h"
+#include "protocol/model/points.h"
+#include "protocol/model/text.h"
 
-#include "properties/event.h"
-#include "scenarios/guest.h"
+#include "properties/facts/event.h"
+#include "scenarios/cluster/guest.h"
 #include "tools/holdfast-sim/base/trace.h"
 
 namespace holdfast::tools {

@@ -13,7 +13,7 @@
 #include "sim/event_record.h"
 #include "sim/observer.h"
 
-#include "scenarios/cluster.h"
+#include "scenarios/cluster/cluster.h"
 #include "tools/holdfast-sim/picture/picture.h"
 
 namespace holdfast::tools {

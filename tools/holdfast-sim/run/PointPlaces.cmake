@@ -1,6 +1,6 @@
 # cmake -D ROOT=<source> -D FILES=<paths from there> -D HEADER=<header> -P PointPlaces.cmake
 #
-# Writes where the code takes the points of protocol/points.h: {"FILE", "POINT"}, in the order of the lines.
+# Writes where the code takes the points of protocol/model/points.h: {"FILE", "POINT"}, in the order of the lines.
 cmake_minimum_required(VERSION 3.25)
 set(rows "")
 foreach(path IN LISTS FILES)

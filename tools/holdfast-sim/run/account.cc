@@ -4,7 +4,7 @@
 #include <charconv>
 #include <set>
 
-#include "protocol/points.h"
+#include "protocol/model/points.h"
 
 #include "tools/common/build.h"
 

@@ -14,7 +14,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "scenarios/run_plan.h"
+#include "scenarios/plan/run_plan.h"
 #include "tools/holdfast-sim/base/failure.h"
 #include "tools/holdfast-sim/base/record.h"
 
@@ -40,7 +40,7 @@ struct FailureClass {
 // Requires: it failed.
 FailureClass class_of(const SeedRecord& record);
 
-// "agreement (safety), check properties/agreement.cc:32, on accepted"
+// "agreement (safety), check properties/safety/agreement.cc:32, on accepted"
 std::string to_string(const FailureClass& failure);
 
 // The kinds of faults of a plan by name, sorted, each once: of a shrunk plan those that the failure

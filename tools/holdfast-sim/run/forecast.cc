@@ -10,8 +10,8 @@
 #include "protocol/env/check.h"
 #include "protocol/env/hash.h"
 
-#include "sim/knobs.h"
-#include "sim/text.h"
+#include "sim/plan/knobs.h"
+#include "sim/plan/text.h"
 
 namespace holdfast::tools {
 namespace {

@@ -11,7 +11,7 @@
 #include <span>
 #include <vector>
 
-#include "scenarios/run_plan.h"
+#include "scenarios/plan/run_plan.h"
 
 namespace holdfast::tools {
 

@@ -30,14 +30,17 @@ TEST(Targets, EveryPointLiesInAFileWithOthersOrIsNamedHere) {
 }
 
 TEST(Targets, AFileGoesByManyNames) {
-  const Targets recovery = points_of_file("protocol/recovery.cc");
+  const Targets recovery = points_of_file("protocol/recovery/recovery.cc");
   EXPECT_THAT(recovery, Contains(Point::kRecoveryDone));
   EXPECT_THAT(recovery, Not(Contains(Point::kFillNop)));
-  for (const char* name :
-       {"recovery.cc", "protocol/recovery.h", "third/party/protocol/recovery.cc"})
+  for (const char* name : {"recovery.cc",
+                           "protocol/recovery.cc",
+                           "protocol/recovery/recovery.h",
+                           "third/party/protocol/recovery/recovery.cc"})
     EXPECT_EQ(find_target(name), recovery) << name;
-  EXPECT_THAT(points_of_file("protocol/acceptor.cc"), Contains(Point::kWriteOnLearned));
-  for (const char* name : {"", "myprotocol/recovery.cc", "protocol/recovery_test.cc", "README.md"})
+  EXPECT_THAT(points_of_file("protocol/replica/acceptor.cc"), Contains(Point::kWriteOnLearned));
+  for (const char* name :
+       {"", "myprotocol/recovery.cc", "protocol/tests/recovery_test.cc", "README.md"})
     EXPECT_THAT(points_of_file(name), IsEmpty()) << name;
 }
 

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "sim/text.h"
+#include "sim/plan/text.h"
 
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/base/text.h"

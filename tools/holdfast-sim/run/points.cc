@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "protocol/points.h"
+#include "protocol/model/points.h"
 
 namespace holdfast::tools {
 

@@ -1,15 +1,15 @@
 #pragma once
 
-// The gate of the sometimes-points (protocol/points.h): tests that never take a path do not test
-// it.
+// The gate of the sometimes-points (protocol/model/points.h): tests that never take a path do not
+// test it.
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "protocol/points.h"
+#include "protocol/model/points.h"
 
-#include "scenarios/catalog.h"
+#include "scenarios/catalog/catalog.h"
 #include "tools/holdfast-sim/run/account.h"
 #include "tools/holdfast-sim/run/targets.h"
 

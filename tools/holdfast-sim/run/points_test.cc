@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "protocol/points.h"
+#include "protocol/model/points.h"
 
 #include "properties/catalog.h"
 

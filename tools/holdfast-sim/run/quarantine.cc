@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "scenarios/catalog.h"
-#include "scenarios/guest.h"
+#include "scenarios/catalog/catalog.h"
+#include "scenarios/cluster/guest.h"
 #include "tools/common/own_program.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/run/date.h"

@@ -11,7 +11,7 @@
 #include "protocol/link/terminal_text.h"
 
 #include "properties/catalog.h"
-#include "scenarios/guest.h"
+#include "scenarios/cluster/guest.h"
 #include "tools/common/files.h"
 #include "tools/holdfast-sim/base/choice.h"
 

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "protocol/points.h"
+#include "protocol/model/points.h"
 
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/base/text.h"

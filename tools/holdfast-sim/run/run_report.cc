@@ -1,6 +1,6 @@
 #include <fmt/format.h>
 
-#include "protocol/points.h"
+#include "protocol/model/points.h"
 
 #include "properties/stakes.h"
 #include "tools/common/build.h"

@@ -8,7 +8,7 @@
 
 #include "sim/observer.h"
 
-#include "scenarios/catalog.h"
+#include "scenarios/catalog/catalog.h"
 
 namespace holdfast::tools {
 

@@ -21,13 +21,13 @@ constexpr Place kPlaces[] = {
 // Files and folders that decide what their callers take as points, and how the texts of those
 // begin.
 constexpr std::pair<std::string_view, std::string_view> kRules[] = {
-    {"protocol/acceptor.cc", "acceptor:"},
-    {"protocol/learner.cc", "learner:"},
-    {"protocol/commit_queue.cc", "replica:"},
-    {"protocol/log_image.cc", "replica:"},
-    {"protocol/changer.cc", "members:"},
-    {"protocol/member_lists.cc", "members:"},
-    {"protocol/member_steps.cc", "members:"},
+    {"protocol/replica/acceptor.cc", "acceptor:"},
+    {"protocol/replica/learner.cc", "learner:"},
+    {"protocol/replica/commit_queue.cc", "replica:"},
+    {"protocol/replica/log_image.cc", "replica:"},
+    {"protocol/members/changer.cc", "members:"},
+    {"protocol/replica/member_lists.cc", "members:"},
+    {"protocol/paxos/member_steps.cc", "members:"},
     {"storage/database.cc", "storage:"},
     {"storage/leveldb_store.cc", "storage:"},
 };
@@ -38,8 +38,15 @@ std::optional<Point> point_named(std::string_view name) {
   return static_cast<Point>(found - points().begin());
 }
 
+// `file` is one of ours.  Releases up to 0.2.0 had it directly in protocol/, so that path names it
+// too.
 bool is_path_of(std::string_view path, std::string_view file) {
-  return path == file || path.ends_with("/" + std::string(file));
+  const auto names = [&](const std::string& ours) {
+    return path == ours || path.ends_with("/" + ours);
+  };
+  return names(std::string(file)) ||
+         (file.starts_with("protocol/") &&
+          names("protocol" + std::string(file.substr(file.rfind('/')))));
 }
 
 std::set<std::string_view> files_with_points() {
@@ -74,7 +81,7 @@ tl::expected<Targets, std::string> find_target(std::string_view name) {
   if (name.find_first_of("./") == std::string_view::npos) {
     return tl::unexpected<std::string>(
         "is no point and no file; use a point that the command list shows, such as kFillAdopts, "
-        "or a file such as protocol/recovery.cc");
+        "or a file such as protocol/recovery/recovery.cc");
   }
   Targets targets = points_of_file(name);
   if (targets.empty() && name.find('/') == std::string_view::npos) {

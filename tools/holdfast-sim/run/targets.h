@@ -9,7 +9,7 @@
 
 #include <tl/expected.hpp>
 
-#include "protocol/points.h"
+#include "protocol/model/points.h"
 
 namespace holdfast::tools {
 
@@ -20,8 +20,8 @@ using Targets = std::set<Point>;
 // those that their callers take for them.  Empty: it has none.
 Targets points_of_file(std::string_view path);
 
-// `name` is a point, or a file; "recovery.cc" is short for "protocol/recovery.cc".  An error says
-// why it is no target and what to use.
+// `name` is a point, or a file; "recovery.cc" is short for "protocol/recovery/recovery.cc".  An
+// error says why it is no target and what to use.
 tl::expected<Targets, std::string> find_target(std::string_view name);
 
 // The other points of the files that take `point`, the nearest in the text first.

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "sim/text.h"
+#include "sim/plan/text.h"
 
 #include "scenarios/explore/exploration.h"
 #include "scenarios/releases/mixed_company.h"

@@ -13,7 +13,7 @@
 
 #include "real/member/frame_kind.h"
 
-#include "scenarios/catalog.h"
+#include "scenarios/catalog/catalog.h"
 #include "scenarios/releases/release.h"
 #include "scenarios/releases/upgrades.h"
 #include "tools/common/own_program.h"

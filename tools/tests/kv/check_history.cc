@@ -4,8 +4,8 @@
 #include <iterator>
 #include <string>
 
-#include "scenarios/guests/checks.h"
-#include "scenarios/guests/history_text.h"
+#include "tools/testing/definition/checks.h"
+#include "tools/testing/definition/history_text.h"
 
 int main() {
   using namespace holdfast::testing;

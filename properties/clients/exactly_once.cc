@@ -1,0 +1,58 @@
+#include "properties/clients/exactly_once.h"
+
+#include <fmt/format.h>
+
+namespace holdfast::properties {
+
+ExactlyOnce::ExactlyOnce(const Bench& bench)
+    : Judge(kExactlyOnce, {EventKind::kAppendCalled, EventKind::kAppendReturned}, bench) {}
+
+void ExactlyOnce::on_event(const Event& e) {
+  if (e.kind == EventKind::kAppendCalled) {
+    pending_.at(e.word(0)) = e.word(1);
+    ++appended_.at(e.word(1)).calls;
+    return;
+  }
+  const OpResult result = OpResult::of(e);
+  const std::uint64_t* digest = pending_.find(result.op);
+  if (digest != nullptr && result.outcome == Outcome::kFailed) {
+    Appended& appended = appended_.at(*digest);
+    ++appended.failed;
+    appended.failed_seq = e.seq;
+    check(e, *digest, appended);
+  }
+  pending_.erase(result.op);
+}
+
+void ExactlyOnce::on_chosen(const Event& e, const Decision& decision) {
+  if (decision.value.type() != ValueType::kAppend) return;
+  Appended* appended = appended_.find(decision.value.digest);
+  // Of former times, or invented: validity knows.
+  if (appended == nullptr) return;
+  // Where an older copy has forked the log, the second value of a position is decided by each
+  // ballot.
+  if (appended->chosen > 0 && appended->latest.position == decision.position) return;
+  if (++appended->chosen == 1) appended->first = {decision.position, e.seq};
+  appended->latest = {decision.position, e.seq};
+  check(e, decision.value.digest, *appended);
+}
+
+void ExactlyOnce::check(const Event& e, std::uint64_t digest, const Appended& appended) {
+  if (appended.chosen + appended.failed <= appended.calls) [[likely]]
+    return;
+  violated(
+      e,
+      fmt::format("append {:016x} was called {} times, of which {} failed{}, but is chosen at {} "
+                  "positions, first at position {}{} and last at position {}{}",
+                  digest,
+                  appended.calls,
+                  appended.failed,
+                  at_event(appended.failed_seq),
+                  appended.chosen,
+                  appended.first.position.value,
+                  at_event(appended.first.seq),
+                  appended.latest.position.value,
+                  at_event(appended.latest.seq)));
+}
+
+}  // namespace holdfast::properties

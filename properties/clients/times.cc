@@ -1,0 +1,73 @@
+#include "properties/clients/times.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include <fmt/format.h>
+
+namespace holdfast::properties {
+namespace {
+
+constexpr std::int64_t kNsPerMs = 1'000'000;
+
+}  // namespace
+
+void Times::asked_for_age(std::int64_t age_ns) {
+  age_ns_ = std::min(age_ns, age_ns_.value_or(age_ns));
+}
+
+void Times::asked_to_truncate(Position to) {
+  truncated_ = std::max(truncated_, to);
+}
+
+void Times::on_event(const Event& e) {
+  if (!watches_) return;
+  if (e.kind == EventKind::kBegin) return check_age(e, Position{e.word(0)});
+  if (e.kind == EventKind::kAppendCalled) {
+    const IdempotencyKey key{.client = e.word(2), .sequence = e.word(3)};
+    called_ns_.try_emplace(key, e.time_ns);
+    pending_[e.word(0)] = key;
+    return;
+  }
+  const OpResult result = OpResult::of(e);
+  const auto call = pending_.extract(result.op);
+  if (call && result.outcome == Outcome::kOk)
+    acknowledged_ns_[result.position] = called_ns_.at(call.mapped());
+}
+
+void Times::check_age(const Event& e, Position begin) {
+  const auto kept = acknowledged_ns_.lower_bound(begin);
+  for (auto entry = acknowledged_ns_.begin(); entry != kept; ++entry) {
+    const std::int64_t age_ns = e.time_ns - entry->second;
+    if (entry->first < truncated_ || !age_ns_ || age_ns >= *age_ns_) continue;
+    violated(e,
+             fmt::format("retention removes position {} after {} ms; the limit is {} ms",
+                         entry->first.value,
+                         age_ns / kNsPerMs,
+                         *age_ns_ / kNsPerMs));
+    break;
+  }
+  acknowledged_ns_.erase(acknowledged_ns_.begin(), kept);
+}
+
+void Times::read(NodeId member, const Reading& entry, std::int64_t now_ns) {
+  const auto called = called_ns_.find(entry.key);
+  if (called == called_ns_.end()) return;
+  const auto [at, is_new] = read_ns_.try_emplace(entry.position, entry.time_ns);
+  if (!is_new) return;
+  const auto object_that = [&](std::int64_t ns, const char* what) {
+    violated(member,
+             fmt::format(
+                 "the time of position {} is {} ms {}", entry.position.value, ns / kNsPerMs, what));
+  };
+  if (entry.time_ns < called->second - kErrorMaxNs)
+    object_that(called->second - entry.time_ns, "before its append");
+  if (entry.time_ns > now_ns + kErrorMaxNs + lateness_ns_)
+    object_that(entry.time_ns - now_ns, "in the future");
+  if (at != read_ns_.begin() && std::prev(at)->second > entry.time_ns)
+    object_that(std::prev(at)->second - entry.time_ns, "before that of an earlier position");
+  if (std::next(at) != read_ns_.end() && std::next(at)->second < entry.time_ns)
+    object_that(entry.time_ns - std::next(at)->second, "after that of a later position");
+}
+
+}  // namespace holdfast::properties

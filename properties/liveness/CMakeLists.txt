@@ -1,0 +1,5 @@
+# Judges of progress and of bounded work.
+holdfast_layer(liveness_judges
+  HEADERS available.h bounded.h no_holes.h progress.h steady.h
+  SOURCES available.cc no_holes.cc progress.cc steady.cc
+  DEPS facts)

@@ -1,0 +1,32 @@
+#pragma once
+
+#include "properties/facts/judge.h"
+
+namespace holdfast::properties {
+
+inline constexpr PropertyInfo kBounded{
+    .name = "bounded",
+    .modality = Modality::kAlways,
+    .order = Order::kPerNode,
+    .failure = FailureClass::kLiveness,
+    .statement =
+        "what waits for a disk, and the connections, requests and waiting reads of clients keep "
+        "their limits; nothing waits for the reader of the log; truncated entries leave the disk "
+        "without further writes",
+    .reference = "docs/day-2.md, A disk is full; docs/operations.md, A disk does not answer",
+};
+
+// No event shows memory, disk space or queues, so the runner measures them and calls object().
+//
+// Does not apply: to disks without the setting judge.disks; to connections, requests, waiting reads
+// and log lines without simulated clients.
+//
+// Cannot see: memory that is not counted as unwritten (CommitQueue::waiting_bytes()).
+class Bounded : public Judge {
+ public:
+  explicit Bounded(const Bench& bench) : Judge(kBounded, {}, bench) {}
+
+  void on_event(const Event&) override {}
+};
+
+}  // namespace holdfast::properties

@@ -1,0 +1,42 @@
+#include "properties/safety/conflict.h"
+
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "protocol/model/replica_store.h"
+
+namespace holdfast::properties {
+
+void Conflict::on_event(const Event& e) {
+  if (!watches_) return;
+  if (e.kind == EventKind::kStopped) {
+    noticed_ |= static_cast<StoreError::Kind>(e.word(0)) == StoreError::Kind::kConflict;
+    return;
+  }
+  const Learning learning = Learning::of(e);
+  if (!learning.value.tombstone()) learned_[learning.position][e.node] = learning.value;
+}
+
+void Conflict::finish() {
+  if (noticed_) return;
+  for (const auto& [position, values] : learned_) {
+    std::optional<std::pair<NodeId, ValueName>> first;
+    for (const auto& [node, value] : values) {
+      const ReplicaView& view = facts().replica(node);
+      if (position < view.begin || !view.learned.contains(position)) continue;
+      if (!first) first.emplace(node, value);
+      if (first->second.digest == value.digest) continue;
+      return violated(node,
+                      fmt::format("position {}: it has learned {} and node {} has learned {}, and "
+                                  "nobody has noticed",
+                                  position.value,
+                                  show(value),
+                                  first->first.value,
+                                  show(first->second)));
+    }
+  }
+}
+
+}  // namespace holdfast::properties

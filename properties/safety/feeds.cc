@@ -1,0 +1,103 @@
+#include "properties/safety/feeds.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace holdfast::properties {
+
+Feeds::Feeds(const Bench& bench)
+    : Judge(kFeeds, {EventKind::kLearned, EventKind::kListening, EventKind::kFeeding}, bench) {}
+
+void Feeds::on_event(const Event& e) {
+  if (e.kind == EventKind::kLearned) {
+    learned(e);
+  } else if (e.kind == EventKind::kListening) {
+    moved(e);
+  } else if (e.word(0) > e.word(1)) {
+    violated(e, fmt::format("it feeds {} machines, and has {} places", e.word(0), e.word(1)));
+  }
+  if (!circles_.empty()) look_at_circles();
+}
+
+void Feeds::learned(const Event& e) {
+  const ReplicaView& view = facts().replica(e.node);
+  const auto listener = listeners_.find(e.node);
+  if (view.status != Status::kEmpty || listener == listeners_.end()) return;
+  // An empty one that is to vote recovers, from many at once.
+  if (!listener->second.is_fed) return;
+  // Members send what they learn to all other members.  So a machine that joins, or was a member
+  // before, may learn entries in any order.
+  const Learning learning = Learning::of(e);
+  const auto member = facts().member(e.node);
+  const bool is_named = member && std::ranges::any_of(facts().chosen().lists(), [&](const auto& l) {
+                          return l.second.members.contains(*member);
+                        });
+  if (learning.value.is_list() || is_named) return;
+  Position& floor = listener->second.floor;
+  floor = std::max(floor, view.begin);
+  if (learning.value.type() == ValueType::kTruncate) floor = std::max(floor, learning.truncate_to);
+  if (learning.value.tombstone()) floor = std::max(floor, learning.position);
+  if (learning.position <= floor) return;
+  const Position before = learning.position.previous();
+  if (view.learned.contains(before)) return;
+  violated(e,
+           fmt::format("it learned position {}, and has never had the one before it",
+                       learning.position.value));
+}
+
+void Feeds::moved(const Event& e) {
+  Listener& listener = listeners_[e.node];
+  listener.self = e.word(0);
+  listener.upstream = e.word(1);
+  listener.is_fed = e.word(2) != 0;
+  std::erase_if(circles_, [&](const auto& entry) { return !is_in_circle(entry.first); });
+  if (is_in_circle(e.node)) circles_.emplace(e.node, e.time_ns);
+}
+
+bool Feeds::is_in_circle(NodeId node) const {
+  const auto start = listeners_.find(node);
+  if (start == listeners_.end()) return false;
+  std::uint64_t upstream = start->second.upstream;
+  for (std::size_t steps = 0; upstream != 0 && steps < listeners_.size(); ++steps) {
+    if (upstream == start->second.self) return true;
+    const auto next = std::ranges::find_if(
+        listeners_, [&](const auto& entry) { return entry.second.self == upstream; });
+    if (next == listeners_.end()) return false;
+    upstream = next->second.upstream;
+  }
+  return false;
+}
+
+void Feeds::look_at_circles() {
+  if (!healed_ns_ || longest_ns_ == 0) return;
+  for (auto& [node, since] : circles_) {
+    const std::int64_t lasts = facts().time_ns() - std::max(since, *healed_ns_);
+    if (lasts <= longest_ns_) continue;
+    violated(
+        node,
+        fmt::format("it has learned from itself, through others, for {} ms", lasts / 1'000'000));
+    // Said once.
+    since = facts().time_ns() + longest_ns_ * 1000;
+  }
+}
+
+void Feeds::on_crash(NodeId node) {
+  listeners_.erase(node);
+  circles_.erase(node);
+}
+
+void Feeds::on_heal(std::span<const NodeId> core) {
+  healed_ns_ = facts().time_ns();
+  // The others do nothing any more.
+  std::erase_if(listeners_, [&](const auto& entry) {
+    return std::ranges::find(core, entry.first) == core.end();
+  });
+  std::erase_if(circles_, [&](const auto& entry) { return !is_in_circle(entry.first); });
+}
+
+void Feeds::finish() {
+  look_at_circles();
+}
+
+}  // namespace holdfast::properties

@@ -1,0 +1,140 @@
+#include "properties/safety/lists.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "properties/facts/claim.h"
+
+namespace holdfast::properties {
+
+Lists::Lists(const Bench& bench)
+    : Judge(kLists,
+            {EventKind::kMembersChanged,
+             EventKind::kSettled,
+             EventKind::kProposed,
+             EventKind::kAccepted},
+            bench) {}
+
+void Lists::on_event(const Event& e) {
+  if (e.kind == EventKind::kAccepted) {
+    voted(e);
+  } else if (e.kind == EventKind::kProposed) {
+    if (Vote::of(e).value.is_list()) written(e);
+  } else if (e.kind == EventKind::kMembersChanged) {
+    changed(e);
+  } else if (e.word(2) != 0) {
+    confirmed(e);
+  }
+}
+
+void Lists::confirmed(const Event& e) {
+  const ReplicaView& view = facts().replica(e.node);
+  const Position upto{e.word(1)};
+  add({e.word(0)}, upto, e.node);
+  const Position missing = std::max(view.learned.frontier(), view.begin);
+  if (missing > upto) return;
+  violated(e,
+           fmt::format("it confirmed that it has everything up to position {}, and has not learned "
+                       "position {}",
+                       upto.value,
+                       missing.value));
+}
+
+void Lists::add(Ballot ballot, Position upto, NodeId node) {
+  if (!facts().member(node)) return;
+  const Voter voter = facts().voter(node);
+  // What a coordinator asks for later takes the place of what it asked for before.
+  std::erase_if(confirmations_, [&](const Confirmation& old) {
+    return old.ballot == ballot && old.upto <= upto && old.version <= voter.version &&
+           !(old.upto == upto && old.version == voter.version);
+  });
+  Confirmation* to = find(ballot, upto, voter.version);
+  if (to == nullptr) {
+    to = &confirmations_.emplace_back(
+        Confirmation{.ballot = ballot, .upto = upto, .version = voter.version});
+  }
+  // Said again: what it knew when it said so first may have been counted.
+  const bool again = std::ranges::any_of(
+      to->voters, [&](const Voter& before) { return before.is_life_of(voter); });
+  if (!again) to->voters.push_back(voter);
+}
+
+Lists::Confirmation* Lists::find(Ballot ballot, Position upto, std::uint64_t version) {
+  const auto found = std::ranges::find_if(confirmations_, [&](const Confirmation& each) {
+    return each.ballot == ballot && each.upto == upto && each.version == version;
+  });
+  return found == confirmations_.end() ? nullptr : &*found;
+}
+
+std::uint64_t Lists::in_force_since(std::uint64_t version) const {
+  const auto found = in_force_.find(version);
+  return found == in_force_.end() ? 0 : found->second;
+}
+
+void Lists::changed(const Event& e) {
+  const std::uint64_t version = e.word(0);
+  in_force_.try_emplace(version, e.seq);
+  const auto& lists = facts().chosen().lists();
+  const Electorate& list = lists.at(version);
+  if (list.digest != e.word(1)) {
+    violated(e,
+             fmt::format("there are two lists of version {}; the other took effect{}",
+                         version,
+                         at_event(in_force_since(version))));
+  }
+  const auto before = lists.find(version - 1);
+  if (before == lists.end()) return;
+  const ByteSet& former = before->second.members;
+  const int differ = ((former | list.members) - (former & list.members)).size();
+  if (differ <= 1) return;
+  violated(
+      e,
+      fmt::format("list {} differs from the one before it by {} members; that one was in force{}",
+                  version,
+                  differ,
+                  version == 1 ? " from the start" : at_event(in_force_since(version - 1))));
+}
+
+void Lists::written(const Event& e) {
+  const Vote vote = Vote::of(e);
+  // A fill writes again what somebody else has written.
+  if (facts().replica(e.node).elected != vote.ballot) return;
+  const std::uint64_t version = facts().replica(e.node).version;
+  const Electorate& list = facts().chosen().lists().at(version);
+  // Nothing can be confirmed before the first position.
+  const Confirmation* const confirmation =
+      vote.position == Position{} ? nullptr
+                                  : find(vote.ballot, Position{vote.position.value - 1}, version);
+  const std::vector<Voter> voters =
+      confirmation != nullptr ? confirmation->voters : std::vector<Voter>{};
+  if (decide_together(voters, list.members, list.quorum)) return;
+  ByteSet confirmed;
+  for (const Voter& voter : voters)
+    confirmed = confirmed | ByteSet::of(voter.index);
+  const int count = (confirmed & list.members).size();
+  violated(e,
+           fmt::format("a list is written at position {} after {} members confirmed that they have "
+                       "everything{}; it takes {}",
+                       vote.position.value,
+                       count,
+                       std::cmp_less(count, list.quorum)
+                           ? ""
+                           : ", some of whom knew that others had lost their disks since",
+                       list.quorum));
+}
+
+void Lists::voted(const Event& e) {
+  const std::uint64_t version = facts().replica(e.node).version;
+  if (version == 0) [[likely]]
+    return;
+  const auto member = facts().member(e.node);
+  if (member && facts().chosen().lists().at(version).members.contains(*member)) return;
+  violated(e,
+           fmt::format("it votes under list {}, and is no member; the list took effect{}",
+                       version,
+                       at_event(in_force_since(version))));
+}
+
+}  // namespace holdfast::properties

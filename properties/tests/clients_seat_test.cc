@@ -1,0 +1,86 @@
+// The judges that a runner feeds: available, truthful and conflict.
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "protocol/model/replica_store.h"
+
+#include "properties/tests/story_for_test.h"
+
+namespace holdfast::properties {
+namespace {
+
+using testing::HasSubstr;
+
+constexpr std::int64_t kBound = 1'000'000'000;
+
+TEST(Available, ObjectsOnlyAfterTheBoundWithoutAnExcuse) {
+  Story run;
+  Available& judge = *run.panel().available();
+  judge.allow(kBound);
+  judge.look(kBound);
+  judge.excuse(kBound);
+  judge.look(2 * kBound);
+  EXPECT_EQ(run.count("available"), 0u);
+  judge.look(2 * kBound + 1);
+  EXPECT_EQ(run.count("available"), 1u);
+  EXPECT_THAT(run.describe(), HasSubstr("no append was acknowledged for 1000 ms"));
+}
+
+TEST(Available, OnlyAnAcknowledgementCounts) {
+  for (const Outcome outcome : {Outcome::kOk, Outcome::kFailed, Outcome::kUnknown}) {
+    Story run;
+    run.panel().available()->allow(kBound);
+    run.wait(kBound);
+    run.event(1, EventKind::kAppendCalled, {1, 2, 0, 0});
+    run.event(1, EventKind::kAppendReturned, {1, static_cast<std::uint64_t>(outcome), 1});
+    run.panel().available()->look(kBound + kBound / 2);
+    EXPECT_EQ(run.count("available"), outcome == Outcome::kOk ? 0u : 1u);
+  }
+}
+
+TEST(Truthful, EachViewMayBeWrongForAWhile) {
+  Story run;
+  Truthful& judge = *run.panel().truthful();
+  judge.allow(kBound);
+  judge.look(0, {.status_says_yes = true});
+  judge.look(kBound, {.status_says_yes = true});
+  judge.excuse();
+  judge.look(2 * kBound, {.status_says_yes = true});
+  // Wrong the other way.
+  judge.look(4 * kBound, {.acknowledged = true, .coordinator_is_ready = true});
+  judge.look(6 * kBound, {.coordinator_is_ready = true});
+  EXPECT_EQ(run.count("truthful"), 0u);
+  judge.look(8 * kBound, {.coordinator_is_ready = true});
+  EXPECT_THAT(run.describe(), HasSubstr("readiness has said that appends work, and none"));
+}
+
+TEST(Truthful, AFalseAlarmIsWrongAsWell) {
+  Story run;
+  run.panel().truthful()->allow(kBound);
+  for (const std::int64_t now : {kBound, 3 * kBound})
+    run.panel().truthful()->look(now, {.acknowledged = true, .coordinator_is_ready = true});
+  EXPECT_THAT(run.describe(), HasSubstr("the status has said that appends do not work"));
+}
+
+std::size_t conflicts(std::uint64_t second_digest, std::optional<StoreError::Kind> stop) {
+  Story run({{1}, {2}, {3}}, 2, Profile::kBeyond);
+  run.panel().conflict()->watch();
+  run.boot_all();
+  const std::uint64_t flags = event_flags(Value::nop(), true);
+  run.event(1, EventKind::kLearned, {0, flags, 7, 0});
+  run.event(2, EventKind::kLearned, {0, flags, second_digest, 0});
+  if (stop) run.event(1, EventKind::kStopped, {static_cast<std::uint64_t>(*stop)});
+  run.panel().finish();
+  return run.count("conflict");
+}
+
+TEST(Conflict, MustBeNoticedByName) {
+  EXPECT_EQ(conflicts(7, std::nullopt), 0u);
+  EXPECT_EQ(conflicts(8, std::nullopt), 1u);
+  EXPECT_EQ(conflicts(8, StoreError::Kind::kIo), 1u);
+  EXPECT_EQ(conflicts(8, StoreError::Kind::kConflict), 0u);
+}
+
+}  // namespace
+}  // namespace holdfast::properties

@@ -1,0 +1,70 @@
+#include "properties/clients/times.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "properties/tests/story_for_test.h"
+
+namespace holdfast::properties {
+namespace {
+
+class TimesTest : public testing::Test {
+ protected:
+  static constexpr std::int64_t kSecond = 1'000'000'000;
+
+  // Positions 1 and 2 are acknowledged at about the time 0; the limit is ten seconds.
+  TimesTest() {
+    judge.watch();
+    judge.asked_for_age(10 * kSecond);
+    for (const std::uint64_t position : {1, 2}) {
+      run.event(1, EventKind::kAppendCalled, {position, position, 9, position});
+      run.event(1, EventKind::kAppendReturned, {position, 0, position});
+    }
+  }
+
+  void begin_at(std::uint64_t position) {
+    run.event(1, EventKind::kBegin, {position, kNoPosition});
+  }
+
+  void read(std::uint64_t position, std::int64_t time_ns) {
+    judge.read(NodeId{1}, {Position{position}, {9, position}, time_ns}, 0);
+  }
+
+  Story run;
+  Times& judge = *run.panel().times();
+};
+
+TEST_F(TimesTest, AnEntryMayGoOnlyWhenItIsAsOldAsTheLimit) {
+  run.wait(9 * kSecond);
+  begin_at(2);
+  EXPECT_THAT(run.describe(), testing::HasSubstr("retention removes position 1 after 900"));
+  run.wait(kSecond);
+  begin_at(3);
+  EXPECT_EQ(run.count("times"), 1u);
+}
+
+TEST_F(TimesTest, AClientMayTruncateYoungEntries) {
+  judge.asked_to_truncate(Position{2});
+  begin_at(2);
+  EXPECT_EQ(run.count("times"), 0u);
+  begin_at(3);
+  EXPECT_EQ(run.count("times"), 1u);
+}
+
+TEST_F(TimesTest, ATimeIsNeitherEarlyNorLate) {
+  read(1, -2 * kSecond);
+  EXPECT_THAT(run.describe(), testing::HasSubstr("before its append"));
+  read(2, 2 * kSecond);
+  EXPECT_THAT(run.describe(), testing::HasSubstr("2000 ms in the future"));
+}
+
+TEST_F(TimesTest, AllowedLatenessDoesNotLetTimesFall) {
+  judge.allow_lateness(5 * kSecond);
+  read(1, 5 * kSecond);
+  EXPECT_EQ(run.count("times"), 0u);
+  read(2, 4 * kSecond);
+  EXPECT_THAT(run.describe(), testing::HasSubstr("1000 ms before that of an earlier position"));
+}
+
+}  // namespace
+}  // namespace holdfast::properties

@@ -1,0 +1,166 @@
+#include "protocol/members/feeds.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "protocol/fiber/stack_note.h"
+#include "protocol/model/events.h"
+
+namespace holdfast {
+namespace {
+
+// A listener that has not asked for so many holds has left.
+constexpr std::int64_t kHoldsKept = 4;
+// After this many holds without a coordinator, this machine may be cut off.
+constexpr std::int64_t kHoldsOld = 15;
+constexpr Duration kSentAwayFor = Duration::seconds(60);
+// Higher ages are reported as this.
+constexpr Duration kAgeTold = Duration::seconds(24 * 3600);
+
+}  // namespace
+
+bool Feeds::is_free(const Place& place) const {
+  return !place.is_open && place.asked + feed_hold(w_.options) * kHoldsKept < w_.scheduler.now();
+}
+
+std::size_t Feeds::count() const {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(places_, [&](const auto& entry) { return !is_free(entry.second); }));
+}
+
+std::vector<Feeds::Fed> Feeds::fed() const {
+  std::vector<Fed> all;
+  for (const auto& [line, place] : places_)
+    if (!is_free(place)) all.push_back(place.listener);
+  return all;
+}
+
+bool Feeds::kick(std::string_view address) {
+  const auto found = std::ranges::find_if(
+      places_, [&](const auto& entry) { return entry.second.listener.address == address; });
+  if (found == places_.end()) return false;
+  const Instant now = w_.scheduler.now();
+  std::erase_if(kicked_, [&](const auto& entry) { return entry.second < now; });
+  kicked_[found->second.directory] = now + kSentAwayFor;
+  refuse(found->first, FeedRefusal::kSentAway);
+  return true;
+}
+
+// None for a member.
+std::vector<DirectoryId> Feeds::path() const {
+  if (votes()) return {};
+  std::vector<DirectoryId> path = listener_.path();
+  path.push_back(w_.replica.image().metadata().directory);
+  return path;
+}
+
+Duration Feeds::age() const {
+  if (coordinator_.claims()) return {};
+  const Instant heard = votes() ? heard_ : listener_.heard();
+  // Clocks jump.
+  return std::clamp(w_.scheduler.now() - heard, Duration(), kAgeTold);
+}
+
+FeedRefusal Feeds::judge(LineId line, const FeedRequest& request) {
+  const auto kicked = kicked_.find(request.directory);
+  if (kicked != kicked_.end() && w_.scheduler.now() < kicked->second) return FeedRefusal::kSentAway;
+  const bool is_known = places_.contains(line);
+  // Those that learn from it already wait until it has found another upstream.
+  const bool has_log = votes() || (is_known ? listener_.was_fed() : listener_.is_fed());
+  if (!has_log) return FeedRefusal::kNotVoting;
+  if (coordinator_.claims() && !request.last_resort) return FeedRefusal::kCoordinates;
+  const std::vector<DirectoryId> path = this->path();
+  const bool is_above = std::ranges::find(path, request.directory) != path.end();
+  if (is_above && request.directory != DirectoryId{}) return FeedRefusal::kCircle;
+  if (path.size() >= Listener::kDepthMax) return FeedRefusal::kTooDeep;
+  if (places_.empty()) heard_ = w_.scheduler.now();
+  if (age() > feed_hold(w_.options) * kHoldsOld && !request.last_resort) {
+    return FeedRefusal::kOutOfDate;
+  }
+  if (is_known) return FeedRefusal::kNone;
+  std::erase_if(places_, [&](const auto& entry) { return is_free(entry.second); });
+  return places_.size() < w_.options.feeds_max ? FeedRefusal::kNone : FeedRefusal::kFull;
+}
+
+// Its own listeners may have a place.
+void Feeds::refuse(LineId line, FeedRefusal refusal) {
+  w_.ports.tracer.reach(Point::kFeedRefused);
+  places_.erase(line);
+  FeedReply reply{.refusal = refusal, .learned = {}};
+  for (const auto& [other, place] : places_)
+    if (!place.listener.address.empty()) reply.others.push_back(place.listener.address);
+  phone_.say(line, std::move(reply));
+}
+
+void Feeds::on_request(LineId line, std::uint64_t version, const FeedRequest& request) {
+  const FeedRefusal refusal = judge(line, request);
+  if (refusal != FeedRefusal::kNone) return refuse(line, refusal);
+  const auto [at, is_new] = places_.try_emplace(line);
+  if (is_new) {
+    w_.ports.tracer.record(EventKind::kFeeding, {places_.size(), w_.options.feeds_max});
+  }
+  Place& place = at->second;
+  place.asked = w_.scheduler.now();
+  place.listener = {request.address, request.client_address, request.http_address};
+  place.directory = request.directory;
+  // One at a time.
+  if (std::exchange(place.is_open, true)) return;
+  w_.scheduler.spawn([this, line, version, from = request.from] { answer(line, version, from); });
+}
+
+void Feeds::answer(LineId line, std::uint64_t version, Position from) {
+  const LogImage& image = w_.replica.image();
+  const Instant deadline = w_.scheduler.now() + feed_hold(w_.options);
+  const StackNote note(w_.scheduler, "feed", [&](StateHash& hash) {
+    hash.add(line);
+    hash.add(version);
+    hash.add(from);
+    hash.add(deadline);
+  });
+  const auto is_over = [&] {
+    return !places_.contains(line) || !image.missing(from) || w_.members.version() > version;
+  };
+  {
+    const NotedWait wait(w_.scheduler, "for news");
+    maybe(w_.replica.progress().await_until(deadline, is_over));
+  }
+  FetchReply reply{.from = from, .upto = {from.value - 1}, .actions = {}, .begin = image.begin()};
+  const Position end = image.first_missing(from);
+  if (from >= reply.begin.position && end > from) {
+    const Position last = std::min(end.previous(), from + (w_.options.fetch_positions_max - 1));
+    Replica::LearnedRange range = w_.replica.read_learned(from, last, w_.options.fetch_bytes_max);
+    reply.upto = range.upto;
+    reply.actions = std::move(range.actions);
+    // Truncated while the disk was asked.
+    reply.begin = image.begin();
+    std::erase_if(reply.actions,
+                  [&](const Action& action) { return action.position < reply.begin.position; });
+  }
+  const auto place = places_.find(line);
+  if (place == places_.end()) return;
+  place->second.is_open = false;
+  place->second.asked = w_.scheduler.now();
+  phone_.say(
+      line,
+      FeedReply{
+          .refusal = FeedRefusal::kNone, .learned = std::move(reply), .path = path(), .age = age()},
+      w_.members.version() > version ? Phone::Telling::kMembers : Phone::Telling::kNothing);
+}
+
+void Feeds::add_state(StateHash& hash) const {
+  hash.add(places_.size());
+  for (const auto& [directory, until] : kicked_) {
+    hash.add(directory);
+    hash.add(until);
+  }
+  if (!places_.empty()) hash.add(heard_);
+  for (const auto& [line, place] : places_) {
+    hash.add(line);
+    hash.add(place.listener.address);
+    hash.add(place.directory);
+    hash.add(place.asked);
+    hash.add(std::uint64_t{place.is_open});
+  }
+}
+
+}  // namespace holdfast

@@ -1,0 +1,248 @@
+#include "protocol/members/listener.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "protocol/fiber/stack_note.h"
+#include "protocol/model/events.h"
+#include "protocol/replica/state_names.h"
+
+namespace holdfast {
+namespace {
+
+// After so many holds without a word the upstream is gone.
+constexpr std::int64_t kHoldsSilent = 3;
+constexpr std::int64_t kPatienceMax = 64;
+// A coordinator has better things to do, but it may be the only member that is up.
+constexpr std::int64_t kHoldsAtCoordinator = 60;
+// Answers in a row that lack entries which are known to be chosen.
+constexpr std::uint64_t kBehindMax = 2;
+// In one round; then it begins again with the members.
+constexpr std::size_t kAskedMax = 256;
+
+std::string text_of(FeedRefusal refusal) {
+  switch (refusal) {
+    case FeedRefusal::kCoordinates:
+      return "it coordinates";
+    case FeedRefusal::kFull:
+      return "it has as many listeners as it takes";
+    case FeedRefusal::kNotVoting:
+      return "it does not vote, and learns from nobody";
+    case FeedRefusal::kCircle:
+      return "it learns from this machine";
+    case FeedRefusal::kTooDeep:
+      return "it is too far from the members";
+    case FeedRefusal::kOutOfDate:
+      return "it has heard of no coordinator for long";
+    case FeedRefusal::kSentAway:
+      return "an administrator has sent this machine away from it";
+    case FeedRefusal::kNone:
+      break;
+  }
+  return "it refuses";
+}
+
+}  // namespace
+
+Listener::Listener(Proposer::Wiring wiring, Phone& phone, CatchUp& catchup)
+    : w_(wiring),
+      phone_(phone),
+      catchup_(catchup),
+      news_(wiring.scheduler) {}
+
+std::optional<std::string> Listener::upstream() const {
+  if (line_ == LineId{} || !is_fed_) return std::nullopt;
+  return round_[next_ - 1];
+}
+
+void Listener::run() {
+  while (true) {
+    if (!listens() || addresses().empty()) {
+      if (line_ != LineId{}) leave("");
+      w_.scheduler.rest("no listener");
+      news_.wait();
+      continue;
+    }
+    if (line_ != LineId{} || find_next()) ask();
+  }
+}
+
+std::vector<std::string> Listener::addresses() const {
+  const std::vector<std::string>& wanted = w_.replica.image().metadata().upstreams;
+  if (!wanted.empty()) return wanted;
+  std::vector<std::string> all = phone_.members();
+  if (!last_resort_) return all;
+  // Those of an old list may all have left.
+  for (const std::string& contact : w_.options.contacts) {
+    const bool is_known = std::ranges::find(all, contact) != all.end();
+    if (!is_known && contact != w_.options.address) all.push_back(contact);
+  }
+  return all;
+}
+
+// False: all have been asked, and it has waited.
+bool Listener::find_next() {
+  if (next_ == round_.size()) {
+    const bool is_first = round_.empty();
+    if (!is_first && !std::exchange(is_answered_, false)) {
+      patience_ = std::min(patience_ * 2, kPatienceMax);
+    }
+    last_resort_ = !is_first && !last_resort_;
+    round_ = addresses();
+    next_ = 0;
+    for (std::size_t left = round_.size(); left > 1; --left)
+      std::swap(round_[left - 1], round_[w_.ports.random.below(RandomStream::kPeerChoice, left)]);
+    if (!is_first && !last_resort_) {
+      const Duration pause = w_.options.recovery_pause;
+      const NotedWait wait(w_.scheduler, "to ask again");
+      w_.scheduler.sleep_for(w_.ports.random.between(RandomStream::kRecovery, pause, pause * 2));
+      return false;
+    }
+  }
+  if (round_.empty()) return false;
+  stays_until_ = last_resort_ ? w_.scheduler.now() + feed_hold(w_.options) * kHoldsAtCoordinator
+                              : Instant::never();
+  line_ = phone_.call(round_[next_++]);
+  is_fed_ = false;
+  behind_ = 0;
+  return true;
+}
+
+void Listener::reset(std::vector<std::string> upstreams) {
+  std::erase(upstreams, w_.options.address);
+  w_.replica.keep_upstreams(std::move(upstreams));
+  round_.clear();
+  next_ = 0;
+  last_resort_ = false;
+  refused_for_.clear();
+  if (line_ != LineId{}) leave("");
+  news_.notify_all();
+}
+
+void Listener::note_upstream(DirectoryId upstream, std::uint64_t depth) {
+  if (upstream == noted_upstream_ && depth == noted_depth_) return;
+  noted_upstream_ = upstream;
+  noted_depth_ = depth;
+  w_.ports.tracer.record(EventKind::kListening,
+                         {w_.replica.image().metadata().directory.value, upstream.value, depth});
+}
+
+void Listener::leave(std::string why) {
+  phone_.hang_up(line_);
+  line_ = {};
+  note_upstream({}, 0);
+  if (!why.empty()) refused_for_ = std::move(why);
+}
+
+// One question, and its answer.
+void Listener::ask() {
+  if (w_.scheduler.now() >= stays_until_) {
+    round_.clear();
+    next_ = 0;
+    last_resort_ = false;
+    return leave("");
+  }
+  const Metadata& metadata = w_.replica.image().metadata();
+  const Position from = w_.replica.image().first_missing(Position{});
+  reply_.reset();
+  phone_.say(line_,
+             FeedRequest{.directory = metadata.directory,
+                         .from = from,
+                         .last_resort = last_resort_,
+                         .address = w_.options.address,
+                         .client_address = w_.options.client_address,
+                         .http_address = w_.options.http_address});
+  const Duration least = feed_hold(w_.options) * kHoldsSilent;
+  const Instant asked = w_.scheduler.now();
+  const Instant deadline = asked + least * patience_;
+  const StackNote note(w_.scheduler, "ask", [&](StateHash& hash) { hash.add(deadline); });
+  {
+    // Also when it votes meanwhile: the answer has the entries that the next change waits for.
+    const NotedWait wait(w_.scheduler, "for an answer");
+    const bool heard = news_.await_until(deadline, [&] { return reply_ || line_ == LineId{}; });
+    if (!heard) return leave("it does not answer");
+  }
+  if (!reply_) return;
+  is_answered_ = true;
+  const Duration taken = w_.scheduler.now() - asked;
+  for (patience_ = 1; patience_ < kPatienceMax && least * patience_ < taken * 2;)
+    patience_ *= 2;
+  take(*reply_);
+}
+
+void Listener::take(FeedReply& reply) {
+  if (reply.refusal != FeedRefusal::kNone) {
+    for (std::string& other : reply.others) {
+      const bool is_news =
+          other != w_.options.address && std::ranges::find(round_, other) == round_.end();
+      const bool is_free = w_.replica.image().metadata().upstreams.empty() && !last_resort_;
+      if (is_news && is_free && round_.size() < kAskedMax) round_.push_back(std::move(other));
+    }
+    return leave(text_of(reply.refusal));
+  }
+  const DirectoryId self = w_.replica.image().metadata().directory;
+  const bool is_above = std::ranges::find(reply.path, self) != reply.path.end();
+  if (is_above && self != DirectoryId{}) return leave(text_of(FeedRefusal::kCircle));
+  if (reply.path.size() > kDepthMax) return leave(text_of(FeedRefusal::kTooDeep));
+  is_fed_ = was_fed_ = true;
+  path_ = std::move(reply.path);
+  note_upstream(path_.empty() ? DirectoryId{} : path_.back(), path_.size() + 1);
+  heard_ = w_.scheduler.now() + (Duration() - reply.age);
+  w_.ports.tracer.reach(Point::kListenerFed);
+  const FetchReply& learned = reply.learned;
+  const bool is_news = learned.upto >= learned.from || learned.begin.position > learned.from;
+  const bool is_chosen = w_.peers.chosen().upto >= learned.from;
+  behind_ = is_news || !is_chosen ? 0 : behind_ + 1;
+  // What it fetches itself may be on its way.
+  if (behind_ > kBehindMax) return leave("it misses entries itself");
+  refused_for_.clear();
+  store(reply.learned);
+}
+
+void Listener::store(FetchReply& learned) {
+  maybe(catchup_.take({.from = learned.from, .to = Position::max()}, learned));
+  // It has no votes on its disk, and may be all that is left of the log one day.
+  w_.replica.write_learned();
+  const Instant deadline = w_.scheduler.now() + w_.options.recovery_deadline;
+  const NotedWait wait(w_.scheduler, "to store it");
+  maybe(
+      w_.replica.progress().await_until(deadline, [this] { return !w_.replica.begin_pending(); }));
+  maybe(w_.replica.make_room(deadline));
+}
+
+void Listener::on_reply(LineId line, FeedReply& reply) {
+  if (line != line_) return;
+  reply_ = std::move(reply);
+  news_.notify_all();
+}
+
+void Listener::on_line_end(LineId line, std::string_view why) {
+  if (line != line_) return;
+  line_ = {};
+  note_upstream({}, 0);
+  refused_for_ = why;
+  news_.notify_all();
+}
+
+void Listener::add_state(StateHash& hash) const {
+  hash.add(line_);
+  hash.add(next_);
+  hash.add(std::uint64_t{last_resort_} << 1 | std::uint64_t{reply_.has_value()});
+  hash.add(std::uint64_t{is_fed_} << 1 | std::uint64_t{was_fed_});
+  hash.add(heard_);
+  hash.add(noted_upstream_);
+  hash.add(noted_depth_);
+  hash.add(behind_);
+  hash.add(static_cast<std::uint64_t>(patience_));
+  hash.add(std::uint64_t{is_answered_});
+  for (const DirectoryId above : path_)
+    hash.add(above);
+  for (const std::string& address : round_)
+    hash.add(address);
+  if (reply_) {
+    hash.add(reply_->refusal);
+    add_to(hash, Message(reply_->learned));
+  }
+}
+
+}  // namespace holdfast

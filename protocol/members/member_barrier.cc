@@ -1,0 +1,89 @@
+#include "protocol/members/member_barrier.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "protocol/fiber/stack_note.h"
+
+namespace holdfast {
+namespace {
+
+// After this many silent intervals another member is asked.
+constexpr std::int64_t kIntervalsSilent = 8;
+// But links may be slow: it has at least this part of the time that is left.
+constexpr std::int64_t kParts = 4;
+
+}  // namespace
+
+std::optional<BarrierReply> MemberBarrier::ask(Instant deadline) {
+  const StackNote note(
+      w_.scheduler, "member barrier", [&](StateHash& hash) { hash.add(deadline); });
+  while (true) {
+    std::vector<std::string> members = phone_.members();
+    while (!members.empty()) {
+      std::swap(members.back(),
+                members[w_.ports.random.below(RandomStream::kPeerChoice, members.size())]);
+      if (const auto reply = ask_one(members.back(), deadline)) return reply;
+      if (w_.scheduler.now() >= deadline) return std::nullopt;
+      members.pop_back();
+    }
+    const Duration pause = w_.options.recovery_pause;
+    const NotedWait wait(w_.scheduler, "to ask the members again");
+    w_.scheduler.sleep_for(std::min(pause, deadline - w_.scheduler.now()));
+    if (w_.scheduler.now() >= deadline) return std::nullopt;
+  }
+}
+
+std::optional<BarrierReply> MemberBarrier::ask_one(const std::string& address, Instant deadline) {
+  const LineId line = phone_.call(address);
+  asked_.try_emplace(line);
+  phone_.say(line, BarrierRequest{});
+  const Instant now = w_.scheduler.now();
+  const Duration patience =
+      std::max(w_.options.chosen_interval * kIntervalsSilent, (deadline - now) / kParts);
+  const Instant until = std::min(deadline, now + patience);
+  const auto is_over = [&] {
+    const auto found = asked_.find(line);
+    return found == asked_.end() || found->second;
+  };
+  {
+    const StackNote note(w_.scheduler, "ask a member", [&](StateHash& hash) {
+      hash.add(line);
+      hash.add(until);
+    });
+    const NotedWait wait(w_.scheduler, "for the end of the log");
+    maybe(news_.await_until(until, is_over));
+  }
+  const auto found = asked_.find(line);
+  if (found == asked_.end()) return std::nullopt;
+  const std::optional<BarrierReply> reply = found->second;
+  asked_.erase(found);
+  phone_.hang_up(line);
+  return reply && reply->is_known ? reply : std::nullopt;
+}
+
+void MemberBarrier::on_reply(LineId line, const BarrierReply& reply) {
+  const auto found = asked_.find(line);
+  if (found == asked_.end()) return;
+  found->second = reply;
+  news_.notify_all();
+}
+
+void MemberBarrier::on_line_end(LineId line) {
+  if (asked_.erase(line) != 0) news_.notify_all();
+}
+
+void MemberBarrier::add_state(StateHash& hash) const {
+  hash.add(asked_.size());
+  for (const auto& [line, reply] : asked_) {
+    hash.add(line);
+    hash.add(std::uint64_t{reply.has_value()});
+    if (!reply) continue;
+    hash.add(std::uint64_t{reply->is_known});
+    hash.add(reply->upto.value_or(Position::max()));
+  }
+}
+
+}  // namespace holdfast

@@ -1,0 +1,177 @@
+#include "protocol/members/newcomers.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "protocol/fiber/stack_note.h"
+
+namespace holdfast {
+namespace {
+
+bool never_voted(const StandingReply& reply) {
+  return reply.status == Status::kEmpty && reply.directory != DirectoryId{};
+}
+
+// Whatever it learns, it cannot be this one.
+bool is_another(const ListedMember& newcomer, const StandingReply& reply) {
+  const bool is_named =
+      newcomer.directory == DirectoryId{} || newcomer.directory == reply.directory;
+  return !never_voted(reply) || !is_named;
+}
+
+// From its first answer on the goal is about this very directory.
+void meet(const MemberList& list, ListedMember& newcomer, const StandingReply& reply) {
+  newcomer.directory = reply.directory;
+  newcomer.client_address = reply.client_address;
+  newcomer.http_address = reply.http_address;
+  newcomer.grpc_address = reply.grpc_address;
+  // It keeps an id that it names, which its configuration may demand.  It names none that a member
+  // had before if it can take another (Node::say_standing).
+  const bool is_taken =
+      list.find(reply.id) != nullptr ||
+      std::ranges::find(list.goal, reply.id, &ListedMember::id) != list.goal.end();
+  if (reply.id != NodeId{} && !is_taken) newcomer.id = reply.id;
+}
+
+}  // namespace
+
+std::vector<Standing> Newcomers::look(MemberList& list, Duration patience) {
+  std::vector<ListedMember*> wanted;
+  for (ListedMember& member : list.goal) {
+    const bool is_member = std::ranges::any_of(
+        list.members, [&](const ListedMember& other) { return is_same(member, other); });
+    if (!is_member) wanted.push_back(&member);
+  }
+  std::erase_if(visits_, [&](const auto& entry) {
+    const bool stays = std::ranges::any_of(
+        wanted, [&](const ListedMember* member) { return member->address == entry.first; });
+    if (!stays) phone_.hang_up(entry.second.line);
+    return !stays;
+  });
+  const Position needed = w_.replica.image().first_missing(Position{});
+  const Instant deadline = w_.scheduler.now() + patience;
+  const StackNote note(w_.scheduler, "newcomers", [&](StateHash& hash) {
+    hash.add(list.digest());
+    hash.add(needed);
+    hash.add(deadline);
+  });
+  const auto is_open = [&](const ListedMember* member) {
+    const std::optional<StandingReply>& reply = visits_[member->address].reply;
+    if (!reply) return true;
+    if (member->directory == DirectoryId{}) return false;
+    return !is_another(*member, *reply) && (reply->id != member->id || reply->missing < needed);
+  };
+  while (std::ranges::any_of(wanted, is_open) && w_.scheduler.now() < deadline) {
+    for (const ListedMember* member : wanted) {
+      Visit& visit = visits_[member->address];
+      visit.id = member->directory == DirectoryId{} ? NodeId{} : member->id;
+      if (is_open(member)) ask(member->address, visit);
+    }
+    const NotedWait wait(w_.scheduler, "for answers");
+    maybe(heard_.await_until(std::min(deadline, w_.scheduler.now() + w_.options.resend_min),
+                             [&] { return std::ranges::none_of(wanted, is_open); }));
+  }
+  std::vector<Standing> all;
+  for (ListedMember* member : wanted) {
+    const Visit& visit = visits_[member->address];
+    if (visit.reply && member->directory == DirectoryId{} && never_voted(*visit.reply)) {
+      meet(list, *member, *visit.reply);
+    }
+    all.push_back(standing_of(*member, visit, needed));
+  }
+  return all;
+}
+
+void Newcomers::ask(const std::string& address, Visit& visit) {
+  // That a line has ended may never be heard.
+  constexpr int kUnansweredMax = 8;
+  if (visit.unanswered++ >= kUnansweredMax) {
+    phone_.hang_up(visit.line);
+    visit.line = {};
+  }
+  if (visit.line == LineId{}) {
+    visit.line = phone_.call(address);
+    visit.unanswered = 1;
+  }
+  phone_.say(visit.line, StandingRequest{visit.id}, Phone::Telling::kMembers);
+}
+
+Standing Newcomers::standing_of(const ListedMember& newcomer,
+                                const Visit& visit,
+                                Position needed) const {
+  Standing standing{.id = newcomer.id, .directory = newcomer.directory};
+  if (!visit.reply) {
+    standing.silent = true;
+    standing.why = visit.ended.empty() ? "does not answer" : "cannot be reached: " + visit.ended;
+  } else if (!never_voted(*visit.reply)) {
+    standing.why =
+        "has the directory of a member, or of a former one: start it with an empty directory";
+    standing.hopeless = true;
+  } else if (newcomer.directory != visit.reply->directory) {
+    standing.why =
+        "has another directory than when the change began: cancel the change, and add it again";
+  } else if (visit.reply->id != newcomer.id) {
+    standing.why = "is preparing to join as member " + std::to_string(newcomer.id.value);
+  } else if (visit.reply->missing < needed) {
+    standing.why = "is learning the log: it has everything below position " +
+                   std::to_string(visit.reply->missing.value) + " of " +
+                   std::to_string(needed.value);
+  } else {
+    standing.ready = true;
+  }
+  return standing;
+}
+
+void Newcomers::tell() {
+  for (auto& [address, visit] : visits_) {
+    visit.reply.reset();
+    if (visit.line != LineId{}) ask(address, visit);
+  }
+}
+
+void Newcomers::dismiss() {
+  for (const auto& [address, visit] : visits_)
+    phone_.hang_up(visit.line);
+  visits_.clear();
+}
+
+Newcomers::Visit* Newcomers::visit_on(LineId line) {
+  const auto found = std::ranges::find_if(
+      visits_, [line](const auto& entry) { return entry.second.line == line; });
+  return found == visits_.end() ? nullptr : &found->second;
+}
+
+// An answer under another list says nothing of what it will do under this one.
+void Newcomers::on_reply(LineId line, std::uint64_t version, const StandingReply& reply) {
+  Visit* const visit = visit_on(line);
+  if (visit == nullptr || version != w_.members.version()) return;
+  visit->reply = reply;
+  visit->unanswered = 0;
+  heard_.notify_all();
+}
+
+void Newcomers::on_line_end(LineId line, std::string_view why) {
+  Visit* const visit = visit_on(line);
+  if (visit == nullptr) return;
+  visit->line = {};
+  visit->ended = why;
+  visit->reply.reset();
+}
+
+void Newcomers::add_state(StateHash& hash) const {
+  hash.add(visits_.size());
+  for (const auto& [address, visit] : visits_) {
+    hash.add(address);
+    hash.add(visit.id);
+    hash.add(visit.line);
+    hash.add(static_cast<std::uint64_t>(visit.unanswered));
+    hash.add(std::uint64_t{visit.reply.has_value()});
+    if (!visit.reply) continue;
+    hash.add(visit.reply->id);
+    hash.add(visit.reply->status);
+    hash.add(visit.reply->directory);
+    hash.add(visit.reply->missing);
+  }
+}
+
+}  // namespace holdfast

@@ -1,0 +1,14 @@
+# The values everything else is about: the codec, storage and the judges need no more than these.
+holdfast_layer(model
+  HEADERS action.h events.h incarnations.h interval_set.h line_messages.h member_list.h membership.h messages.h
+    metadata.h points.h position_map.h quorum.h read_error.h replica_store.h text.h types.h watermark.h
+  SOURCES action.cc events.cc interval_set.cc member_list.cc points.cc read_error.cc text.cc
+  DEPS env
+  LIBS tl::expected)
+
+holdfast_rest_is_for_developers()
+
+holdfast_test(quorum_test SOURCES quorum_test.cc DEPS model)
+holdfast_test(position_map_test SOURCES position_map_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)
+holdfast_test(text_test SOURCES text_test.cc DEPS model)
+holdfast_test(interval_set_test SOURCES interval_set_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)

@@ -1,0 +1,9 @@
+# The proposer: elections, writes, and catching up.
+holdfast_layer(paxos
+  HEADERS ballots.h catchup.h coordinator.h elector.h member_steps.h proposer.h requests.h
+  SOURCES ballots.cc catchup.cc coordinator.cc elector.cc member_steps.cc proposer.cc requests.cc
+  DEPS replica)
+
+holdfast_rest_is_for_developers()
+
+holdfast_test(member_steps_test SOURCES member_steps_test.cc DEPS paxos)

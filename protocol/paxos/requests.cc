@@ -1,0 +1,37 @@
+#include "protocol/paxos/requests.h"
+
+#include <vector>
+
+#include "protocol/model/points.h"
+
+namespace holdfast {
+
+void Requests::on_reply(const Speaker& from, RequestId id, Message& reply) {
+  const auto it = open_.find(id);
+  if (it == open_.end()) {
+    tracer_.reach(Point::kStaleAnswer);
+    return;
+  }
+  // A copy, because the sink may close its request.
+  const Sink sink = it->second.sink;
+  sink(from, reply);
+}
+
+// Forgetting closes no request.
+void Requests::on_succession(NodeId member) {
+  for (auto& [id, open] : open_)
+    open.forget(member);
+}
+
+void Requests::on_members_changed() {
+  std::vector<Ended> ended;
+  std::erase_if(open_, [&](auto& entry) {
+    if (!entry.second.ended) return false;
+    ended.push_back(std::move(entry.second.ended));
+    return true;
+  });
+  for (const Ended& tell : ended)
+    tell();
+}
+
+}  // namespace holdfast

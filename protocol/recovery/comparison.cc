@@ -1,0 +1,104 @@
+#include "protocol/recovery/comparison.h"
+
+#include <algorithm>
+#include <string>
+
+namespace holdfast {
+namespace {
+
+// More than one, since both histories may have the same at a position: a NOP, or what a client has
+// appended again.
+constexpr std::uint64_t kPositions = 8;
+
+// Rounds of questions in which others may turn up who share this member's history.
+constexpr int kRounds = 3;
+
+// Of one position.  A tombstone stands for whatever was there.
+bool same(const Action& a, const Action& b) {
+  return a.value->tombstone || b.value->tombstone || *a.value == *b.value;
+}
+
+}  // namespace
+
+Comparison::Comparison(Proposer::Wiring wiring, Proposer& proposer)
+    : w_(wiring),
+      proposer_(proposer),
+      chosen_rose_(wiring.scheduler) {}
+
+void Comparison::run() {
+  const LogImage& image = w_.replica.image();
+  while (true) {
+    const ChosenUpto chosen = w_.peers.chosen();
+    const Position begin = image.begin().position;
+    const Position missing = image.first_missing(Position{});
+    const bool is_over = chosen.ballot == compared_ || missing == begin || chosen.upto < begin;
+    if (is_over || !w_.replica.has_seat()) {
+      w_.scheduler.rest("compared");
+      chosen_rose_.wait();
+      continue;
+    }
+    const Position last = std::min(chosen.upto, missing.previous());
+    const std::uint64_t more = std::min(kPositions - 1, last.value - begin.value);
+    switch (compare_often(Position{last.value - more}, last)) {
+      case Result::kSame:
+        compared_ = chosen.ballot;
+        break;
+      case Result::kUnknown:
+        w_.scheduler.sleep_for(w_.options.resend_max);
+        break;
+      case Result::kDiffers:
+        HOLDFAST_CHECK(parted_ <= last, parted_, last);
+        w_.replica.give_up(parted_);
+        return;
+    }
+  }
+}
+
+// The same positions each time: above them a catch-up takes over what the others have.
+Comparison::Result Comparison::compare_often(Position first, Position last) {
+  for (int round = 1;; ++round) {
+    const Result result = compare(first, last);
+    if (result != Result::kDiffers || round == kRounds) return result;
+    w_.scheduler.sleep_for(w_.options.resend_max);
+  }
+}
+
+Comparison::Result Comparison::compare(Position first, Position last) {
+  HOLDFAST_REQUIRE(first <= last, first, last);
+  if (w_.members.count() == 1) return Result::kSame;
+  std::vector<FetchReply> others;
+  bool known = false;
+  proposer_.fetch(
+      {first, last},
+      w_.scheduler.now() + w_.options.resend_max,
+      [](NodeId) { return true; },
+      [&](FetchReply& reply) {
+        known = known || reply.begin.position > last ||
+                (!reply.actions.empty() && reply.actions.back().position == last);
+        others.push_back(std::move(reply));
+        return false;
+      });
+  const auto own = w_.replica.read_learned(first, last, w_.options.fetch_bytes_max);
+  const Result result = judge(own.actions, others);
+  return result == Result::kSame && !known ? Result::kUnknown : result;
+}
+
+Comparison::Result Comparison::judge(const std::vector<Action>& own,
+                                     const std::vector<FetchReply>& others) {
+  const Quorum quorum = w_.members.quorum();
+  for (const Action& mine : own) {
+    if (mine.position < w_.replica.image().begin().position) continue;
+    std::size_t agree = 1;
+    std::size_t differ = 0;
+    for (const FetchReply& reply : others) {
+      const auto theirs = std::ranges::find(reply.actions, mine.position, &Action::position);
+      if (theirs != reply.actions.end()) ++(same(mine, *theirs) ? agree : differ);
+    }
+    if (differ == 0 || quorum.reached(agree)) continue;
+    parted_ = mine.position;
+    return Result::kDiffers;
+  }
+  return Result::kSame;
+}
+
+}  // namespace holdfast

@@ -1,0 +1,182 @@
+#include "protocol/replica/commit_queue.h"
+
+#include <algorithm>
+
+namespace holdfast {
+namespace {
+
+// Positions mostly rise.
+void put_in_order(std::vector<Action>& records, const Action& record) {
+  if (records.empty() || records.back().position < record.position) {
+    records.push_back(record);
+    return;
+  }
+  const auto at = std::ranges::lower_bound(records, record.position, {}, &Action::position);
+  if (at->position == record.position) {
+    HOLDFAST_CHECK(record.learned || !at->learned, record.position);
+    *at = record;
+  } else {
+    records.insert(at, record);
+  }
+}
+
+std::size_t bytes_of(const Action& record) {
+  return record.value ? record.value->size() : 0;
+}
+
+}  // namespace
+
+CommitQueue::CommitQueue(Disk& disk,
+                         Scheduler& scheduler,
+                         std::shared_ptr<ReplicaStore> store,
+                         Failed failed,
+                         std::size_t apart_bytes)
+    : disk_(disk),
+      scheduler_(scheduler),
+      store_(std::move(store)),
+      failed_(std::move(failed)),
+      apart_bytes_max_(apart_bytes),
+      became_durable_(scheduler) {
+  HOLDFAST_REQUIRE(store_ != nullptr);
+  HOLDFAST_REQUIRE(failed_ != nullptr);
+}
+
+// A status may say that all up to some position is learned.
+void CommitQueue::stage(const Metadata& metadata) {
+  join();
+  metadata_ = metadata;
+  wanted_ = true;
+}
+
+void CommitQueue::put(const Action& record) {
+  if (!apart_.empty() && record.position <= apart_.back().position) join();
+  put_in_order(records_, record);
+  staged_bytes_ += bytes_of(record) + kRecordBytes;
+}
+
+void CommitQueue::stage(const Action& record) {
+  put(record);
+  wanted_ = true;
+}
+
+void CommitQueue::stage_lazily(const Action& record) {
+  // Nothing waits for it, so it must be true wherever it is stored.
+  HOLDFAST_REQUIRE(record.learned, record.position);
+  put(record);
+  ++lazy_positions_;
+  lazy_bytes_ += bytes_of(record);
+  if (crowded()) wanted_ = true;
+}
+
+void CommitQueue::stage_apart(const Action& record) {
+  HOLDFAST_REQUIRE(record.learned, record.position);
+  const bool staged = std::ranges::binary_search(records_, record.position, {}, &Action::position);
+  if (apart_bytes_max_ == 0 || staged) {
+    stage_lazily(record);
+    return;
+  }
+  put_in_order(apart_, record);
+  apart_bytes_ += bytes_of(record) + kRecordBytes;
+  if (whole_piece()) wanted_ = true;
+}
+
+void CommitQueue::join() {
+  apart_bytes_ = 0;
+  for (const Action& record : std::exchange(apart_, {}))
+    stage_lazily(record);
+}
+
+void CommitQueue::hurry() {
+  join();
+  if (lazy_positions_ > 0) wanted_ = true;
+}
+
+bool CommitQueue::when_durable(Effect effect) {
+  const Sequence sequence = last_staged();
+  if (sequence <= durable_) {
+    effect();
+    return false;
+  }
+  HOLDFAST_CHECK(held_.empty() || held_.back().sequence <= sequence, sequence);
+  held_.push_back({sequence, std::move(effect), scheduler_.moment()});
+  return true;
+}
+
+void CommitQueue::wait(Sequence sequence) {
+  HOLDFAST_REQUIRE(dead_ || sequence <= last_staged(), sequence, last_staged());
+  became_durable_.await([&] { return durable_ >= sequence; });
+}
+
+bool CommitQueue::wait_until(Sequence sequence, Instant deadline) {
+  HOLDFAST_REQUIRE(dead_ || sequence <= last_staged(), sequence, last_staged());
+  return became_durable_.await_until(deadline, [&] { return durable_ >= sequence; });
+}
+
+void CommitQueue::begin(const std::function<void(const WriteBatch&)>& finished) {
+  if (!wanted_ || in_flight_ || dead_) return;
+  HOLDFAST_CHECK(job_ == nullptr, next_);
+  HOLDFAST_CHECK(held_.empty() || held_.front().sequence == next_, next_);
+  HOLDFAST_CHECK(apart_.empty() == (apart_bytes_ == 0), apart_.size(), apart_bytes_);
+  job_ = std::make_shared<Job>();
+  job_->batch.metadata = std::move(metadata_);
+  metadata_.reset();
+  job_->batch.actions = std::exchange(records_, {});
+  if (whole_piece()) {
+    job_->apart = {.metadata = {}, .actions = std::exchange(apart_, {}), .apart = true};
+    apart_bytes_ = 0;
+  }
+  HOLDFAST_CHECK(!job_->batch.empty() || !job_->apart.empty(), next_);
+  lazy_positions_ = 0;
+  lazy_bytes_ = 0;
+  staged_bytes_ = 0;
+  wanted_ = false;
+  in_flight_ = true;
+  ++next_;
+  finished_ = finished;
+  // The job owns what it touches: the node may be gone before it ends.
+  disk_.submit(
+      Lane::kCommit,
+      [job = job_, store = store_] {
+        StoreResult<void> result;
+        if (!job->batch.empty()) result = store->write(job->batch);
+        if (result && !job->apart.empty()) result = store->write(job->apart);
+        if (!result) job->error = result.error();
+        job->written = true;
+      },
+      [this] { on_written(); });
+}
+
+void CommitQueue::on_written() {
+  HOLDFAST_CHECK(in_flight_);
+  in_flight_ = false;
+  const std::shared_ptr<Job> job = std::move(job_);
+  if (job->error) {
+    dead_ = true;
+    failed_(*job->error);
+    return;
+  }
+  HOLDFAST_CHECK(durable_ + 1 == next_ - 1, durable_, next_);
+  durable_ = next_ - 1;
+  if (!job->batch.empty()) finished_(job->batch);
+  if (!job->apart.empty()) finished_(job->apart);
+  if (job->written && records_.capacity() == 0) {
+    // Only for its memory, which most batches can use again.
+    records_ = std::move(job->batch.actions);
+    records_.clear();
+  }
+  release_held();
+  became_durable_.notify_all();
+}
+
+// Effects may hold further ones back, which then belong to later batches.
+void CommitQueue::release_held() {
+  std::size_t released = 0;
+  while (released < held_.size() && held_[released].sequence <= durable_) {
+    Effect effect = std::move(held_[released].effect);
+    ++released;
+    effect();
+  }
+  held_.erase(held_.begin(), held_.begin() + static_cast<std::ptrdiff_t>(released));
+}
+
+}  // namespace holdfast

@@ -1,0 +1,169 @@
+#include "protocol/replica/peers.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "protocol/model/points.h"
+
+namespace holdfast {
+namespace {
+
+// What is true only as long as the disk of who says it is the one it was.  The rest (learned
+// values, "I do not vote") is true whoever says it.
+bool speaks_for_its_disk(const Message& message) {
+  if (const auto* promise = std::get_if<PromiseReply>(&message)) {
+    return promise->answer != Answer::kIgnored;
+  }
+  if (const auto* write = std::get_if<WriteReply>(&message)) {
+    return write->answer != Answer::kIgnored;
+  }
+  const auto* recover = std::get_if<RecoverReply>(&message);
+  return recover != nullptr && recover->status == Status::kVoting;
+}
+
+}  // namespace
+
+Peers::Peers(const NodeOptions& options, const Members& members, Ports ports)
+    : options_(options),
+      members_(members),
+      ports_(ports) {
+  boot_ = BootNonce{ports_.random.draw(RandomStream::kBootNonce) | 1};
+}
+
+void Peers::raise_chosen(const ChosenUpto& chosen) {
+  if (chosen > chosen_) chosen_ = chosen;
+}
+
+void Peers::set_known(const Incarnations& known) {
+  // Ids that have left would make every frame longer for good.  What the list says of them, a
+  // receiver under the same list knows, and any other counts nothing in the frame.
+  const MemberListPtr& list = members_.list();
+  known_ = {};
+  for (const Incarnations::Entry& entry : known.list()) {
+    const bool is_told = list && !members_.contains(entry.member) &&
+                         std::ranges::count(list->known.list(), entry) != 0;
+    if (!is_told) known_.raise(entry);
+  }
+  see(known);
+}
+
+void Peers::see(const Incarnations& known) {
+  for (const Incarnations::Entry& entry : known.list()) {
+    const bool succeeded = seen_.of(entry.member) < entry.registered;
+    seen_.raise(entry);
+    if (succeeded && succeeded_) succeeded_(entry.member);
+  }
+}
+
+bool Peers::counts(NodeId member, Incarnation incarnation, const Message& answer) const {
+  return !outdated(member, incarnation) || !speaks_for_its_disk(answer);
+}
+
+Envelope Peers::envelope(RequestId request, BootNonce echo, Message message) const {
+  return Envelope{.cluster = options_.cluster,
+                  .log = options_.log,
+                  .config = members_.founders(),
+                  .sender = options_.self,
+                  .incarnation = incarnation_,
+                  .boot = boot_,
+                  .echo = echo,
+                  .request = request,
+                  .chosen = chosen_,
+                  .known = known_,
+                  .version = members_.version(),
+                  .body = std::move(message)};
+}
+
+void Peers::ask(NodeId to, RequestId request, Message message) {
+  HOLDFAST_REQUIRE(to != options_.self);
+  ports_.network.send(to, codec_.encode(envelope(request, BootNonce{}, std::move(message))));
+}
+
+void Peers::broadcast(RequestId request, Message message) {
+  const Frame frame = codec_.encode(envelope(request, BootNonce{}, std::move(message)));
+  for (const NodeId id : members_.now().members) {
+    if (id != options_.self) ports_.network.send(id, frame);
+  }
+}
+
+void Peers::broadcast(RequestId request,
+                      Message message,
+                      const std::function<bool(NodeId)>& wanted) {
+  Frame frame;
+  for (const NodeId id : members_.now().members) {
+    if (id == options_.self || !wanted(id)) continue;
+    if (!frame) frame = codec_.encode(envelope(request, BootNonce{}, message));
+    ports_.network.send(id, frame);
+  }
+}
+
+void Peers::answer(const Asker& asker, Message message) {
+  HOLDFAST_REQUIRE(asker.node != options_.self);
+  ports_.network.send(asker.node,
+                      codec_.encode(envelope(asker.request, asker.boot, std::move(message))));
+}
+
+std::optional<Envelope> Peers::accept(const Frame& frame) {
+  auto decoded = codec_.decode(*frame);
+  if (!decoded) {
+    ports_.tracer.reach(Point::kFrameCorrupt);
+    return std::nullopt;
+  }
+  const Envelope& envelope = *decoded;
+  if (envelope.cluster != options_.cluster || envelope.log != options_.log ||
+      !members_.may_be_of(envelope.config) || envelope.sender == options_.self) {
+    ports_.tracer.reach(Point::kFrameForeign);
+    return std::nullopt;
+  }
+  if (!members_.contains(envelope.sender)) {
+    if (envelope.version == members_.version()) {
+      ports_.tracer.reach(Point::kFrameForeign);
+      return std::nullopt;
+    }
+    // A member of another list, perhaps.  Only which list that is matters before both have the
+    // same.
+    decoded->chosen = {};
+    decoded->known = {};
+    decoded->body = ChosenNotice{};
+    return std::move(*decoded);
+  }
+  if (envelope.echo != BootNonce{} && envelope.echo != boot_) {
+    ports_.tracer.reach(Point::kStaleAnswer);
+    return std::nullopt;
+  }
+  see(envelope.known);
+  spoken_.raise(envelope.sender, envelope.incarnation);
+  if (!counts(envelope.sender, envelope.incarnation, envelope.body)) {
+    ports_.tracer.reach(Point::kFormerIncarnation);
+    // Unless it is a late word of a life whose successor is here.
+    if (outdated(envelope.sender, spoken_.of(envelope.sender))) {
+      tell_of_succession(envelope.sender);
+    }
+    if (!std::holds_alternative<RecoverReply>(envelope.body)) return std::nullopt;
+  }
+  return std::move(*decoded);
+}
+
+void Peers::settle_lists(const Envelope& envelope) {
+  HOLDFAST_REQUIRE(envelope.version != members_.version(), envelope.version);
+  Envelope notice = this->envelope(RequestId{}, BootNonce{}, ChosenNotice{});
+  if (envelope.version < members_.version()) {
+    ports_.tracer.reach(Point::kListTold);
+    notice.list = members_.list();
+  } else {
+    ports_.tracer.reach(Point::kListAskedFor);
+  }
+  ports_.network.send(envelope.sender, codec_.encode(notice));
+}
+
+// It may be a life that goes on voting while a number of a lost one is told behind its back: by
+// somebody who is gone, or who has nothing to say to it.  This is no testimony, so that it is
+// hearsay does not matter.
+void Peers::tell_of_succession(NodeId member) {
+  HOLDFAST_REQUIRE(member != options_.self, member);
+  Envelope notice = envelope(RequestId{}, BootNonce{}, ChosenNotice{});
+  notice.known = seen_;
+  ports_.network.send(member, codec_.encode(notice));
+}
+
+}  // namespace holdfast

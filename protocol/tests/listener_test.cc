@@ -1,0 +1,264 @@
+// Machines without a vote, on toy ports.
+
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "protocol/tests/test_cluster.h"
+
+namespace holdfast::test {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+constexpr std::uint8_t kNewcomer = 4;
+
+ClusterOptions with_a_newcomer(std::uint8_t members = 3) {
+  ClusterOptions options;
+  options.members = members;
+  options.newcomers = 1;
+  return options;
+}
+
+std::vector<std::string> learned_by(Cluster& cluster, std::uint8_t id) {
+  const auto last = cluster.node(id).log().reader().learned();
+  return last ? cluster.texts(id, 0, last->value) : std::vector<std::string>();
+}
+
+ChangeResult add(Cluster& cluster, const ListedMember& newcomer) {
+  return cluster.wait(cluster.spawn(1, [newcomer](Node& node) {
+    std::vector<ListedMember> goal = node.members().describe().members;
+    goal.push_back(newcomer);
+    return node.change_members(goal, std::nullopt, Duration::seconds(5));
+  }));
+}
+
+ListedMember at(std::string address) {
+  return {.id = {}, .first_life = {}, .directory = {}, .address = std::move(address)};
+}
+
+TEST(Listener, keeps_up_with_the_log_without_a_vote) {
+  Cluster cluster(with_a_newcomer());
+  ASSERT_TRUE(cluster.elect(1).ok());
+  for (const char* const entry : {"a", "b", "c"})
+    ASSERT_TRUE(cluster.append(1, entry).ok());
+  ASSERT_TRUE(cluster.run_until([&] { return learned_by(cluster, kNewcomer).size() == 3; },
+                                Duration::seconds(10)));
+  EXPECT_THAT(learned_by(cluster, kNewcomer), ElementsAre("a", "b", "c"));
+  EXPECT_EQ(cluster.image(kNewcomer).metadata().status, Status::kEmpty);
+  EXPECT_EQ(cluster.node(1).listeners(), 0u) << "followers feed it, not the coordinator";
+  EXPECT_EQ(cluster.node(2).listeners() + cluster.node(3).listeners(), 1u);
+
+  ASSERT_TRUE(cluster.truncate(1, Position{3}).ok());
+  ASSERT_TRUE(cluster.run_until([&] {
+    return cluster.image(kNewcomer).begin().position == Position{3};
+  })) << "a truncated prefix is skipped";
+}
+
+TEST(Listener, has_on_its_disk_what_it_learned) {
+  Cluster cluster(with_a_newcomer());
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(cluster.append(1, "a").ok());
+  ASSERT_TRUE(cluster.run_until([&] { return learned_by(cluster, kNewcomer).size() == 1; }));
+  cluster.run_for(Duration::milliseconds(100));
+  for (const std::uint8_t id : {1, 2, 3, 4})
+    cluster.crash(id);
+  cluster.restart(kNewcomer);
+  EXPECT_TRUE(cluster.run_until([&] { return learned_by(cluster, kNewcomer).size() == 1; },
+                                Duration::seconds(5)));
+}
+
+TEST(Listener, a_log_with_one_member_can_have_one) {
+  Cluster cluster(with_a_newcomer(1));
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(cluster.append(1, "a").ok());
+  ASSERT_TRUE(cluster.run_until([&] { return learned_by(cluster, 2).size() == 1; }));
+  EXPECT_EQ(cluster.node(1).listeners(), 1u);
+}
+
+TEST(Listener, finds_another_upstream_when_its_own_dies) {
+  Cluster cluster(with_a_newcomer());
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(cluster.append(1, "a").ok());
+  ASSERT_TRUE(
+      cluster.run_until([&] { return cluster.node(kNewcomer).listener().upstream().has_value(); }));
+  const auto upstream = cluster.node(kNewcomer).listener().upstream();
+  cluster.crash(static_cast<std::uint8_t>(std::stoi(*upstream)));
+  ASSERT_TRUE(cluster.append(1, "b").ok());
+  ASSERT_TRUE(cluster.run_until([&] { return learned_by(cluster, kNewcomer).size() == 2; }));
+}
+
+// Five members, sixty machines without a vote, and three places at each.
+class Tree : public ::testing::Test {
+ protected:
+  static constexpr std::uint8_t kMembers = 5;
+  static constexpr std::uint8_t kAll = 65;
+
+  static ClusterOptions options() {
+    ClusterOptions options;
+    options.members = kMembers;
+    options.newcomers = kAll - kMembers;
+    options.change = [](NodeOptions& node) { node.feeds_max = 3; };
+    return options;
+  }
+
+  bool all_have(std::size_t entries) {
+    for (std::uint8_t id = kMembers + 1; id <= kAll; ++id)
+      if (cluster_.up(id) && learned_by(cluster_, id).size() < entries) return false;
+    return true;
+  }
+
+  Cluster cluster_{options()};
+};
+
+TEST_F(Tree, fills_from_the_top) {
+  ASSERT_TRUE(cluster_.elect(1).ok());
+  ASSERT_TRUE(cluster_.append(1, "a").ok());
+  ASSERT_TRUE(cluster_.run_until([&] { return all_have(1); }));
+  EXPECT_EQ(cluster_.node(1).listeners(), 0u) << "it coordinates";
+  std::size_t deepest = 0;
+  for (std::uint8_t id = 2; id <= kAll; ++id) {
+    EXPECT_LE(cluster_.node(id).listeners(), 3u);
+    deepest = std::max(deepest, cluster_.node(id).listener().path().size());
+  }
+  // 12 places, 36, and 108; all come at the same time, and some find a deeper one first.
+  EXPECT_LE(deepest, 4u);
+}
+
+TEST_F(Tree, goes_on_when_members_and_listeners_end) {
+  ASSERT_TRUE(cluster_.elect(1).ok());
+  ASSERT_TRUE(cluster_.append(1, "a").ok());
+  ASSERT_TRUE(cluster_.run_until([&] { return all_have(1); }));
+  for (const std::uint8_t id : {2, 3, 10, 20, 30, 40})
+    cluster_.crash(id);
+  ASSERT_TRUE(cluster_.append(1, "b").ok());
+  ASSERT_TRUE(cluster_.run_until([&] { return all_have(2); }));
+  EXPECT_EQ(cluster_.node(1).listeners(), 0u);
+}
+
+TEST(Listener, leaves_a_member_that_is_cut_off) {
+  Cluster cluster(with_a_newcomer());
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(cluster.append(1, "a").ok());
+  const Listener& listener = cluster.node(kNewcomer).listener();
+  ASSERT_TRUE(cluster.run_until([&] { return listener.upstream().has_value(); }));
+  cluster.rule = Cluster::isolate(static_cast<std::uint8_t>(std::stoi(*listener.upstream())));
+  ASSERT_TRUE(cluster.append(1, "b").ok());
+  EXPECT_TRUE(cluster.run_until([&] { return learned_by(cluster, kNewcomer).size() == 2; }));
+}
+
+TEST_F(Tree, whoever_begins_to_coordinate_sends_its_listeners_on) {
+  ASSERT_TRUE(cluster_.elect(1).ok());
+  ASSERT_TRUE(cluster_.append(1, "a").ok());
+  ASSERT_TRUE(cluster_.run_until([&] { return all_have(1); }));
+  ASSERT_TRUE(cluster_.elect(2).ok());
+  ASSERT_TRUE(cluster_.append(2, "b").ok());
+  ASSERT_TRUE(cluster_.run_until([&] { return all_have(2); }));
+  EXPECT_TRUE(cluster_.run_until([&] { return cluster_.node(2).listeners() == 0; }));
+}
+
+TEST(Listener, has_the_log_before_it_votes) {
+  Cluster cluster(with_a_newcomer());
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(cluster.append(1, "a").ok());
+  // Its upstreams are silent: it cannot learn, and so does not join.
+  cluster.member(kNewcomer).options.contacts = {"9"};
+  cluster.wipe(kNewcomer);
+  const ChangeResult result = add(cluster, at("4"));
+  EXPECT_EQ(result.failure, Failure::kDeadline);
+  EXPECT_THAT(result.why, HasSubstr("4 is learning the log"));
+  EXPECT_EQ(cluster.node(1).members().version(), 0u);
+}
+
+TEST(Listener, is_told_its_id_when_it_is_to_join) {
+  Cluster cluster(with_a_newcomer());
+  std::optional<NodeId> invited;
+  cluster.member(kNewcomer).options.self = {};
+  cluster.member(kNewcomer).invited = [&](NodeId id) { invited = id; };
+  cluster.restart(kNewcomer);
+  ASSERT_TRUE(cluster.elect(1).ok());
+  const auto result = cluster.spawn(1, [](Node& node) {
+    std::vector<ListedMember> goal = node.members().describe().members;
+    goal.push_back(at("4"));
+    return node.change_members(goal, std::nullopt, Duration::seconds(30));
+  });
+  ASSERT_TRUE(cluster.run_until([&] { return invited.has_value(); }));
+  EXPECT_EQ(*invited, NodeId{4});
+  cluster.member(kNewcomer).options.self = *invited;
+  cluster.restart(kNewcomer);
+  EXPECT_TRUE(cluster.wait(result).ok()) << cluster.wait(result).why;
+  EXPECT_EQ(cluster.image(kNewcomer).metadata().status, Status::kVoting);
+}
+
+// The id under which an empty machine joins that has the id 4, after member 4 has left.
+NodeId id_after_4_was_used(const std::vector<std::string>& contacts) {
+  Cluster cluster(with_a_newcomer());
+  EXPECT_TRUE(cluster.elect(1).ok());
+  EXPECT_TRUE(add(cluster, at("4")).ok());
+  const auto removed = cluster.wait(cluster.spawn(1, [](Node& node) {
+    std::vector<ListedMember> goal = node.members().describe().members;
+    goal.pop_back();
+    return node.change_members(goal, std::nullopt, Duration::seconds(5));
+  }));
+  EXPECT_TRUE(removed.ok()) << removed.why;
+  NodeId id{4};
+  cluster.member(kNewcomer).options.contacts = contacts;
+  cluster.member(kNewcomer).invited = [&](NodeId as) { id = as; };
+  cluster.wipe(kNewcomer);
+  cluster.run_for(Duration::seconds(1));
+  // It joins at once only if it need not start again.
+  const bool has_joined = add(cluster, at("4")).ok();
+  EXPECT_EQ(has_joined, id == NodeId{4});
+  return id;
+}
+
+TEST(Listener, gives_up_an_id_that_was_used_unless_its_configuration_names_it) {
+  EXPECT_EQ(id_after_4_was_used({"1", "2", "3"}), NodeId{5});
+  EXPECT_EQ(id_after_4_was_used({"1", "2", "4"}), NodeId{4});
+}
+
+TEST(Listener, a_member_without_a_disk_finds_its_id_by_its_address) {
+  Cluster cluster(with_a_newcomer());
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(add(cluster, at("4")).ok());
+  std::optional<NodeId> invited;
+  cluster.member(kNewcomer).options.self = {};
+  cluster.member(kNewcomer).invited = [&](NodeId id) { invited = id; };
+  cluster.wipe(kNewcomer);
+  ASSERT_TRUE(cluster.run_until([&] { return invited.has_value(); }));
+  EXPECT_EQ(*invited, NodeId{4});
+  cluster.member(kNewcomer).options.self = *invited;
+  cluster.restart(kNewcomer);
+  ASSERT_TRUE(cluster.run_until(
+      [&] { return cluster.image(kNewcomer).metadata().status == Status::kVoting; }));
+}
+
+TEST(Listener, a_former_member_keeps_up_and_is_not_taken_back_with_its_directory) {
+  Cluster cluster(with_a_newcomer());
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(add(cluster, at("4")).ok());
+  const auto removed = cluster.wait(cluster.spawn(1, [](Node& node) {
+    std::vector<ListedMember> goal = node.members().describe().members;
+    goal.pop_back();
+    return node.change_members(goal, std::nullopt, Duration::seconds(5));
+  }));
+  ASSERT_TRUE(removed.ok()) << removed.why;
+  ASSERT_TRUE(cluster.append(1, "later").ok());
+  ASSERT_TRUE(cluster.run_until([&] { return learned_by(cluster, kNewcomer).size() == 1; }));
+  EXPECT_THAT(add(cluster, at("4")).why, HasSubstr("start it with an empty directory"));
+}
+
+TEST(Listener, addresses_of_members_are_refused) {
+  Cluster cluster(with_a_newcomer());
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(add(cluster, at("4")).ok());
+  const ChangeResult again = add(cluster, at("4"));
+  EXPECT_EQ(again.failure, Failure::kBadMembers);
+  EXPECT_THAT(again.why, HasSubstr("4 is the address of member 4"));
+}
+
+}  // namespace
+}  // namespace holdfast::test

@@ -1,0 +1,207 @@
+// Members whose disks are nearly full, or do not answer.
+
+#include <gtest/gtest.h>
+
+#include "protocol/tests/test_cluster.h"
+
+namespace holdfast {
+namespace {
+
+using test::Cluster;
+using test::ClusterOptions;
+
+constexpr Duration kTimeout = Duration::milliseconds(500);
+
+ClusterOptions automatic(std::size_t unwritten_bytes_max = 64 << 20, std::size_t window = 8) {
+  return {.window = window, .empty = {}, .change = [=](NodeOptions& options) {
+            options.elections = Elections::kByElector;
+            options.heartbeat_interval = kTimeout / 10;
+            options.election_timeout = kTimeout;
+            options.unwritten_bytes_max = unwritten_bytes_max;
+          }};
+}
+
+// Of three, if only one does; 0: nobody, or several.
+std::uint8_t coordinator_of(Cluster& cluster) {
+  std::uint8_t found = 0;
+  for (std::uint8_t id = 1; id <= 3; ++id) {
+    if (!cluster.up(id) || !cluster.node(id).coordinating()) continue;
+    if (found != 0) return 0;
+    found = id;
+  }
+  return found;
+}
+
+std::uint8_t settle(Cluster& cluster) {
+  EXPECT_TRUE(cluster.run_until([&] { return coordinator_of(cluster) != 0; }));
+  cluster.run_for(kTimeout);
+  return coordinator_of(cluster);
+}
+
+WriteResult append(Cluster& cluster, std::size_t bytes = 1) {
+  return cluster.wait(cluster.spawn(coordinator_of(cluster), [bytes](Node& node) {
+    return node.log().current_writer().append(test::text(std::string(bytes, 'x')), {});
+  }));
+}
+
+std::uint8_t after(std::uint8_t id) {
+  return static_cast<std::uint8_t>(id % 3 + 1);
+}
+
+TEST(PoorDisk, ACoordinatorShortOfSpaceHandsOverToAMemberThatHasSome) {
+  Cluster cluster(automatic());
+  const std::uint8_t first = settle(cluster);
+  const std::uint8_t second = after(first);
+  cluster.node(second).set_short_of_space(true);
+  cluster.run_for(kTimeout);
+  EXPECT_EQ(coordinator_of(cluster), first) << "only the coordinator's own disk counts";
+  cluster.node(first).set_short_of_space(true);
+  EXPECT_TRUE(cluster.node(first).has_successor());
+  cluster.run_for(kTimeout);
+  EXPECT_EQ(coordinator_of(cluster), after(second));
+  EXPECT_TRUE(append(cluster).ok());
+}
+
+TEST(PoorDisk, WhereAllAreShortOfSpaceTheCoordinatorStaysAndKnowsIt) {
+  Cluster cluster(automatic());
+  const std::uint8_t first = settle(cluster);
+  // The coordinator last, so that it has heard of the others.
+  for (const std::uint8_t id : {after(first), after(after(first)), first}) {
+    cluster.node(id).set_short_of_space(true);
+    cluster.run_for(kTimeout);
+  }
+  cluster.run_for(kTimeout * 20);
+  EXPECT_EQ(coordinator_of(cluster), first);
+  EXPECT_FALSE(cluster.node(first).has_successor());
+  // What makes room is still taken.
+  EXPECT_TRUE(append(cluster).ok());
+  cluster.node(after(first)).set_short_of_space(false);
+  cluster.run_for(kTimeout);
+  EXPECT_EQ(coordinator_of(cluster), after(first));
+}
+
+TEST(PoorDisk, OthersWhoseDisksLagForAMomentAreStillSuccessors) {
+  Cluster cluster(automatic());
+  const std::uint8_t first = settle(cluster);
+  cluster.run_for(kTimeout * 2);
+  cluster.hold_disk(after(first));
+  cluster.hold_disk(after(after(first)));
+  cluster.spawn(first, [](Node& node) {
+    return node.log().current_writer().append(std::make_shared<const std::string>("x"));
+  });
+  cluster.run_for(cluster.node(first).options().heartbeat_interval * 4);
+  cluster.node(first).set_short_of_space(true);
+  EXPECT_TRUE(cluster.node(first).has_successor());
+  cluster.free_disk(after(first));
+  cluster.run_for(kTimeout);
+  EXPECT_EQ(coordinator_of(cluster), after(first));
+}
+
+TEST(PoorDisk, AMemberShortOfSpaceRunsBehindTheOthers) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    ClusterOptions options = automatic();
+    options.seed = seed;
+    Cluster cluster(std::move(options));
+    const std::uint8_t first = settle(cluster);
+    cluster.node(after(first)).set_short_of_space(true);
+    cluster.run_for(kTimeout);
+    cluster.crash(first);
+    EXPECT_TRUE(cluster.run_until([&] { return coordinator_of(cluster) != 0; }));
+    EXPECT_EQ(coordinator_of(cluster), after(after(first))) << seed;
+  }
+}
+
+TEST(PoorDisk, AMemberShortOfSpaceThatIsToldToTakeOverPassesItOn) {
+  Cluster cluster(automatic());
+  const std::uint8_t first = settle(cluster);
+  const std::uint8_t low = after(first);
+  cluster.node(low).set_short_of_space(true);
+  cluster.run_for(kTimeout);
+  EXPECT_TRUE(cluster.wait(
+      cluster.spawn(first, [low](Node& node) { return node.hand_over(NodeId{low}); })));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(low).coordinating(); }));
+  EXPECT_TRUE(cluster.node(low).has_successor()) << "nobody had the time to say that it is there";
+  cluster.run_for(kTimeout);
+  const std::uint8_t now = coordinator_of(cluster);
+  EXPECT_NE(now, 0);
+  EXPECT_NE(now, low);
+}
+
+TEST(PoorDisk, ACoordinatorWhoseDiskDoesNotAnswerHandsOver) {
+  Cluster cluster(automatic());
+  const std::uint8_t first = settle(cluster);
+  ASSERT_TRUE(append(cluster).ok());
+  cluster.hold_disk(first);
+  // The others are a quorum.
+  EXPECT_TRUE(append(cluster).ok());
+  EXPECT_TRUE(cluster.run_until(
+      [&] { return coordinator_of(cluster) != first && coordinator_of(cluster) != 0; },
+      kTimeout * 4));
+  EXPECT_TRUE(append(cluster).ok());
+  cluster.run_for(kTimeout * 20);
+  EXPECT_NE(coordinator_of(cluster), first);
+}
+
+// Bytes of entries that a member keeps in memory.
+std::size_t held_by(Cluster& cluster, std::uint8_t id) {
+  std::size_t bytes = 0;
+  for (const Action& action : cluster.image(id).in_memory(Position{}, Position{10'000}))
+    bytes += action.value ? action.value->size() : 0;
+  return bytes;
+}
+
+TEST(PoorDisk, WhatWaitsForADiskThatDoesNotAnswerIsBounded) {
+  constexpr std::size_t kEntry = 1000;
+  constexpr std::size_t kMax = 20 * kEntry;
+  Cluster cluster(automatic(kMax));
+  const std::uint8_t first = settle(cluster);
+  const std::uint8_t stalled = after(first);
+  cluster.hold_disk(stalled);
+  std::size_t most = 0;
+  for (int i = 0; i < 200; ++i) {
+    ASSERT_TRUE(append(cluster, kEntry).ok());
+    most = std::max(most, held_by(cluster, stalled));
+  }
+  cluster.run_for(kTimeout * 40);
+  most = std::max(most, held_by(cluster, stalled));
+  EXPECT_TRUE(cluster.reached(Point::kDiskBehind));
+  // What was in flight when the disk fell silent, and the frame that crossed the limit.
+  EXPECT_LE(most, kMax + 4 * kEntry);
+  cluster.free_disk(stalled);
+  const Position last = *cluster.image(first).end();
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.image(stalled).learned(last); }));
+  EXPECT_FALSE(cluster.image(stalled).missing(Position{last.value - 100}));
+}
+
+// With one of three down and its own disk silent nothing can be chosen; with two others nothing
+// stops it but memory.
+TEST(PoorDisk, ACoordinatorTakesNoMoreThanItCanKeep) {
+  constexpr std::size_t kEntry = 1000;
+  constexpr std::size_t kMax = 20 * kEntry;
+  ClusterOptions options = automatic(kMax);
+  const auto change = options.change;
+  options.change = [change](NodeOptions& node) {
+    change(node);
+    // It never hands over.
+    node.elections = Elections::kByApplication;
+  };
+  Cluster cluster(std::move(options));
+  ASSERT_TRUE(cluster.elect(1).ok());
+  cluster.hold_disk(1);
+  std::vector<test::Later<WriteResult>> appends;
+  for (int i = 0; i < 200; ++i)
+    appends.push_back(cluster.start_append(1, std::string(kEntry, 'x')));
+  cluster.run_for(Duration::seconds(2));
+  const auto done = [&] {
+    return std::ranges::count_if(appends, [](const auto& one) { return one->has_value(); });
+  };
+  EXPECT_GE(done(), 8);
+  EXPECT_LE(held_by(cluster, 1), kMax + 10 * kEntry);
+  cluster.free_disk(1);
+  EXPECT_TRUE(cluster.run_until([&] { return done() == 200; }));
+  for (const auto& one : appends)
+    EXPECT_TRUE((*one)->ok());
+}
+
+}  // namespace
+}  // namespace holdfast

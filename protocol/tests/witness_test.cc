@@ -1,0 +1,136 @@
+// A member that starts with an older copy of its directory while others remember more.
+
+#include <gtest/gtest.h>
+
+#include "protocol/tests/test_cluster.h"
+
+namespace holdfast {
+namespace {
+
+using test::Cluster;
+
+constexpr Duration kDeadline = Duration::seconds(1);
+
+class Witnesses : public testing::Test {
+ protected:
+  // Member 2 is copied, and then votes for one more entry.
+  void SetUp() override {
+    ASSERT_TRUE(cluster.elect(1).ok());
+    ASSERT_TRUE(cluster.append(1, "old").ok());
+    cluster.run_for(Duration::seconds(2));
+    copy = cluster.member(2).image;
+    ASSERT_TRUE(cluster.append(1, "new").ok());
+    cluster.run_for(Duration::milliseconds(10));
+  }
+
+  void put_back() {
+    cluster.crash(2);
+    cluster.member(2).image = copy;
+    cluster.boot(2);
+    cluster.run_for(Duration::milliseconds(20));
+  }
+
+  const Metadata& metadata() { return cluster.image(2).metadata(); }
+
+  int noticed() const { return cluster.trace.count(NodeId{2}, EventKind::kOlderCopy); }
+
+  Cluster cluster{{.empty = {}, .change = [](NodeOptions& o) { o.witness_deadline = kDeadline; }}};
+  test::ToyImage copy;
+};
+
+TEST_F(Witnesses, AnOlderCopyRecoversUnderANewNumber) {
+  put_back();
+  EXPECT_EQ(noticed(), 1);
+  ASSERT_TRUE(cluster.run_until([&] { return metadata().status == Status::kVoting; }));
+  EXPECT_NE(metadata().incarnation, Incarnation{});
+  EXPECT_EQ(cluster.image(2).end(), cluster.image(1).end());
+}
+
+TEST_F(Witnesses, AFollowerRemembersAsWell) {
+  cluster.crash(1);
+  put_back();
+  cluster.run_for(Duration::seconds(5));
+  EXPECT_EQ(metadata().status, Status::kRecovering);
+  EXPECT_FALSE(cluster.elect(3).ok());
+}
+
+TEST_F(Witnesses, AMemberThatRestartedHearsItAgain) {
+  cluster.restart(3);
+  cluster.crash(1);
+  put_back();
+  EXPECT_EQ(noticed(), 1);
+}
+
+TEST_F(Witnesses, ACopyOfTheSecondLifeTakesAThirdNumber) {
+  cluster.wipe(2);
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(2).watermark().has_value(); }));
+  const Incarnation second = metadata().incarnation;
+  copy = cluster.member(2).image;
+  ASSERT_TRUE(cluster.append(1, "newer").ok());
+  cluster.run_for(Duration::seconds(1));
+  cluster.crash(3);
+  put_back();
+  // It must not forget that it is one.
+  cluster.crash(1);
+  cluster.restart(2);
+  cluster.boot(1);
+  cluster.boot(3);
+  ASSERT_TRUE(cluster.run_until([&] { return metadata().status == Status::kVoting; }));
+  EXPECT_GT(metadata().incarnation, second);
+}
+
+TEST_F(Witnesses, ACopyLearnsNothingWhileItWaits) {
+  cluster.rule = test::drop([](const test::Mail& m) { return m.as<RecallReply>() != nullptr; });
+  put_back();
+  const auto end = cluster.image(2).end();
+  ASSERT_TRUE(cluster.append(1, "more").ok());
+  cluster.run_for(kDeadline / 2);
+  EXPECT_EQ(cluster.image(2).end(), end);
+  cluster.rule = nullptr;
+  cluster.run_for(kDeadline / 4);
+  EXPECT_EQ(noticed(), 1);
+}
+
+TEST_F(Witnesses, AGoodDirectoryWaitsOnlyForThoseThatAreAway) {
+  cluster.restart(2);
+  EXPECT_TRUE(cluster.node(2).is_ready());
+  cluster.crash(3);
+  cluster.restart(2);
+  EXPECT_FALSE(cluster.node(2).is_ready());
+  cluster.run_for(kDeadline);
+  EXPECT_TRUE(cluster.node(2).is_ready());
+  EXPECT_EQ(metadata().status, Status::kVoting);
+  EXPECT_EQ(noticed(), 0);
+}
+
+// Release 0.1.0 would refuse the record.
+TEST_F(Witnesses, NothingIsStoredBeforeTheUpgradeIsFinished) {
+  EXPECT_EQ(cluster.node(2).watermarks().size(), 2u);
+  EXPECT_TRUE(metadata().watermarks.empty());
+}
+
+TEST(Watermarks, AreKeptOnDiskOnceThereIsAList) {
+  Cluster cluster({.members = 4, .change = [](NodeOptions& o) { o.witness_deadline = kDeadline; }});
+  ASSERT_TRUE(cluster.elect(1).ok());
+  std::vector<ListedMember> three = cluster.node(1).members().describe().members;
+  three.pop_back();
+  cluster.node(1).act([&] {
+    cluster.node(1).scheduler().spawn(
+        [&] { maybe(cluster.node(1).change_members(three, std::nullopt, kDeadline * 10).ok()); });
+  });
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(2).members().version() > 0; }));
+  cluster.run_for(Duration::seconds(2));
+  const test::ToyImage copy = cluster.member(2).image;
+  ASSERT_TRUE(cluster.append(1, "new").ok());
+  cluster.run_for(Duration::seconds(2));
+  for (const std::uint8_t id : {1, 2, 3})
+    cluster.crash(id);
+  cluster.member(2).image = copy;
+  for (const std::uint8_t id : {1, 2, 3})
+    cluster.boot(id);
+  cluster.run_for(Duration::seconds(2));
+  EXPECT_EQ(cluster.trace.count(NodeId{2}, EventKind::kOlderCopy), 1);
+}
+
+}  // namespace
+}  // namespace holdfast

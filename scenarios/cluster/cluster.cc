@@ -1,0 +1,675 @@
+#include "scenarios/cluster/cluster.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "protocol/model/events.h"
+
+#include "sim/network/frame_lines.h"
+#include "storage/durable_store.h"
+
+#include "scenarios/cluster/eager_disk.h"
+#include "scenarios/cluster/front.h"
+#include "scenarios/cluster/guest.h"
+#include "scenarios/cluster/rollout.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+constexpr const char* kDirectory = EarlierRelease::kLogDirectory;
+
+int founders_quorum(const sim::WorldOptions& options, const ClusterOptions& cluster) {
+  const std::int64_t founders = members_in(options, cluster) - cluster.newcomers;
+  return static_cast<int>(founders == options.nodes ? options.quorum : founders / 2 + 1);
+}
+
+properties::Members members_of(const sim::WorldOptions& options, const ClusterOptions& cluster) {
+  properties::Members members;
+  const int count = members_in(options, cluster);
+  for (int i = 0; i < count; ++i) {
+    members.ids.push_back(sim::node_at(static_cast<unsigned>(i)));
+  }
+  members.quorum = static_cast<std::size_t>(founders_quorum(options, cluster));
+  members.founders = static_cast<std::size_t>(count - cluster.newcomers);
+  if (cluster.clients.on != 0) members.clients = sim::node_at(static_cast<unsigned>(count));
+  members.key_positions = cluster.key_positions;
+  return members;
+}
+
+// Errors and a full disk excuse a stop, but not files that the member can never open again.
+bool is_corrupt_without_cause(const sim::TraceEvent& stop, const sim::DiskFaultCounts& faults) {
+  using F = sim::DiskFault;
+  constexpr F kDamaging[] = {F::kBitFlip, F::kStaleCopy, F::kDataSectors, F::kDataStretched};
+  return static_cast<StoreError::Kind>(*stop.words.begin()) == StoreError::Kind::kCorrupt &&
+         std::ranges::all_of(kDamaging, [&](F fault) { return faults.of(fault) == 0; });
+}
+
+// Null while the node is down or runs today's code.
+EarlierMember* earlier_member(const Rollout* rollout, NodeId id) {
+  return rollout == nullptr ? nullptr : rollout->member(id);
+}
+
+// Of a member of either release, if one runs.
+EarlierMember::Standing standing_of(const Node* node, const EarlierMember* earlier) {
+  if (node == nullptr) return earlier == nullptr ? EarlierMember::Standing{} : earlier->standing();
+  const auto is = [&](Status status) {
+    return node->is_ready() && node->image().metadata().status == status;
+  };
+  return {.ready = node->is_ready(),
+          .votes = is(Status::kVoting),
+          .coordinates = node->coordinating(),
+          .is_newcomer = is(Status::kEmpty) && node->directory() != DirectoryId{},
+          .coordinator = node->coordinator()};
+}
+
+}  // namespace
+
+// One life of a member: the node and the application on it.
+class Cluster::Member final : public Process {
+ public:
+  Member(Cluster& cluster, NodeId id, const Ports& ports, Files& files)
+      : cluster_(cluster),
+        id_(id),
+        front_ports_(cluster.options_.clients.on != 0 ? std::make_unique<FrontPorts>(ports)
+                                                      : nullptr),
+        ports_(front_ports_ ? front_ports_->for_node() : ports),
+        eager_disk_(ports_.disk),
+        lines_(ports.network, id, cluster.machine(id).life),
+        node_(cluster.options_of(id),
+              Ports{ports_.clock,
+                    ports_.network,
+                    cluster.options_.canary != 0 ? eager_disk_ : ports_.disk,
+                    ports_.random,
+                    ports_.tracer,
+                    &lines_},
+              front_ports_ ? store_with_ballast(files, std::bind_front(&Member::make_store, this))
+                           : make_store(files),
+              {.ready = [this] { on_ready(); },
+               .stopped = [this](const StoreError&) { cluster_.world_->end_process(id_); },
+               .elected = [this](std::uint64_t) { on_term(true); },
+               .lost = [this](std::uint64_t, Failure) { on_term(false); }},
+              &cluster.stacks_),
+        application_(node_, ports, cluster.notebook_, cluster.application_settings_),
+        front_(front_ports_ ? cluster.make_front(*front_ports_, node_) : nullptr),
+        host_(cluster.guests_ != nullptr ? cluster.guests_->move_in(id, node_, files) : nullptr) {
+    // As in holdfastd, so that runs show whether our own code fits.
+    if (!host_) node_.scheduler().use_small_stacks();
+    cluster_.machine(id_).member = this;
+    cluster_.machine(id_).front = front_.get();
+  }
+
+  ~Member() override {
+    cluster_.machine(id_).member = nullptr;
+    cluster_.machine(id_).front = nullptr;
+  }
+
+  void start() override {
+    node_.start();
+    if (front_) front_->start();
+  }
+
+  void on_frame(const Frame& frame) override {
+    if (sim::FrameLines::carries(frame)) {
+      if (const auto heard = lines_.hear(frame)) node_.on_line(heard->line, heard->frame);
+    } else if (!front_ || !front_->on_frame(frame)) {
+      node_.on_frame(frame);
+    }
+    end_step();
+  }
+
+  void on_alarm() override {
+    front_ ? front_->on_alarm() : node_.on_alarm();
+    end_step();
+  }
+
+  void on_disconnect(NodeId member) override {
+    if (!front_) node_.on_disconnect(member);
+    for (const LineId line : lines_.cut(member))
+      node_.on_line_end(line, "the connection ended");
+    if (front_) front_->on_disconnect(member);
+    end_step();
+  }
+
+  Node& node() { return node_; }
+
+  Application& application() { return application_; }
+
+  // What its store left out when it was opened.
+  std::string store_notes() const {
+    std::string text;
+    if (cluster_.options_.store != StoreKind::kLevelDb) return text;
+    for (const std::string& note : static_cast<const storage::LevelDbStore*>(store_)->notes())
+      text += (text.empty() ? "" : "; ") + note;
+    return text;
+  }
+
+ private:
+  std::shared_ptr<ReplicaStore> make_store(Files& files) {
+    auto store = cluster_.make_store(id_, files);
+    store_ = store.get();
+    return store;
+  }
+
+  void on_ready() {
+    cluster_.on_ready(id_);
+    if (host_) host_->ready();
+  }
+
+  void on_term(bool begins) {
+    if (front_) front_->on_term();
+    if (host_) begins ? host_->elected() : host_->lost();
+  }
+
+  void end_step() {
+    if (front_) {
+      front_->end_step();
+      if (const std::string excess = front_->excess(); !excess.empty()) object(excess);
+    }
+    // Nobody knows how many fibers a guest needs.
+    if (!host_) check_fibers();
+    check_unwritten();
+  }
+
+  void object(const std::string& text) {
+    properties::Bounded* const judge = cluster_.panel_.bounded();
+    if (judge != nullptr && !std::exchange(too_much_, true)) judge->object(id_, text);
+  }
+
+  // What arrives while a little less than the limit waits is still taken: a whole window, and the
+  // answers to what it asked for.  A coordinator is left out until its disk has caught up: to hand
+  // over, it writes everything that its clients wait for.
+  void check_unwritten() {
+    if (cluster_.options_.judges_disks == 0) return;
+    const std::size_t waiting = node_.unwritten_bytes();
+    coordinated_ = node_.coordinating() || (coordinated_ && waiting > 0);
+    const NodeOptions& options = node_.options();
+    const std::size_t taken = 2 * options.window * (options.entry_bytes_max + 1000) +
+                              (options.fetches_in_flight + 1) * options.fetch_bytes_max;
+    if (coordinated_ || waiting <= 2 * (options.unwritten_bytes_max + taken)) return;
+    object(std::to_string(waiting) + " bytes wait for the disk; the limit is " +
+           std::to_string(options.unwritten_bytes_max));
+  }
+
+  // What a member may have, however much it misses: more is a round of catch-up without its bound,
+  // and a real member runs out of stacks by that.
+  void check_fibers() {
+    const NodeOptions& options = node_.options();
+    // 16: barriers for others.
+    const std::size_t own = 10 + 16 + options.feeds_max;
+    // Those that catch up: the node itself, by several ways, and whatever operations it runs.
+    const std::size_t callers =
+        own + application_.running() + (front_ ? cluster_.options_.clients.requests_max : 0);
+    const std::size_t each = 1 + options.fetches_in_flight + options.fills_in_flight;
+    const std::size_t fibers = node_.scheduler().fibers();
+    HOLDFAST_CHECK(fibers <= options.reads_in_flight_max + callers * each, fibers, id_);
+  }
+
+  Cluster& cluster_;
+  NodeId id_;
+  const std::unique_ptr<FrontPorts> front_ports_;
+  Ports ports_;
+  EagerDisk eager_disk_;
+  sim::FrameLines lines_;
+  // The node owns it.
+  const ReplicaStore* store_ = nullptr;
+  Node node_;
+  Application application_;
+  const std::unique_ptr<Front> front_;
+  const std::unique_ptr<Host> host_;
+  // Since its disk last had nothing to do.
+  bool coordinated_ = false;
+  // Said once in a life.
+  bool too_much_ = false;
+};
+
+Cluster::Cluster(const sim::WorldOptions& world_options,
+                 const ClusterOptions& options,
+                 StackPool& stacks,
+                 sim::Observer* watcher,
+                 Visitors visitors)
+    : options_(options),
+      nodes_(members_in(world_options, options)),
+      quorum_(founders_quorum(world_options, options)),
+      seed_(world_options.seed),
+      stacks_(stacks),
+      watcher_(watcher),
+      guests_(visitors.guests),
+      rollout_(visitors.rollout),
+      application_settings_{.entry_bytes_max = std::max<std::size_t>(options.entry_bytes_max, 24),
+                            .patience = options.election_deadline,
+                            .careless = options.careless_clients != 0,
+                            .gives_times = visitors.rollout != nullptr,
+                            .is_newcomer = [this](NodeId id) { return is_newcomer(id); }},
+      panel_(members_of(world_options, options),
+             world_options.profile == sim::Profile::kBeyond ? properties::Profile::kBeyond
+                                                            : properties::Profile::kBudget),
+      machines_(static_cast<std::size_t>(world_options.nodes)) {
+  HOLDFAST_REQUIRE(validate(options).empty(), validate(options));
+  if (auto* steady = panel_.steady()) {
+    steady->allow({.elections_max = static_cast<std::uint64_t>(options.elections_max),
+                   .leaderless_ns_max = options.leaderless_max.ns()});
+  }
+  if (auto* feeds = panel_.feeds()) {
+    // What a machine learns from reaches it with the next answer: in each machine of a circle after
+    // one question and what its disk takes.  Clocks may be slow.
+    const Duration travel = world_options.network.delay_base + world_options.network.delay_spread;
+    const sim::LaneLatency& disk = world_options.disk.commit;
+    const Duration turn = feed_hold(options) + travel * 4 + (disk.base + disk.spread) * 4;
+    feeds->allow_circles((turn * 2 * (Listener::kDepthMax + 2)).ns());
+  }
+  sim::Cast& cast = *this;
+  sim::Observer& observer = *this;
+  world_ = std::make_unique<sim::World>(world_options, cast, observer);
+  const int founders = nodes_ - static_cast<int>(options_.newcomers);
+  HOLDFAST_REQUIRE(founders > 0, founders);
+  lists_[0] = {.members = sim::NodeSet::first(founders), .quorum = quorum_};
+  for (int i = 0; i < founders && options_.auto_initialise == AutoInitialise::kOff; ++i)
+    initialise(sim::node_at(static_cast<unsigned>(i)));
+  if (options_.clients.on != 0) expect_clients();
+  world_->boot_all();
+}
+
+Cluster::~Cluster() = default;
+
+NodeOptions Cluster::options_of(NodeId id) {
+  NodeOptions options = member_options(options_, nodes_, id);
+  options.mesos_compat.disks_lost = machine(id).disks_lost;
+  return options;
+}
+
+std::shared_ptr<ReplicaStore> Cluster::make_store(NodeId id, Files& files) {
+  if (options_.store == StoreKind::kMemory) {
+    return std::make_shared<storage::MemoryStore>(machine(id).image);
+  }
+  return storage::make_durable_store(
+      files,
+      kDirectory,
+      {.database = {.write_buffer_bytes = static_cast<std::size_t>(options_.write_buffer_bytes)},
+       .compact_after_erased = static_cast<std::uint64_t>(options_.compact_after_erased),
+       .compact_after_bytes = static_cast<std::uint64_t>(options_.compact_after_bytes)},
+      {.log_zeros = world_->disk(id).log_padding(),
+       .syncs_directories = options_.directory_sync != 0});
+}
+
+// What an operator does once, before the member ever runs.
+void Cluster::initialise(NodeId id) {
+  voting_ = voting_ | sim::NodeSet::of(id);
+  Files& files = world_->disk(id).files();
+  if (rollout_ != nullptr && rollout_->has_earlier(id)) {
+    return rollout_->release().initialise({options_,
+                                           nodes_,
+                                           id,
+                                           0,
+                                           world_->disk(id).log_padding(),
+                                           files,
+                                           notebook_,
+                                           application_settings_});
+  }
+  const auto store = make_store(id, files);
+  const auto opened = store->open();
+  HOLDFAST_CHECK(opened.has_value(), opened ? std::string() : opened.error().text);
+  const auto written =
+      store->write(initial_batch(options_of(id), Position{options_.first_position}));
+  HOLDFAST_CHECK(written.has_value(), written ? std::string() : written.error().text);
+}
+
+// --- the cast
+
+std::unique_ptr<Process> Cluster::boot(NodeId id, const Ports& ports, Files& files) {
+  machine(id).catching_up = false;
+  ++machine(id).life;
+  if (id == clients()) return boot_crowd(ports);
+  if (rollout_ != nullptr && rollout_->has_earlier(id)) return boot_earlier(id, ports, files);
+  return std::make_unique<Member>(*this, id, ports, files);
+}
+
+std::unique_ptr<Process> Cluster::boot_earlier(NodeId id, const Ports& ports, Files& files) {
+  if (copies_.is_suspect(id)) {
+    beyond_promise_ = "an older copy came back, and an earlier release started on it";
+  }
+  return rollout_->boot({options_,
+                         nodes_,
+                         id,
+                         life(id),
+                         world_->disk(id).log_padding(),
+                         files,
+                         notebook_,
+                         application_settings_},
+                        ports,
+                        [this, id] { world_->end_process(id); });
+}
+
+void Cluster::power_failed(NodeId id) {
+  machine(id).image.power_fail(mix(seed_, ++power_failures_));
+}
+
+void Cluster::wiped(NodeId id) {
+  machine(id).image.wipe();
+  copies_.clear(id);
+  lose_disk(id);
+}
+
+void Cluster::lose_disk(NodeId id) {
+  machine(id).version = 0;
+  ++machine(id).disks_lost;
+  voting_ = voting_ - sim::NodeSet::of(id);
+}
+
+std::vector<NodeId> Cluster::with_role(sim::Role role) {
+  std::vector<NodeId> ids;
+  for (int i = 0; i < nodes_; ++i) {
+    const NodeId id = sim::node_at(static_cast<unsigned>(i));
+    const auto member = standing_of(node(id), earlier_member(rollout_, id));
+    if (!member.ready) continue;
+    bool plays = false;
+    switch (role) {
+      case sim::Role::kCoordinator:
+        plays = member.coordinates;
+        break;
+      case sim::Role::kCatchingUp:
+        plays = machine(id).catching_up;
+        break;
+      case sim::Role::kVoting:
+        plays = member.votes;
+        break;
+      case sim::Role::kRecovering:
+        plays = !member.votes;
+        break;
+    }
+    if (plays) ids.push_back(id);
+  }
+  return ids;
+}
+
+// It takes a quorum of others that vote to bring a member back, in every list that may still be
+// gone by.  What the next one is, is open while it is written.
+bool Cluster::may_wipe(NodeId id) {
+  // A first start takes every founder: until each has been up, no disk may hold anything.
+  const auto never_up = [&](NodeId each) { return panel_.facts().replica(each).restores == 0; };
+  const bool from_nothing = options_.auto_initialise == AutoInitialise::kOn;
+  if (from_nothing && std::ranges::any_of(ids_of(lists_.at(0).members), never_up)) return true;
+  const sim::NodeSet others = voting_ - sim::NodeSet::of(id);
+  return std::ranges::all_of(lists_in_use(), [&](const List& list) {
+    if (!list.members.contains(id)) return true;
+    return lists_written_.empty() && (others & list.members).size() >= list.quorum;
+  });
+}
+
+void Cluster::copied(NodeId id, std::uint64_t copy) {
+  copies_.take(copy, node(id), machine(id).image);
+}
+
+bool Cluster::may_put_back(NodeId id, std::uint64_t copy) {
+  if (rollout_ != nullptr && rollout_->has_earlier(id)) return false;
+  return options_.witness_deadline != Duration() && may_wipe(id) &&
+         copies_.would_be_noticed(id, copy, open_members(id));
+}
+
+// To the judges it is a lost disk.
+void Cluster::put_back(NodeId id, std::uint64_t copy) {
+  copies_.put_back(id, copy, open_members(id), machine(id).image);
+  panel_.on_wipe(id);
+  if (world_->options().profile != sim::Profile::kDefault) return copies_.clear(id);
+  lose_disk(id);
+}
+
+std::vector<OlderCopies::Other> Cluster::open_members(std::optional<NodeId> linked_to) {
+  std::vector<OlderCopies::Other> found;
+  for (const NodeId id : ids_of(sim::NodeSet::first(nodes_))) {
+    const Node* const member = node(id);
+    if (member == nullptr || !member->is_open() || id == linked_to) continue;
+    if (linked_to && (world_->paused(id) || !world_->linked(id, *linked_to))) continue;
+    found.push_back({member, life(id)});
+  }
+  return found;
+}
+
+void Cluster::on_ready(NodeId id) {
+  if (!copies_.is_suspect(id)) return;
+  const bool votes = node(id)->image().metadata().status == Status::kVoting;
+  if (votes && copies_.is_excused(id, open_members())) {
+    beyond_promise_ = "an older copy came back, and nobody who remembered more could tell it";
+  }
+  copies_.clear(id);
+}
+
+std::vector<Cluster::List> Cluster::lists_in_use() const {
+  std::vector<List> in_use;
+  for (auto at = lists_.rbegin(); at != lists_.rend(); ++at) {
+    const auto& [version, list] = *at;
+    in_use.push_back(list);
+    int stored = 0;
+    for (int i = 0; i < nodes_; ++i) {
+      const NodeId id = sim::node_at(static_cast<unsigned>(i));
+      const bool has = machines_[static_cast<std::size_t>(i)].version >= version;
+      if (list.members.contains(id) && voting_.contains(id) && has) ++stored;
+    }
+    if (stored >= list.quorum) break;
+  }
+  return in_use;
+}
+
+bool Cluster::is_newcomer(NodeId id) {
+  return id.value <= nodes_ && standing_of(node(id), earlier_member(rollout_, id)).is_newcomer;
+}
+
+void Cluster::note_list(const sim::TraceEvent& event) {
+  const std::uint64_t* const words = event.words.begin();
+  if (event.kind == EventKind::kMembersChanged) {
+    // A node's number is its bit there.
+    ByteSet ids;
+    std::copy_n(words + 2, ids.words.size(), ids.words.begin());
+    sim::NodeSet members;
+    for_each(ids, [&](std::size_t id) {
+      members = members | sim::NodeSet::of({static_cast<std::uint8_t>(id)});
+    });
+    lists_[words[0]] = {.members = members, .quorum = members.size() / 2 + 1};
+  } else if (event.kind == EventKind::kMembersStored) {
+    std::uint64_t& version = machine(event.node).version;
+    version = std::max(version, words[0]);
+  } else if (event.kind == EventKind::kProposed && (words[2] & 4) != 0) {
+    lists_written_.insert(words[0]);
+  } else if (event.kind == EventKind::kLearned) {
+    lists_written_.erase(words[0]);
+  }
+}
+
+void Cluster::note_status(NodeId id, std::uint64_t status) {
+  const sim::NodeSet self = sim::NodeSet::of(id);
+  const bool votes = static_cast<Status>(status) == Status::kVoting && !copies_.is_suspect(id);
+  voting_ = votes ? voting_ | self : voting_ - self;
+}
+
+// --- operations
+
+Node* Cluster::node(NodeId id) {
+  Member* member = machine(id).member;
+  return member == nullptr ? nullptr : &member->node();
+}
+
+void Cluster::schedule(std::span<const Operation> operations) {
+  for (const Operation& operation : operations) {
+    if (operation.node.value < 1 || operation.node.value > nodes_) continue;
+    world_->at(Instant() + operation.at, [this, operation] { perform(operation); });
+  }
+}
+
+// Where members elect by themselves, a client asks the one it finds for the coordinator.
+NodeId Cluster::redirect(const Operation& operation) {
+  if (operation.kind == OperationKind::kChange) {
+    const auto coordinators = with_role(sim::Role::kCoordinator);
+    return coordinators.empty() ? operation.node : coordinators.front();
+  }
+  if (options_.elections == Elections::kByApplication ||
+      (operation.kind != OperationKind::kAppend && operation.kind != OperationKind::kTruncate)) {
+    return operation.node;
+  }
+  return standing_of(node(operation.node), earlier_member(rollout_, operation.node))
+      .coordinator.value_or(operation.node);
+}
+
+void Cluster::perform(const Operation& operation) {
+  if (guests_ != nullptr) return guests_->perform(operation);
+  if (changes_release(operation)) return install(operation);
+  if (options_.clients.on != 0 && operation.kind >= OperationKind::kCall)
+    return perform_for_clients(operation);
+  const NodeId id = redirect(operation);
+  if (EarlierMember* const earlier = earlier_member(rollout_, id)) {
+    if (!world_->paused(id)) world_->step(id, [&] { earlier->perform(operation); });
+    return;
+  }
+  with_application(id, [&](Application& application) { application.perform(operation); });
+}
+
+void Cluster::install(const Operation& operation) {
+  HOLDFAST_REQUIRE(rollout_ != nullptr, to_string(operation));
+  rollout_->install(operation);
+  const NodeId id = operation.node;
+  if (operation.arg == 0 || !world_->up(id) || world_->paused(id)) return;
+  world_->step(id, [&] { world_->end_process(id); });
+}
+
+void Cluster::with_application(NodeId id, const std::function<void(Application&)>& action) {
+  if (machine(id).member == nullptr || !world_->up(id) || world_->paused(id)) return;
+  world_->step(id, [&] {
+    Member& member = *machine(id).member;
+    member.node().act([&] { action(member.application()); });
+  });
+}
+
+// --- what is seen
+
+void Cluster::on_event(const sim::TraceEvent& event) {
+  if (event.kind == EventKind::kCatchingUp) machine(event.node).catching_up = true;
+  if (event.kind == EventKind::kCaughtUp) machine(event.node).catching_up = false;
+  if (event.kind == EventKind::kStopped) note_disk_faults(event.node);
+  if (event.kind == EventKind::kStatus || event.kind == EventKind::kRestored) {
+    note_status(event.node, *event.words.begin());
+  }
+  if (options_.newcomers != 0) note_list(event);
+  const Member* const opened =
+      event.kind == EventKind::kRestored ? machine(event.node).member : nullptr;
+  if (watcher_ != nullptr && opened != nullptr) {
+    // For people: no judge and no fingerprint depends on it.
+    const std::string notes = opened->store_notes();
+    sim::TraceEvent told = event;
+    told.bytes = notes;
+    watcher_->on_event(told);
+  } else if (watcher_ != nullptr) {
+    watcher_->on_event(event);
+  }
+  if (guests_ != nullptr) guests_->on_event(event);
+  if (!beyond_promise_.empty()) return;
+  panel_.on_event({.seq = event.sequence,
+                   .time_ns = event.at.ns(),
+                   .node = event.node,
+                   .kind = event.kind,
+                   .words = {event.words.begin(), event.words.end()},
+                   .bytes = event.bytes});
+  // Guests judge their own stops.
+  if (event.kind == EventKind::kStopped && guests_ == nullptr && panel_.verdict().clean() &&
+      world_->options().profile == sim::Profile::kDefault &&
+      is_corrupt_without_cause(event, world_->disk(event.node).faults())) {
+    panel_.on_abort(
+        event.node,
+        "its files are corrupt, but no fault has damaged them: " + std::string(event.bytes));
+  }
+}
+
+// An error the disk drew by itself is as much a storage fault as one that was scheduled.
+void Cluster::note_disk_faults(NodeId id) {
+  const sim::DiskFaultCounts& faults = world_->disk(id).faults();
+  using sim::DiskFault;
+  for (const DiskFault fault : {DiskFault::kOpenError,
+                                DiskFault::kReadError,
+                                DiskFault::kAppendError,
+                                DiskFault::kSyncError,
+                                DiskFault::kDirectoryError,
+                                DiskFault::kFull,
+                                DiskFault::kBitFlip,
+                                DiskFault::kStaleCopy,
+                                DiskFault::kDataSectors,
+                                DiskFault::kDataStretched}) {
+    if (faults.of(fault) == 0) continue;
+    panel_.on_storage_fault(id);
+    return;
+  }
+}
+
+void Cluster::on_point(NodeId id, Point point) {
+  ++points_[static_cast<std::size_t>(point)];
+  if (point == Point::kWitnessMissing) copies_.gave_up_waiting(id);
+  if (watcher_ != nullptr) watcher_->on_point(id, point);
+}
+
+void Cluster::on_life(const sim::LifeNote& note) {
+  if (watcher_ != nullptr) watcher_->on_life(note);
+  if (guests_ != nullptr) guests_->on_life(note);
+  if (conditions_) conditions_->disturb(note.at);
+  switch (note.moment) {
+    case sim::LifeMoment::kBooted:
+      panel_.on_boot(note.node);
+      return;
+    case sim::LifeMoment::kPowerLost:
+    case sim::LifeMoment::kKilled:
+    case sim::LifeMoment::kStopped:
+      panel_.on_crash(note.node);
+      return;
+    case sim::LifeMoment::kWiped:
+      panel_.on_wipe(note.node);
+      return;
+    case sim::LifeMoment::kResumed:
+    case sim::LifeMoment::kPaused:
+      return;
+  }
+}
+
+void Cluster::on_fault(const sim::FaultNote& note) {
+  if (watcher_ != nullptr) watcher_->on_fault(note);
+  if (guests_ != nullptr) guests_->on_fault(note);
+  if (conditions_) conditions_->on_fault(note);
+  if (note.fault.kind == sim::FaultKind::kDiskFull && options_.clients.on == 0) tell_of_space(note);
+  if (note.fault.kind != sim::FaultKind::kPhase || note.moment != sim::FaultMoment::kBegan) return;
+  // A phase is a set of held links and one operation.
+  const Operation operation = phase_operation(nodes_, note.fault.arg);
+  world_->at(note.at, [this, operation] { perform(operation); });
+}
+
+// What the gauge of a disk would say shortly before it is full, and when it is so no more.
+void Cluster::tell_of_space(const sim::FaultNote& note) {
+  const bool is_short = note.moment == sim::FaultMoment::kBegan;
+  if (!is_short && note.moment != sim::FaultMoment::kEnded) return;
+  world_->at(note.at, [this, id = note.node, is_short] {
+    if (!world_->up(id) || world_->paused(id)) return;
+    if (EarlierMember* const earlier = earlier_member(rollout_, id)) {
+      world_->step(id, [&] { earlier->set_short_of_space(is_short); });
+    } else if (machine(id).member != nullptr) {
+      world_->step(id, [&] { node(id)->set_short_of_space(is_short); });
+    }
+  });
+}
+
+void Cluster::on_heal(Instant at, sim::NodeSet core) {
+  if (watcher_ != nullptr) watcher_->on_heal(at, core);
+  if (guests_ != nullptr) guests_->on_heal(at, core);
+  panel_.on_heal(ids_of(core));
+}
+
+bool Cluster::wants_frames() const {
+  return watcher_ != nullptr && watcher_->wants_frames();
+}
+
+void Cluster::on_frame(const sim::FrameNote& note) {
+  watcher_->on_frame(note);
+}
+
+std::vector<NodeId> Cluster::ids_of(sim::NodeSet set) const {
+  std::vector<NodeId> ids;
+  for (int i = 0; i < nodes_; ++i) {
+    const NodeId id = sim::node_at(static_cast<unsigned>(i));
+    if (set.contains(id)) ids.push_back(id);
+  }
+  return ids;
+}
+
+}  // namespace holdfast::scenarios

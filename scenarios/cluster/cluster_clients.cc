@@ -1,0 +1,166 @@
+// The clients of a cluster, where it has any, and the judges in their seat.
+
+#include <algorithm>
+#include <limits>
+#include <variant>
+
+#include "scenarios/cluster/cluster.h"
+#include "scenarios/cluster/crowd.h"
+#include "scenarios/cluster/front.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+// Of ClientSettings::bound.
+constexpr std::int64_t kLookParts = 60;
+// The Unix time at which a run begins.
+constexpr std::int64_t kWallAtZeroMs = 1'800'000'000'000;
+constexpr std::int64_t kNsPerMs = 1'000'000;
+
+void tell_of_request(properties::Times& times, const real::Request& request) {
+  if (const auto* const truncation = std::get_if<real::TruncateRequest>(&request.body))
+    times.asked_to_truncate(truncation->to);
+  const auto* const retention = std::get_if<real::RetentionRequest>(&request.body);
+  if (retention != nullptr && retention->age_ms)
+    times.asked_for_age(static_cast<std::int64_t>(*retention->age_ms) * kNsPerMs);
+}
+
+void tell_of_answer(properties::Times& times,
+                    NodeId member,
+                    const real::Response& response,
+                    Instant now) {
+  const auto* const page = std::get_if<real::Entries>(&response.body);
+  if (page == nullptr) return;
+  for (const real::ReadEntry& entry : page->entries) {
+    if (entry.time_ms == 0) continue;
+    const std::int64_t time_ms = static_cast<std::int64_t>(entry.time_ms) - kWallAtZeroMs;
+    times.read(member, {entry.position, entry.key, time_ms * kNsPerMs}, now.ns());
+  }
+}
+
+}  // namespace
+
+void Cluster::expect_clients() {
+  if (panel_.available() != nullptr) {
+    conditions_.emplace(
+        panel_,
+        options_.clients.bound,
+        Conditions::Host{.members = nodes_,
+                         .clients = clients(),
+                         .node = [this](NodeId id) { return node(id); },
+                         .finds_name_of = [this](NodeId id) { return crowd_->finds_name_of(id); }});
+  }
+  if (panel_.times() != nullptr && 2 * options_.clients.wrong_clocks < nodes_)
+    panel_.times()->watch();
+  world_->at(Instant(), [this] { watch_clients(); });
+}
+
+std::uint64_t Cluster::wall_ms(NodeId id) {
+  const ClientSettings& settings = options_.clients;
+  Duration shown = world_->now() - Instant();
+  if (id.value <= settings.wrong_clocks && shown >= settings.clocks_wrong_from)
+    shown = shown + settings.clock_error * (settings.clocks_ahead != 0 ? 1 : -1);
+  return static_cast<std::uint64_t>((kWallAtZeroMs * kNsPerMs + shown.ns()) / kNsPerMs);
+}
+
+// After an injected fault a member may have two clocks to go by, and then takes the later one.
+void Cluster::excuse_late_times() {
+  const ClientSettings& settings = options_.clients;
+  if (panel_.times() != nullptr && settings.wrong_clocks != 0 && settings.clocks_ahead != 0)
+    panel_.times()->allow_lateness(settings.clock_error.ns());
+}
+
+// Until the faults end.
+void Cluster::watch_clients() {
+  if (world_->now() >= Instant() + world_->options().length) {
+    conditions_.reset();
+    if (world_->up(clients())) crowd_->close();
+    return;
+  }
+  if (conditions_) conditions_->look(*world_);
+  world_->at(std::min(world_->now() + options_.clients.bound / kLookParts,
+                      Instant() + world_->options().length),
+             [this] { watch_clients(); });
+}
+
+std::unique_ptr<Process> Cluster::boot_crowd(const Ports& ports) {
+  const auto probed = [this](bool acknowledged, bool status_says_yes) {
+    if (!conditions_) return;
+    // A coordinator whose disk hangs is right to say that it is not ready, also while appends work.
+    // They do if no other member has the space to take over, and the others are a quorum.
+    const auto is_ready = [&](NodeId id) {
+      if (world_->paused(id)) return false;
+      const Front& front = *machine(id).front;
+      return acknowledged ? front.is_ready_but_for_silent_disk() : front.is_ready();
+    };
+    conditions_->probed(*world_,
+                        {.acknowledged = acknowledged,
+                         .status_says_yes = status_says_yes,
+                         .coordinator_is_ready =
+                             std::ranges::any_of(with_role(sim::Role::kCoordinator), is_ready)});
+  };
+  auto crowd = std::make_unique<Crowd>(
+      ports,
+      options_,
+      notebook_,
+      stacks_,
+      Crowd::Host{.self = clients(),
+                  .life = life(clients()),
+                  .members = nodes_,
+                  .probed = probed,
+                  .forgotten = [this] { return panel_.facts().chosen().forgotten(); }});
+  crowd_ = crowd.get();
+  if (world_->now() >= Instant() + world_->options().length) crowd->close();
+  return crowd;
+}
+
+std::unique_ptr<Front> Cluster::make_front(FrontPorts& ports, Node& node) {
+  const NodeId id = node.options().self;
+  const auto free_bytes = [this, id] {
+    return world_->disk(id).files().free_bytes().value_or(std::numeric_limits<std::int64_t>::max());
+  };
+  // Members have the name server of the clients, until the faults end.
+  const auto finds_name_of = [this](NodeId other) {
+    return world_->now() >= Instant() + world_->options().length || !world_->up(clients()) ||
+           crowd_->finds_name_of(other);
+  };
+  const auto asked = [this](const real::Request& request) {
+    if (panel_.times() != nullptr) tell_of_request(*panel_.times(), request);
+  };
+  const auto answered = [this, id](const real::Response& response) {
+    if (panel_.times() == nullptr) return;
+    const sim::FaultTable& injected = world_->counters().injected;
+    if (std::ranges::any_of(injected, [](auto count) { return count != 0; })) excuse_late_times();
+    tell_of_answer(*panel_.times(), id, response, world_->now());
+  };
+  return std::make_unique<Front>(ports,
+                                 node,
+                                 options_.clients,
+                                 Front::Host{.life = life(id),
+                                             .files = world_->disk(id).files(),
+                                             .free_bytes = free_bytes,
+                                             .clients = clients(),
+                                             .finds_name_of = finds_name_of,
+                                             .end_process = [this, id] { world_->end_process(id); },
+                                             .wall_ms = [this, id] { return wall_ms(id); },
+                                             .asked = asked,
+                                             .answered = answered});
+}
+
+void Cluster::perform_for_clients(const Operation& operation) {
+  const bool at_member =
+      operation.kind == OperationKind::kStop || operation.kind == OperationKind::kBlockLog;
+  if (operation.kind == OperationKind::kStop || operation.kind == OperationKind::kBlockName)
+    excuse_late_times();
+  const NodeId id = at_member ? operation.node : clients();
+  if (!world_->up(id) || world_->paused(id)) return;
+  world_->step(id, [&] {
+    if (!at_member) return crowd_->perform(operation);
+    Front& front = *machine(id).front;
+    operation.kind == OperationKind::kStop ? front.stop()
+                                           : front.block_log(Duration::milliseconds(operation.arg));
+    front.end_step();
+  });
+}
+
+}  // namespace holdfast::scenarios

@@ -1,0 +1,101 @@
+#include "scenarios/cluster/conditions.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace holdfast::scenarios {
+namespace {
+
+using K = sim::FaultKind;
+
+constexpr K kBlurs[] = {K::kClog,
+                        K::kLoss,
+                        K::kCorrupt,
+                        K::kSlow,
+                        K::kDrift,
+                        K::kDiskSlow,
+                        K::kOpenError,
+                        K::kReadError,
+                        K::kWriteError,
+                        K::kSyncError,
+                        K::kDirectoryError};
+
+}  // namespace
+
+Conditions::Conditions(properties::Panel& panel, Duration bound, Host host)
+    : available_(*panel.available()),
+      truthful_(*panel.truthful()),
+      host_(std::move(host)) {
+  available_.allow(bound.ns());
+  truthful_.allow(bound.ns());
+}
+
+void Conditions::on_fault(const sim::FaultNote& note) {
+  const bool began = note.moment == sim::FaultMoment::kBegan;
+  if (!began && note.moment != sim::FaultMoment::kEnded) return;
+  disturb(note.at);
+  const K kind = note.fault.kind;
+  if (std::ranges::count(kBlurs, kind) != 0) blurs_ += began ? 1 : -1;
+  if (kind == K::kDiskFull || kind == K::kDiskStall) disk_faults_[note.node] += began ? 1 : -1;
+}
+
+void Conditions::disturb(Instant now) {
+  available_.excuse(now.ns());
+  truthful_.excuse();
+}
+
+bool Conditions::runs(const sim::World& world, NodeId id) const {
+  return world.up(id) && !world.paused(id);
+}
+
+bool Conditions::is_reached(const sim::World& world, NodeId id) const {
+  return world.linked(id, host_.clients) && host_.finds_name_of(id);
+}
+
+sim::NodeSet Conditions::well_members(const sim::World& world) const {
+  sim::NodeSet well;
+  for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
+    const Node* const node = host_.node(id);
+    if (!runs(world, id) || !node->is_ready() || !is_reached(world, id)) return;
+    if (disk_faults_.contains(id) && disk_faults_.at(id) > 0) return;
+    if (node->image().metadata().status == Status::kVoting) well = well | sim::NodeSet::of(id);
+  });
+  return well;
+}
+
+// Of those, with links to each other.
+bool Conditions::has_quorum(const sim::World& world, const sim::NodeSet& well) const {
+  for (std::uint64_t bits = 1; bits < std::uint64_t{1} << host_.members; ++bits) {
+    const sim::NodeSet some(bits);
+    if (some.size() != host_.members / 2 + 1 || !(some - well).empty()) continue;
+    bool linked = true;
+    for_each_node(some, [&](NodeId a) {
+      for_each_node(some, [&](NodeId b) { linked = linked && (a == b || world.linked(a, b)); });
+    });
+    if (linked) return true;
+  }
+  return false;
+}
+
+void Conditions::look(const sim::World& world) {
+  if (blurs_ > 0 || !runs(world, host_.clients)) return disturb(world.now());
+  const sim::NodeSet well = well_members(world);
+  if (std::exchange(well_, well) != well) disturb(world.now());
+  bool reaches_coordinator = true;
+  for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
+    if (!runs(world, id) || is_reached(world, id)) return;
+    truthful_.excuse();
+    if (host_.node(id)->coordinating()) reaches_coordinator = false;
+  });
+  if (reaches_coordinator && has_quorum(world, well)) {
+    available_.look(world.now().ns());
+  } else {
+    available_.excuse(world.now().ns());
+  }
+}
+
+void Conditions::probed(const sim::World& world, const properties::Truthful::Turn& turn) {
+  truthful_.look(world.now().ns(), turn);
+}
+
+}  // namespace holdfast::scenarios

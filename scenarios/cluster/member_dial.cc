@@ -1,0 +1,64 @@
+#include "scenarios/cluster/member_dial.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+namespace holdfast::scenarios {
+namespace {
+
+// A call whose name server does not answer.
+class HangingCall final : public real::Connection {
+ public:
+  void start(Events) override {}
+
+  bool send(Frame) override { return false; }
+
+  std::size_t queued_bytes() const override { return 0; }
+
+  void set_limits(const Limits&) override {}
+
+  void pause_reading() override {}
+
+  void resume_reading() override {}
+
+  void close() override {}
+
+  void finish() override {}
+
+  std::string remote() const override { return ""; }
+
+  std::string remote_host() const override { return ""; }
+};
+
+}  // namespace
+
+real::Address member_address_of(NodeId machine) {
+  return {"node" + std::to_string(int{machine.value}), machine.value};
+}
+
+real::Dial member_dial(sim::Streams& streams,
+                       std::function<bool(NodeId)> finds_name_of,
+                       std::uint8_t port) {
+  return [&streams, port, finds_name_of = std::move(finds_name_of)](
+             const real::Address& to,
+             const real::Connection::Limits& limits,
+             real::Connection::Events events) -> real::ConnectionPtr {
+    const NodeId machine{static_cast<std::uint8_t>(to.port)};
+    if (!finds_name_of(machine)) return std::make_shared<HangingCall>();
+    return streams.dial(machine, limits, std::move(events), port);
+  };
+}
+
+real::NetworkOptions mesh_options(const NodeOptions& node) {
+  real::NetworkOptions options{.hello = {.cluster = node.cluster,
+                                         .log = node.log,
+                                         .config = node.membership.digest(),
+                                         .sender = node.self},
+                               .is_newcomer = node.newcomer};
+  for (const NodeId id : node.membership.founders().members)
+    options.members.push_back({id, member_address_of(id)});
+  return options;
+}
+
+}  // namespace holdfast::scenarios

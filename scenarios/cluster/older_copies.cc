@@ -1,0 +1,62 @@
+#include "scenarios/cluster/older_copies.h"
+
+#include <algorithm>
+
+namespace holdfast::scenarios {
+
+void OlderCopies::take(std::uint64_t copy, const Node* node, const storage::MemoryImage& image) {
+  Copy& taken = copies_[copy];
+  taken.image.copy_from(image);
+  if (node == nullptr || !node->is_ready() || !node->watermark()) return;
+  // Memory is ahead of the disk.
+  const Metadata& metadata = node->image().metadata();
+  if (metadata.status != Status::kVoting) return;
+  taken.watermark = {metadata.incarnation, metadata.promised, node->image().voting_end()};
+  taken.members = node->members().now().members;
+}
+
+std::map<NodeId, std::uint64_t> OlderCopies::witnesses(NodeId id,
+                                                       std::uint64_t copy,
+                                                       const std::vector<Other>& others) const {
+  const Copy& taken = copies_.at(copy);
+  std::map<NodeId, std::uint64_t> found;
+  for (const auto& [node, life] : others) {
+    const NodeId other = node->options().self;
+    const auto known = node->watermarks().find(id);
+    const bool is_asked =
+        std::ranges::count(taken.members, other) != 0 && node->members().contains(id);
+    if (is_asked && known != node->watermarks().end() && taken.watermark.is_below(known->second)) {
+      found.emplace(other, life);
+    }
+  }
+  return found;
+}
+
+bool OlderCopies::would_be_noticed(NodeId id,
+                                   std::uint64_t copy,
+                                   const std::vector<Other>& others) const {
+  return !witnesses(id, copy, others).empty();
+}
+
+void OlderCopies::put_back(NodeId id,
+                           std::uint64_t copy,
+                           const std::vector<Other>& others,
+                           storage::MemoryImage& image) {
+  image.copy_from(copies_.at(copy).image);
+  suspects_[id] = {.witnesses = witnesses(id, copy, others)};
+}
+
+void OlderCopies::gave_up_waiting(NodeId id) {
+  if (is_suspect(id)) suspects_.at(id).gave_up_waiting = true;
+}
+
+// A member that restarts may forget.
+bool OlderCopies::is_excused(NodeId id, const std::vector<Other>& up) const {
+  const Suspect& suspect = suspects_.at(id);
+  return suspect.gave_up_waiting || std::ranges::none_of(up, [&](const Other& other) {
+           const auto witness = suspect.witnesses.find(other.node->options().self);
+           return witness != suspect.witnesses.end() && witness->second == other.life;
+         });
+}
+
+}  // namespace holdfast::scenarios

@@ -1,0 +1,83 @@
+#include "scenarios/cluster/stream_dialer.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace holdfast::scenarios {
+namespace {
+
+using real::ErrorKind;
+using real::Failed;
+
+constexpr const char* kLate = "no answer in time";
+constexpr real::Connection::Limits kLimits{.frame_bytes_max = 1 << 30, .queue_bytes_max = 1 << 30};
+
+}  // namespace
+
+real::Address client_address_of(NodeId member) {
+  return {"node" + std::to_string(int{member.value}), member.value};
+}
+
+StreamChannel::StreamChannel(ClientMachine& machine, NodeId to, Certificate certificate)
+    : stirred_(machine.scheduler),
+      connection_(machine.streams.dial(to,
+                                       kLimits,
+                                       {.connected = nullptr,
+                                        .frame =
+                                            [this](const Frame& frame) {
+                                              frames_.push_back(frame);
+                                              stirred_.notify_all();
+                                            },
+                                        .closed =
+                                            [this](const std::string& why) {
+                                              ended_ = why;
+                                              stirred_.notify_all();
+                                            }},
+                                       static_cast<std::uint8_t>(certificate))) {}
+
+real::ClientResult<void> StreamChannel::greet(const real::Hello& hello, Instant deadline) {
+  Frame frame;
+  Error wrong = send_frame(encode(hello), deadline);
+  if (wrong.empty()) wrong = receive_frame(frame, deadline);
+  if (!wrong.empty()) return tl::unexpected(Failed{.kind = ErrorKind::kUnreachable, .text = wrong});
+  const auto welcome = real::decode_welcome(*frame);
+  HOLDFAST_CHECK(welcome.has_value(), frame->size());
+  welcome_ = *welcome;
+  const std::string_view refusal = refusal_in(welcome_, hello);
+  if (refusal.empty()) return {};
+  return tl::unexpected(Failed{.kind = ErrorKind::kRefused, .text = std::string(refusal)});
+}
+
+real::Channel::Error StreamChannel::send_frame(std::string_view body, Instant) const {
+  return connection_->send(std::make_shared<const std::string>(body)) ? "" : ended_;
+}
+
+bool StreamChannel::await_readable(Instant deadline) {
+  return stirred_.await_until(deadline, [this] { return is_readable(); });
+}
+
+real::Channel::Error StreamChannel::receive_frame(Frame& frame, Instant deadline) {
+  if (!await_readable(deadline)) return kLate;
+  if (frames_.empty()) return ended_;
+  frame = std::move(frames_.front());
+  frames_.pop_front();
+  return "";
+}
+
+real::ClientResult<std::unique_ptr<StreamChannel>> StreamDialer::open_stream(
+    const real::Address& to, const real::Hello& hello, Instant deadline) {
+  const NodeId member{static_cast<std::uint8_t>(to.port)};
+  if (const Instant answers = machine_.names_hang[member]; answers > now()) {
+    sleep_until(std::min(answers, deadline));
+    if (now() >= deadline) {
+      return tl::unexpected(Failed{.kind = ErrorKind::kUnreachable, .text = kLate});
+    }
+  }
+  auto channel = std::make_unique<StreamChannel>(machine_, member, certificate_);
+  if (auto greeted = channel->greet(hello, deadline); !greeted)
+    return tl::unexpected(greeted.error());
+  ++opened_;
+  return channel;
+}
+
+}  // namespace holdfast::scenarios

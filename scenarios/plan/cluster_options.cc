@@ -1,0 +1,301 @@
+#include "scenarios/plan/cluster_options.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <variant>
+
+#include "sim/network/frame_lines.h"
+#include "sim/plan/keyed_random.h"
+#include "sim/plan/knobs.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+using Setting = NodeOptions::Setting;
+using sim::Knob;
+using sim::KnobUnit;
+
+constexpr std::array<std::string_view, 2> kStoreNames{"leveldb", "memory"};
+constexpr std::int64_t kHour = 3'600'000'000'000;
+
+constexpr Knob count(std::string_view name,
+                     std::int64_t min,
+                     std::int64_t max,
+                     std::string_view help) {
+  return {name, KnobUnit::kCount, min, max, help, {}};
+}
+
+constexpr Knob time(std::string_view name, std::int64_t min, std::string_view help) {
+  return {name, KnobUnit::kTime, min, kHour, help, {}};
+}
+
+template <typename Options, typename Visit>
+void visit_compat(Options& o, Visit& visit) {
+  visit(count("compat.d1", 0, 1, "1: votes raise no promise, as in Mesos (a planted bug)"), o.d1);
+  visit(count("compat.d2", 0, 1, "1: wiped members rejoin as in Mesos (a planted bug)"), o.d2);
+  visit(count("compat.d3", 0, 1, "1: refused coordinators stay, as in Mesos (a planted bug)"),
+        o.d3);
+  visit(count("compat.d8", 0, 1, "1: ballots for all catch-up, as in Mesos (slow, not unsafe)"),
+        o.d8);
+  visit(count("compat.d14", 0, 1, "1: elections do not settle, as in Mesos (a planted bug)"),
+        o.d14);
+}
+
+template <typename Options, typename Visit>
+void visit_clients(Options& o, Visit& visit) {
+  visit(count("service.on", 0, 1, "1: the last node has clients, and members serve them"), o.on);
+  visit(count("service.connections_max", 8, 4096, "clients of a member"), o.connections_max);
+  visit(count("service.requests_max", 1, 8192, "requests under way at a member"), o.requests_max);
+  visit(count("service.awaiting_max", 1, 4096, "reads that wait at a member"), o.awaiting_max);
+  visit(count("service.queue_bytes_max", 1, 1 << 30, "answers that wait for a client"),
+        o.queue_bytes_max);
+  visit(count("service.reserve_bytes", 0, 1 << 30, "a disk with less free is low"),
+        o.reserve_bytes);
+  visit(count("service.even_key_positions",
+              0,
+              65'536,
+              "key_positions in the files of even members; 0: as the others"),
+        o.even_key_positions);
+  visit(
+      time(
+          "service.bound", 100'000'000, "longest time without an append, or with an untrue status"),
+      o.bound);
+  visit(count("service.wrong_clocks", 0, 7, "the first so many members have wrong wall clocks"),
+        o.wrong_clocks);
+  visit(count("service.clocks_ahead", 0, 1, "1: wrong clocks are ahead; 0: behind"),
+        o.clocks_ahead);
+  visit(time("service.clock_error", 0, "by how much they are wrong"), o.clock_error);
+  visit(time("service.clocks_wrong_from", 0, "when they become wrong"), o.clocks_wrong_from);
+}
+
+// The catalogue of members (protocol/replica/options.cc).
+template <typename Options, typename Visit>
+void visit_members(Options& o, Visit& visit) {
+  for (const Setting& setting : NodeOptions::settings()) {
+    if (!setting.is_in(Setting::Place::kSimulator)) continue;
+    // Decision files have these in between.
+    if (setting.name == "heartbeat_interval") {
+      visit(count("log.comparisons", 0, 1, "1: members compare what they have learned"),
+            o.comparisons);
+      visit(count("log.elector", 0, 1, "1: members elect by themselves"), o.elections);
+    }
+    const std::string name = "log." + std::string(setting.name);
+    const KnobUnit unit = setting.unit == Setting::Unit::kTime ? KnobUnit::kTime : KnobUnit::kCount;
+    const Knob knob{
+        name, unit, setting.numbers.min, setting.numbers.simulated_max, setting.text, {}};
+    std::visit([&](auto field) { visit(knob, o.*field); }, setting.field);
+  }
+}
+
+// Calls visit(const Knob&, field&) for every setting, always in the same order.  The knob ends with
+// the call.
+template <typename Options, typename Visit>
+void visit_options(Options& o, Visit&& visit) {
+  visit(Knob{"store", KnobUnit::kName, 0, 1, "where members keep their records", kStoreNames},
+        o.store);
+  visit(count("store.write_buffer_bytes", 64 << 10, 64 << 20, "LevelDB's memtable"),
+        o.write_buffer_bytes);
+  visit(count("store.compact_after_erased", 1, 1 << 30, "records erased between compactions"),
+        o.compact_after_erased);
+  visit(count("store.compact_after_bytes", 1, 1 << 30, "bytes of erased records between them"),
+        o.compact_after_bytes);
+  visit(count("store.directory_sync", 0, 1, "0: directories are not synced (a planted fault)"),
+        o.directory_sync);
+  visit(count("canary", 0, 1, "1: replies leave before their sync (a planted bug)"), o.canary);
+  visit_compat(o.mesos_compat, visit);
+  visit(count("clients.careless", 0, 1, "1: clients go on after a refused write"),
+        o.careless_clients);
+  visit(count("log.first_position", 0, 1'000'000'000'000'000, "where the log starts"),
+        o.first_position);
+  visit(count("log.newcomers",
+              0,
+              sim::kMaxNodes - 1,
+              "so many of the last nodes are no members at first"),
+        o.newcomers);
+  visit(count("log.auto_initialise", 0, 1, "1: an empty log is initialised by its members"),
+        o.auto_initialise);
+  visit_members(o, visit);
+  visit(count("log.preferred", 0, 7, "the member that should coordinate; 0: any"), o.preferred);
+  visit(count("judge.elections_max", 0, 1'000'000, "more elections are churn; 0: never"),
+        o.elections_max);
+  visit(time("judge.leaderless_max", 0, "longer without a coordinator is too long; 0: never"),
+        o.leaderless_max);
+  visit(count("judge.disks", 0, 1, "1: what waits for a disk and what is left on it has a limit"),
+        o.judges_disks);
+  visit(count("judge.conflicts", 0, 1, "1: different learned values must be noticed"),
+        o.judges_conflicts);
+  visit_clients(o.clients, visit);
+}
+
+std::vector<std::int64_t> values_of(const ClusterOptions& options) {
+  std::vector<std::int64_t> values;
+  visit_options(options,
+                [&](const Knob&, const auto& field) { values.push_back(sim::load_knob(field)); });
+  return values;
+}
+
+std::uint64_t draw_first_position(const sim::KeyedRandom& key) {
+  // Shortly before the numbers at which keys change their form, so that a run crosses them.
+  constexpr std::array<std::uint64_t, 3> kEdges{
+      std::uint64_t{1} << 31, std::uint64_t{1} << 32, 10'000'000'000};
+  const std::uint64_t pick = sim::below(key.draw(0), 6);
+  if (pick >= kEdges.size()) return 0;
+  return kEdges[pick] - 2 - sim::below(key.draw(1), 30);
+}
+
+// In a share of seeds members elect by themselves.
+void draw_elector(const sim::KeyedRandom& key, ClusterOptions& o) {
+  using D = Duration;
+  if (!sim::chance(key.at("elector").draw(), 400'000)) return;
+  o.elections = Elections::kByElector;
+  o.election_timeout =
+      sim::log_uniform(key.at("election_timeout").draw(), D::milliseconds(100), D::seconds(3));
+  o.heartbeat_interval =
+      o.election_timeout / sim::uniform(key.at("heartbeats_per_timeout").draw(), 3, 12);
+  const sim::KeyedRandom preferred = key.at("preferred");
+  if (sim::chance(preferred.draw(0), 300'000)) o.preferred = sim::uniform(preferred.draw(1), 1, 7);
+}
+
+}  // namespace
+
+ClusterOptions::ClusterOptions() : NodeOptions(Setting::defaults(Setting::Place::kSimulator)) {}
+
+bool ClusterOptions::operator==(const ClusterOptions& other) const {
+  return values_of(*this) == values_of(other);
+}
+
+ClusterOptions draw_cluster_options(std::uint64_t seed) {
+  const sim::KeyedRandom key = sim::KeyedRandom(seed).at("cluster");
+  const auto number = [&](std::string_view name, std::int64_t from, std::int64_t to) {
+    return sim::log_uniform(key.at(name).draw(), from, to);
+  };
+  const auto span = [&](std::string_view name, Duration from, Duration to) {
+    return sim::log_uniform(key.at(name).draw(), from, to);
+  };
+  using D = Duration;
+  ClusterOptions o;
+  o.store = sim::chance(key.at("store").draw(), 200'000) ? StoreKind::kMemory : StoreKind::kLevelDb;
+  o.write_buffer_bytes = std::int64_t{64 << 10} << sim::below(key.at("write_buffer").draw(), 5);
+  if (sim::chance(key.at("compactions").draw(), 300'000)) {
+    o.compact_after_erased = number("compact_after_erased", 4, 10'000);
+    o.compact_after_bytes = number("compact_after_bytes", 4 << 10, 8 << 20);
+  }
+  o.first_position = draw_first_position(key.at("first_position"));
+  if (sim::chance(key.at("auto_initialise").draw(), 120'000)) {
+    o.auto_initialise = AutoInitialise::kOn;
+    // A log that starts elsewhere was initialised to do so.
+    o.first_position = 0;
+  }
+  o.window = number("window", 1, 64);
+  o.resend_min = span("resend_min", D::milliseconds(2), D::milliseconds(1000));
+  o.resend_max = std::max(o.resend_min, span("resend_max", D::milliseconds(50), D::seconds(5)));
+  // An election or a write that is given up before a healthy cluster can answer would only say that
+  // the setting is wrong.
+  o.election_deadline = span("election_deadline", D::seconds(2), D::seconds(30));
+  o.write_deadline = span("write_deadline", D::milliseconds(700), D::seconds(30));
+  o.backoff = span("backoff", D::milliseconds(5), D::milliseconds(500));
+  o.chosen_interval = span("chosen_interval", D::milliseconds(5), D::seconds(2));
+  o.fetch_delay = span("fetch_delay", D::microseconds(100), D::seconds(1));
+  o.fetch_pause = span("fetch_pause", D::microseconds(10), D::milliseconds(20));
+  o.fetch_positions_max = number("fetch_positions_max", 1, 256);
+  o.fetch_bytes_max = number("fetch_bytes_max", 64, 64 << 10);
+  o.fetches_in_flight = number("fetches_in_flight", 1, 8);
+  if (sim::chance(key.at("apart").draw(), 500'000)) {
+    o.fetched_apart_bytes = number("fetched_apart_bytes", 64, 64 << 10);
+  }
+  o.fills_in_flight = number("fills_in_flight", 1, 16);
+  o.recovery_deadline = span("recovery_deadline", D::milliseconds(200), D::seconds(10));
+  o.recovery_pause = span("recovery_pause", D::milliseconds(5), D::seconds(1));
+  o.close_deadline = span("close_deadline", D::milliseconds(20), D::seconds(5));
+  o.erase_records_max = number("erase_records_max", 1, 256);
+  o.rounds_per_reservation = number("rounds_per_reservation", 1, 64);
+  o.entry_bytes_max = number("entry_bytes_max", 32, 4 << 10);
+  o.key_positions = number("key_positions", 1, 4 << 10);
+  if (sim::chance(key.at("bounded").draw(), 300'000)) {
+    o.unwritten_bytes_max = number("unwritten_bytes_max", 4 << 10, 256 << 10);
+  }
+  if (sim::chance(key.at("comparisons").draw(), 500'000)) o.comparisons = Comparisons::kOn;
+  draw_elector(key, o);
+  return o;
+}
+
+NodeOptions member_options(const ClusterOptions& options, int nodes, NodeId self) {
+  const int founders = std::max(nodes - static_cast<int>(options.newcomers), 1);
+  std::vector<NodeId> members;
+  for (int i = 1; i <= founders; ++i)
+    members.push_back(NodeId{static_cast<std::uint8_t>(i)});
+  NodeOptions member = options;
+  member.cluster = 0x5eed;
+  member.self = self;
+  member.membership = Membership(std::move(members));
+  member.newcomer = self.value > founders;
+  member.address = sim::FrameLines::address_of(self);
+  for (int i = 1; i <= nodes && options.newcomers != 0; ++i)
+    member.contacts.push_back(sim::FrameLines::address_of({static_cast<std::uint8_t>(i)}));
+  for (std::int64_t i = 0; options.preferred != 0 && i < founders; ++i) {
+    member.preference.push_back(
+        NodeId{static_cast<std::uint8_t>((options.preferred - 1 + i) % founders + 1)});
+  }
+  if (options.clients.on == 0) return member;
+  if (self.value % 2 == 0 && options.clients.even_key_positions != 0) {
+    member.key_positions = static_cast<std::size_t>(options.clients.even_key_positions);
+  }
+  return member.as_deployed();
+}
+
+std::string validate(const ClusterOptions& options) {
+  std::string problem;
+  visit_options(options, [&](const Knob& knob, const auto& field) {
+    const std::int64_t value = sim::load_knob(field);
+    if (!problem.empty() || (knob.min <= value && value <= knob.max)) return;
+    problem = std::string(knob.name) + " is out of range; " + sim::expected_of(knob);
+  });
+  if (!problem.empty()) return problem;
+  return member_options(options, 1, NodeId{1}).invalid();
+}
+
+std::vector<std::pair<std::string, std::string>> list_options(const ClusterOptions& options) {
+  std::vector<std::pair<std::string, std::string>> all;
+  visit_options(options, [&](const Knob& knob, const auto& field) {
+    all.emplace_back(knob.name, sim::format_knob(knob, sim::load_knob(field)));
+  });
+  return all;
+}
+
+std::string describe(const ClusterOptions& options) {
+  std::string text;
+  visit_options(options, [&](const Knob& knob, const auto& field) {
+    std::string line =
+        std::string(knob.name) + " = " + sim::format_knob(knob, sim::load_knob(field));
+    line.resize(std::max<std::size_t>(48, line.size() + 1), ' ');
+    text += line.append(knob.help).append("\n");
+  });
+  return text;
+}
+
+std::string set_option(ClusterOptions& options, std::string_view name, std::string_view value) {
+  std::string problem = "unknown setting";
+  visit_options(options, [&](const Knob& knob, auto& field) {
+    if (knob.name != name) return;
+    const auto parsed = sim::parse_knob(knob, value);
+    if (!parsed || *parsed < knob.min || *parsed > knob.max) {
+      problem = "'" + std::string(value) + "' is not a valid value; " + sim::expected_of(knob);
+      return;
+    }
+    sim::store_knob(field, *parsed);
+    problem.clear();
+  });
+  return problem;
+}
+
+std::string set_option(sim::WorldOptions& world,
+                       ClusterOptions& cluster,
+                       std::string_view name,
+                       std::string_view value) {
+  bool ours = false;
+  visit_options(cluster, [&](const Knob& knob, auto&) { ours = ours || knob.name == name; });
+  return ours ? set_option(cluster, name, value) : sim::set_knob(world, name, value);
+}
+
+}  // namespace holdfast::scenarios

@@ -1,0 +1,62 @@
+// Each story comes as close as it is meant to, and nothing breaks there.
+
+#include "scenarios/catalog/close_calls.h"
+
+#include <functional>
+
+#include <gtest/gtest.h>
+
+#include "scenarios/run.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+constexpr std::uint64_t kSeeds = 100;
+
+// All must pass.  Returns in how many it `happened`.
+std::uint64_t seeds_in_which(RunPlan (*draw)(std::uint64_t, sim::Profile),
+                             const std::function<bool(const RunResult&)>& happened) {
+  StackPool stacks;
+  std::uint64_t count = 0;
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    const RunResult result = run(draw(seed, sim::Profile::kDefault), stacks);
+    EXPECT_EQ(result.outcome, RunOutcome::kPassed) << "seed " << seed << ": " << result.note;
+    for (const properties::Violation& violation : result.violations)
+      ADD_FAILURE() << "seed " << seed << ": " << violation.describe();
+    count += happened(result) ? 1 : 0;
+  }
+  return count;
+}
+
+bool reached(const RunResult& result, Point point) {
+  return result.points[static_cast<std::size_t>(point)] > 0;
+}
+
+bool lost_a_disk(const RunResult& result) {
+  return result.counters.injected_of(sim::FaultKind::kWipe) > 0;
+}
+
+TEST(CloseCalls, MembersRecoverAmongAnswersThatMustNotCount) {
+  const auto misled = [](const RunResult& result) {
+    return lost_a_disk(result) && reached(result, Point::kRecoveryResumed) &&
+           reached(result, Point::kStaleAnswer) && reached(result, Point::kDuplicateAnswer);
+  };
+  EXPECT_GE(seeds_in_which(draw_last_witness, misled), kSeeds / 10);
+}
+
+TEST(CloseCalls, DisksAreLostBeforeAnybodyVotes) {
+  const auto started = [](const RunResult& result) {
+    return lost_a_disk(result) && reached(result, Point::kVotingFirst);
+  };
+  EXPECT_GE(seeds_in_which(draw_first_start_lost_disk, started), kSeeds / 2);
+}
+
+TEST(CloseCalls, TheNoticeOfAFillFindsATombstone) {
+  const auto late = [](const RunResult& result) {
+    return reached(result, Point::kTombstoneStored) && reached(result, Point::kLearnedLate);
+  };
+  EXPECT_GE(seeds_in_which(draw_late_fill, late), kSeeds / 10);
+}
+
+}  // namespace
+}  // namespace holdfast::scenarios

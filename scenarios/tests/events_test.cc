@@ -1,0 +1,126 @@
+// What protocol/model/events.h says of the words of events is what members and clients record.
+
+#include "protocol/model/events.h"
+
+#include <set>
+#include <string_view>
+
+#include <gtest/gtest.h>
+
+#include "protocol/model/replica_store.h"
+#include "protocol/paxos/coordinator.h"
+
+#include "scenarios/catalog/catalog.h"
+#include "scenarios/run.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+// Positions of a short run that starts at 0 are below every ballot that it uses.
+constexpr std::uint64_t kBallots = std::uint64_t{1} << Ballot::kRoundShift;
+
+template <typename Enum>
+bool is_between(std::uint64_t word, Enum first, Enum last) {
+  return static_cast<std::uint64_t>(first) <= word && word <= static_cast<std::uint64_t>(last);
+}
+
+bool can_be(WordType type, std::uint64_t word) {
+  switch (type) {
+    case WordType::kYesOrNo:
+      return word <= 1;
+    case WordType::kPosition:
+      return word < kBallots;
+    case WordType::kPositionOrNone:
+      return word < kBallots || word == kNoPosition;
+    case WordType::kBallot:
+      return word >= kBallots || word == 0;
+    case WordType::kFlags:
+      return word >> 8 <= static_cast<std::uint64_t>(ValueType::kTruncate) && (word & 0xf8) == 0;
+    case WordType::kStatus:
+      return is_between(word, Status::kVoting, Status::kEmpty);
+    case WordType::kMember:
+      return is_between(word, 1, 255);
+    case WordType::kIncarnation:
+      return word <= 0xffff;
+    case WordType::kAnswer:
+      return is_between(word, Answer::kReject, Answer::kTruncated);
+    case WordType::kFailure:
+      return is_between(word, Failure::kRejected, Failure::kBadMembers);
+    case WordType::kStoreError:
+      return is_between(word, StoreError::Kind::kIo, StoreError::Kind::kConflict);
+    case WordType::kOutcome:
+      return is_between(word, Outcome::kOk, Outcome::kUnknown);
+    case WordType::kReadError:
+      return is_between(word, ReadError::Kind::kBadRange, ReadError::Kind::kNotCaughtUp);
+    case WordType::kNumber:
+    case WordType::kDigest:
+    case WordType::kBootNonce:
+    case WordType::kOperation:
+      return true;
+  }
+  return false;
+}
+
+class Comparison final : public sim::Observer {
+ public:
+  void on_event(const sim::TraceEvent& event) override {
+    const EventInfo* const info = find_event(event.kind);
+    ASSERT_NE(info, nullptr) << static_cast<int>(event.kind);
+    ASSERT_EQ(info->words.size(), event.words.size()) << info->name;
+    const std::uint64_t* word = event.words.begin();
+    for (const EventWord& expected : info->words) {
+      EXPECT_TRUE(can_be(expected.type, *word))
+          << info->name << ": " << expected.name << " is " << *word;
+      ++word;
+    }
+    seen_.insert(info->name);
+  }
+
+  void on_point(NodeId, Point) override {}
+
+  void on_life(const sim::LifeNote&) override {}
+
+  void on_fault(const sim::FaultNote&) override {}
+
+  void on_heal(Instant, sim::NodeSet) override {}
+
+  const std::set<std::string_view>& seen() const { return seen_; }
+
+ private:
+  std::set<std::string_view> seen_;
+};
+
+TEST(Events, HaveNamesAndNumbersOfTheirOwn) {
+  std::set<std::string_view> names;
+  for (const EventInfo& event : all_events()) {
+    EXPECT_TRUE(names.insert(event.name).second) << event.name;
+    EXPECT_EQ(find_event(event.kind), &event) << event.name;
+  }
+  EXPECT_EQ(find_event(EventKind{}), nullptr);
+  EXPECT_EQ(find_event(static_cast<EventKind>(999)), nullptr);
+}
+
+TEST(Events, AreRecordedWithTheWordsOfTheirKind) {
+  Comparison comparison;
+  StackPool stacks;
+  const auto play = [&](RunPlan plan) {
+    plan.cluster.first_position = 0;
+    run(plan, stacks, {.watcher = &comparison});
+  };
+  for (const Scenario& scenario : scenarios()) {
+    if (!scenario.planted) play(scenario.draw(1, sim::Profile::kDefault));
+  }
+  // That seed of the swarm may be one with clients.
+  play(draw_members_only(1, sim::Profile::kDefault));
+  RunPlan noticed = find_scenario("restored_backup")->draw(1, sim::Profile::kDefault);
+  noticed.cluster.witness_deadline = Duration::milliseconds(200);
+  play(noticed);
+  for (const EventInfo& event : all_events()) {
+    // Those of users' state machines: tools/testing/machines.
+    if (event.kind >= EventKind::kAsked) continue;
+    EXPECT_TRUE(comparison.seen().contains(event.name)) << event.name << " was never recorded";
+  }
+}
+
+}  // namespace
+}  // namespace holdfast::scenarios

@@ -1,0 +1,279 @@
+// What is left of a FileSystem after a power loss.
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "protocol/env/check.h"
+#include "protocol/env/hash.h"
+
+#include "sim/disk/file_system.h"
+
+namespace holdfast::sim {
+namespace {
+
+// Streams of keyed draws; the values keep draws of one key apart.
+enum class Draw : std::uint64_t {
+  kCut = 1,
+  kTruncation,
+  kLength,
+  kForgotten,
+  kSector,
+  kChange,
+  kPart
+};
+
+std::uint64_t draw(std::uint64_t key, Draw stream) {
+  return mix(key, static_cast<std::uint64_t>(stream));
+}
+
+bool coin(std::uint64_t key, Draw stream) {
+  return (draw(key, stream) & 1) != 0;
+}
+
+// In [0, max], the two ends more often than a uniform draw would.
+std::size_t draw_cut(std::size_t max, std::uint64_t key) {
+  const std::uint64_t random = draw(key, Draw::kCut);
+  switch (random % 4) {
+    case 0:
+      return 0;
+    case 1:
+      return max;
+    default:
+      return (random >> 2) % (max + 1);
+  }
+}
+
+// A change that was undone and can be redone.
+struct Undone {
+  std::uint64_t at = 0;
+  // Empty: a truncation.
+  std::string written;
+};
+
+bool is_cut(const Undone& change) {
+  return change.written.empty();
+}
+
+// The kernel may have dropped a page whose sync failed, and read it from the disk again.
+void drop_forgotten(File& file, std::uint64_t key) {
+  for (const File::Change& change : file.unsynced) {
+    if (!change.forgotten || change.written == 0 || !coin(mix(key, change.at), Draw::kForgotten)) {
+      continue;
+    }
+    std::string before = file.replaced.substr(change.replaced_at, change.replaced);
+    before.resize(change.written);
+    const std::uint64_t left = file.bytes.size() - std::min(change.at, file.bytes.size());
+    file.bytes.replace(change.at, std::min(change.written, left), before, 0, left);
+  }
+}
+
+// Undoes all changes that are not durable, and returns them, oldest first.
+std::vector<Undone> take_back(File& file) {
+  std::vector<Undone> undone;
+  for (std::size_t i = file.unsynced.size(); i-- > 0;) {
+    const File::Change& change = file.unsynced[i];
+    if (change.forgotten) continue;
+    undone.push_back({.at = change.at, .written = file.bytes.substr(change.at, change.written)});
+    file.bytes.resize(change.size_before);
+    file.bytes.replace(
+        change.at, change.replaced, file.replaced, change.replaced_at, change.replaced);
+  }
+  std::reverse(undone.begin(), undone.end());
+  return undone;
+}
+
+// Its first `bytes`.
+void redo(File& file, const Undone& change, std::uint64_t bytes) {
+  if (is_cut(change)) {
+    file.bytes.resize(change.at);
+    return;
+  }
+  if (bytes == 0) return;
+  file.bytes.resize(std::max(file.bytes.size(), change.at + bytes));
+  file.bytes.replace(change.at, bytes, change.written, 0, bytes);
+}
+
+void redo(File& file, const Undone& change) {
+  redo(file, change, change.written.size());
+}
+
+// The first changes, the last of them perhaps in part.
+void redo_some(File& file, const std::vector<Undone>& undone, bool sectors, std::uint64_t key) {
+  const std::size_t whole = draw_cut(undone.size(), key);
+  for (std::size_t i = 0; i < whole; ++i)
+    redo(file, undone[i]);
+  if (whole == undone.size() || is_cut(undone[whole])) return;
+  const Undone& torn = undone[whole];
+  const std::uint64_t size = torn.written.size();
+  const std::uint64_t choice = draw(key, Draw::kPart);
+  if (!sectors) {
+    const std::uint64_t cut = torn.at + draw_cut(size, choice);
+    redo(file, torn, FileSystem::torn_end(file, torn.at, cut) - torn.at);
+    return;
+  }
+  const std::uint64_t first = torn.at / kSectorBytes;
+  const std::uint64_t count = (torn.at + size + kSectorBytes - 1) / kSectorBytes - first;
+  const std::uint64_t written = draw_cut(count, choice);
+  const std::uint64_t end = std::max((first + written) * kSectorBytes, torn.at);
+  redo(file, torn, std::min(end - torn.at, size));
+}
+
+// Each sector keeps its old contents or gets the new ones.
+void redo_sectors(File& file,
+                  const std::vector<Undone>& undone,
+                  UnsyncedData kind,
+                  std::uint64_t key) {
+  std::size_t first = undone.size();
+  while (first > 0 && !is_cut(undone[first - 1]))
+    --first;
+  if (first > 0 && coin(key, Draw::kTruncation)) return;
+  for (std::size_t i = 0; i < first; ++i)
+    redo(file, undone[i]);
+  const std::string before = file.bytes;
+  std::set<std::uint64_t> sectors;
+  for (std::size_t i = first; i < undone.size(); ++i) {
+    redo(file, undone[i]);
+    const std::uint64_t end = undone[i].at + undone[i].written.size();
+    for (std::uint64_t at = undone[i].at / kSectorBytes; at * kSectorBytes < end; ++at)
+      sectors.insert(at);
+  }
+  std::size_t kept = kind == UnsyncedData::kStretched ? draw_cut(sectors.size(), key) : 0;
+  std::uint64_t written_end = before.size();
+  for (const std::uint64_t sector : sectors) {
+    const std::uint64_t from = sector * kSectorBytes;
+    const std::uint64_t bytes = std::min<std::uint64_t>(kSectorBytes, file.bytes.size() - from);
+    const bool is_kept =
+        kind == UnsyncedData::kStretched ? kept > 0 : !coin(mix(key, sector), Draw::kSector);
+    kept -= kept > 0 ? 1 : 0;
+    if (is_kept) {
+      written_end = std::max(written_end, from + bytes);
+      continue;
+    }
+    std::string old = from < before.size() ? before.substr(from, bytes) : "";
+    old.resize(bytes);
+    file.bytes.replace(from, bytes, old);
+  }
+  if (kind == UnsyncedData::kSectors && coin(key, Draw::kLength)) file.bytes.resize(written_end);
+}
+
+// Leaves the durable contents.  True if readable bytes were lost.
+bool settle(File& file, UnsyncedData kind, std::uint64_t key) {
+  if (file.unsynced.empty()) return false;
+  const std::string before = file.bytes;
+  drop_forgotten(file, key);
+  const std::vector<Undone> undone = take_back(file);
+  switch (kind) {
+    case UnsyncedData::kLost:
+      break;
+    case UnsyncedData::kPrefix:
+    case UnsyncedData::kTorn:
+      redo_some(file, undone, kind == UnsyncedData::kTorn, key);
+      break;
+    case UnsyncedData::kSectors:
+    case UnsyncedData::kStretched:
+      redo_sectors(file, undone, kind, key);
+      break;
+  }
+  file.unsynced.clear();
+  file.replaced.clear();
+  return file.bytes != before;
+}
+
+// See FileSystem::keep_first().
+bool keep_first(File& file, std::size_t units, std::size_t unit_bytes) {
+  for (const Undone& change : take_back(file)) {
+    const bool at_once = change.written.find_first_not_of('\0') == std::string::npos;
+    const std::size_t unit = change.at < file.bytes.size() ? kSectorBytes : unit_bytes;
+    const std::size_t size = at_once ? 1 : (change.written.size() + unit - 1) / unit;
+    if (units < size) {
+      if (!at_once) redo(file, change, units * unit);
+      file.unsynced.clear();
+      return true;
+    }
+    units -= size;
+    redo(file, change);
+  }
+  file.unsynced.clear();
+  return false;
+}
+
+bool keep_first(const Directory& directory, std::size_t units, std::size_t unit_bytes) {
+  bool more = false;
+  for (const auto& [name, entry] : directory.entries) {
+    more = (entry.file ? keep_first(*entry.file, units, unit_bytes)
+                       : keep_first(*entry.directory, units, unit_bytes)) ||
+           more;
+  }
+  return more;
+}
+
+}  // namespace
+
+std::vector<bool> FileSystem::surviving_changes(UnsyncedEntries kind, std::uint64_t key) const {
+  std::vector<bool> survives(pending_.size(), kind == UnsyncedEntries::kKept);
+  if (kind == UnsyncedEntries::kLost || kind == UnsyncedEntries::kKept) return survives;
+  if (kind == UnsyncedEntries::kPrefix || model_ == DirectoryModel::kJournaled) {
+    const std::size_t kept = draw_cut(pending_.size(), draw(key, Draw::kChange));
+    std::fill_n(survives.begin(), kept, true);
+    return survives;
+  }
+  // Keyed by names and not by place in the list, so that another fault removed from the run leaves
+  // these draws alone.
+  std::map<std::uint64_t, std::uint64_t> seen;
+  for (std::size_t i = 0; i < pending_.size(); ++i) {
+    const Change& change = pending_[i];
+    const std::uint64_t name = mix(hash_bytes(change.from_name), hash_bytes(change.to_name));
+    const std::uint64_t occurrence = seen[name]++;
+    survives[i] = coin(mix(mix(key, name), occurrence), Draw::kChange);
+    if (!survives[i]) continue;
+    // A file that durably moved or went away durably was there before.
+    for (std::size_t earlier = 0; earlier < i; ++earlier) {
+      if (pending_[earlier].entry == change.entry) survives[earlier] = true;
+    }
+  }
+  return survives;
+}
+
+void FileSystem::adopt_durable(Directory& directory,
+                               const std::string& path,
+                               const PowerLoss& loss,
+                               std::uint64_t key,
+                               LossReport& report) {
+  directory.entries = directory.durable;
+  for (const auto& [name, entry] : directory.entries) {
+    const std::string child = path + '/' + name;
+    if (entry.directory) {
+      adopt_durable(*entry.directory, child, loss, key, report);
+      continue;
+    }
+    if (settle(*entry.file, loss.data, mix(key, hash_bytes(child)))) ++report.files_hurt;
+    entry.file->linked = true;
+    used_bytes_ += entry.file->bytes.size();
+  }
+}
+
+bool FileSystem::keep_first(std::size_t units, std::size_t unit_bytes) {
+  return sim::keep_first(*root_, units, unit_bytes);
+}
+
+LossReport FileSystem::lose_power(const PowerLoss& loss, std::uint64_t key) {
+  LossReport report;
+  const std::vector<bool> survives = surviving_changes(loss.entries, key);
+  for (std::size_t i = 0; i < pending_.size(); ++i) {
+    if (survives[i]) {
+      commit(pending_[i]);
+    } else {
+      ++report.changes_lost;
+    }
+  }
+  pending_.clear();
+  used_bytes_ = 0;
+  adopt_durable(*root_, "", loss, key, report);
+  return report;
+}
+
+}  // namespace holdfast::sim

@@ -1,0 +1,330 @@
+#include "sim/network/streams.h"
+
+#include <algorithm>
+#include <cstring>
+#include <deque>
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "protocol/env/check.h"
+#include "protocol/env/hash.h"
+
+namespace holdfast::sim {
+namespace {
+
+constexpr std::uint32_t kMagic = 0x6d727473;
+// Segments that a receiver takes beyond those it has handed over.
+constexpr std::uint32_t kWindow = 16;
+constexpr Duration kResendMin = Duration::milliseconds(30);
+constexpr Duration kResendMax = Duration::milliseconds(200);
+// An idle connection asks whether the other side is still there.
+constexpr Duration kProbeAfter = Duration::milliseconds(700);
+// Where the number of a stream has the port.
+constexpr int kPortShift = 24;
+
+enum class Kind : std::uint16_t { kOpen, kData, kFinish, kAck, kProbe, kReset };
+
+}  // namespace
+
+struct Streams::Head {
+  // Of all that follows; first, where the world looks for one.
+  std::uint64_t sum = 0;
+  std::uint32_t magic = kMagic;
+  Kind kind = Kind::kAck;
+  std::uint16_t sender = 0;
+  std::uint64_t stream = 0;
+  // Of the process that was called; 0: not known yet.
+  std::uint32_t life = 0;
+  // kAck: of the first segment that is missing.  Else: of this one.
+  std::uint32_t number = 0;
+};
+
+class Streams::End final : public real::Connection, public std::enable_shared_from_this<End> {
+ public:
+  // `life`: of the process that was called, if that is this one.
+  End(Streams& streams, NodeId other, std::uint64_t stream, std::uint32_t life)
+      : streams_(streams),
+        other_(other),
+        stream_(stream),
+        life_(life),
+        heard_(streams.loop_.now()),
+        timer_(streams.loop_, [this] { on_timer(); }) {
+    set_timer();
+  }
+
+  void start(Events events) override {
+    events_ = std::move(events);
+    resume_reading();
+  }
+
+  bool send(Frame frame) override {
+    if (is_over_ || is_finishing_) return false;
+    if (!out_.empty() && queued_ + frame->size() > limits_.queue_bytes_max) return false;
+    queued_ += frame->size();
+    push(std::move(frame));
+    return true;
+  }
+
+  std::size_t queued_bytes() const override { return queued_; }
+
+  void set_limits(const Limits& limits) override { limits_ = limits; }
+
+  void pause_reading() override { reads_ = false; }
+
+  void resume_reading() override {
+    reads_ = true;
+    if (in_.empty()) return;
+    streams_.loop_.post([weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->hand_over();
+    });
+  }
+
+  void close() override {
+    if (is_over_) return;
+    say(Kind::kReset, 0);
+    end();
+  }
+
+  void finish() override {
+    if (is_over_ || std::exchange(is_finishing_, true)) return;
+    push(nullptr);
+  }
+
+  std::string remote() const override {
+    return remote_host() + ":" + std::to_string(stream_ & 0xffff);
+  }
+
+  std::string remote_host() const override { return "node" + std::to_string(int{other_.value}); }
+
+  real::Peer peer() const override { return peer_; }
+
+  void certify(real::Peer peer) { peer_ = std::move(peer); }
+
+  NodeId other() const { return other_; }
+
+  std::uint8_t port() const { return static_cast<std::uint8_t>(stream_ >> kPortShift); }
+
+  void call() { say(Kind::kOpen, 0); }
+
+  void hear(const Head& head, std::string_view payload) {
+    if (head.kind == Kind::kReset) {
+      return lose(life_ == 0 ? "Connection refused" : "the other side closed the connection");
+    }
+    if (life_ == 0 && head.kind == Kind::kAck) {
+      life_ = head.life;
+      if (events_.connected) events_.connected();
+    }
+    // A later life of the other side has taken a late copy of the call.
+    if (is_over_ || life_ == 0 || (head.kind != Kind::kOpen && head.life != life_)) return;
+    heard_ = streams_.loop_.now();
+    if (head.kind == Kind::kAck) return acknowledged(head.number);
+    const bool is_segment = head.kind == Kind::kData || head.kind == Kind::kFinish;
+    if (is_segment && head.number >= received_ && head.number < handed_over_ + kWindow) {
+      in_[head.number] =
+          head.kind == Kind::kData ? std::make_shared<const std::string>(payload) : nullptr;
+      while (in_.contains(received_))
+        ++received_;
+    }
+    say(Kind::kAck, received_);
+    hand_over();
+  }
+
+  void lose(const std::string& why) {
+    if (is_over_) return;
+    const auto self = shared_from_this();
+    end();
+    if (!is_finishing_ && events_.closed) events_.closed(why);
+  }
+
+ private:
+  void end() {
+    const auto self = shared_from_this();
+    is_over_ = true;
+    timer_.cancel();
+    streams_.ends_.erase(stream_);
+  }
+
+  void say(Kind kind, std::uint32_t number, std::string_view payload = {}) {
+    streams_.transmit(
+        other_, {.kind = kind, .stream = stream_, .life = life_, .number = number}, payload);
+  }
+
+  // Null: the end of the stream.
+  void push(Frame frame) {
+    const bool was_idle = out_.empty();
+    out_.push_back(std::move(frame));
+    send_new();
+    if (was_idle) set_timer();
+  }
+
+  void send_new() {
+    for (; life_ != 0 && sent_ < std::min<std::size_t>(out_.size(), kWindow); ++sent_) {
+      const Frame& frame = out_[sent_];
+      const auto number = static_cast<std::uint32_t>(first_ + sent_);
+      frame ? say(Kind::kData, number, *frame) : say(Kind::kFinish, number);
+    }
+  }
+
+  void acknowledged(std::uint32_t missing) {
+    const bool is_news = first_ < missing;
+    for (; first_ < missing; ++first_) {
+      if (out_.front()) queued_ -= out_.front()->size();
+      out_.pop_front();
+      if (sent_ > 0) --sent_;
+    }
+    if (is_finishing_ && out_.empty()) return end();
+    send_new();
+    if (!is_news) return;
+    resend_ = kResendMin;
+    set_timer();
+  }
+
+  void hand_over() {
+    while (!is_over_ && (reads_ || is_finishing_) && handed_over_ < received_) {
+      const Frame frame = std::move(in_.extract(handed_over_++).mapped());
+      if (!frame) return lose("the other side closed the connection");
+      if (is_finishing_) continue;
+      if (frame->size() <= limits_.frame_bytes_max) {
+        events_.frame(frame);
+        continue;
+      }
+      say(Kind::kReset, 0);
+      lose("a frame is too long");
+    }
+  }
+
+  void set_timer() {
+    const bool is_idle = life_ != 0 && out_.empty();
+    timer_.set(streams_.loop_.now() + (is_idle ? kProbeAfter : resend_));
+  }
+
+  void on_timer() {
+    const Duration silence = streams_.loop_.now() - heard_;
+    if (silence > kGiveUp) return lose("Connection timed out");
+    if (life_ == 0) {
+      call();
+    } else if (!out_.empty()) {
+      sent_ = 0;
+      send_new();
+    } else if (silence >= kProbeAfter) {
+      say(Kind::kProbe, 0);
+      return timer_.set(streams_.loop_.now() + kResendMax);
+    }
+    if (life_ == 0 || !out_.empty()) resend_ = std::min(resend_ * 2, kResendMax);
+    set_timer();
+  }
+
+  Streams& streams_;
+  const NodeId other_;
+  const std::uint64_t stream_;
+  std::uint32_t life_;
+  Limits limits_;
+  Events events_;
+  real::Peer peer_;
+  bool reads_ = false;
+  bool is_finishing_ = false;
+  bool is_over_ = false;
+  // Not acknowledged: the first has the number `first_`, and `sent_` of them are on their way.
+  std::deque<Frame> out_;
+  std::uint32_t first_ = 0;
+  std::size_t sent_ = 0;
+  std::size_t queued_ = 0;
+  // Not handed over, by number.  All below `received_` have come.
+  std::map<std::uint32_t, Frame> in_;
+  std::uint32_t received_ = 0;
+  std::uint32_t handed_over_ = 0;
+  Instant heard_;
+  Duration resend_ = kResendMin;
+  real::Timer timer_;
+};
+
+Streams::Streams(Network& network, real::Loop& loop, NodeId self, std::uint64_t life)
+    : network_(network),
+      loop_(loop),
+      self_(self),
+      life_(life) {}
+
+Streams::~Streams() = default;
+
+void Streams::listen(const real::Connection::Limits& limits, Accepted accepted) {
+  limits_ = limits;
+  accepted_ = std::move(accepted);
+}
+
+real::ConnectionPtr Streams::dial(NodeId to,
+                                  const real::Connection::Limits& limits,
+                                  real::Connection::Events events,
+                                  std::uint8_t port) {
+  HOLDFAST_CHECK(dialled_ + 1 < 1 << kPortShift, dialled_);
+  const std::uint64_t stream = std::uint64_t{self_.value} << 56 | life_ << 32 |
+                               std::uint64_t{port} << kPortShift | ++dialled_;
+  auto end = std::make_shared<End>(*this, to, stream, 0);
+  ends_.emplace(stream, end);
+  end->set_limits(limits);
+  end->start(std::move(events));
+  end->call();
+  return end;
+}
+
+void Streams::certify(real::Connection& connection, real::Peer peer) {
+  static_cast<End&>(connection).certify(std::move(peer));
+}
+
+std::uint8_t Streams::port_of(const real::Connection& connection) {
+  return static_cast<const End&>(connection).port();
+}
+
+void Streams::transmit(NodeId to, Head head, std::string_view payload) {
+  static_assert(std::has_unique_object_representations_v<Head>);
+  head.sender = self_.value;
+  std::string bytes(reinterpret_cast<const char*>(&head), sizeof(head));
+  bytes.append(payload);
+  head.sum = hash_bytes(std::string_view(bytes).substr(sizeof(head.sum)));
+  std::memcpy(bytes.data(), &head.sum, sizeof(head.sum));
+  network_.send(to, std::make_shared<const std::string>(std::move(bytes)));
+}
+
+std::optional<std::string_view> Streams::payload_of(std::string_view frame) {
+  Head head;
+  if (frame.size() < sizeof(head)) return std::nullopt;
+  std::memcpy(&head, frame.data(), sizeof(head));
+  if (head.magic != kMagic || head.sum != hash_bytes(frame.substr(sizeof(head.sum)))) {
+    return std::nullopt;
+  }
+  return frame.substr(sizeof(head));
+}
+
+void Streams::hear(const Frame& frame) {
+  Head head;
+  HOLDFAST_REQUIRE(frame->size() >= sizeof(head), frame->size());
+  std::memcpy(&head, frame->data(), sizeof(head));
+  const std::string_view payload = std::string_view(*frame).substr(sizeof(head));
+  const NodeId from{static_cast<std::uint8_t>(head.sender)};
+  if (const auto known = ends_.find(head.stream); known != ends_.end()) {
+    const std::shared_ptr<End> end = known->second;
+    return end->hear(head, payload);
+  }
+  if (head.kind == Kind::kOpen && accepted_ && taken_.insert(head.stream).second) {
+    const auto end =
+        std::make_shared<End>(*this, from, head.stream, static_cast<std::uint32_t>(life_));
+    ends_.emplace(head.stream, end);
+    end->set_limits(limits_);
+    end->hear(head, payload);
+    return accepted_(end);
+  }
+  if (head.kind != Kind::kReset && head.kind != Kind::kAck) {
+    transmit(from, {.kind = Kind::kReset, .stream = head.stream});
+  }
+}
+
+void Streams::cut(NodeId node) {
+  std::vector<std::shared_ptr<End>> lost;
+  for (const auto& [stream, end] : ends_)
+    if (end->other() == node) lost.push_back(end);
+  for (const std::shared_ptr<End>& end : lost)
+    end->lose("the other side closed the connection");
+}
+
+}  // namespace holdfast::sim

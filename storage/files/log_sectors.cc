@@ -1,0 +1,177 @@
+#include "storage/files/log_sectors.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <string_view>
+#include <utility>
+
+#include "protocol/env/check.h"
+
+#include "storage/files/log_file.h"
+
+namespace holdfast::storage {
+namespace {
+
+constexpr std::string_view kMagic = "holdfLOG";
+constexpr std::size_t kStampBytes = 8;
+constexpr char kDamaged = '\xff';
+
+// Odd, so that each product has one factor.  A flipped bit of it changes no lower bit of that, and
+// about half of the higher ones: the upper half, which must be the sector's number, in any case.
+constexpr std::uint64_t kFactor = 0x9e3779b97f4a7c15;
+
+constexpr std::uint64_t inverse(std::uint64_t odd) {
+  std::uint64_t found = odd;
+  for (int bits = 3; bits < 64; bits *= 2)
+    found *= 2 - odd * found;
+  return found;
+}
+
+static_assert(kFactor * inverse(kFactor) == 1);
+
+void append_stamp(std::string& to, Generation generation, std::uint64_t sector) {
+  const std::uint64_t stamp =
+      (std::uint64_t{static_cast<std::uint32_t>(sector)} << 32 | generation) * kFactor;
+  for (unsigned shift = 0; shift < 64; shift += 8)
+    to.push_back(static_cast<char>(stamp >> shift));
+}
+
+std::string first_sector(Generation generation) {
+  std::string sector(kMagic);
+  append_stamp(sector, generation, 0);
+  sector.resize(kLogSectorBytes);
+  return sector;
+}
+
+// Whose a sector is; 0: nobody's, it was damaged or never written.
+Generation stamped(std::string_view stamp, std::uint64_t sector) {
+  std::uint64_t value = 0;
+  for (std::size_t i = kStampBytes; i-- > 0;)
+    value = value << 8 | static_cast<std::uint8_t>(stamp[i]);
+  value *= inverse(kFactor);
+  return value >> 32 == static_cast<std::uint32_t>(sector) ? static_cast<Generation>(value) : 0;
+}
+
+// As much as there is.
+int read_at(const OpenFile& file, std::uint64_t at, std::size_t bytes, std::string* found) {
+  found->resize(bytes);
+  std::size_t got = 0;
+  const int error = file.read(at, bytes, found->data(), &got);
+  found->resize(error == 0 ? got : 0);
+  return error;
+}
+
+// Whether a file that does not begin with our first sector once did.  One that begins with an
+// intact record is LevelDB's own; in any other each sector is asked, however much is damaged.
+int has_lost_it(const OpenFile& file, bool* lost) {
+  *lost = false;
+  std::string block;
+  for (std::uint64_t start = 0;; start += block.size()) {
+    if (const int error = read_at(file, start, kLogBlockBytes, &block); error != 0) return error;
+    if (block.empty()) return 0;
+    if (start == 0 && !all_zeros(block)) {
+      const auto damage = scan_log(block).damage;
+      if (!damage || damage->offset > 0) return 0;
+    }
+    for (std::size_t at = 0; at + kLogSectorBytes <= block.size(); at += kLogSectorBytes) {
+      const std::string_view stamp = std::string_view(block).substr(at, kStampBytes);
+      if (stamped(stamp, (start + at) / kLogSectorBytes) != 0) {
+        *lost = true;
+        return 0;
+      }
+    }
+  }
+}
+
+}  // namespace
+
+int begin_log(OpenFile& file, Generation generation) {
+  std::string page = first_sector(generation);
+  page.resize(kLogPageBytes);
+  const int error = file.write(0, page);
+  return error == 0 ? file.sync() : error;
+}
+
+int generation_of(const OpenFile& file, Generation* generation) {
+  *generation = 0;
+  std::string sector;
+  if (const int error = read_at(file, 0, kLogSectorBytes, &sector); error != 0) return error;
+  if (sector.size() == kLogSectorBytes && sector.starts_with(kMagic)) {
+    *generation = stamped(std::string_view(sector).substr(kMagic.size(), kStampBytes), 0);
+    if (*generation != 0) return 0;
+  }
+  // The power failed while the file was created, so the log is empty.
+  if (sector.size() < kLogSectorBytes && !sector.empty() &&
+      (sector.starts_with(kMagic) || kMagic.starts_with(sector))) {
+    *generation = 1;
+    return 0;
+  }
+  bool lost = false;
+  const int error = has_lost_it(file, &lost);
+  return lost ? EBADMSG : error;
+}
+
+int read_log(const OpenFile& file,
+             Generation generation,
+             std::uint64_t at,
+             std::span<char> to,
+             std::size_t* got) {
+  *got = 0;
+  std::uint64_t number = 1 + at / kSectorData;
+  const std::uint64_t end = 2 + (at + to.size()) / kSectorData;
+  std::string sectors;
+  const int error =
+      read_at(file, number * kLogSectorBytes, (end - number) * kLogSectorBytes, &sectors);
+  if (error != 0) return error;
+  std::string log;
+  for (std::string_view left = sectors; left.size() >= kLogSectorBytes; ++number) {
+    const std::string_view sector = left.substr(0, kLogSectorBytes);
+    left.remove_prefix(kLogSectorBytes);
+    const Generation found = stamped(sector, number);
+    if (found == generation) {
+      log.append(sector.substr(kStampBytes));
+    } else {
+      const bool empty = found == 0 ? all_zeros(sector) : found < generation;
+      log.append(kSectorData, empty ? '\0' : kDamaged);
+    }
+  }
+  const std::size_t skipped = at % kSectorData;
+  if (skipped < log.size()) *got = log.copy(to.data(), to.size(), skipped);
+  return 0;
+}
+
+SectorWriter::SectorWriter(Generation generation)
+    : generation_(generation),
+      pages_(first_sector(generation)) {
+  HOLDFAST_REQUIRE(generation > 0);
+}
+
+void SectorWriter::append(std::string_view bytes) {
+  waiting_ += bytes.size();
+  while (!bytes.empty()) {
+    if (pages_.size() % kLogSectorBytes == 0) {
+      append_stamp(pages_, generation_, (at_ + pages_.size()) / kLogSectorBytes);
+    }
+    const std::size_t part =
+        std::min(bytes.size(), kLogSectorBytes - pages_.size() % kLogSectorBytes);
+    pages_.append(bytes.substr(0, part));
+    bytes.remove_prefix(part);
+  }
+}
+
+int SectorWriter::write(OpenFile& file) {
+  if (waiting_ == 0) return 0;
+  const std::size_t used = pages_.size();
+  pages_.resize((used + kLogPageBytes - 1) / kLogPageBytes * kLogPageBytes);
+  const int error = file.write(at_, pages_);
+  end_ = at_ + pages_.size();
+  waiting_ = 0;
+  // The last page is written again with what comes next.
+  const std::size_t whole = used / kLogPageBytes * kLogPageBytes;
+  pages_.resize(used);
+  pages_.erase(0, whole);
+  at_ += whole;
+  return error;
+}
+
+}  // namespace holdfast::storage

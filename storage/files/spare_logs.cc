@@ -1,0 +1,58 @@
+#include "storage/files/spare_logs.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+namespace holdfast::storage {
+namespace {
+
+constexpr std::string_view kLogEnding = ".log";
+
+}  // namespace
+
+bool SpareLogs::keep(const std::string& log) {
+  const std::string name = log.substr(0, log.size() - kLogEnding.size()) + ".dbtmp";
+  {
+    const std::lock_guard lock(mutex_);
+    if (kept_.size() >= kLogsMax || !kept_.emplace(name, std::nullopt).second) return false;
+  }
+  Spare spare;
+  Generation before = 0;
+  const bool fits = files_.size(log, &spare.bytes) == 0 && spare.bytes <= kBytesMax &&
+                    files_.open(log, Opening::kKeep, &spare.file) == 0;
+  // Files of other kinds have nothing that tells their bytes from those of the next log.
+  const bool taken = fits && generation_of(*spare.file, &before) == 0 && before != 0 &&
+                     files_.rename(log, name) == 0;
+  if (taken) {
+    spare.generation = before + 1;
+    if (begin_log(*spare.file, spare.generation) == 0) {
+      const std::lock_guard lock(mutex_);
+      kept_.at(name) = std::move(spare);
+      return true;
+    }
+    (void)files_.remove(name);
+  }
+  const std::lock_guard lock(mutex_);
+  kept_.erase(name);
+  return taken;
+}
+
+std::optional<SpareLogs::Spare> SpareLogs::take(const std::string& log) {
+  const std::lock_guard lock(mutex_);
+  const auto ready =
+      std::ranges::find_if(kept_, [](const auto& kept) { return kept.second.has_value(); });
+  if (ready == kept_.end()) return std::nullopt;
+  const std::string name = ready->first;
+  std::optional<Spare> spare = std::move(ready->second);
+  kept_.erase(ready);
+  if (files_.rename(name, log) != 0) return std::nullopt;
+  return spare;
+}
+
+bool SpareLogs::has(const std::string& name) const {
+  const std::lock_guard lock(mutex_);
+  return kept_.contains(name);
+}
+
+}  // namespace holdfast::storage

@@ -1,0 +1,14 @@
+# The library holdfast::testing.  Users include these headers as <holdfast/testing/...>.
+set(public gtest.h protocol.h rapidcheck.h simulation.h)
+# What those include, beside the layer guest_terms.
+list(APPEND public program/plays.h program/program.h program/protocol_program.h protocols/protocol.h)
+list(TRANSFORM public PREPEND tools/testing/)
+set_property(GLOBAL PROPERTY HOLDFAST_TESTING_HEADERS ${public} sim/plan/faults.h sim/plan/role.h sim/plan/topology.h)
+
+add_subdirectory(definition)
+add_subdirectory(machines)
+add_subdirectory(machines/explore)
+add_subdirectory(protocols)
+add_subdirectory(program)
+
+holdfast_test(simulation_test SOURCES simulation_test.cc DEPS sim_own LIBS rapidcheck rapidcheck_gtest)

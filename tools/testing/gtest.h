@@ -1,0 +1,24 @@
+#pragma once
+
+// Simulations in GoogleTest:
+//
+//   TEST(Store, KeepsItsPromises) { EXPECT_TRUE(holds(simulation(), 300)); }
+
+#include <cstdint>
+
+#include <gtest/gtest.h>
+
+#include "tools/testing/simulation.h"
+
+namespace holdfast::testing {
+
+inline ::testing::AssertionResult holds(const Result& result) {
+  return ::testing::AssertionResult(result.passed) << "\n" << result.text;
+}
+
+// See play_seeds().
+inline ::testing::AssertionResult holds(const Definition& simulation, std::uint64_t seeds) {
+  return holds(play_seeds(simulation, seeds));
+}
+
+}  // namespace holdfast::testing

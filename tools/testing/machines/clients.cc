@@ -1,0 +1,184 @@
+#include "tools/testing/machines/clients.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "protocol/env/hash.h"
+
+namespace holdfast::testing {
+namespace {
+
+constexpr int kAttemptsOfWrite = 3;
+constexpr std::array kPauses{Duration::milliseconds(1),
+                             Duration::milliseconds(30),
+                             Duration::milliseconds(300),
+                             Duration::seconds(1)};
+
+}  // namespace
+
+Clients::Clients(const Definition& definition,
+                 scenarios::Cluster& cluster,
+                 Story& story,
+                 MachineOf machine_of)
+    : definition_(definition),
+      cluster_(cluster),
+      story_(story),
+      machine_of_(std::move(machine_of)) {}
+
+void Clients::ask(const scenarios::Operation& operation) {
+  const auto kind = std::ranges::find(definition_.calls, operation.call, &CallKind::name);
+  HOLDFAST_REQUIRE(kind != definition_.calls.end(), operation.call);
+  send(wishes_.emplace_back(
+      Wish{.kind = &*kind,
+           .key = operation.key,
+           .first_member = operation.node,
+           .arg = operation.arg,
+           .attempts_left = kind->role == Role::kWrite ? kAttemptsOfWrite : 1}));
+}
+
+void Clients::ask_last(const CallKind& kind,
+                       const std::string& key,
+                       NodeId member,
+                       std::function<void(const Call&)> done) {
+  send(wishes_.emplace_back(
+      Wish{.kind = &kind, .key = key, .first_member = member, .done = std::move(done)}));
+}
+
+// Each attempt asks the next member first.
+NodeId Clients::member_for(const Wish& wish) const {
+  const auto index = static_cast<int>(sim::index_of(wish.first_member)) + wish.attempts;
+  const NodeId asked = sim::node_at(static_cast<unsigned>(index % cluster_.members()));
+  const Node* const node = cluster_.node(asked);
+  if (wish.kind->to == To::kAnyMember || node == nullptr) return asked;
+  return node->coordinator().value_or(asked);
+}
+
+void Clients::send(Wish& wish) {
+  const NodeId member = member_for(wish);
+  ++wish.attempts;
+  --wish.attempts_left;
+  if (machine_of_(member) == nullptr) return repeat(wish);
+  // A member that stands still finds the call when it goes on.
+  sim::World& world = cluster_.world();
+  world.at(world.now(), member, [this, &wish, member] {
+    cluster_.node(member)->act([&] { begin(wish, member); });
+  });
+}
+
+void Clients::repeat(Wish& wish) {
+  if (wish.attempts_left == 0) return;
+  sim::World& world = cluster_.world();
+  world.at(world.now() + kPauses[(wish.arg & kPauseBits) >> 2], [this, &wish] { send(wish); });
+}
+
+Instant Clients::stamp() {
+  stamped_ = std::max(stamped_ + Duration::nanoseconds(1), cluster_.world().now());
+  return stamped_;
+}
+
+void Clients::begin(Wish& wish, NodeId member) {
+  const bool is_first = wish.number == 0;
+  if (is_first) wish.number = history_.size() + 1;
+  const CallKind& kind = *wish.kind;
+  Call call{.number = wish.number,
+            .name = kind.name,
+            .role = kind.role,
+            .key = wish.key,
+            .input = kind.role == Role::kWrite ? fmt::format("<{}>", wish.number) : "",
+            .member = member,
+            .called = is_first ? stamp() : history_[wish.number - 1].called,
+            .seed = wish.arg};
+  // An attempt that failed does not speak for this one.
+  history_.resize(std::max<std::size_t>(history_.size(), wish.number));
+  history_[wish.number - 1] = call;
+  Node& node = *cluster_.node(member);
+  node.ports().tracer.record(EventKind::kAsked, {call.number}, question_of(call));
+  const std::size_t line =
+      story_.add_call(cluster_.world().now(),
+                      call.number,
+                      wish.done != nullptr,
+                      fmt::format("call {}{} at member {}{}: ",
+                                  call.number,
+                                  is_first ? "" : " again",
+                                  member.value,
+                                  node.coordinating() ? " (coordinator)" : ""));
+  Attempt& attempt = attempts_.emplace_back(Attempt{wish, std::move(call), line});
+  node.scheduler().spawn([this, &attempt, &node, machine = machine_of_(member)] {
+    attempt.wish.kind->body(*machine, attempt.call);
+    const Call& answered = attempt.call;
+    node.ports().tracer.record(EventKind::kAnswered,
+                               {answered.number, static_cast<std::uint64_t>(answered.outcome)},
+                               answered.output.empty() ? "" : in_quotes(answered.output));
+    end(attempt);
+  });
+}
+
+// What the body has made of the question.
+void Clients::keep(const Attempt& attempt) {
+  Call& kept = history_[attempt.wish.number - 1];
+  kept.key = attempt.call.key;
+  kept.input = attempt.call.input;
+  kept.member = attempt.call.member;
+}
+
+void Clients::end(Attempt& attempt) {
+  Wish& wish = attempt.wish;
+  const Call& call = attempt.call;
+  attempt.is_over = true;
+  keep(attempt);
+  const bool is_lost = call.outcome == Outcome::kOk && wish.attempts_left > 0 &&
+                       (wish.arg & kAnswerArrives) == 0 && !wish.has_lost_answer;
+  wish.has_lost_answer = wish.has_lost_answer || is_lost;
+  wish.is_open = wish.is_open || is_lost || call.outcome == Outcome::kUnknown;
+  story_.extend(attempt.line,
+                fmt::format("{} -> {}{}",
+                            question_of(call),
+                            answer_of(call),
+                            is_lost ? ", but the answer is lost" : ""));
+  Call& kept = history_[wish.number - 1];
+  const bool is_acknowledged = call.outcome == Outcome::kOk && !is_lost;
+  if (is_acknowledged || !wish.is_open) {
+    kept.outcome = call.outcome;
+    kept.output = call.output;
+    kept.returned = stamp();
+  }
+  // The time that the answer travels depends on what it says: two runs with different answers
+  // have different fingerprints, and part here.
+  sim::World& world = cluster_.world();
+  const auto travel = static_cast<std::int64_t>(hash_bytes(call.output) % 100'000);
+  world.at(world.now() + Duration::nanoseconds(travel), [this, &attempt, is_acknowledged] {
+    if (attempt.wish.done) attempt.wish.done(attempt.call);
+    if (!is_acknowledged) repeat(attempt.wish);
+  });
+}
+
+void Clients::on_death(NodeId member) {
+  for (Attempt& attempt : attempts_) {
+    if (attempt.is_over || attempt.call.member != member) continue;
+    attempt.call.outcome = Outcome::kUnknown;
+    end(attempt);
+  }
+}
+
+const History& Clients::history() {
+  for (Attempt& attempt : attempts_) {
+    if (std::exchange(attempt.is_over, true)) continue;
+    keep(attempt);
+    story_.extend(attempt.line, question_of(attempt.call) + " -> no answer");
+  }
+  return history_;
+}
+
+std::uint64_t Clients::latest_at(NodeId member,
+                                 const std::string& name,
+                                 const std::string& key) const {
+  const auto found = std::find_if(history_.rbegin(), history_.rend(), [&](const Call& call) {
+    return (member == NodeId{} || call.member == member) && call.name == name && call.key == key;
+  });
+  return found == history_.rend() ? 0 : found->number;
+}
+
+}  // namespace holdfast::testing

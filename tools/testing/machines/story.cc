@@ -1,0 +1,171 @@
+#include "tools/testing/machines/story.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace holdfast::testing {
+namespace {
+
+using sim::FaultKind;
+
+// Of a longer story only the calls that show something are told.
+constexpr std::size_t kLinesMax = 24;
+constexpr std::size_t kReasonMax = 200;
+
+std::string span_text(Duration span) {
+  const std::int64_t us = span.ns() / 1000;
+  return us < 1000 ? fmt::format("{} us", us) : fmt::format("{} ms", us / 1000);
+}
+
+// What a member suffers; empty: there are no better words than those of the plan.
+std::string_view plight_of(FaultKind kind) {
+  switch (kind) {
+    case FaultKind::kIsolate:
+      return "is cut off";
+    case FaultKind::kPause:
+      return "stands still";
+    case FaultKind::kSlow:
+      return "runs slowly";
+    case FaultKind::kDiskFull:
+      return "has a full disk";
+    case FaultKind::kDiskStall:
+      return "has a disk that hangs";
+    case FaultKind::kDiskSlow:
+      return "has a slow disk";
+    case FaultKind::kRestart:
+      return "is killed, and is down";
+    case FaultKind::kCrashLost:
+      return "loses power and all unsynced data, and is down";
+    case FaultKind::kCrashPrefix:
+    case FaultKind::kCrashTorn:
+    case FaultKind::kCrashSectors:
+    case FaultKind::kCrashStretched:
+      return "loses power and some unsynced data, and is down";
+    case FaultKind::kWipe:
+      return "loses its disk, and is down";
+    default:
+      return "";
+  }
+}
+
+std::string_view trouble_of(sim::FaultClass family) {
+  switch (family) {
+    case sim::FaultClass::kCuts:
+      return "links are cut";
+    case sim::FaultClass::kFreezes:
+    case sim::FaultClass::kClogs:
+      return "messages are held up";
+    case sim::FaultClass::kBursts:
+      return "messages are lost, repeated or damaged";
+    case sim::FaultClass::kClocks:
+      return "a clock goes wrong";
+    case sim::FaultClass::kDisks:
+      return "a disk reports errors";
+    default:
+      return "a fault";
+  }
+}
+
+std::string fault_text(const sim::FaultNote& note) {
+  const std::string_view plight = plight_of(note.fault.kind);
+  if (!plight.empty()) {
+    return fmt::format(
+        "member {} {} for {}", note.node.value, plight, span_text(note.fault.duration));
+  }
+  sim::Fault resolved = note.fault;
+  if (note.node != NodeId{}) resolved.target = note.node;
+  return fmt::format(
+      "{}: {}", trouble_of(sim::info(note.fault.kind).fault_class), sim::to_string(resolved));
+}
+
+}  // namespace
+
+std::string in_quotes(std::string_view text, std::size_t bytes_max) {
+  const auto escaped = [](std::string_view part) {
+    std::string out;
+    for (const char c : part) {
+      const auto byte = static_cast<unsigned char>(c);
+      const bool is_plain = byte >= ' ' && byte < 0x7f && c != '"' && c != '\\';
+      out += is_plain ? std::string(1, c) : fmt::format("\\x{:02x}", byte);
+    }
+    return out;
+  };
+  if (text.size() <= bytes_max) return '"' + escaped(text) + '"';
+  return '"' + escaped(text.substr(0, bytes_max / 2)) + "..." +
+         escaped(text.substr(text.size() - bytes_max / 2)) + '"';
+}
+
+std::string question_of(const Call& call) {
+  return call.name + (call.key.empty() ? "" : " " + call.key) +
+         (call.input.empty() ? "" : " " + in_quotes(call.input));
+}
+
+std::string answer_of(const Call& call) {
+  if (call.outcome != Outcome::kOk) return call.outcome == Outcome::kFailed ? "failed" : "unknown";
+  return call.role == Role::kRead || !call.output.empty() ? "ok " + in_quotes(call.output) : "ok";
+}
+
+std::size_t Story::add(Instant at, std::string text) {
+  return add_call(at, 0, false, std::move(text));
+}
+
+std::size_t Story::add_call(Instant at, std::uint64_t call, bool is_last, std::string text) {
+  lines_.push_back({.at = at, .text = std::move(text), .call = call, .is_last = is_last});
+  return lines_.size() - 1;
+}
+
+void Story::add_stop(Instant at, NodeId member, std::string_view reason) {
+  std::string text =
+      fmt::format("member {} stops: {}", member.value, in_quotes(reason, kReasonMax));
+  if (stops_.insert(text).second) add(at, std::move(text));
+}
+
+void Story::on_fault(const sim::FaultNote& note) {
+  const sim::FaultClass family = sim::info(note.fault.kind).fault_class;
+  const bool is_crash = family == sim::FaultClass::kCrashes || family == sim::FaultClass::kWipes;
+  if (note.moment != sim::FaultMoment::kBegan) return;
+  if (is_crash && note.fault.arg != 0) {
+    std::erase_if(crashes_, [&](const Crash& crash) { return crash.member == note.node; });
+    crashes_.push_back({note.node, fault_text(note)});
+  } else {
+    add(note.at, fault_text(note));
+  }
+}
+
+void Story::on_life(const sim::LifeNote& note) {
+  using Moment = sim::LifeMoment;
+  const auto crash = std::ranges::find(crashes_, note.node, &Crash::member);
+  if (crash == crashes_.end() || note.moment == Moment::kPaused || note.moment == Moment::kResumed)
+    return;
+  if (note.moment != Moment::kStopped && note.moment != Moment::kBooted) add(note.at, crash->text);
+  crashes_.erase(crash);
+}
+
+std::string Story::tell(Instant until, const std::set<std::uint64_t>& shown) const {
+  std::vector<const Line*> told;
+  for (const Line& line : lines_) {
+    if (shown.contains(line.call) || (!line.is_last && line.at <= until)) told.push_back(&line);
+  }
+  const std::size_t all = told.size();
+  if (all > kLinesMax)
+    std::erase_if(told, [&](const Line* line) { return !shown.contains(line->call); });
+  std::string text;
+  for (const Line* line : told) {
+    const std::int64_t us = line->at.ns() / 1000;
+    text += fmt::format("{:3}.{:06}s {} {}\n",
+                        us / 1'000'000,
+                        us % 1'000'000,
+                        shown.contains(line->call) ? '*' : ' ',
+                        line->text);
+  }
+  if (all > kLinesMax) {
+    text +=
+        fmt::format("  ({} calls and faults are left out: shrink the run to see which matter)\n",
+                    all - told.size());
+  }
+  return text;
+}
+
+}  // namespace holdfast::testing

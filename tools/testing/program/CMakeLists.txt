@@ -1,0 +1,17 @@
+# The simulator's commands and runs, for users' state machines and protocols.
+holdfast_layer(sim_own PARSED tool
+  HEADERS explore.h explore_flags.h explore_report.h explore_schedule.h guard.h offer.h plays.h program.h
+    protocol_page.h protocol_program.h stack.h
+  SOURCES explore.cc explore_flags.cc explore_report.cc explore_schedule.cc guard.cc offer.cc plays.cc program.cc
+    protocol_page.cc protocol_program.cc stack.cc
+  DEPS sim_cli guests guest_explore protocols
+  LIBS fmt::fmt nlohmann_json::nlohmann_json ${CMAKE_DL_LIBS})
+
+holdfast_test(sim_own_explore_test SOURCES explore_test.cc DEPS sim_own)
+
+foreach(case bugs exhausts)
+  add_test(NAME explore_store_${case}
+    COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/explore_store_test.py $<TARGET_FILE:kv_store_test> ${case})
+endforeach()
+set_tests_properties(explore_store_bugs PROPERTIES LABELS sim TIMEOUT 900)
+set_tests_properties(explore_store_exhausts PROPERTIES LABELS long TIMEOUT 3600)

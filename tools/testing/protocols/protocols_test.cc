@@ -1,0 +1,187 @@
+#include <functional>
+#include <stdexcept>
+#include <string>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tools/testing/protocols/case_file.h"
+#include "tools/testing/protocols/seeds.h"
+
+namespace holdfast::testing::own {
+namespace {
+
+using ::testing::HasSubstr;
+using End = Exploration::End;
+
+// Counts requests on its disk.  `deed` is what else it does at each.
+class Counter final : public ProtocolProcess {
+ public:
+  using Deed = std::function<void(Station&, std::int64_t count)>;
+
+  Counter(Station& station, Deed deed, bool honest)
+      : station_(station),
+        deed_(std::move(deed)),
+        honest_(honest) {}
+
+  void start() override {
+    count_ = station_.saved().empty() ? 0 : std::stoll(station_.saved());
+    station_.say("found", {count_});
+  }
+
+  void on_request(std::string_view, std::int64_t) override {
+    station_.save(std::to_string(++count_));
+    deed_(station_, count_);
+  }
+
+  void on_saved(const std::string& bytes) override { station_.say("kept", {std::stoll(bytes)}); }
+
+  void on_frame(const Frame&) override { station_.say("heard", {++heard_}); }
+
+  void on_alarm() override {}
+
+  std::optional<std::string> digest() const override {
+    return std::to_string(count_) + " " + std::to_string(honest_ ? heard_ : 0);
+  }
+
+ private:
+  Station& station_;
+  Deed deed_;
+  bool honest_;
+  std::int64_t count_ = 0;
+  std::int64_t heard_ = 0;
+};
+
+std::string durable(JudgeMemory& memory, const Saying& said) {
+  const std::string node = std::to_string(said.node.value);
+  if (said.what == "kept") memory.set(node, said.values[0]);
+  return said.what == "found" && said.values[0] < memory.get(node) ? "a count is lost" : "";
+}
+
+void idle(Station&, std::int64_t) {}
+
+Protocol counter(const Counter::Deed& deed = idle, bool honest = true) {
+  return {
+      .name = "counter",
+      .nodes = 2,
+      .make = [=](Station& station) { return std::make_unique<Counter>(station, deed, honest); },
+      .requests = {{.name = "add", .nodes = {1}, .explored = 2}},
+      .judges = {{"durable", "", durable}},
+      .bounds = {.disk_errors = 1}};
+}
+
+std::optional<Breach> first_breach(const Protocol& protocol, std::uint64_t seeds) {
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    const Account account = play({protocol}, draw_plan(protocol, seed), Telling::kNothing);
+    EXPECT_FALSE(account.undecided);
+    if (account.breach) return account.breach;
+  }
+  return std::nullopt;
+}
+
+// Of a shortest schedule, by way of its file.
+std::optional<Breach> explored_breach(const Protocol& protocol) {
+  const Exploration found = explore_all({protocol}, 100'000);
+  if (found.end != End::kBreach) {
+    EXPECT_EQ(found.end, End::kExhausted) << found.problem;
+    return std::nullopt;
+  }
+  const Case read = parse_case(protocol, save_case({{protocol}, found.schedule}, "")).value();
+  EXPECT_EQ(std::get<Schedule>(read.what), found.schedule);
+  return play(read.variant, std::get<Schedule>(read.what)).value().breach;
+}
+
+TEST(OwnProtocol, WhatIsSavedSurvivesAllButALostDisk) {
+  Protocol protocol = counter();
+  EXPECT_FALSE(first_breach(protocol, 200));
+  EXPECT_FALSE(explored_breach(protocol));
+  protocol.wipes = 1;
+  EXPECT_THAT(first_breach(protocol, 200).value().text,
+              HasSubstr("a count is lost ('1' was set at #"));
+  EXPECT_EQ(explored_breach(protocol).value().text, "a count is lost ('1' was set at #3)");
+}
+
+TEST(OwnProtocol, SavesFailInBoth) {
+  Protocol protocol = counter();
+  protocol.judges[0].hear = [](JudgeMemory&, const Saying& said) {
+    return said.what == "crashed" ? "gone" : "";
+  };
+  protocol.bounds.crashes = 0;
+  for (const sim::FaultInfo& kind : sim::kFaultCatalogue)
+    if (kind.fault_class == sim::FaultClass::kCrashes) protocol.without.push_back(kind.kind);
+  EXPECT_TRUE(first_breach(protocol, 200));
+  EXPECT_TRUE(explored_breach(protocol));
+  protocol.bounds.disk_errors = 0;
+  for (const sim::FaultInfo& kind : sim::kFaultCatalogue)
+    if (kind.fault_class == sim::FaultClass::kDisks) protocol.without.push_back(kind.kind);
+  EXPECT_FALSE(first_breach(protocol, 50));
+  EXPECT_FALSE(explored_breach(protocol));
+}
+
+TEST(OwnProtocol, MistakesOfAProcessAreToldInWords) {
+  const std::pair<Counter::Deed, std::string> cases[] = {
+      {[](Station&, std::int64_t) { throw std::runtime_error("oops"); }, "node 1 threw: oops"},
+      {[](Station& station, std::int64_t) { station.send(NodeId{1}, "x"); },
+       "another node of 1 to 2"},
+      {[](Station& station, std::int64_t) { station.send(NodeId{3}, "x"); },
+       "another node of 1 to 2"},
+      {[](Station& station, std::int64_t) { station.say("two words", {}); }, "not a word"},
+      {[](Station& station, std::int64_t) { station.has("bug"); }, "no such switch"}};
+  for (const auto& [deed, words] : cases) {
+    EXPECT_THAT(first_breach(counter(deed), 1).value().text, HasSubstr(words));
+    EXPECT_THAT(explored_breach(counter(deed)).value().text, HasSubstr(words));
+  }
+}
+
+TEST(OwnProtocol, TheCheckerRefusesWhatItDoesNotModel) {
+  const Protocol protocol = counter([](Station& station, std::int64_t) {
+    station.ports().disk.submit(
+        Lane::kBulk, [&station] { station.files().exists("/x"); }, [] {});
+  });
+  EXPECT_FALSE(first_breach(protocol, 10));
+  EXPECT_THAT(explored_breach(protocol).value().text, HasSubstr("neither files nor disk jobs"));
+}
+
+TEST(OwnProtocol, ADigestThatLeavesSomethingOutIsNoticed) {
+  const auto tell = [](Station& station, std::int64_t) { station.send(NodeId{2}, "x"); };
+  EXPECT_FALSE(explored_breach(counter(tell)));
+  const Protocol careless = counter(tell, false);
+  EXPECT_EQ(explore_all({careless}, 100'000).end, End::kNotDeterministic);
+}
+
+TEST(OwnProtocol, AJudgeMayObjectToTheEnd) {
+  Protocol protocol = counter();
+  protocol.judges[0].hear = [](JudgeMemory&, const Saying& said) {
+    return said.what == "ended" ? "stuck" : "";
+  };
+  EXPECT_TRUE(first_breach(protocol, 1).value().at_end);
+}
+
+TEST(OwnProtocol, ARunIsTheSameFromItsFile) {
+  const Protocol protocol = counter();
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    const scenarios::RunPlan plan = draw_plan(protocol, seed);
+    const Case read = parse_case(protocol, save_case({{protocol}, plan}, "two\nlines")).value();
+    EXPECT_TRUE(std::get<scenarios::RunPlan>(read.what) == plan) << seed;
+  }
+}
+
+TEST(OwnProtocol, AWrongDescriptionIsRefused) {
+  EXPECT_EQ(validate(counter()), "");
+  const std::pair<std::function<void(Protocol&)>, std::string> cases[] = {
+      {[](Protocol& p) { p.nodes = 8; }, "use 1 to 7"},
+      {[](Protocol& p) { p.name = "a/b"; }, "'a/b' is not a word"},
+      {[](Protocol& p) { p.make = nullptr; }, "make is empty"},
+      {[](Protocol& p) { p.requests[0].nodes = {3}; }, "goes to node 3"},
+      {[](Protocol& p) { p.requests.push_back({"add"}); }, "comes twice"},
+      {[](Protocol& p) { p.judges.clear(); }, "no run could fail"},
+      {[](Protocol& p) { p.bounds.crashes = -1; }, "use 0 to 100"}};
+  for (const auto& [spoil, words] : cases) {
+    Protocol protocol = counter();
+    spoil(protocol);
+    EXPECT_THAT(validate(protocol), HasSubstr(words));
+  }
+}
+
+}  // namespace
+}  // namespace holdfast::testing::own

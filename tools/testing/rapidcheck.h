@@ -1,0 +1,73 @@
+#pragma once
+
+// Simulations in RapidCheck, which draws and shrinks the calls and faults:
+//
+//   RC_GTEST_PROP(Store, KeepsItsPromises, ()) {
+//     const Result result = play_lines(simulation, *any_lines(simulation));
+//     if (!result) RC_FAIL(result.text);
+//   }
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include <rapidcheck.h>
+
+#include "tools/testing/simulation.h"
+
+namespace holdfast::testing {
+
+// Of all values below `end`, whatever the size of the test; shrinks towards `begin`.
+inline rc::Gen<int> any_number(int begin, int end) {
+  return rc::gen::resize(rc::kNominalSize, rc::gen::inRange(begin, end));
+}
+
+// A call of the simulation, as a line for play_lines().
+inline rc::Gen<std::string> any_call(const Definition& simulation) {
+  std::vector<std::string> calls;
+  for (const CallKind& kind : simulation.calls) {
+    for (const std::string& key : simulation.keys)
+      calls.push_back("call=" + kind.name + (kind.role == Role::kOther ? "" : " key=" + key));
+  }
+  return rc::gen::apply(
+      [](const std::string& call, int at, int member, int arg) {
+        return "operation ask at=" + std::to_string(at) + "ms node=" + std::to_string(member) +
+               " " + call + " arg=" + std::to_string(arg);
+      },
+      rc::gen::elementOf(calls),
+      any_number(400, 2000),
+      any_number(1, 4),
+      any_number(1, 1000));
+}
+
+// The same for a fault of one member.  Calls, if the simulation survives no such fault.
+inline rc::Gen<std::string> any_fault(const Definition& simulation) {
+  std::vector<std::string> kinds;
+  const auto add = [&](Faults faults, const char* kind) {
+    if (std::ranges::count(simulation.without, faults) == 0) kinds.emplace_back(kind);
+  };
+  add(Faults::kCrashes, "crash_lost");
+  add(Faults::kCrashes, "crash_prefix");
+  add(Faults::kCrashes, "restart");
+  add(Faults::kNetwork, "isolate");
+  add(Faults::kPauses, "pause");
+  add(Faults::kDiskErrors, "disk_stall");
+  add(Faults::kWipes, "wipe");
+  if (kinds.empty()) return any_call(simulation);
+  return rc::gen::apply(
+      [](const std::string& kind, int at, int lasts, int member) {
+        return "fault " + kind + " at=" + std::to_string(at) + "ms for=" + std::to_string(lasts) +
+               "ms target=" + std::to_string(member);
+      },
+      rc::gen::elementOf(kinds),
+      any_number(400, 2000),
+      any_number(1, 600),
+      any_number(1, 4));
+}
+
+inline rc::Gen<std::vector<std::string>> any_lines(const Definition& simulation) {
+  return rc::gen::container<std::vector<std::string>>(
+      rc::gen::weightedOneOf<std::string>({{4, any_call(simulation)}, {1, any_fault(simulation)}}));
+}
+
+}  // namespace holdfast::testing

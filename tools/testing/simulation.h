@@ -1,0 +1,17 @@
+#pragma once
+
+// Tests a state machine under faults (docs/state-machines.md).  Link holdfast::testing.
+//
+//   Simulation<Store> store("store");
+//   store.write("put", [](Store& s, Call& call) { call.outcome = s.put(call.key, call.input); })
+//        .read("get", [](Store& s, Call& call) { call.returns(s.get(call.key)); })
+//        .check(linearizable(register_model));
+//   return main_of(argc, argv, {store});
+
+#include "real/api/log.h"
+
+#include "tools/testing/definition/checks.h"
+#include "tools/testing/definition/history_text.h"
+#include "tools/testing/definition/simulation.h"
+#include "tools/testing/program/plays.h"
+#include "tools/testing/program/program.h"

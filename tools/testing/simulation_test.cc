@@ -1,0 +1,239 @@
+#include <chrono>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <random>
+#include <thread>
+
+#include <gmock/gmock.h>
+#include <rapidcheck/gtest.h>
+
+#include "protocol/follower.h"
+
+#include "tools/testing/gtest.h"
+#include "tools/testing/rapidcheck.h"
+
+namespace holdfast::testing {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+constexpr Duration kPatience = Duration::milliseconds(400);
+
+// One list for all keys, rebuilt from the log in every life.
+class List final : public StateMachine {
+ public:
+  explicit List(Host& host) : host_(host), changed_(host.scheduler()) {}
+
+  void run() override {
+    Follower follower(host_.node(), Position{});
+    while (true) {
+      for (const Entry& entry : follower.next(kPatience).entries)
+        items_ += *entry.bytes;
+      next_ = follower.position();
+      changed_.notify_all();
+    }
+  }
+
+  Outcome append(const std::string& item, IdempotencyKey id) {
+    host_.note("appending");
+    const auto bytes = std::make_shared<const std::string>(item);
+    const Outcome outcome = host_.log().current_writer().append(bytes, id).outcome;
+    host_.moment("appended");
+    return outcome;
+  }
+
+  std::optional<std::string> get() {
+    const auto end = host_.log().reader().barrier(kPatience);
+    const auto is_applied = [&] { return !*end || next_ > **end; };
+    if (!end || !changed_.await_until(host_.scheduler().now() + kPatience, is_applied)) return {};
+    return items_;
+  }
+
+  Host& host() { return host_; }
+
+  Applied applied() const { return {next_, items_}; }
+
+ private:
+  Host& host_;
+  Event changed_;
+  Position next_;
+  std::string items_;
+};
+
+using Body = Simulation<List>::Body;
+
+void append(List& list, Call& call) {
+  call.outcome = list.append(call.input, call.id());
+}
+
+void get(List& list, Call& call) {
+  call.returns(list.get());
+}
+
+Simulation<List> simulation(Body write = append, Body read = get) {
+  Simulation<List> list("list");
+  list.keys({"a"}).write("append", std::move(write)).read("get", std::move(read));
+  list.check(linearizable(list_model)).standbys_agree(&List::applied);
+  return list;
+}
+
+const std::string kAppend = "operation ask at=600ms node=1 call=append key=a";
+
+// What happens when a call does that.
+std::string text_after(const std::function<void(List&)>& deed) {
+  const auto list = simulation().call("act", To::kAnyMember, [deed](List& on, Call&) { deed(on); });
+  return play_lines(list, {"operation ask at=600ms node=1 call=act"}).text;
+}
+
+// Failures are written below the present folder.
+class Plays : public ::testing::Test {
+ protected:
+  Plays() {
+    std::string name = ::testing::TempDir() + "holdfast-plays-XXXXXX";
+    folder_ = ::mkdtemp(name.data());
+    std::filesystem::current_path(folder_);
+  }
+
+  ~Plays() override {
+    for (const char* name : {"HOLDFAST_REPLAY", "HOLDFAST_SEEDS"})
+      ::unsetenv(name);
+    std::filesystem::current_path(before_);
+    std::filesystem::remove_all(folder_);
+  }
+
+ private:
+  const std::filesystem::path before_ = std::filesystem::current_path();
+  std::filesystem::path folder_;
+};
+
+TEST_F(Plays, ACorrectMachinePasses) {
+  EXPECT_TRUE(holds(simulation(), 30));
+}
+
+TEST_F(Plays, AFailureIsShrunkToldAndReplayed) {
+  const auto forgetful = simulation([](List& list, Call& call) {
+    call.outcome = list.append(call.input, {});  // a repeated write is appended again
+  });
+  const Result result = play_seeds(forgetful, 30);
+  ASSERT_FALSE(result);
+  EXPECT_THAT(result.text, HasSubstr("linearizable"));
+  EXPECT_THAT(result.text, HasSubstr("call 1 again"));
+  EXPECT_THAT(result.text, Not(HasSubstr("left out")));
+  EXPECT_THAT(result.text, HasSubstr("simulation_test.cc:"));
+  EXPECT_TRUE(std::filesystem::exists(result.file + ".html"));
+
+  ::setenv("HOLDFAST_REPLAY", result.file.c_str(), 1);
+  EXPECT_THAT(play_seeds(forgetful, 30).text, HasSubstr("the failure that was recorded"));
+  const Result corrected = play_seeds(simulation(), 30);
+  EXPECT_TRUE(corrected) << corrected;
+  EXPECT_THAT(corrected.text, HasSubstr("this run does not fail"));
+}
+
+TEST_F(Plays, AReadThatNeverSucceedsIsAFailureOfLiveness) {
+  const auto mute = simulation(append, [](List&, Call& call) { call.returns(std::nullopt); });
+  EXPECT_THAT(play_lines(mute, {}).text, HasSubstr("get a has not succeeded at member"));
+}
+
+TEST_F(Plays, InvariantsSeeAllLiveInstances) {
+  const auto list = simulation().always("empty", [](const std::vector<const List*>& all) {
+    const auto has = [](const List* each) { return !each->applied().state.empty(); };
+    return std::ranges::count_if(all, has) == 3 ? "all three have an item" : "";
+  });
+  EXPECT_THAT(play_lines(list, {kAppend}).text, HasSubstr("all three have an item"));
+}
+
+TEST_F(Plays, StandbysThatDifferAreNoticed) {
+  const auto list = simulation().standbys_agree([](const List& of) {
+    const Applied applied = of.applied();
+    const auto id = const_cast<List&>(of).host().node().options().self.value;
+    return Applied{applied.next, applied.state.empty() ? "" : std::to_string(id)};
+  });
+  EXPECT_THAT(play_lines(list, {kAppend}).text, HasSubstr("standbys_agree"));
+}
+
+TEST_F(Plays, ACrashAtAMomentTakesWhatWasNotSynced) {
+  const auto save = [](bool syncs) {
+    return [syncs](List& list, Call&) {
+      OwnFiles& files = list.host().files();
+      if (!(syncs ? files.replace("file", "whole") : files.write("file", "whole"))) std::abort();
+      list.host().moment("saved");
+    };
+  };
+  const auto load = [](List& list, Call&) {
+    if (list.host().files().read("file").value() != "whole") list.host().stop("the file is gone");
+  };
+  const auto play = [&](bool syncs) {
+    return play_lines(
+        simulation().call("save", To::kAnyMember, save(syncs)).call("load", To::kAnyMember, load),
+        {"operation strike at=500ms node=2 arg=1",
+         "operation ask at=600ms node=2 call=save",
+         "operation ask at=900ms node=2 call=load"});
+  };
+  EXPECT_TRUE(holds(play(true)));
+  const Result lost = play(false);
+  EXPECT_THAT(lost.text, HasSubstr("member 2 loses power at the moment \"saved\""));
+  EXPECT_THAT(lost.text, HasSubstr("member 2 stops: \"the file is gone\""));
+}
+
+TEST_F(Plays, WhatLeavesTheWorldIsToldInWords) {
+  const std::string thread = text_after([](List&) { std::thread([] {}).join(); });
+  EXPECT_THAT(thread, HasSubstr("starts a thread"));
+  EXPECT_THAT(text_after([](List&) { std::chrono::steady_clock::now(); }), HasSubstr("real clock"));
+  EXPECT_THAT(text_after([](List&) { std::this_thread::sleep_for(std::chrono::seconds(1)); }),
+              HasSubstr("sleeps in real time"));
+  EXPECT_THAT(text_after([](List&) { std::random_device()(); }), HasSubstr("no seed decides"));
+  EXPECT_THAT(text_after([](List&) { std::ofstream("file") << 1; }), HasSubstr("a real file"));
+}
+
+TEST_F(Plays, TheRealClockCanBeAllowed) {
+  const auto timed = [](List& list, Call& call) {
+    std::chrono::steady_clock::now();
+    append(list, call);
+  };
+  EXPECT_TRUE(holds(play_lines(simulation(timed).allow_real_clock(), {kAppend})));
+}
+
+TEST_F(Plays, AStepThatDoesNotEndIsShownByItsLine) {
+  const auto list = simulation([](List&, Call& call) {
+    for (volatile bool spins = true; spins;)
+      call.outcome = Outcome::kFailed;
+  });
+  const std::string text = play_lines(list, {kAppend}).text;
+  EXPECT_THAT(text, HasSubstr("A step does not end"));
+  EXPECT_THAT(text, HasSubstr("simulation_test.cc:"));
+}
+
+TEST_F(Plays, WhatOutlivesARunIsNoticedWhenASeedIsPlayedTwice) {
+  int calls = 0;
+  const auto list = simulation().call("count", To::kAnyMember, [&calls](List&, Call& call) {
+    call.returns(std::to_string(++calls));
+  });
+  EXPECT_THAT(play_seeds(list, 200).text, HasSubstr("The same seed must give the same run"));
+}
+
+TEST_F(Plays, MistakesInATestAreNamed) {
+  EXPECT_THAT(play_seeds(Simulation<List>("no name"), 1).text, HasSubstr("is not a name"));
+  EXPECT_THAT(play_seeds(Simulation<List>("list"), 1).text, HasSubstr("it has no calls"));
+  EXPECT_THAT(play_seeds(Simulation<List>("list").read("get", get), 1).text,
+              HasSubstr("it promises nothing"));
+  EXPECT_THAT(play_seeds(simulation().read("get", get), 1).text, HasSubstr("\"get\" already"));
+  EXPECT_THAT(play_seeds(simulation(), 0).text, HasSubstr("test nothing"));
+  EXPECT_THAT(play_lines(simulation(), {"operation ask at=1s node=1 call=put key=a"}).text,
+              HasSubstr("no such call"));
+  EXPECT_THAT(play_lines(simulation(), {"operation append at=1s node=1"}).text,
+              HasSubstr("use ask or strike"));
+  EXPECT_THAT(play_file(simulation(), "missing.plan").text, HasSubstr("missing.plan"));
+  ::setenv("HOLDFAST_SEEDS", "many", 1);
+  EXPECT_THAT(play_seeds(simulation(), 1).text, HasSubstr("HOLDFAST_SEEDS is 'many'"));
+}
+
+RC_GTEST_PROP(Lines, ThatRapidCheckDrawsAreSurvived, ()) {
+  const auto list = simulation();
+  const Result result = play_lines(list, *rc::gen::scale(0.2, any_lines(list)));
+  if (!result) RC_FAIL(result.text);
+}
+
+}  // namespace
+}  // namespace holdfast::testing
