@@ -31,7 +31,7 @@ if(PROJECT_IS_TOP_LEVEL)
     LIBS tl::expected CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)
 endif()
 
-# Innermost first; each folder's list names what it may link (docs/architecture.md).
+# Innermost first; each folder's list names what it may link (docs/internals/architecture.md).
 add_subdirectory(protocol/env)
 add_subdirectory(protocol/model)
 add_subdirectory(protocol/link)

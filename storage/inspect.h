@@ -67,7 +67,7 @@ enum class Detail : std::uint8_t { kSummary, kRecords };
 
 std::string to_text(const Inspection& inspection, Detail detail);
 
-// One object; docs/storage.md lists its members.
+// One object; docs/internals/storage.md lists its members.
 std::string to_json(const Inspection& inspection, Detail detail);
 
 }  // namespace holdfast::storage

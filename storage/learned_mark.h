@@ -1,7 +1,8 @@
 #pragma once
 
 // What the records of a store say of each other: a vote that turned out to be chosen is not written
-// once more as learned; the next records above it tell how far votes are (docs/storage.md).
+// once more as learned; the next records above it tell how far votes are
+// (docs/internals/storage.md).
 //
 // The statement of a record at q with the mark M <= q + 1: every record at a position below M
 // holds what is learned there, unless it is `alone` or has no value.  It is true when it is

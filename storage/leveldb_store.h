@@ -31,7 +31,7 @@ struct LevelDbOptions {
 };
 
 // The records of one replica in a LevelDB directory, in the format of the Mesos log
-// (docs/storage.md).
+// (docs/internals/storage.md).
 //
 // Every call may block on files.  All background work is what LevelDB hands to Env::Schedule(); no
 // call waits for it unless LevelDB's own limits say so (a second memtable full before the first is

@@ -1,12 +1,12 @@
 #pragma once
 
 // What is left of a log when a majority of its members is lost for good: the records of the
-// directories that survive, merged into one log (docs/day-2.md, A majority is lost).
+// directories that survive, merged into one log (docs/operate/maintenance.md, A majority is lost).
 //
 // At each position from the highest `begin` on it takes the value that anybody has learned, which
 // is certain.  Otherwise it takes the vote of the highest ballot that no settled pair makes void:
-// if a value was chosen at a ballot up to that one, this is it (docs/proofs.md, 2), but another may
-// have been chosen above it, or none at all.  Otherwise there is a gap.
+// if a value was chosen at a ballot up to that one, this is it (docs/internals/proofs.md, 2), but
+// another may have been chosen above it, or none at all.  Otherwise there is a gap.
 //
 // Whether a value that was chosen may be missing altogether:
 //
@@ -22,8 +22,8 @@
 //   - `top` itself.  Then no higher version was chosen either, since that takes votes of a quorum
 //     of `top`.  If it was only voted for, there may be several, by rivals; each may be the one.
 //   - The version before it.  Older ones need not be looked at: before a list is written, a quorum
-//     of the list before it has learned everything below its position (docs/proofs.md, 12), and D
-//     shares a directory with that quorum.
+//     of the list before it has learned everything below its position (docs/internals/proofs.md,
+//     12), and D shares a directory with that quorum.
 //   - Not the version before, if `top` was chosen and everything below its position is learned
 //     here: its predecessor chose nothing else.
 // If nobody here knows the version before, because its record is truncated, nothing is promised.

@@ -12,14 +12,14 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.cluster }} has no coordinator, or none of its members answers: appends wait or fail"
-          runbook: "day-2.md, A majority is lost; holdfast status says what members wait for"
+          runbook: "operate/maintenance.md, A majority is lost; holdfast status says what members wait for"
       - alert: HoldfastMemberDoesNotVote
         expr: holdfast_status{status="VOTING",member!="0"} == 0 unless on (cluster, member, instance) holdfast_listening_depth > 0
         for: 10m
         labels: {severity: page}
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} does not vote: one more and there may be no quorum"
-          runbook: "operations.md, What each status means"
+          runbook: "operate/deploy.md, What each status means"
       - alert: HoldfastMemberMissed
         expr: >-
           count by (cluster, to) (holdfast_link_up == 0
@@ -28,52 +28,52 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "member {{ $labels.to }} of {{ $labels.cluster }} is out of reach for {{ $value }} others: it is down, or the network is partitioned"
-          runbook: "operations.md, Log lines: member_unreachable"
+          runbook: "operate/deploy.md, Log lines: member_unreachable"
       - alert: HoldfastMembersChangeStuck
         expr: group by (cluster) (holdfast_members_changing == 1 and changes(holdfast_members_version[2m]) == 0)
         for: 5m
         labels: {severity: page}
         annotations:
           summary: "a change of the members of {{ $labels.cluster }} has made no progress for 5 minutes"
-          runbook: "day-2.md, Members change; holdfast member list says what it waits for"
+          runbook: "operate/maintenance.md, Members change; holdfast member list says what it waits for"
       - alert: HoldfastListenerIsOld
         expr: holdfast_listening_age_seconds > 15 or holdfast_listening_depth{member="0"} == 0
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "a machine without a vote in {{ $labels.cluster }} ({{ $labels.instance }}) learns from nobody, or is over 15 s behind"
-          runbook: "operations.md, Readers without a vote; holdfast listeners shows from whom it learns"
+          runbook: "operate/deploy.md, Readers without a vote; holdfast listeners shows from whom it learns"
       - alert: HoldfastMemberRestarts
         expr: resets(holdfast_uptime_seconds[30m]) > 2
         labels: {severity: page}
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} starts again and again"
-          runbook: "operations.md, A member crashes"
+          runbook: "operate/deploy.md, A member crashes"
       - alert: HoldfastAppendsRefused
         expr: holdfast_appends_refused == 1
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.cluster }} refuses appends: member {{ $labels.member }} coordinates, and no member has space on its disk"
-          runbook: "day-2.md, A disk is full"
+          runbook: "operate/maintenance.md, A disk is full"
       - alert: HoldfastDiskLow
         expr: holdfast_disk_low == 1
         labels: {severity: page}
         annotations:
           summary: "less than store.reserve is free at member {{ $labels.member }} of {{ $labels.cluster }}: it coordinates only if no other member has space"
-          runbook: "day-2.md, A disk is full"
+          runbook: "operate/maintenance.md, A disk is full"
       - alert: HoldfastDiskStalled
         expr: holdfast_disk_silent_seconds > 0
         labels: {severity: page}
         annotations:
           summary: "the disk of member {{ $labels.member }} of {{ $labels.cluster }} has not answered for {{ $value }} s"
-          runbook: "operations.md, A disk does not answer"
+          runbook: "operate/deploy.md, A disk does not answer"
       - alert: HoldfastDiskFillsUp
         expr: predict_linear(holdfast_disk_free_bytes[6h], 86400) < 0
         for: 1h
         labels: {severity: ticket}
         annotations:
           summary: "the disk of member {{ $labels.member }} of {{ $labels.cluster }} is full within a day"
-          runbook: "day-2.md, A disk is full"
+          runbook: "operate/maintenance.md, A disk is full"
       - alert: HoldfastRetentionHeld
         # Only the coordinator knows; an election does not begin the six hours again.
         expr: max by (cluster) (max_over_time(holdfast_retention_held[5m])) == 1
@@ -81,39 +81,39 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "a reader of {{ $labels.cluster }} has kept entries beyond the log's limits for six hours: the disks fill up"
-          runbook: "retention.md, Holds; holdfast retention show names the reader"
+          runbook: "operate/retention.md, Holds; holdfast retention show names the reader"
       - alert: HoldfastDiskSlow
         expr: histogram_quantile(0.99, sum by (cluster, member, le) (rate(holdfast_disk_seconds_bucket{lane="commit"}[5m]))) > 0.25
         for: 10m
         labels: {severity: ticket}
         annotations:
           summary: "one of a hundred syncs of member {{ $labels.member }} of {{ $labels.cluster }} takes over 250 ms"
-          runbook: "operations.md, Watching: holdfast_disk_seconds"
+          runbook: "operate/deploy.md, Watching: holdfast_disk_seconds"
       - alert: HoldfastDiskLost
         expr: holdfast_incarnation > min_over_time(holdfast_incarnation[1d])
         labels: {severity: ticket}
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} had to recover, as after the loss of its disk"
-          runbook: "day-2.md, A disk is lost"
+          runbook: "operate/maintenance.md, A disk is lost"
       - alert: HoldfastMemberLags
         expr: max by (cluster) (holdfast_learned) - on (cluster) group_right () holdfast_learned > 10000
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} has {{ $value }} positions to learn"
-          runbook: "operations.md, What each status means: lag"
+          runbook: "operate/deploy.md, What each status means: lag"
       - alert: HoldfastDoesNotCatchUp
         expr: min_over_time(holdfast_lag[15m]) > 4096
         labels: {severity: ticket}
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} learns entries more slowly than they are appended"
-          runbook: "operations.md, Configuration: fetch_pause, fetches_in_flight, fetch_bytes_max"
+          runbook: "operate/deploy.md, Configuration: fetch_pause, fetches_in_flight, fetch_bytes_max"
       - alert: HoldfastElections
         expr: sum by (cluster) (increase(holdfast_election_seconds_count{outcome="won"}[1h])) > 6
         labels: {severity: ticket}
         annotations:
           summary: "the coordinator of {{ $labels.cluster }} changed {{ $value | humanize }} times within an hour"
-          runbook: "operations.md, Log lines: stepped_down says why"
+          runbook: "operate/deploy.md, Log lines: stepped_down says why"
       - alert: HoldfastAppendsFail
         expr: >-
           sum by (cluster, member) (rate(holdfast_request_seconds_count{kind="append",outcome=~"deadline|unknown|too_few_voters|overloaded"}[5m])) > 0.1
@@ -121,36 +121,36 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "appends fail at member {{ $labels.member }} of {{ $labels.cluster }}"
-          runbook: "operations.md, Exit codes; holdfast status"
+          runbook: "operate/deploy.md, Exit codes; holdfast status"
       - alert: HoldfastFramesRefused
         expr: sum by (cluster, member, reason) (increase(holdfast_refused_frames_total{reason=~"corrupt|foreign"}[10m])) > 0
         labels: {severity: ticket}
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} is sent frames that are {{ $labels.reason }}"
-          runbook: "operations.md, Watching: holdfast_refused_frames_total"
+          runbook: "operate/deploy.md, Watching: holdfast_refused_frames_total"
       - alert: HoldfastStrangers
         expr: sum by (cluster, member, port) (increase(holdfast_refused_connections_total[10m])) > 20
         labels: {severity: ticket}
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} refuses many connections to its port for {{ $labels.port }}"
-          runbook: "operations.md, Ports and certificates; connection_refused in the log names the host"
+          runbook: "operate/deploy.md, Ports and certificates; connection_refused in the log names the host"
       # Members of release 0.2.0 and older name no file.
       - alert: HoldfastCertificateExpires
         expr: (holdfast_certificate_file_expiry_seconds or ignoring (file) holdfast_certificate_expiry_seconds) - time() < 14 * 86400
         labels: {severity: ticket}
         annotations:
           summary: "a certificate or authority of member {{ $labels.member }} of {{ $labels.cluster }} expires within two weeks: {{ $labels.file }}"
-          runbook: "day-2.md, Certificates"
+          runbook: "operate/maintenance.md, Certificates"
       - alert: HoldfastCertificateExpiresToday
         expr: (holdfast_certificate_file_expiry_seconds or ignoring (file) holdfast_certificate_expiry_seconds) - time() < 86400
         labels: {severity: page}
         annotations:
           summary: "a certificate or authority of member {{ $labels.member }} of {{ $labels.cluster }} expires within a day, or has, and new connections fail then: {{ $labels.file }}"
-          runbook: "day-2.md, Certificates"
+          runbook: "operate/maintenance.md, Certificates"
       - alert: HoldfastVersionsDiffer
         expr: count by (cluster) (count by (cluster, version, core) (holdfast_build_info)) > 1
         for: 1d
         labels: {severity: ticket}
         annotations:
           summary: "members of {{ $labels.cluster }} run different builds for a day"
-          runbook: "day-2.md, Upgrades"
+          runbook: "operate/maintenance.md, Upgrades"

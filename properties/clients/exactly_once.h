@@ -16,7 +16,7 @@ inline constexpr PropertyInfo kExactlyOnce{
     .statement =
         "the value of an append is chosen at no more positions than it was appended times; "
         "one that failed is chosen nowhere",
-    .reference = "docs/protocol.md 8.1, I12",
+    .reference = "docs/internals/protocol.md 8.1, I12",
 };
 
 // A client may append the same value under the same key again (a retry after an unknown outcome);

@@ -16,7 +16,7 @@ inline constexpr PropertyInfo kOncePerKey{
         "entries with one idempotency key are chosen at one position only, and every append with "
         "that key is told this position, unless the first was truncated or lies more than "
         "key_positions below",
-    .reference = "docs/proofs.md 8, I20",
+    .reference = "docs/internals/proofs.md 8, I20",
 };
 
 // Cannot see: a key that was forgotten too early where the client gave none; what a client takes

@@ -17,7 +17,7 @@ inline constexpr PropertyInfo kRealTimeOrder{
         "an append that begins after another was acknowledged lands above it; a node's "
         "appends land in the order of the calls; nothing is acknowledged above a position "
         "that is not chosen",
-    .reference = "docs/protocol.md 8.1, I15; Herlihy and Wing, Linearizability",
+    .reference = "docs/internals/protocol.md 8.1, I15; Herlihy and Wing, Linearizability",
 };
 
 // Cannot see: the order of operations whose outcome is unknown, except that their value is chosen

@@ -16,7 +16,7 @@ inline constexpr PropertyInfo kRefusals{
     .order = Order::kTotal,
     .statement =
         "a read is refused for a documented reason only, and for one that holds at its replica",
-    .reference = "docs/api.md, Errors",
+    .reference = "docs/program/cpp.md, Errors",
 };
 
 // Cannot see: whether a catch-up, a barrier or a wait that ran out of time could have succeeded.

@@ -15,7 +15,7 @@ inline constexpr PropertyInfo kTimes{
     .statement =
         "whatever a minority of clocks shows, retention removes no entry before it is as old as "
         "the limit, and the time of an entry is that of its append and never falls along the log",
-    .reference = "docs/retention.md, Clocks",
+    .reference = "docs/operate/retention.md, Clocks",
 };
 
 // Judges by the world's time.  No event shows limits or the times of entries, so the runner passes

@@ -16,7 +16,7 @@ inline constexpr PropertyInfo kTruthful{
     .statement =
         "what the status and the coordinator's readiness say of appends does not differ from what "
         "a client gets for longer than a bound",
-    .reference = "docs/simulator.md, Clients",
+    .reference = "docs/test/simulator.md, Clients",
 };
 
 // The runner has a client append and ask for the status in turns.

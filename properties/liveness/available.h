@@ -14,7 +14,7 @@ inline constexpr PropertyInfo kAvailable{
     .statement =
         "while a quorum of members has working disks with free space and links to each other, and "
         "a client reaches them, an append is acknowledged within a bound",
-    .reference = "docs/simulator.md, Clients",
+    .reference = "docs/test/simulator.md, Clients",
 };
 
 // The runner keeps a client appending, and says at short intervals whether the conditions hold.

@@ -13,7 +13,9 @@ inline constexpr PropertyInfo kBounded{
         "what waits for a disk, and the connections, requests and waiting reads of clients keep "
         "their limits; nothing waits for the reader of the log; truncated entries leave the disk "
         "without further writes",
-    .reference = "docs/day-2.md, A disk is full; docs/operations.md, A disk does not answer",
+    .reference =
+        "docs/operate/maintenance.md, A disk is full; docs/operate/deploy.md, A disk does not "
+        "answer",
 };
 
 // No event shows memory, disk space or queues, so the runner measures them and calls object().

@@ -17,7 +17,7 @@ inline constexpr PropertyInfo kNoHoles{
         "a successful read of [from, to] returned exactly the chosen appends of the range, "
         "in order, from a replica that has learned all of it and truncated none; a call that says "
         "how far a read may go has learned all up to there",
-    .reference = "docs/protocol.md 8.3, I17",
+    .reference = "docs/internals/protocol.md 8.3, I17",
 };
 
 // Cannot see: that reads succeed at all.  A log that refuses every read for a valid reason passes;

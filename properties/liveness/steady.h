@@ -15,7 +15,7 @@ inline constexpr PropertyInfo kSteady{
     .failure = FailureClass::kLiveness,
     .statement =
         "coordinators change no more often, and are missed no longer, than the scenario allows",
-    .reference = "docs/protocol.md 10",
+    .reference = "docs/internals/protocol.md 10",
 };
 
 // What a scenario allows until a core is healed.

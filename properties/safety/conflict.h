@@ -16,7 +16,7 @@ inline constexpr PropertyInfo kConflict{
     .statement =
         "if two members have learned different values at one position, one of them notices and "
         "stops",
-    .reference = "docs/protocol.md 9.2",
+    .reference = "docs/internals/protocol.md 9.2",
 };
 
 // Looks at the end of the run.

@@ -13,7 +13,7 @@ inline constexpr PropertyInfo kDurability{
     .statement =
         "what a client was told is in the log is chosen at that position by then, no node "
         "ever learns anything else there, and a copy is left at the end",
-    .reference = "docs/proofs.md 5, I13",
+    .reference = "docs/internals/proofs.md 5, I13",
 };
 
 // A copy is left if a member has learned the position, or voted for the value and was not wiped.

@@ -15,7 +15,7 @@ inline constexpr PropertyInfo kElectionCompleteness{
     .statement =
         "an elected coordinator knows everything that was acknowledged before its elect() "
         "was called, has learned all of it, and writes only above it",
-    .reference = "docs/proofs.md 6, I14",
+    .reference = "docs/internals/proofs.md 6, I14",
 };
 
 // Compares with what was acknowledged when elect() began, not when it ended: a deposed coordinator

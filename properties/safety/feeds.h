@@ -16,7 +16,7 @@ inline constexpr PropertyInfo kFeeds{
     .statement =
         "a machine that never voted learns the log from its beginning on, without gaps; none feeds "
         "more others than it has places for; and none learns from itself for long, through others",
-    .reference = "docs/protocol.md 12",
+    .reference = "docs/internals/protocol.md 12",
 };
 
 // Judges the trees in which machines without a vote learn the log.  That they have the whole of it

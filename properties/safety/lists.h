@@ -17,7 +17,7 @@ inline constexpr PropertyInfo kLists{
         "each version of the member list is one list and differs from the one before by one "
         "member at most; it is written only after a quorum confirmed that it has the whole log on "
         "its disks; and only members vote",
-    .reference = "docs/proofs.md 12",
+    .reference = "docs/internals/proofs.md 12",
 };
 
 // Judges how the members of a log change.  What is chosen under which list is counted by the facts

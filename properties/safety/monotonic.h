@@ -25,7 +25,7 @@ inline constexpr PropertyInfo kMonotonic{
         "are on its disk at its next start, and what it had to learn before it voted again; no "
         "vote is below a promise; a ballot is one proposer's and stands for one value at a "
         "position",
-    .reference = "docs/proofs.md 5, I1, I2, I4",
+    .reference = "docs/internals/proofs.md 5, I1, I2, I4",
 };
 
 // Keeps for every node what it has said since its disk was new, and compares with what its

@@ -12,7 +12,7 @@ inline constexpr PropertyInfo kNoAbort{
     .order = Order::kPerNode,
     .failure = FailureClass::kCrash,
     .statement = "a node whose storage never failed does not stop by itself",
-    .reference = "docs/proofs.md 1, I8",
+    .reference = "docs/internals/proofs.md 1, I8",
 };
 
 // Cannot see: a stop without a cause on a node whose disk had trouble before.  From its first disk

@@ -14,7 +14,7 @@ inline constexpr PropertyInfo kTruncation{
         "begin moves only forward, across crashes too, and only as far as a chosen "
         "TRUNCATE; a TRUNCATE reaches no further than what is chosen below it; no node "
         "votes for, or learns, what it has truncated",
-    .reference = "docs/proofs.md 4, I5, I6, I16",
+    .reference = "docs/internals/proofs.md 4, I5, I6, I16",
 };
 
 // Cannot see: records below begin that were not deleted; they cost space only.  Within one step,

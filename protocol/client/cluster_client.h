@@ -44,8 +44,8 @@ class ClusterClient {
   // other error nothing was written.
   //
   // If the outcome of an append with a key is unknown, the client sends it again with the same key,
-  // and the log holds the entry once (docs/api.md, Keys).  An append without a key is not sent
-  // again after its outcome became unknown.
+  // and the log holds the entry once (docs/program/cpp.md, Keys).  An append without a key is not
+  // sent again after its outcome became unknown.
   ClientResult<Position> append(std::string entry, Duration patience, IdempotencyKey key = {});
   ClientResult<Position> truncate(Position to, Duration patience);
 

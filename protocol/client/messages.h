@@ -171,7 +171,7 @@ struct FindRequest {
 // A hundred years.
 inline constexpr std::uint64_t kRetentionAgeMaxMs = std::uint64_t{36'500} * 86'400'000;
 
-// Asks the coordinator what the log keeps, or to change that (docs/retention.md).
+// Asks the coordinator what the log keeps, or to change that (docs/operate/retention.md).
 struct RetentionRequest {
   enum class Purpose : std::uint8_t {
     kShow = 0,      // as if the limits were those given; changes nothing

@@ -1,6 +1,6 @@
 #pragma once
 
-// Who may do what, by the names in the clients' certificates (docs/access.md).
+// Who may do what, by the names in the clients' certificates (docs/operate/access.md).
 
 #include <array>
 #include <cstddef>

@@ -31,8 +31,8 @@ struct LegacyPromise {
 
 using Record = std::variant<Metadata, Action, LegacyPromise>;
 
-// What the record of an action says besides (docs/storage.md): a vote that turned out to be
-// chosen is not written once more; the next record above it tells.
+// What the record of an action says besides (docs/internals/storage.md): a vote that turned out to
+// be chosen is not written once more; the next record above it tells.
 struct RecordMark {
   // The records of positions below it hold what is learned, unless they are `alone`.  At most the
   // position after the action's.

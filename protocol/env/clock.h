@@ -11,7 +11,7 @@ namespace holdfast {
 // when to try again or give up.
 //
 // One alarm, not many timers: the fiber scheduler keeps the node's timers in one queue and asks
-// the world only for the earliest (docs/adr/0003).
+// the world only for the earliest (docs/internals/adr/0003).
 class Clock {
  public:
   virtual ~Clock() = default;

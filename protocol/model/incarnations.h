@@ -8,7 +8,7 @@
 
 namespace holdfast {
 
-// What is known of the incarnations of each member (docs/protocol.md, 9).  A member that
+// What is known of the incarnations of each member (docs/internals/protocol.md, 9).  A member that
 // is not listed never lost a disk: its numbers are 0.  Numbers only rise.
 class Incarnations {
  public:

@@ -1,6 +1,6 @@
 #pragma once
 
-// A list of members as an entry of the log holds it (docs/protocol.md, 11).
+// A list of members as an entry of the log holds it (docs/internals/protocol.md, 11).
 
 #include <cstdint>
 #include <memory>
@@ -37,7 +37,8 @@ struct ListedMember {
   bool operator==(const ListedMember&) const = default;
 };
 
-// What the log keeps (docs/retention.md).  The protocol only carries it; holdfastd carries it out.
+// What the log keeps (docs/operate/retention.md).  The protocol only carries it; holdfastd carries
+// it out.
 struct Retention {
   static constexpr std::size_t kHoldsMax = 256;
   static constexpr std::size_t kNameBytesMax = 64;

@@ -70,7 +70,7 @@ struct RequestId {
   constexpr auto operator<=>(const RequestId&) const = default;
 };
 
-// What a replica may do (docs/protocol.md, 2).  The numbers are Mesos' on disk.
+// What a replica may do (docs/internals/protocol.md, 2).  The numbers are Mesos' on disk.
 enum class Status : std::uint8_t {
   kVoting = 1,      // promises, accepts, learns
   kRecovering = 2,  // learns, does not vote

@@ -466,7 +466,8 @@ void Coordinator::acknowledge() {
   if (window_.empty()) settled_.notify_all();
 }
 
-// Under the same ballot, which a quorum of the list before has promised: docs/proofs.md, 12.
+// Under the same ballot, which a quorum of the list before has promised:
+// docs/internals/proofs.md, 12.
 void Coordinator::go_on_with(const MemberListPtr& list) {
   // Its replica may hold no vote to learn it by.
   w_.replica.take_over(list);

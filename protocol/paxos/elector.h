@@ -12,7 +12,7 @@
 //
 // Nothing is safe because of it: what a member may write is decided by ballots alone, and elect()
 // may be called by anybody at any time.  The elector only keeps that from happening needlessly, and
-// sees to it that it happens at all (docs/protocol.md, 10).
+// sees to it that it happens at all (docs/internals/protocol.md, 10).
 //
 // Time is counted in intervals of this member's own alarm, at most one for each time it rings: a
 // clock that jumps and a process that was paused have waited no longer than one interval.

@@ -3,7 +3,7 @@
 // From one list of members to another, one member at a time, as plain functions.
 //
 // Any quorum of a list meets any quorum of a list that differs by one member, so both may be in use
-// at once (docs/proofs.md, 12).
+// at once (docs/internals/proofs.md, 12).
 
 #include <cstdint>
 #include <string>

@@ -19,7 +19,7 @@
 // VOTING others have made k durable (and so count no vote of its former lives any more), once it
 // has learned all that they may have voted for together with those, and once q others have made it
 // durable that k is about to vote.  By that a life that votes is told apart from one that was lost
-// after it had told its number to some (docs/protocol.md, 9).
+// after it had told its number to some (docs/internals/protocol.md, 9).
 
 #include <cstddef>
 #include <cstdint>

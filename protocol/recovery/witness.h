@@ -5,7 +5,7 @@
 // Every voter announces its watermark, and the others remember it.  A member that starts asks them
 // what they remember, and takes part in nothing until all have answered or `witness_deadline` is
 // over.  If one of them knows more than the directory shows, the member recovers as after a lost
-// disk (docs/protocol.md, 9.2).
+// disk (docs/internals/protocol.md, 9.2).
 
 #include <optional>
 #include <set>

@@ -10,7 +10,8 @@
 // everything it was computed from is durable.
 //
 // Names are the Mesos log's: promise = phase 1, write = phase 2, learned = chosen.  "PMS" is
-// Lamport, "Paxos Made Simple".  The deviations D1, D4, D6 and D11 are listed in docs/mesos.md.
+// Lamport, "Paxos Made Simple".  The deviations D1, D4, D6 and D11 are listed in
+// docs/operate/mesos.md.
 
 #include <optional>
 
@@ -64,8 +65,8 @@ struct WriteStep {
 //
 // A request that settles is refused as well when it was overtaken; an ACCEPT to it means that every
 // later answer of this acceptor can carry its pair, and that no lower ballot is served any more,
-// whatever position it asks for (docs/protocol.md, 4).  One for a whole log is IGNORED by an
-// acceptor that misses an entry.
+// whatever position it asks for (docs/internals/protocol.md, 4).  One for a whole log is IGNORED by
+// an acceptor that misses an entry.
 [[nodiscard]] PromiseStep on_promise(const AcceptorView& view, const PromiseRequest& request);
 
 // Else every write is IGNORED, whatever its position.

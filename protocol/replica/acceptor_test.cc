@@ -55,7 +55,7 @@ Action learned(std::uint64_t performed) {
 
 constexpr Status kNonVoters[] = {Status::kEmpty, Status::kStarting, Status::kRecovering};
 
-// --- not VOTING (docs/protocol.md, 2)
+// --- not VOTING (docs/internals/protocol.md, 2)
 
 TEST(Acceptor, NonVotersIgnoreEveryRequest) {
   for (const Status status : kNonVoters) {

@@ -1,7 +1,7 @@
 #pragma once
 
 // Rules of the Mesos log in place of ours, one by one, for tests that show what each repair is for
-// (docs/mesos.md, 3; scenarios/compat/ has a run for each that loses entries).
+// (docs/operate/mesos.md, 3; scenarios/compat/ has a run for each that loses entries).
 //
 // Never for production: with most of these on, the log loses acknowledged entries.  Only tests and
 // scenarios turn one on; no configuration file or flag of a program that keeps data reaches it, and

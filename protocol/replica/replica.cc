@@ -770,7 +770,8 @@ void Replica::become_voting_again(Ballot floor, const Incarnations& known) {
   Metadata& metadata = image_.metadata();
   HOLDFAST_REQUIRE(metadata.status == Status::kRecovering);
   metadata.promised = std::max(metadata.promised, floor);
-  // The registered answers carried what this disk had settled, or more: docs/proofs.md, 7.
+  // The registered answers carried what this disk had settled, or more:
+  // docs/internals/proofs.md, 7.
   metadata.settled = std::max(metadata.settled, peers_.chosen());
   for (const Incarnations::Entry& entry : known.list())
     metadata.known.raise(entry);

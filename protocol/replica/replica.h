@@ -177,7 +177,7 @@ class Replica {
   // For fibers: returns once no restart will forget that rounds up to `round` are taken.
   void reserve_rounds(std::uint64_t round);
 
-  // For fibers, each durable when it returns (docs/protocol.md, 9).
+  // For fibers, each durable when it returns (docs/internals/protocol.md, 9).
   //
   // The first initialisation goes on: EMPTY to STARTING, and to VOTING.
   void become_starting();

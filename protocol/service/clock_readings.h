@@ -1,6 +1,7 @@
 #pragma once
 
-// What the wall clocks of the members say about the present time (docs/retention.md, Clocks).
+// What the wall clocks of the members say about the present time (docs/operate/retention.md,
+// Clocks).
 //
 // Safety: assume that the clocks of a quorum are right.  Any q readings then include a right one,
 // because two quorums share a member.  So the q-th highest reading is not after the true time, and

@@ -1,7 +1,7 @@
 #pragma once
 
 // Reads the wall clocks of the other members at their client addresses, and gives the desk the
-// time for new entries (docs/retention.md, Clocks).
+// time for new entries (docs/operate/retention.md, Clocks).
 //
 // Every member does so once entries have times, so that a new coordinator has readings at once.
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// Carries the log's retention out while this member coordinates (docs/retention.md).
+// Carries the log's retention out while this member coordinates (docs/operate/retention.md).
 //
 // One wrong clock must not empty the log.  So its QuorumClock gives entries their times, and they
 // go by their age only at a time that the clocks of a quorum have reached.

@@ -1,4 +1,4 @@
-// Several positions in one frame (docs/adr/0015).
+// Several positions in one frame (docs/internals/adr/0015).
 
 #include <string>
 #include <utility>

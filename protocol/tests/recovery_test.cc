@@ -1,5 +1,6 @@
 // How a member that lost its disk comes to vote again, step by step, and how one that votes tells a
-// lost life of its own from a later one (docs/protocol.md, 9).  Whole stories are in scenarios/.
+// lost life of its own from a later one (docs/internals/protocol.md, 9).  Whole stories are in
+// scenarios/.
 
 #include "protocol/recovery/recovery.h"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// For programs that use a cluster as clients (docs/api.md, "From another process").
+// For programs that use a cluster as clients (docs/program/cpp.md, "From another process").
 //
 //   auto client = holdfast::Client::open("client.toml");
 //   const auto position = (*client)->append("an entry", holdfast::Duration::seconds(5));

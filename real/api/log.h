@@ -1,7 +1,7 @@
 #pragma once
 
-// For code that runs on fibers of a member (docs/api.md): Log::Reader, Log::Writer and their
-// results; Follower; and StateMachine with its Host and OwnFiles.
+// For code that runs on fibers of a member (docs/program/cpp.md): Log::Reader, Log::Writer and
+// their results; Follower; and StateMachine with its Host and OwnFiles.
 
 #include "protocol/fiber/event.h"
 #include "protocol/follower.h"

@@ -1,6 +1,7 @@
 #pragma once
 
-// For programs that run a member of a cluster in their own process (docs/api.md, "Linking it").
+// For programs that run a member of a cluster in their own process (docs/program/cpp.md, "Linking
+// it").
 //
 //   const auto config = holdfast::load_config("member.toml");
 //   holdfast::TextJournal journal(stderr, config->logging);

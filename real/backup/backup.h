@@ -1,7 +1,7 @@
 #pragma once
 
-// A copy of the log in one file, and the making of a new cluster from it (docs/day-2.md,
-// Backups).
+// A copy of the log in one file, and the making of a new cluster from it
+// (docs/operate/maintenance.md, Backups).
 
 #include <cstdint>
 #include <functional>

@@ -1,7 +1,7 @@
 #pragma once
 
-// What the directory of a machine that survived knows of the log, as one file (docs/day-2.md,
-// A majority is lost).
+// What the directory of a machine that survived knows of the log, as one file
+// (docs/operate/maintenance.md, A majority is lost).
 
 #include <cstdint>
 #include <memory>

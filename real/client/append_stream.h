@@ -7,10 +7,11 @@
 //   while (stream.outstanding() > 0)
 //     stream.wait(Instant::never());
 //
-// An AppendStream belongs to one thread.  Every append has a unique key (docs/api.md, Keys): if the
-// connection breaks or the coordinator changes, the stream sends all outstanding appends again, and
-// the log holds each entry once.  If the coordinator is overloaded, the stream retries with growing
-// pauses.  Retried entries may be reordered; otherwise the log keeps the order of the calls.
+// An AppendStream belongs to one thread.  Every append has a unique key (docs/program/cpp.md,
+// Keys): if the connection breaks or the coordinator changes, the stream sends all outstanding
+// appends again, and the log holds each entry once.  If the coordinator is overloaded, the stream
+// retries with growing pauses.  Retried entries may be reordered; otherwise the log keeps the order
+// of the calls.
 
 #include <cstdint>
 #include <functional>

@@ -19,7 +19,7 @@
 
 namespace holdfast::real {
 
-// Reads the configuration file that members and `holdfast` use (docs/operations.md).  The error
+// Reads the configuration file that members and `holdfast` use (docs/operate/deploy.md).  The error
 // lists every mistake in the parts that a client needs, one per line: "FILE:LINE: KEY: TEXT".
 tl::expected<ClientOptions, std::string> load_client_options(const std::string& file);
 

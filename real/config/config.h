@@ -1,6 +1,6 @@
 #pragma once
 
-// The configuration file of a member; clients can read it as well (docs/operations.md).
+// The configuration file of a member; clients can read it as well (docs/operate/deploy.md).
 
 #include <optional>
 #include <string>

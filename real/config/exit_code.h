@@ -1,6 +1,6 @@
 #pragma once
 
-// How the programs end (docs/operations.md lists them).
+// How the programs end (docs/operate/deploy.md lists them).
 
 #include "protocol/model/replica_store.h"
 

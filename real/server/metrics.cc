@@ -445,7 +445,7 @@ std::string Metrics::text(const MetricsMoment& now) const {
   add_retention(moment, impl_->labels, gauge, now);
   auto& statuses = prometheus::BuildGauge()
                        .Name("holdfast_status")
-                       .Help("1 for the member's current status (docs/operations.md)")
+                       .Help("1 for the member's current status (docs/operate/deploy.md)")
                        .Labels(impl_->labels)
                        .Register(moment);
   for (const Status each : kStatuses) {

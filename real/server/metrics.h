@@ -1,6 +1,7 @@
 #pragma once
 
-// What a member counts and measures, as Prometheus reads it.  docs/operations.md lists the names.
+// What a member counts and measures, as Prometheus reads it.  docs/operate/deploy.md lists the
+// names.
 
 #include <cstdint>
 #include <map>

@@ -21,7 +21,8 @@ RunPlan draw_elector_failover(std::uint64_t seed, sim::Profile profile);
 // The preferred member fails and comes back: two or three elections each time.
 RunPlan draw_elector_preference(std::uint64_t seed, sim::Profile profile);
 
-// How long a cluster whose quorum is up may be without a coordinator (docs/protocol.md, 10).
+// How long a cluster whose quorum is up may be without a coordinator (docs/internals/protocol.md,
+// 10).
 Duration leaderless_bound(const ClusterOptions& options);
 
 }  // namespace holdfast::scenarios

@@ -1,6 +1,6 @@
 #pragma once
 
-// Runs in which the members of the log change (docs/protocol.md, 11).
+// Runs in which the members of the log change (docs/internals/protocol.md, 11).
 
 #include <cstdint>
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// Stories of members that lose their disks and come back (docs/protocol.md, 9), and chains of them:
-// one after the other, in one run.
+// Stories of members that lose their disks and come back (docs/internals/protocol.md, 9), and
+// chains of them: one after the other, in one run.
 
 #include <cstdint>
 #include <span>

@@ -1,4 +1,4 @@
-# Earlier releases beside today's code (docs/testing.md, "Upgrades").
+# Earlier releases beside today's code (docs/internals/testing.md, "Upgrades").
 
 # Every release, as VERSION=COMMIT.  The folder VERSION says how its core is built, and the
 # folder `adapter` has what all of them need.

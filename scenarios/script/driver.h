@@ -1,6 +1,6 @@
 #pragma once
 
-// Golden traces: conversations of the protocol as text files (docs/simulator.md).
+// Golden traces: conversations of the protocol as text files (docs/test/simulator.md).
 //
 //   # what the story is about
 //

@@ -1,5 +1,6 @@
-// What the repairs of the Mesos log are for (docs/mesos.md, 3): with a rule of Mesos switched back
-// entries are lost, and with ours the same run passes.  scenarios/compat/*.plan tell each story.
+// What the repairs of the Mesos log are for (docs/operate/mesos.md, 3): with a rule of Mesos
+// switched back entries are lost, and with ours the same run passes.  scenarios/compat/*.plan tell
+// each story.
 
 #include <algorithm>
 #include <filesystem>

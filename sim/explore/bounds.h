@@ -115,7 +115,7 @@ struct Bounds {
   Where where;
 };
 
-// Ways to meet fewer states, each with its argument in docs/checker.md.
+// Ways to meet fewer states, each with its argument in docs/test/checker.md.
 struct Reductions {
   // Frames that will never do anything are as good as lost.
   bool dead_frames = true;

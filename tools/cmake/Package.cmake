@@ -1,5 +1,5 @@
 # cmake --install build/release --prefix DIR installs everything below DIR: the component `holdfast` has the programs,
-# `dev` what a program needs that links the log (docs/api.md).  `system` is what only the machine's own folders have a
+# `dev` what a program needs that links the log (docs/program/cpp.md).  `system` is what only the machine's own folders have a
 # use for; it goes into the Debian package, which `cpack --config build/release/CPackConfig.cmake` makes, and nowhere else.
 include(GNUInstallDirs)
 set(share ${CMAKE_INSTALL_DATADIR}/holdfast)
@@ -18,9 +18,8 @@ install(FILES ${manual}/holdfast.fish ${manual}/holdfastd.fish ${manual}/holdfas
         DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d COMPONENT holdfast)
 set(documents ${PROJECT_SOURCE_DIR}/docs)
 set(proto ${PROJECT_SOURCE_DIR}/real/service/grpc/holdfast.proto)
-install(FILES ${documents}/operations.md ${documents}/day-2.md ${documents}/upgrading.md ${documents}/access.md ${documents}/retention.md
-              ${documents}/api.md ${documents}/state-machines.md ${documents}/storage.md ${documents}/simulator.md ${documents}/performance.md
-              ${documents}/monitoring/grafana.json ${documents}/monitoring/alerts.yml ${proto}
+install(DIRECTORY ${documents}/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfast COMPONENT holdfast)
+install(FILES ${documents}/monitoring/grafana.json ${documents}/monitoring/alerts.yml ${proto}
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfast COMPONENT holdfast)
 install(FILES ${from}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfast COMPONENT holdfast)
 

@@ -3,7 +3,7 @@
 //
 //   replicated_sum CONFIG N
 //
-// CONFIG is the configuration of a member (docs/operations.md), initialised by `holdfast init`.
+// CONFIG is the configuration of a member (docs/operate/deploy.md), initialised by `holdfast init`.
 // Whoever is elected adds 1 to N, once, whoever else is elected meanwhile.  Each member follows the
 // log, says the sum when it has seen all N, and goes on being a member until it is told to end.
 

@@ -208,8 +208,8 @@ void add_export(CLI::App& app, ExportCommand& command) {
 }
 
 void add_script(CLI::App& app, ScriptCommand& command) {
-  CLI::App& script =
-      *app.add_subcommand("script", "compare golden traces with what happens (docs/simulator.md)");
+  CLI::App& script = *app.add_subcommand(
+      "script", "compare golden traces with what happens (docs/test/simulator.md)");
   script.footer(
       "exit codes: 0 every trace matches its file, 2 a file cannot be read or understood,\n"
       "12 a trace differs, or a judge found a violation");
@@ -258,7 +258,7 @@ void add_traces(CLI::App& app, FlightCommand& flight_command, JudgeCommand& judg
   judge.add_option("TRACE", judge_command.traces, "of one life each")->required();
   judge.add_option("--notes",
                    judge_command.notes,
-                   "what clients saw and what was done to members (docs/simulator.md)");
+                   "what clients saw and what was done to members (docs/test/simulator.md)");
   judge.add_option("--members", judge_command.members, "number of members")
       ->check(CLI::Range(1, 63))
       ->capture_default_str();
@@ -362,7 +362,7 @@ Command parse_command_line(int argc, char** argv) {
       {.section = 1,
        .description = "Plays, explores and judges a replicated log in a simulated world, and shows "
                       "the flight records, traces and recordings that real members wrote.",
-       .see_also = "holdfastd(8), /usr/share/doc/holdfast/simulator.md"});
+       .see_also = "holdfastd(8), /usr/share/doc/holdfast/test/simulator.md"});
   try {
     app.parse(argc, argv);
     return chosen(app, commands);

@@ -35,7 +35,7 @@ inline constexpr const char* kExitCodes =
     "13 not deterministic, 15 points missed, 130 interrupted; of several failures safety counts "
     "first, then 13, 11, "
     "10.\n"
-    "See docs/simulator.md.";
+    "See docs/test/simulator.md.";
 
 // A flag whose value `take(name, text)` makes something of.
 template <typename Take>

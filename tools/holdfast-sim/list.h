@@ -12,7 +12,7 @@ namespace holdfast::tools {
 // What there is: scenarios, properties, fault kinds, points, settings.
 std::string list_text();
 
-// The same for programs: schema "holdfast-sim/list/1" (docs/simulator.md).
+// The same for programs: schema "holdfast-sim/list/1" (docs/test/simulator.md).
 std::string list_json();
 
 // One setting, taken from a line of describe().

@@ -1,4 +1,4 @@
-// holdfast-sim: plays the log in a simulated world (docs/simulator.md).
+// holdfast-sim: plays the log in a simulated world (docs/test/simulator.md).
 
 #include "tools/holdfast-sim/commands.h"
 

@@ -314,7 +314,7 @@ void add_status(CLI::App& app, Output& output, const std::function<void(int)>& d
   arguments->deadline = "1s";
   CLI::App* command =
       add_command(app, "status", "Say whether appends work, and show every member", *arguments);
-  command->add_flag("--json", arguments->json, "Print one JSON object (docs/operations.md)");
+  command->add_flag("--json", arguments->json, "Print one JSON object (docs/operate/deploy.md)");
   const CLI::Option* const watch =
       command->add_flag("--watch")->description("Show it again every second, until Ctrl-C");
   command->footer(

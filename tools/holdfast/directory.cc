@@ -38,7 +38,8 @@ constexpr const char* kInspectFooter =
 
 constexpr const char* kInitFooter =
     "Run it once per member, when the cluster is created.  Never run it again: start a member\n"
-    "whose disk was lost with an empty directory instead (docs/day-2.md).  Nothing is\n"
+    "whose disk was lost with an empty directory instead (docs/operate/maintenance.md).  Nothing "
+    "is\n"
     "changed unless the directory is empty.  Exit codes: 0 done, 2 bad usage or configuration,\n"
     "3 damaged, 4 the directory is not empty, or belongs to another member, 5 in use, 6 the\n"
     "cluster is in use already, 10 the disk failed, 11 the disk is full.";
@@ -66,7 +67,7 @@ void add_inspection(CLI::App& app,
   CLI::App* command = app.add_subcommand(name, what);
   command->add_option("DIR", request->directory, "A member's data directory, or the log/ in it")
       ->required();
-  command->add_flag("--json", request->json, "Print one JSON object (docs/storage.md)");
+  command->add_flag("--json", request->json, "Print one JSON object (docs/internals/storage.md)");
   command->footer(kInspectFooter);
   command->callback([=] { done(inspect(*request, detail)); });
 }

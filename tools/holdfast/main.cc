@@ -42,7 +42,7 @@ constexpr const char* kFooter =
     "directory, 5 in use, 6 the cluster refused, 7 no answer in time, 8 outcome unknown, 10 the\n"
     "disk failed, 11 the disk is full, 12 what was rescued contradicts itself, 13 doctor found\n"
     "a problem, 141 broken pipe on standard output.\n"
-    "docs/operations.md says what to do.";
+    "docs/operate/deploy.md says what to do.";
 
 holdfast::tools::Manual manual() {
   return {
@@ -51,7 +51,7 @@ holdfast::tools::Manual manual() {
           "Reads and writes a log through its members, shows the status of a cluster "
           "and measures it, creates the directories of members, backs up logs, and "
           "inspects the log directory of a stopped member.",
-      .see_also = "holdfastd(8), /usr/share/doc/holdfast/operations.md",
+      .see_also = "holdfastd(8), /usr/share/doc/holdfast/operate/deploy.md",
       .examples = {
           {"Write the files of a cluster of three, with certificates:",
            "holdfast new-cluster --name orders --tls db1 db2 db3"},

@@ -14,7 +14,8 @@ namespace holdfast::tools {
 // Follows what proves it, in what is said to the operator.
 inline constexpr const char* kInUse =
     ", so this cluster has been in use, and this member may have voted in it: start the member "
-    "with an empty directory, and it recovers by itself (docs/day-2.md, A disk is lost)";
+    "with an empty directory, and it recovers by itself (docs/operate/maintenance.md, A disk is "
+    "lost)";
 
 struct OtherMember {
   NodeId id;

@@ -241,7 +241,8 @@ void add_retention_commands(CLI::App& app, const std::function<void(int)>& done)
   const auto arguments = std::make_shared<RetentionArguments>();
   const auto add = [&](const char* name, const char* what, auto run) {
     CLI::App* const command = add_command(*group, name, what, *arguments);
-    command->add_flag("--json", arguments->json, "Print one JSON object (docs/retention.md)");
+    command->add_flag(
+        "--json", arguments->json, "Print one JSON object (docs/operate/retention.md)");
     command->footer(kRetentionFooter);
     command->callback([=] {
       const auto call = prepare(*arguments);

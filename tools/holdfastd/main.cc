@@ -38,7 +38,7 @@ constexpr const char* kFooter =
     "Exit codes: 0 ended by a signal, 2 bad usage or configuration, 3 damaged directory, 4\n"
     "directory of another member, 5 directory in use, 9 cannot listen, 10 the disk failed, 11\n"
     "the disk is full, 12 its log differs from the other members' logs.\n"
-    "docs/operations.md says what to do.";
+    "docs/operate/deploy.md says what to do.";
 
 int exit_with(ExitCode code) {
   return static_cast<int>(code);
@@ -81,7 +81,8 @@ int main(int argc, char** argv) {
   CLI::App app("holdfastd: one member of a holdfast log", "holdfastd");
   app.set_version_flag("--version", holdfast::tools::version_line("holdfastd"));
   std::string file;
-  app.add_option("--config", file, "The member's configuration (docs/operations.md)")->required();
+  app.add_option("--config", file, "The member's configuration (docs/operate/deploy.md)")
+      ->required();
   holdfast::real::DaemonOptions options;
   options.extras.build = {.version = holdfast::tools::version(),
                           .core = holdfast::tools::hex16(holdfast::tools::source_hash())};
@@ -115,7 +116,7 @@ int main(int argc, char** argv) {
        .description =
            "Runs the member that the configuration describes, until a signal ends it or its disk "
            "fails.  The unit holdfastd@NAME runs the member of /etc/holdfast/NAME.toml.",
-       .see_also = "holdfast(1), /usr/share/doc/holdfast/operations.md, "
+       .see_also = "holdfast(1), /usr/share/doc/holdfast/operate/deploy.md, "
                    "/etc/holdfast/example.toml",
        .examples = {
            {"See whether the member would start, also while it runs:",

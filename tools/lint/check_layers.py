@@ -1,4 +1,4 @@
-"""Who may include whom (docs/architecture.md, "Layers")."""
+"""Who may include whom (docs/internals/architecture.md, "Layers")."""
 
 import re
 
@@ -160,7 +160,7 @@ def check(tree):
         if own is None:
             yield Finding(source.path, 1, "layer",
                           "this folder is in no layer; move the file, or add the layer to "
-                          "tools/lint/check_layers.py and docs/architecture.md with an ADR")
+                          "tools/lint/check_layers.py and docs/internals/architecture.md with an ADR")
             continue
         for line, name in source.includes:
             header = name[1:-1]

@@ -246,7 +246,7 @@ def table(mutants, results, arguments):
 
 Bugs of a few lines, each planted alone, and how long the simulator took to find it. `./dev mutants --write` wrote this
 page on {datetime.date.today()}, with {arguments.jobs} workers, from seed {FIRST_SEED} on; `./dev mutants NAME` hunts one.
-docs/testing.md says how a mutant is made.
+docs/internals/testing.md says how a mutant is made.
 
 {summary_of(found)}.
 

@@ -1,4 +1,4 @@
-# All that earlier releases offered is still there (docs/testing.md).  Debian's python3, because that is whose
+# All that earlier releases offered is still there (docs/internals/testing.md).  Debian's python3, because that is whose
 # protobuf is there.
 foreach(topic changed commands configuration exit_codes running simulator sources)
   add_test(NAME promises_${topic}

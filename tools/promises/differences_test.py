@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What docs/upgrading.md offers where 0.1.0 behaved otherwise: differences_test.py BIN"""
+"""What docs/operate/upgrading.md offers where 0.1.0 behaved otherwise: differences_test.py BIN"""
 
 import os
 import pathlib
@@ -21,7 +21,7 @@ WARNING = "tunables.key_positions: is ignored; every member uses 65536"
 def typed(words: str, cluster: Cluster, member: int) -> int:
     """The exit code of the page's line with these words, at a member, in a script that ends at the
     first failure."""
-    page = (beside.ROOT / "docs/upgrading.md").read_text(encoding="utf-8")
+    page = (beside.ROOT / "docs/operate/upgrading.md").read_text(encoding="utf-8")
     [line] = [line for line in re.findall(r"^db1# (.*)", page, re.M) if words in line]
     line = line.replace("/etc/holdfast/orders.toml", str(cluster.config(member)))
     line = line.replace(":7201/", f":{cluster.http_ports()[member - 1]}/")

@@ -48,7 +48,7 @@ _PROTOCOL = [
 ]
 _PUBLIC = ("include/holdfast/*.h", "include/holdfast/testing/*.h", "lib/pkgconfig/*.pc",
            "share/holdfast/*.proto")
-# docs/simulator.md, "Exit codes"
+# docs/test/simulator.md, "Exit codes"
 _PLAYED = (0, 11, 12)
 
 

@@ -13,7 +13,7 @@ import tempfile
 
 import lists
 
-# docs/simulator.md, "Exit codes"
+# docs/test/simulator.md, "Exit codes"
 PASSED, LIVENESS, SAFETY, NOT_DETERMINISTIC = 0, 11, 12, 13
 
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// Tests a state machine under faults (docs/state-machines.md).  Link holdfast::testing.
+// Tests a state machine under faults (docs/test/state-machines.md).  Link holdfast::testing.
 //
 //   Simulation<Store> store("store");
 //   store.write("put", [](Store& s, Call& call) { call.outcome = s.put(call.key, call.input); })

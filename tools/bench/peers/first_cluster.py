@@ -5,7 +5,7 @@ first_cluster.py PACKAGE [--base FOLDER]
 
 Four machines (tools/tests/operator/machines.py) have the least of Debian 12, with systemd, openssl
 and ssh, and root can log in from `admin` to the others. Packages are downloaded beforehand.
-holdfast gets the commands of "A cluster on three machines" in docs/operations.md, and those that
+holdfast gets the commands of "A cluster on three machines" in docs/operate/deploy.md, and those that
 one of them prints. etcd gets those of its guides to clustering, security and authentication, with
 openssl for certificates. The time runs from the first command until the client `shop` has written.
 Then `audit` must be able to read, but not to write, and `shop` must not administer.
@@ -71,7 +71,7 @@ class Operator:
 
 
 def holdfast(operator: Operator) -> None:
-    manual = (ROOT / "docs/operations.md").read_text()
+    manual = (ROOT / "docs/operate/deploy.md").read_text()
     section = manual.split("## A cluster on three machines\n")[1].split("\n## ")[0]
     for prompt, line in re.findall(r"^(\w+)# ((?:.*\\\n)*.*)", section, re.M):
         for host in HOSTS if prompt == "all" else [prompt]:

@@ -1,6 +1,6 @@
 // The store of store.h as a program.
 //
-//   kv serve CONFIG                     a member (docs/operations.md), after `holdfast init`
+//   kv serve CONFIG                     a member (docs/operate/deploy.md), after `holdfast init`
 //   kv put|append CONFIG KEY VALUE      CONFIG of any member, or of a client
 //   kv get CONFIG KEY
 //   kv compact CONFIG                   puts a snapshot into the log, and truncates it

@@ -1,6 +1,7 @@
 #pragma once
 
-// The files that the simulator's commands read, and their limits (docs/simulator.md, "Limits").
+// The files that the simulator's commands read, and their limits (docs/test/simulator.md,
+// "Limits").
 
 #include <cstddef>
 #include <cstdint>

@@ -64,7 +64,7 @@ class Panels {
     this.failure.replaceChildren(
       element("p", {}, this.failureLine(first)),
       element("p", { className: "sentence" }, `What ${first.property} says: `,
-        element("q", { textContent: first.statement || "" }), ` (${first.reference || "docs/testing.md"}; the check is ${check})`));
+        element("q", { textContent: first.statement || "" }), ` (${first.reference || "docs/internals/testing.md"}; the check is ${check})`));
     if (model.run.note && !first.text.includes(model.run.note.trim())) this.failure.append(element("p", { className: "mono", textContent: model.run.note }));
     const others = model.failures.slice(1);
     if (others.length === 0) return;

@@ -100,7 +100,7 @@ struct Report {
   std::vector<Notes> notes;
   // Paths that no run took, in code that the failures involve.
   std::vector<std::string> unreached;
-  // The whole, with a schema of its own (docs/simulator.md).
+  // The whole, with a schema of its own (docs/test/simulator.md).
   nlohmann::ordered_json json;
 };
 

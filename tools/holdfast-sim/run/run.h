@@ -52,7 +52,7 @@ struct RunResult {
   int exit_code = 0;
 };
 
-// For programs: schema "holdfast-sim/run/1" (docs/simulator.md).
+// For programs: schema "holdfast-sim/run/1" (docs/test/simulator.md).
 Report report_of(const RunResult& result);
 
 }  // namespace holdfast::tools

@@ -1,6 +1,6 @@
 #pragma once
 
-// Says how a state machine is tested (docs/state-machines.md).
+// Says how a state machine is tested (docs/test/state-machines.md).
 
 #include <concepts>
 #include <functional>

@@ -390,7 +390,7 @@ void GuestRun::give_up(const Task* task) {
 }  // namespace
 
 std::vector<PropertyInfo> properties_of(const Definition& definition) {
-  constexpr std::string_view kPage = "docs/state-machines.md";
+  constexpr std::string_view kPage = "docs/test/state-machines.md";
   std::vector<PropertyInfo> all;
   for (const Check& check : definition.checks)
     all.push_back({.name = check.name, .statement = check.statement, .reference = kPage});

@@ -1,6 +1,7 @@
 #pragma once
 
-// The command `explore` of a user's program: every schedule of a state machine (docs/checker.md).
+// The command `explore` of a user's program: every schedule of a state machine
+// (docs/test/checker.md).
 
 #include <span>
 #include <string>

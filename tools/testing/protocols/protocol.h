@@ -1,7 +1,7 @@
 #pragma once
 
 // A protocol that is not ours, described once for seeds and for the model checker
-// (docs/own-protocols.md).
+// (docs/test/protocols.md).
 
 #include <cstdint>
 #include <functional>

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Types every command of docs/day-2.md on machines with the package's unit: day2_test.py BIN
+"""Types every command of docs/operate/maintenance.md on machines with the package's unit: day2_test.py BIN
 
 What the page says in prose, such as copying a file, is done here; commands come from the page.
 """
@@ -262,7 +262,7 @@ def main():
         print(f"{why}: the commands are not run")
         sys.exit(machines.SKIPPED)
     machines.go_apart("--mount", "--net")
-    page = Page((ROOT / "docs/day-2.md").read_text())
+    page = Page((ROOT / "docs/operate/maintenance.md").read_text())
     with machines.network(["admin", *FOUNDERS, "db4"], pathlib.Path("/")) as hosts:
         for machine in hosts.values():
             install(machine, pathlib.Path(os.path.abspath(sys.argv[1])))

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Types every command of docs/upgrading.md, with the packages of both releases, while a program of
+"""Types every command of docs/operate/upgrading.md, with the packages of both releases, while a program of
 0.1.0 appends: upgrading_test.py BUILD-DIRECTORY"""
 
 import json
@@ -164,7 +164,7 @@ def main():
     old = releases.build(RELEASE)
     old_tree = old.parents[1]
     releases.run(old / "build.log", old_tree, "ninja", "-C", "build/release", "manuals")
-    page = Page((ROOT / "docs/upgrading.md").read_text())
+    page = Page((ROOT / "docs/operate/upgrading.md").read_text())
     with tempfile.TemporaryDirectory(prefix="holdfast-upgrading-") as packages:
         for build in (old, pathlib.Path(sys.argv[1])):
             make_packages(build, packages)
