@@ -15,17 +15,18 @@
 namespace holdfast::sim {
 namespace {
 
-constexpr real::Connection::Limits kLimits{.frame_bytes_max = 100, .queue_bytes_max = 1000};
+constexpr protocol_link::Connection::Limits kLimits{.frame_bytes_max = 100,
+                                                    .queue_bytes_max = 1000};
 
 // Node 1 calls node 2.  Both have one clock, and frames travel for a millisecond or two.
 class StreamsTest : public testing::Test, private Network {
  protected:
   struct Side {
-    real::ConnectionPtr connection;
+    protocol_link::ConnectionPtr connection;
     std::vector<std::string> frames;
     std::string ended;
 
-    real::Connection::Events events() {
+    protocol_link::Connection::Events events() {
       return {.connected = nullptr,
               .frame = [this](const Frame& frame) { frames.push_back(*frame); },
               .closed = [this](const std::string& why) { ended = why; }};
@@ -37,7 +38,7 @@ class StreamsTest : public testing::Test, private Network {
   };
 
   StreamsTest() {
-    two_.listen(kLimits, [this](real::ConnectionPtr connection) {
+    two_.listen(kLimits, [this](protocol_link::ConnectionPtr connection) {
       ++accepted;
       callee.connection = std::move(connection);
       callee.connection->start(callee.events());

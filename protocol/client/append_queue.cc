@@ -8,7 +8,7 @@
 
 #include "protocol/client/codec.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 namespace {
 
 // The longest pause for a member that is overloaded, in pauses of the options.
@@ -172,4 +172,4 @@ void AppendQueue::leave_silent(Instant now) {
       now);
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -16,7 +16,7 @@
 
 #include "protocol/client/route.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 class AppendQueue {
  public:
@@ -109,4 +109,4 @@ class AppendQueue {
   Duration overload_pause_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

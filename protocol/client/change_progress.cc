@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 namespace {
 
 bool is_true_of(const ChangeMembersRequest& request, const std::vector<ListedClient>& members) {
@@ -52,4 +52,4 @@ Failed overruled(const ListOfMembers& list) {
               "; run `holdfast member list`, and decide again"};
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -6,7 +6,7 @@
 
 #include "protocol/client/messages.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 enum class ChangeProgress : std::uint8_t {
   kDone,      // what was asked for is true
@@ -20,4 +20,4 @@ ChangeProgress progress_of(const ChangeMembersRequest& request, const ListOfMemb
 // kUnknown, since every other kind promises that nothing was changed.
 Failed overruled(const ListOfMembers& list);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

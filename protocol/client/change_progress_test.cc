@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 namespace {
 
 TEST(ChangeProgress, OnlyWhatWasAskedForIsDone) {
@@ -30,4 +30,4 @@ TEST(ChangeProgress, OnlyWhatWasAskedForIsDone) {
 }
 
 }  // namespace
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

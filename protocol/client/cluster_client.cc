@@ -8,7 +8,7 @@
 #include "protocol/client/change_progress.h"
 #include "protocol/client/write_call.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 namespace {
 
 // The answer that was asked for, or why there is none.
@@ -286,4 +286,4 @@ ClientResult<Channel*> ClusterClient::channel(const Address& at, Instant deadlin
   return open.get();
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -13,7 +13,7 @@
 #include "protocol/client/dialer.h"
 #include "protocol/client/route.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 // What follow() has found.
 struct Followed {
@@ -131,4 +131,4 @@ class ClusterClient {
   std::uint64_t last_id_ = 0;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -10,7 +10,7 @@
 
 #include "protocol/client/client.pb.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 namespace {
 
 constexpr std::size_t kChecksumBytes = 8;
@@ -683,4 +683,4 @@ tl::expected<Response, std::string> decode_response(std::string_view frame) {
   return out;
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

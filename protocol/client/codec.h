@@ -13,7 +13,7 @@
 #include "protocol/client/messages.h"
 #include "protocol/link/hello.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 // What a frame holds besides the entry it carries, at most.
 inline constexpr std::size_t kClientOverheadBytes = 4096;
@@ -28,4 +28,4 @@ std::string encode(const Response& response, std::uint16_t version = kClientVers
 tl::expected<Request, std::string> decode_request(std::string_view frame);
 tl::expected<Response, std::string> decode_response(std::string_view frame);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

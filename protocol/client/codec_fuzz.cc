@@ -11,7 +11,7 @@
 #include "protocol/client/codec.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace holdfast::real;
+  using namespace holdfast::protocol_client;
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   static_cast<void>(decode_request(bytes));
   static_cast<void>(decode_response(bytes));

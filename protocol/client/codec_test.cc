@@ -12,7 +12,7 @@
 
 #include "protocol/client/client.pb.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 namespace {
 
 using ::testing::HasSubstr;
@@ -336,4 +336,4 @@ RC_GTEST_PROP(ClientCodecRefusal, DamagedFrames, (std::uint8_t flip)) {
 }
 
 }  // namespace
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

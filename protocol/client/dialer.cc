@@ -5,7 +5,7 @@
 
 #include "protocol/client/codec.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 namespace {
 
 Failed failed(ErrorKind kind, std::string text) {
@@ -49,4 +49,4 @@ ClientResult<Response> exchange(Channel& channel, Request request, Instant now, 
   return std::move(*response);
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -14,7 +14,7 @@
 #include "protocol/client/options.h"
 #include "protocol/link/hello.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 // A connection to a client port that has said welcome.
 class Channel {
@@ -58,4 +58,4 @@ Hello hello_of(const ClientOptions& options, NodeId receiver);
 // of no more use.
 ClientResult<Response> exchange(Channel& channel, Request request, Instant now, Instant deadline);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -3,7 +3,7 @@
 #include "protocol/link/units.h"
 #include "protocol/model/quorum.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 namespace {
 
 bool is_silent(const MemberStatus& status) {
@@ -46,4 +46,4 @@ Health health_of(std::span<const ClientResult<MemberStatus>> members) {
   return health;
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -7,7 +7,7 @@
 
 #include "protocol/client/options.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 // What keeps a member with such a disk from coordinating well, for people; empty: nothing.
 std::string trouble_of(const DiskStatus& disk);
@@ -27,4 +27,4 @@ struct Health {
 // From the answers of all members.
 Health health_of(std::span<const ClientResult<MemberStatus>> members);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

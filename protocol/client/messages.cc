@@ -2,7 +2,7 @@
 
 #include "protocol/env/check.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 std::string_view error_name(ErrorKind kind) {
   switch (kind) {
@@ -62,4 +62,4 @@ std::string_view error_name(ErrorKind kind) {
   HOLDFAST_UNREACHABLE("error kind");
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -17,7 +17,7 @@
 #include "protocol/model/text.h"
 #include "protocol/model/types.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 // Why a call did not succeed.
 enum class ErrorKind : std::uint8_t {
@@ -410,7 +410,7 @@ struct Response {
       body;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client
 
 template <>
 struct std::tuple_size<holdfast::real::ReadEntry> : std::tuple_size<holdfast::EntryFields> {};

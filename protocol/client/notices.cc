@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <map>
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 namespace {
 
 using Notices = std::vector<Notice>;
@@ -156,4 +156,4 @@ std::string seconds_text(std::int64_t seconds) {
                             : std::to_string(seconds / kDay) + " d";
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -9,7 +9,7 @@
 
 #include "protocol/client/survey.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 struct Notice {
   // "change", "members", "listeners", "certificate", "versions" or "clock".
@@ -40,4 +40,4 @@ const Survey::Row* middle_clock(const Survey& found);
 // "45 s", "12 min", "3 h", "20 d"; rounded down.
 std::string seconds_text(std::int64_t seconds);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -9,11 +9,10 @@
 #include "protocol/client/messages.h"
 #include "protocol/link/address.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 // Only the sockets of production look into it (real/wire/tls.h).
-class Tls;
-using TlsPtr = std::shared_ptr<Tls>;
+using TlsPtr = std::shared_ptr<real::Tls>;
 
 struct ClientOptions {
   std::uint64_t cluster = 0;
@@ -55,4 +54,4 @@ struct ClientOptions {
 template <typename T>
 using ClientResult = tl::expected<T, Failed>;
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -6,7 +6,7 @@
 
 #include "protocol/client/health.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 namespace {
 
 using Level = Outlook::Level;
@@ -161,4 +161,4 @@ Outlook outlook_alone(const MemberStatus& own, std::size_t members) {
   return {Level::kWell, "Appends seem to work.", ""};
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -11,7 +11,7 @@
 
 #include "protocol/client/messages.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 struct SeenMember {
   NodeId id;
@@ -44,4 +44,4 @@ Outlook outlook_of(std::span<const SeenMember> members);
 // What one machine of a cluster with so many members can tell without asking the others.
 Outlook outlook_alone(const MemberStatus& own, std::size_t members);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -8,7 +8,7 @@
 #include "protocol/client/health.h"
 #include "protocol/client/notices.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 namespace {
 
 using ::testing::HasSubstr;
@@ -191,4 +191,4 @@ TEST_F(NoticesTest, ListenersInTroubleAreNamedOrCounted) {
 }
 
 }  // namespace
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

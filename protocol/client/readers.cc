@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 namespace {
 
 class Walk {
@@ -77,4 +77,4 @@ ClientResult<Address> choose_reader(ClusterClient& client, Duration patience) {
   return Walk(client, patience).run();
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

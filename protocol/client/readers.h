@@ -7,11 +7,11 @@
 #include "protocol/client/cluster_client.h"
 #include "protocol/link/address.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 // The client port of a machine without a vote, or of a member; of the coordinator only if there is
 // no other.  Every machine is as likely as the next, about.  The error is that of the last member
 // asked.
 ClientResult<Address> choose_reader(ClusterClient& client, Duration patience);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

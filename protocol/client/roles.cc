@@ -2,7 +2,7 @@
 
 #include <variant>
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 namespace {
 
 // One for each kind of request, so that a new kind does not compile without a role.
@@ -78,4 +78,4 @@ std::optional<Failed> Roles::refusal_of(const Request& request) const {
                         " on all members and send them SIGHUP"};
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

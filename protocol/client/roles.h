@@ -13,7 +13,7 @@
 
 #include "protocol/client/messages.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 // kAdminister includes the others.
 enum class Role : std::uint8_t { kRead, kAppend, kTruncate, kAdminister };
@@ -43,4 +43,4 @@ class Roles {
   std::array<std::set<std::string, std::less<>>, kRoleNames.size()> names_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -5,7 +5,7 @@
 
 #include "protocol/env/check.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 bool is_passing(ErrorKind kind) {
   switch (kind) {
@@ -119,4 +119,4 @@ Duration Route::move_on(const Failed& why, std::size_t refusals, Random& random)
   return pauses ? drawn_pause(random, options_.pause) : Duration();
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -10,7 +10,7 @@
 
 #include "protocol/client/options.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 // Whether the same write, sent again to this member or another, may succeed within seconds; nothing
 // was written.
@@ -59,4 +59,4 @@ class Route {
   std::set<NodeId> silent_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

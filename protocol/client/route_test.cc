@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 namespace {
 
 class NoChance final : public Random {
@@ -36,4 +36,4 @@ TEST(Route, NeverFallsBackToTheAddressOfAnotherMember) {
 }
 
 }  // namespace
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -5,7 +5,7 @@
 
 #include "protocol/client/health.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 namespace {
 
 // A member that is well answers within a millisecond, and on a busy machine within this.
@@ -37,4 +37,4 @@ std::optional<NodeId> choose_successor(ClusterClient& client,
   return best;
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

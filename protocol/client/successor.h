@@ -7,7 +7,7 @@
 
 #include "protocol/client/cluster_client.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 // Asks the members but `leaving` and those that coordinate: of those that vote who has space
 // on a disk that answers, then the first in `preference`, then who has learned most.  None: nobody
@@ -16,4 +16,4 @@ std::optional<NodeId> choose_successor(ClusterClient& client,
                                        const std::vector<NodeId>& preference,
                                        std::optional<NodeId> leaving = std::nullopt);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

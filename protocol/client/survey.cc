@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 namespace {
 
 constexpr std::size_t kListenersMax = 100;
@@ -143,4 +143,4 @@ std::uint64_t percent_learned(const Survey& found, std::uint64_t lag) {
   return lag >= all ? 0 : 100 * (all - lag) / all;
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -12,7 +12,7 @@
 #include "protocol/client/cluster_client.h"
 #include "protocol/client/outlook.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 // In positions: more than load alone explains.
 inline constexpr std::uint64_t kFarBehind = 10'000;
@@ -66,4 +66,4 @@ Survey survey(ClusterClient& client, Duration patience);
 // How much of the log a machine with this lag has, from 0 to 100.
 std::uint64_t percent_learned(const Survey& found, std::uint64_t lag);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 namespace {
 
 bool has_key(const Request& request) {
@@ -58,4 +58,4 @@ std::optional<Failed> WriteCall::expired(Instant now) const {
   return failed;
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

@@ -10,7 +10,7 @@
 
 #include "protocol/client/route.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_client {
 
 class WriteCall {
  public:
@@ -39,4 +39,4 @@ class WriteCall {
   std::map<NodeId, std::string> last_of_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_client

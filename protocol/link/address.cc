@@ -5,7 +5,7 @@
 
 #include "protocol/link/terminal_text.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_link {
 namespace {
 
 tl::unexpected<std::string> refuse(std::string_view text, std::string_view why) {
@@ -76,4 +76,4 @@ tl::expected<Address, std::string> Address::parse(std::string_view text) {
   return Address{std::string(host), static_cast<std::uint16_t>(port)};
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

@@ -6,7 +6,9 @@
 
 #include <tl/expected.hpp>
 
-namespace holdfast::real {
+#include "protocol/link/namespaces.h"
+
+namespace holdfast::protocol_link {
 
 // Where a program listens: "127.0.0.1:7000", "[::1]:7000", "replica-1.example.net:7000".
 struct Address {
@@ -23,4 +25,4 @@ struct Address {
   static tl::expected<Address, std::string> parse(std::string_view text);
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace holdfast::real {
+namespace holdfast::protocol_link {
 namespace {
 
 TEST(Address, WhatCannotBeOneIsRefused) {
@@ -52,4 +52,4 @@ TEST(Address, RefusesWhatIsNone) {
 }
 
 }  // namespace
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

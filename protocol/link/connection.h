@@ -12,7 +12,7 @@
 
 #include "protocol/link/peer.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_link {
 
 // All calls, in both directions, are made on the loop's thread.
 class Connection {
@@ -71,4 +71,4 @@ class Connection {
 
 using ConnectionPtr = std::shared_ptr<Connection>;
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

@@ -8,7 +8,7 @@
 
 #include "protocol/link/connection.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_link {
 
 // At most so many at a time: more would hold as many descriptors as strangers like to call for.
 class Farewells {
@@ -31,4 +31,4 @@ class Farewells {
   std::deque<std::weak_ptr<Connection>> leaving_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

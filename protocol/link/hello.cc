@@ -8,7 +8,7 @@
 
 #include "protocol/link/little_endian.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_link {
 namespace {
 
 // Also tells a hello from an answer, so that a port that only echoes is not taken for a member.
@@ -154,4 +154,4 @@ Verdict judge(const Hello& hello, const Hello& own) {
   return Verdict::kWelcome;
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

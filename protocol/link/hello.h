@@ -12,7 +12,9 @@
 
 #include "protocol/env/node_id.h"
 
-namespace holdfast::real {
+#include "protocol/link/namespaces.h"
+
+namespace holdfast::protocol_link {
 
 // What this release speaks after the hello.  One that speaks a new version speaks the one before as
 // well, so that members are replaced one by one, and back: each connection uses the latest that
@@ -108,4 +110,4 @@ std::optional<std::uint16_t> common_version(const Hello& a, const Hello& b);
 // `own.party` says whom the port is for.  Whether the sender is a member the caller has to ask.
 Verdict judge(const Hello& hello, const Hello& own);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace holdfast::real {
+namespace holdfast::protocol_link {
 namespace {
 
 Hello member_hello() {
@@ -115,4 +115,4 @@ TEST(Welcome, AnythingElseIsNone) {
 }
 
 }  // namespace
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

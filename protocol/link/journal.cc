@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace holdfast::real {
+namespace holdfast::protocol_link {
 namespace {
 
 constexpr std::size_t kKeysMax = 1024;
@@ -48,4 +48,4 @@ bool OncePerMinute::owes() const {
   return std::ranges::any_of(seen_, [](const auto& entry) { return entry.second.held_back != 0; });
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

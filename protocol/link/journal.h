@@ -12,7 +12,9 @@
 
 #include "protocol/env/time.h"
 
-namespace holdfast::real {
+#include "protocol/link/namespaces.h"
+
+namespace holdfast::protocol_link {
 
 // In this order: who wants to hear of one wants to hear of those that follow.
 enum class Level : std::uint8_t {
@@ -74,4 +76,4 @@ class OncePerMinute {
   std::map<std::string, Seen> seen_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace holdfast::real {
+namespace holdfast::protocol_link {
 namespace {
 
 TEST(OncePerMinute, HoldsBackTheSameAndCounts) {
@@ -69,4 +69,4 @@ TEST(OncePerMinute, WhoeverStopsIsToldOfAllTheSame) {
 }
 
 }  // namespace
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

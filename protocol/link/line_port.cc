@@ -7,7 +7,7 @@
 
 #include "protocol/link/mesh.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_link {
 
 // A line that this machine called.
 class LinePort::Call {
@@ -144,4 +144,4 @@ void LinePort::close() {
   callers_.clear();
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

@@ -14,7 +14,7 @@
 #include "protocol/link/farewells.h"
 #include "protocol/link/loop.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_link {
 
 struct NetworkOptions;
 
@@ -62,4 +62,4 @@ class LinePort final : public Lines {
   std::uint64_t answered_ = 0;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

@@ -9,7 +9,9 @@
 
 #include "protocol/env/check.h"
 
-namespace holdfast::real {
+#include "protocol/link/namespaces.h"
+
+namespace holdfast::protocol_link {
 
 // Of a larger number the lowest bytes.
 inline void put_number(std::string& out, std::uint64_t number, std::size_t bytes) {
@@ -27,4 +29,4 @@ inline std::uint64_t take_number(std::string_view& in, std::size_t bytes) {
   return number;
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

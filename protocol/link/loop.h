@@ -9,7 +9,9 @@
 
 #include "protocol/env/time.h"
 
-namespace holdfast::real {
+#include "protocol/link/namespaces.h"
+
+namespace holdfast::protocol_link {
 
 class Loop {
  public:
@@ -62,4 +64,4 @@ class Timer {
   std::shared_ptr<Loop::Alarm> alarm_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

@@ -1,6 +1,6 @@
 #include "protocol/link/lossy_lines.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_link {
 
 void LossyLines::write(LogOutput& out, std::string_view line, const Note& note) {
   if (lost_ > 0 && try_write(out, note(lost_))) lost_ = 0;
@@ -19,4 +19,4 @@ bool LossyLines::try_write(LogOutput& out, std::string_view line) {
   return true;
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

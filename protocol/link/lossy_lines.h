@@ -9,7 +9,9 @@
 #include <string>
 #include <string_view>
 
-namespace holdfast::real {
+#include "protocol/link/namespaces.h"
+
+namespace holdfast::protocol_link {
 
 // The port for log output.
 class LogOutput {
@@ -41,4 +43,4 @@ class LossyLines {
   bool is_cut_ = false;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

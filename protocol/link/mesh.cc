@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-namespace holdfast::real {
+namespace holdfast::protocol_link {
 namespace {
 
 // A link that comes and goes says so this often in a minute, and then only how the minute ended.
@@ -526,4 +526,4 @@ void Mesh::drop(Caller& caller) {
   callers_.erase(caller.number());
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

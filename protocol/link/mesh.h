@@ -23,9 +23,7 @@
 #include "protocol/link/loop.h"
 #include "protocol/link/refusal_log.h"
 
-namespace holdfast::real {
-
-class Tls;
+namespace holdfast::protocol_link {
 
 struct MemberAddress {
   NodeId id;
@@ -45,7 +43,7 @@ struct NetworkOptions {
   Connection::Limits limits{.frame_bytes_max = 16 << 20, .queue_bytes_max = 64 << 20};
 
   // With it members are called, and listened to, by TLS only.  Only the sockets look at it.
-  std::shared_ptr<Tls> tls;
+  std::shared_ptr<real::Tls> tls;
 
   // Between two attempts to reach a member: at first, and at most.  Each pause is drawn between
   // half of it and the whole.
@@ -188,4 +186,4 @@ class Mesh : public Network {
   std::set<std::uint64_t> strangers_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

@@ -2,7 +2,9 @@
 
 #include <string>
 
-namespace holdfast::real {
+#include "protocol/link/namespaces.h"
+
+namespace holdfast::protocol_link {
 
 // Who is at the other end of a connection, by its certificate.
 struct Peer {
@@ -12,4 +14,4 @@ struct Peer {
   bool is_member = false;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

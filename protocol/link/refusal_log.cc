@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace holdfast::real {
+namespace holdfast::protocol_link {
 namespace {
 
 constexpr std::string_view kDeaf = "no descriptors";
@@ -69,4 +69,4 @@ void RefusalLog::tell_owed() {
   if (quiet_.owes()) again_.set(loop_.now() + minute_);
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

@@ -12,7 +12,7 @@
 #include "protocol/link/journal.h"
 #include "protocol/link/loop.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_link {
 
 // Belongs to the loop's thread.
 class RefusalLog {
@@ -53,4 +53,4 @@ class RefusalLog {
   Timer again_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace holdfast::real {
+namespace holdfast::protocol_link {
 namespace {
 
 // The bytes of the first character, or 0 if it is a control character or not UTF-8.
@@ -57,4 +57,4 @@ std::string terminal_lines(std::string_view text) {
   return escape_except(text, "\n\t");
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

@@ -6,7 +6,9 @@
 #include <string>
 #include <string_view>
 
-namespace holdfast::real {
+#include "protocol/link/namespaces.h"
+
+namespace holdfast::protocol_link {
 
 // One line.  Control characters (C0, DEL and C1) and bytes that are not UTF-8 become \n, \r, \t or
 // \xNN.  Everything else stays, backslashes too, so a second pass changes nothing.
@@ -15,4 +17,4 @@ std::string terminal_text(std::string_view text);
 // The same, but newlines and tabs stay.
 std::string terminal_lines(std::string_view text);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

@@ -9,7 +9,7 @@
 
 #include "protocol/env/check.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_link {
 namespace {
 
 struct Unit {
@@ -210,4 +210,4 @@ std::string size_text(std::uint64_t bytes) {
   return text.append(" ").append(unit->name);
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

@@ -10,7 +10,9 @@
 
 #include "protocol/env/time.h"
 
-namespace holdfast::real {
+#include "protocol/link/namespaces.h"
+
+namespace holdfast::protocol_link {
 
 // "250ms", "1.5 h", "1w", "1h30m", "6 minutes": numbers with units, the largest first; m is
 // minutes. Rounded down to microseconds.  The error says what is wrong and how it is written.
@@ -30,4 +32,4 @@ std::string duration_words(Duration time);
 // For people: "80 MiB", "1.5 GiB", "12 B"; rounded down.
 std::string size_text(std::uint64_t bytes);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

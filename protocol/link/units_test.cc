@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-namespace holdfast::real {
+namespace holdfast::protocol_link {
 namespace {
 
 TEST(Units, TimesAreRead) {
@@ -104,4 +104,4 @@ TEST(Units, WhatIsWrittenReadsBack) {
 }
 
 }  // namespace
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_link

@@ -14,7 +14,7 @@
 #include "protocol/service/leadership.h"
 #include "protocol/service/wanted_members.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 // Each check has connections of its own.
@@ -378,4 +378,4 @@ Desk::Reply AddressGuard::with_news(Desk::Reply reply) const {
       };
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

@@ -17,7 +17,7 @@
 #include "protocol/service/client_line.h"
 #include "protocol/service/desk.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 class AddressGuard {
  public:
@@ -45,4 +45,4 @@ class AddressGuard {
   std::uint64_t last_ = 0;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

@@ -1,6 +1,6 @@
 #include "protocol/service/admission.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 Admission::Admission(Loop& loop, Journal& journal, std::optional<Roles> roles, Handle next)
     : loop_(loop),
@@ -18,4 +18,4 @@ void Admission::handle(Request request, Reply reply) {
   reply({request.id, std::move(*refusal)});
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

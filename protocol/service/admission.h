@@ -13,7 +13,7 @@
 #include "protocol/link/journal.h"
 #include "protocol/link/loop.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 class Admission {
  public:
@@ -38,4 +38,4 @@ class Admission {
   Instant next_line_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

@@ -10,7 +10,7 @@
 #include "protocol/service/wanted_members.h"
 #include "protocol/service/wanted_retention.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 ErrorKind kind_of(ReadError::Kind kind) {
@@ -481,4 +481,4 @@ std::optional<Failed> Answers::change_retention(const RetentionRequest& request,
   return refuse(ErrorKind::kUnknown, too_late("; the hold is set, and keeps the rest").text);
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

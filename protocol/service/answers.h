@@ -14,7 +14,7 @@
 #include "protocol/service/leadership.h"
 #include "protocol/service/stamp_search.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 // A request that is about to get its fiber.
 struct Asked {
@@ -114,4 +114,4 @@ class Answers {
   std::size_t reads_ = 0;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <system_error>
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 // 0 unless it is whole: a life may have ended while it was made.
@@ -120,4 +120,4 @@ int BallastedFiles::open(const std::string& path, Opening how, std::unique_ptr<O
   return error;
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

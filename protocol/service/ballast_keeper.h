@@ -14,7 +14,7 @@
 
 #include "protocol/link/journal.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 struct BallastSizes {
   std::uint64_t bytes = 32 << 20;
@@ -113,4 +113,4 @@ class BallastedFiles final : public Files {
   const MakeRoom make_room_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

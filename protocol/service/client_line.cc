@@ -6,7 +6,7 @@
 
 #include "protocol/client/codec.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 ClientLine::ClientLine(const Way& way, NodeId member, Events events)
     : way_(way),
@@ -80,4 +80,4 @@ std::string client_address_in(const ListOfMembers& list, NodeId member) {
   return listed == list.members.end() ? "" : listed->client_address;
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

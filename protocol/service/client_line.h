@@ -14,7 +14,7 @@
 #include "protocol/link/hello.h"
 #include "protocol/link/loop.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 class ClientLine {
  public:
@@ -74,4 +74,4 @@ class ClientLine {
 // For Way::address_of.
 std::string client_address_in(const ListOfMembers& list, NodeId member);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

@@ -2,7 +2,7 @@
 
 #include <functional>
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 constexpr Duration kAnswerMax = Duration::seconds(1);
@@ -85,4 +85,4 @@ std::uint64_t ClockReadings::time_for_entry(const Configuration& members, Now no
   return distance(now.wall_ms, latest_ms) <= kOwnErrorMaxMs ? now.wall_ms : latest_ms;
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

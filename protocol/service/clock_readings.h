@@ -16,9 +16,10 @@
 #include "protocol/env/node_id.h"
 #include "protocol/env/time.h"
 
+#include "protocol/link/namespaces.h"
 #include "protocol/model/membership.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 class ClockReadings {
  public:
@@ -71,4 +72,4 @@ class ClockReadings {
   std::map<NodeId, Reading> readings_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 // How long another member may take to be elected, and then requests under way to end.
@@ -61,4 +61,4 @@ bool Departure::hands_over() {
   return true;
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

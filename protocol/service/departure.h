@@ -13,7 +13,7 @@
 #include "protocol/node.h"
 #include "protocol/service/desk.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 class Departure {
  public:
@@ -54,4 +54,4 @@ class Departure {
   Timer timer_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

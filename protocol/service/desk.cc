@@ -6,7 +6,7 @@
 
 #include "protocol/link/hello.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 // What is left of a client's patience when this member answers, so that it hears the answer.
@@ -246,4 +246,4 @@ void Desk::begin_all(std::vector<Waiting> all, std::optional<std::uint64_t> time
   });
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

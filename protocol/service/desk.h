@@ -20,7 +20,7 @@
 #include "protocol/service/disk_gauge.h"
 #include "protocol/service/gathering.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 class Desk {
  public:
@@ -155,4 +155,4 @@ class Desk {
   std::shared_ptr<Owner> owner_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

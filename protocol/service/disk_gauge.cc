@@ -6,7 +6,7 @@
 
 #include "protocol/link/units.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 // Long against what it costs to look, short against how long a disk takes to write the reserve.
@@ -83,4 +83,4 @@ void DiskGauge::look_at_silence() {
                  "device errors, and replace the disk if it does not recover"}});
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

@@ -13,7 +13,7 @@
 #include "protocol/link/journal.h"
 #include "protocol/link/loop.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 class DiskGauge {
  public:
@@ -71,4 +71,4 @@ class DiskGauge {
   std::function<void()> looked_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

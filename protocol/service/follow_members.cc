@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 std::vector<MemberAddress> listed_members(const Node& node) {
   std::vector<MemberAddress> all;
@@ -27,4 +27,4 @@ void follow_members(const Node& node, Mesh& mesh) {
   mesh.follow(all, node.members().founders());
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

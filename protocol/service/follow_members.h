@@ -5,7 +5,7 @@
 #include "protocol/link/mesh.h"
 #include "protocol/node.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 // Of the list that `node` goes by, those with an address.  Empty before the first change.
 std::vector<MemberAddress> listed_members(const Node& node);
@@ -14,4 +14,4 @@ std::vector<MemberAddress> listed_members(const Node& node);
 // the callbacks `opened`, `ready` and `members` of the node.
 void follow_members(const Node& node, Mesh& mesh);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

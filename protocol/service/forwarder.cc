@@ -5,7 +5,7 @@
 #include <variant>
 #include <vector>
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 // What is left of a client's patience when it gets its answer; the desk leaves as much.
@@ -300,4 +300,4 @@ Failed Forwarder::not_coordinator(std::optional<NodeId> coordinator, const std::
       .members = node_.members().list() ? desk_.members().members : std::vector<ListedClient>()};
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

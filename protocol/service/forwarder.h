@@ -23,7 +23,7 @@
 #include "protocol/service/client_line.h"
 #include "protocol/service/desk.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 class Forwarder {
  public:
@@ -115,4 +115,4 @@ class Forwarder {
   Timer timer_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

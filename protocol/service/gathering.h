@@ -13,7 +13,9 @@
 
 #include "protocol/env/time.h"
 
-namespace holdfast::real {
+#include "protocol/link/namespaces.h"
+
+namespace holdfast::protocol_service {
 
 class Gathering {
  public:
@@ -47,4 +49,4 @@ class Gathering {
   std::array<std::size_t, 3> most_{};
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

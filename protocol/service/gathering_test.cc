@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 TEST(Gathering, WhoIsAloneWaitsForNobody) {
@@ -52,4 +52,4 @@ TEST(Gathering, WaitsLongerForMore) {
 }
 
 }  // namespace
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 ErrorKind kind_of(Failure failure) {
@@ -103,4 +103,4 @@ std::optional<Failed> Leadership::lead(Instant deadline) {
                 .coordinator = coordinator};
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

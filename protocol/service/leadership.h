@@ -10,7 +10,7 @@
 #include "protocol/client/messages.h"
 #include "protocol/node.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 class Leadership {
  public:
@@ -43,4 +43,4 @@ class Leadership {
 // The failed election or write, as a client is told.
 Failed failed_write(Failure failure);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

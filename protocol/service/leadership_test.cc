@@ -7,7 +7,7 @@
 
 #include "protocol/tests/test_cluster.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 // Each looks again after a heartbeat interval of its own, which once shuffled them.
@@ -35,4 +35,4 @@ TEST(Leadership, those_who_wait_for_an_election_go_on_in_the_order_in_which_they
 }
 
 }  // namespace
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

@@ -6,7 +6,7 @@
 #include <variant>
 #include <vector>
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 // While entries wait for readings, an interval has this many ticks.  The wait ends after three
@@ -145,4 +145,4 @@ void QuorumClock::warn(ClockReadings::Now now) {
       Level::kWarning, "clock_unconfirmed", {{"why", why}, {"next", "run `holdfast doctor`"}});
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

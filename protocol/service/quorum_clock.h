@@ -17,7 +17,7 @@
 #include "protocol/service/clock_readings.h"
 #include "protocol/service/desk.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 class QuorumClock {
  public:
@@ -71,4 +71,4 @@ class QuorumClock {
   Timer timer_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

@@ -5,7 +5,7 @@
 
 #include "protocol/client/codec.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 // Members that pass writes on name themselves in their hellos.  Their connections stand for long,
@@ -223,4 +223,4 @@ void Reception::drop(std::uint64_t number) {
   callers_.erase(number);
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

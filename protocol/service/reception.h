@@ -17,7 +17,7 @@
 #include "protocol/link/journal.h"
 #include "protocol/link/refusal_log.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 struct ReceptionOptions {
   // Of the member: party kClient, and the member as the sender.
@@ -101,4 +101,4 @@ class Reception {
   std::shared_ptr<Owner> owner_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

@@ -4,7 +4,7 @@
 #include <string>
 #include <variant>
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 using Purpose = RetentionRequest::Purpose;
@@ -81,4 +81,4 @@ void RetentionKeeper::carry_out() {
        .now_ms = earliest_ms - std::min(earliest_ms, ClockReadings::kErrorMaxMs)});
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

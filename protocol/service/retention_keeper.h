@@ -14,7 +14,7 @@
 #include "protocol/service/desk.h"
 #include "protocol/service/quorum_clock.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 class RetentionKeeper {
  public:
@@ -49,4 +49,4 @@ class RetentionKeeper {
   Timer timer_;
 };
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

@@ -11,7 +11,7 @@
 #include "protocol/service/stamp_search.h"
 #include "protocol/service/wanted_retention.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 using ::testing::HasSubstr;
@@ -189,4 +189,4 @@ TEST(WantedRetention, holds_are_sorted_moved_released_and_limited) {
 }
 
 }  // namespace
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 // Positions read at a time, where there are no entries.
@@ -125,4 +125,4 @@ ReadResult<RetentionReport> plan_retention(const LearnedLog& log,
   return report;
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

@@ -13,7 +13,7 @@
 #include "protocol/client/messages.h"
 #include "protocol/log.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 struct LearnedLog {
   Position begin;
@@ -35,4 +35,4 @@ ReadResult<RetentionReport> plan_retention(const LearnedLog& log,
                                            const Retention& retention,
                                            std::uint64_t now_ms);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

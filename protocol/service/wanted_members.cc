@@ -5,7 +5,7 @@
 #include "protocol/link/address.h"
 #include "protocol/link/terminal_text.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 using Purpose = ChangeMembersRequest::Purpose;
@@ -140,4 +140,4 @@ std::vector<ListedClient> listed_clients(const std::vector<ListedMember>& member
   return all;
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

@@ -10,7 +10,7 @@
 #include "protocol/client/messages.h"
 #include "protocol/model/member_list.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 // The members that are wanted when the present ones are `now`.  `founders`: those of the
 // configuration, with their addresses.  The error says what is wrong with the request, and what to
@@ -22,4 +22,4 @@ tl::expected<std::vector<ListedMember>, std::string> wanted_members(
 
 std::vector<ListedClient> listed_clients(const std::vector<ListedMember>& members);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 using ChangePurpose = ChangeMembersRequest::Purpose;
@@ -96,4 +96,4 @@ TEST(WantedMembers, one_change_at_a_time) {
 }
 
 }  // namespace
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

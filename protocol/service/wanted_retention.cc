@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 namespace {
 
 using Purpose = RetentionRequest::Purpose;
@@ -63,4 +63,4 @@ std::string apply(const RetentionRequest& request, Retention& retention) {
   return "";
 }
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

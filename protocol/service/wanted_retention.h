@@ -4,7 +4,7 @@
 
 #include "protocol/client/messages.h"
 
-namespace holdfast::real {
+namespace holdfast::protocol_service {
 
 // `holdfast restore` adds this hold, so that an age limit does not empty an old backup at once.  It
 // ends when a limit is set.
@@ -13,4 +13,4 @@ Retention::Hold restored_hold();
 // Changes `retention` as `request` asks.  Returns why it does not; empty: it has.
 std::string apply(const RetentionRequest& request, Retention& retention);
 
-}  // namespace holdfast::real
+}  // namespace holdfast::protocol_service

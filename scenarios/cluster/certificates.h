@@ -13,17 +13,17 @@ namespace holdfast::scenarios {
 
 enum class Certificate : std::uint8_t { kOperator, kMember, kReader, kWriter, kCleaner };
 
-inline real::Peer peer_of(Certificate certificate) {
+inline protocol_link::Peer peer_of(Certificate certificate) {
   return {.name = "client " + std::to_string(static_cast<int>(certificate)),
           .is_member = certificate == Certificate::kMember};
 }
 
-inline real::Roles roles_of_certificates() {
-  real::Roles roles;
-  roles.grant(real::Role::kAdminister, peer_of(Certificate::kOperator).name);
-  roles.grant(real::Role::kRead, peer_of(Certificate::kReader).name);
-  roles.grant(real::Role::kAppend, peer_of(Certificate::kWriter).name);
-  roles.grant(real::Role::kTruncate, peer_of(Certificate::kCleaner).name);
+inline protocol_client::Roles roles_of_certificates() {
+  protocol_client::Roles roles;
+  roles.grant(protocol_client::Role::kAdminister, peer_of(Certificate::kOperator).name);
+  roles.grant(protocol_client::Role::kRead, peer_of(Certificate::kReader).name);
+  roles.grant(protocol_client::Role::kAppend, peer_of(Certificate::kWriter).name);
+  roles.grant(protocol_client::Role::kTruncate, peer_of(Certificate::kCleaner).name);
   return roles;
 }
 

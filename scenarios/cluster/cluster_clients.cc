@@ -17,21 +17,21 @@ constexpr std::int64_t kLookParts = 60;
 constexpr std::int64_t kWallAtZeroMs = 1'800'000'000'000;
 constexpr std::int64_t kNsPerMs = 1'000'000;
 
-void tell_of_request(properties::Times& times, const real::Request& request) {
-  if (const auto* const truncation = std::get_if<real::TruncateRequest>(&request.body))
+void tell_of_request(properties::Times& times, const protocol_client::Request& request) {
+  if (const auto* const truncation = std::get_if<protocol_client::TruncateRequest>(&request.body))
     times.asked_to_truncate(truncation->to);
-  const auto* const retention = std::get_if<real::RetentionRequest>(&request.body);
+  const auto* const retention = std::get_if<protocol_client::RetentionRequest>(&request.body);
   if (retention != nullptr && retention->age_ms)
     times.asked_for_age(static_cast<std::int64_t>(*retention->age_ms) * kNsPerMs);
 }
 
 void tell_of_answer(properties::Times& times,
                     NodeId member,
-                    const real::Response& response,
+                    const protocol_client::Response& response,
                     Instant now) {
-  const auto* const page = std::get_if<real::Entries>(&response.body);
+  const auto* const page = std::get_if<protocol_client::Entries>(&response.body);
   if (page == nullptr) return;
-  for (const real::ReadEntry& entry : page->entries) {
+  for (const protocol_client::ReadEntry& entry : page->entries) {
     if (entry.time_ms == 0) continue;
     const std::int64_t time_ms = static_cast<std::int64_t>(entry.time_ms) - kWallAtZeroMs;
     times.read(member, {entry.position, entry.key, time_ms * kNsPerMs}, now.ns());
@@ -124,10 +124,10 @@ std::unique_ptr<Front> Cluster::make_front(FrontPorts& ports, Node& node) {
     return world_->now() >= Instant() + world_->options().length || !world_->up(clients()) ||
            crowd_->finds_name_of(other);
   };
-  const auto asked = [this](const real::Request& request) {
+  const auto asked = [this](const protocol_client::Request& request) {
     if (panel_.times() != nullptr) tell_of_request(*panel_.times(), request);
   };
-  const auto answered = [this, id](const real::Response& response) {
+  const auto answered = [this, id](const protocol_client::Response& response) {
     if (panel_.times() == nullptr) return;
     const sim::FaultTable& injected = world_->counters().injected;
     if (std::ranges::any_of(injected, [](auto count) { return count != 0; })) excuse_late_times();

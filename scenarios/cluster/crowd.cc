@@ -16,8 +16,8 @@
 namespace holdfast::scenarios {
 namespace {
 
-using real::ClientResult;
-using real::ErrorKind;
+using protocol_client::ClientResult;
+using protocol_client::ErrorKind;
 
 // Parts of ClientSettings::bound.
 constexpr std::int64_t kCallParts = 3;
@@ -37,9 +37,9 @@ Outcome outcome_of(const ClientResult<Position>& result) {
 
 }  // namespace
 
-class Crowd::Client final : public real::ClusterClient {
+class Crowd::Client final : public protocol_client::ClusterClient {
  public:
-  Client(Crowd& crowd, real::ClientOptions options, Certificate certificate)
+  Client(Crowd& crowd, protocol_client::ClientOptions options, Certificate certificate)
       : ClusterClient(std::move(options),
                       std::make_unique<StreamDialer>(crowd.machine_, certificate)) {}
 
@@ -135,14 +135,14 @@ void Crowd::perform(const Operation& operation) {
   end_step();
 }
 
-real::ClientOptions Crowd::options_for(NodeId first) const {
+protocol_client::ClientOptions Crowd::options_for(NodeId first) const {
   const Duration bound = options_.clients.bound;
   const NodeOptions member = member_options(options_, host_.members, first);
-  real::ClientOptions options{.cluster = member.cluster,
-                              .log = member.log,
-                              .connect_deadline = bound / kConnectParts,
-                              .silence = bound / kSilenceParts,
-                              .pause = bound / kPauseParts};
+  protocol_client::ClientOptions options{.cluster = member.cluster,
+                                         .log = member.log,
+                                         .connect_deadline = bound / kConnectParts,
+                                         .silence = bound / kSilenceParts,
+                                         .pause = bound / kPauseParts};
   for (int i = 0; i < host_.members; ++i) {
     const NodeId id = sim::node_at((sim::index_of(first) + i) % host_.members);
     options.members.push_back({id, client_address_of(id)});
@@ -200,7 +200,7 @@ bool Crowd::forwards() {
 }
 
 bool Crowd::append(NodeId first, const Notebook::Attempt& entry, bool forward) {
-  real::ClientOptions options = options_for(first);
+  protocol_client::ClientOptions options = options_for(first);
   options.forward = forward;
   Client client(*this, std::move(options), Certificate::kWriter);
   const Append append = called(entry);
@@ -211,7 +211,7 @@ bool Crowd::append(NodeId first, const Notebook::Attempt& entry, bool forward) {
 
 // The judges are told that it has failed, whatever the answer, so they object if it is in the log.
 void Crowd::append_without_role(NodeId first) {
-  real::ClientOptions options = options_for(first);
+  protocol_client::ClientOptions options = options_for(first);
   options.forward = forwards();
   const Notebook::Attempt entry = new_entry();
   const std::uint64_t op = notebook_.ids().next();
@@ -229,13 +229,13 @@ void Crowd::probe() {
   while (!is_closed_) {
     const NodeId first = any_member();
     const bool acknowledged = append(first, new_entry(), forward);
-    std::vector<ClientResult<real::MemberStatus>> all;
+    std::vector<ClientResult<protocol_client::MemberStatus>> all;
     for (int i = 0; i < host_.members; ++i) {
       const NodeId id = sim::node_at(i);
       all.push_back(Client(*this, id, Certificate::kWriter)
                         .status(id, options_.clients.bound / kConnectParts));
     }
-    host_.probed(acknowledged, real::health_of(all).appends_work());
+    host_.probed(acknowledged, protocol_client::health_of(all).appends_work());
     scheduler_.sleep_for(options_.clients.bound / kConnectParts);
   }
 }
@@ -250,9 +250,9 @@ void Crowd::append_again(NodeId first, std::uint32_t count) {
 // As real::AppendStream drives it.
 void Crowd::stream(NodeId first, std::uint32_t count) {
   StreamDialer dialer(machine_, Certificate::kWriter);
-  real::ClientOptions options = options_for(first);
+  protocol_client::ClientOptions options = options_for(first);
   options.forward = forwards();
-  real::AppendQueue queue(options, options_.clients.bound / kCallParts, ports_.random);
+  protocol_client::AppendQueue queue(options, options_.clients.bound / kCallParts, ports_.random);
   for (std::uint32_t i = 0; i < count; ++i) {
     const Append append = called(new_entry());
     const auto done = [&, append](const auto& result) {
@@ -309,11 +309,11 @@ void Crowd::truncate(NodeId first, std::uint32_t keep) {
 // For the judges every truncation below the hold is a call that never returns, and so they object
 // to one that goes further.
 void Crowd::retain(NodeId first, std::uint32_t keep) {
-  using Purpose = real::RetentionRequest::Purpose;
+  using Purpose = protocol_client::RetentionRequest::Purpose;
   const Duration patience = options_.clients.bound / kCallParts;
   Client client(*this, first, Certificate::kOperator);
-  if (!client.change_members({.purpose = real::ChangeMembersRequest::Purpose::kFinishUpgrade},
-                             patience))
+  if (!client.change_members(
+          {.purpose = protocol_client::ChangeMembersRequest::Purpose::kFinishUpgrade}, patience))
     return;
   const Position from = first_of_last(keep);
   while (released_ < from) {
@@ -331,14 +331,14 @@ void Crowd::tail(std::optional<NodeId> at) {
   const std::uint64_t number = readers_++;
   const Duration poll = options_.clients.bound / kPollParts;
   Client client(*this, NodeId{1}, Certificate::kReader);
-  std::optional<real::Address> where;
+  std::optional<protocol_link::Address> where;
   std::optional<Position> from;
   for (bool is_first = true; !is_closed_ && number >= readers_gone_; is_first = false) {
     scheduler_.sleep_for(ports_.random.between(RandomStream::kWorkload, poll / 2, poll * 2));
     if (at) where = client_address_of(*at);
     if (!where) {
       Client asking(*this, NodeId{1}, Certificate::kReader);
-      const auto chosen = real::choose_reader(asking, poll);
+      const auto chosen = protocol_client::choose_reader(asking, poll);
       if (!chosen) continue;
       where = *chosen;
     }
@@ -357,7 +357,7 @@ void Crowd::tail(std::optional<NodeId> at) {
 }
 
 // The position behind all that was acknowledged.
-std::optional<Position> Crowd::barrier(Client& client, const real::Address& at) {
+std::optional<Position> Crowd::barrier(Client& client, const protocol_link::Address& at) {
   const std::uint64_t op = notebook_.ids().next();
   ports_.tracer.record(EventKind::kBarrierCalled, {op});
   const auto upto = client.catchup(at, options_.clients.bound / kSilenceParts);
@@ -368,7 +368,7 @@ std::optional<Position> Crowd::barrier(Client& client, const real::Address& at) 
 }
 
 // `from` moves behind it.
-void Crowd::record_page(std::optional<Position>& from, const real::Entries& page) {
+void Crowd::record_page(std::optional<Position>& from, const protocol_client::Entries& page) {
   if (page.entries.empty()) {
     if (page.next) from = page.next;
     return;
@@ -379,7 +379,7 @@ void Crowd::record_page(std::optional<Position>& from, const real::Entries& page
   if (first < host_.forgotten()) return;
   const std::uint64_t op = notebook_.ids().next();
   ports_.tracer.record(EventKind::kReadCalled, {op, first.value, last.value});
-  for (const real::ReadEntry& entry : page.entries) {
+  for (const protocol_client::ReadEntry& entry : page.entries) {
     ports_.tracer.record(
         EventKind::kReadEntry,
         {op, entry.position.value, Value::append(entry.bytes, entry.key).digest()});
@@ -397,10 +397,10 @@ void Crowd::stall(NodeId at, std::uint32_t count) {
   if (!channel) return;
   (*channel)->pause_reading();
   for (std::uint32_t i = 0; i < count; ++i) {
-    real::ReadRequest read;
+    protocol_client::ReadRequest read;
     if (i % 2 == 1) read.await = Position::max();
     const std::string frame =
-        encode(real::Request{.id = i + 1, .patience = bound / kCallParts, .body = read});
+        encode(protocol_client::Request{.id = i + 1, .patience = bound / kCallParts, .body = read});
     maybe((*channel)->send_frame(frame, Instant::never()).empty());
   }
   maybe((*channel)->await_readable(loop_.now() + bound));

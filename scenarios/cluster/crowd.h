@@ -67,12 +67,12 @@ class Crowd final : public Process {
 
   void end_step();
   void spawn(std::uint32_t count, const std::function<void()>& body);
-  real::ClientOptions options_for(NodeId first) const;
+  protocol_client::ClientOptions options_for(NodeId first) const;
   NodeId any_member();
   Notebook::Attempt new_entry();
   Append called(const Notebook::Attempt& entry);
   void returned(const Append& append,
-                const real::ClientResult<Position>& result,
+                const protocol_client::ClientResult<Position>& result,
                 std::uint64_t sent);
 
   void probe();
@@ -85,8 +85,8 @@ class Crowd final : public Process {
   void truncate(NodeId first, std::uint32_t keep);
   void retain(NodeId first, std::uint32_t keep);
   void tail(std::optional<NodeId> at);
-  std::optional<Position> barrier(Client& client, const real::Address& at);
-  void record_page(std::optional<Position>& from, const real::Entries& page);
+  std::optional<Position> barrier(Client& client, const protocol_link::Address& at);
+  void record_page(std::optional<Position>& from, const protocol_client::Entries& page);
   void stall(NodeId at, std::uint32_t count);
 
   Ports ports_;

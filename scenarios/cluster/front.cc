@@ -26,7 +26,7 @@ constexpr std::size_t kMembersLinesMax = 16;
 // What a frame has for each entry besides its bytes, at most.
 constexpr std::size_t kEntryOverheadBytes = 256;
 // To ClientSettings::reserve_bytes about as production's is to its reserve.
-constexpr real::BallastSizes kBallast{.bytes = 256 << 10};
+constexpr protocol_service::BallastSizes kBallast{.bytes = 256 << 10};
 
 int allocate(Files& files, const std::string& path, std::uint64_t bytes) {
   std::unique_ptr<OpenFile> file;
@@ -52,9 +52,10 @@ std::vector<ListedMember> founders_of(const NodeOptions& options) {
 std::shared_ptr<ReplicaStore> store_with_ballast(
     Files& files, const std::function<std::shared_ptr<ReplicaStore>(Files&)>& make) {
   // Disk jobs may keep a store beyond the life of its process.
-  const auto ballasted = std::make_shared<real::BallastedFiles>(
-      files,
-      [&files](const std::string& file) { real::BallastKeeper::give_up(files, file, kBallast); });
+  const auto ballasted =
+      std::make_shared<protocol_service::BallastedFiles>(files, [&files](const std::string& file) {
+        protocol_service::BallastKeeper::give_up(files, file, kBallast);
+      });
   std::shared_ptr<ReplicaStore> store = make(*ballasted);
   return {store.get(), [ballasted, store](ReplicaStore*) mutable { store.reset(); }};
 }
@@ -120,12 +121,12 @@ Front::Front(FrontPorts& ports, Node& node, const ClientSettings& settings, Host
       admission_(ports.loop(),
                  *this,
                  roles_of_certificates(),
-                 std::bind_front(&real::Forwarder::handle, &forwarder_)),
+                 std::bind_front(&protocol_service::Forwarder::handle, &forwarder_)),
       reception_(ports.loop(), *this, reception_options_, std::bind_front(&Front::handle, this)),
       departure_(ports.loop(),
                  node,
                  desk_,
-                 {.handle = std::bind_front(&real::Desk::handle, &desk_),
+                 {.handle = std::bind_front(&protocol_service::Desk::handle, &desk_),
                   .wind_down =
                       [this] {
                         takes_clients_ = false;
@@ -148,8 +149,8 @@ Front::~Front() {
 }
 
 // The times are to ClientSettings::bound as the defaults are to a client's deadline.
-real::NetworkOptions Front::network_options() const {
-  real::NetworkOptions options = mesh_options(node_.options());
+protocol_link::NetworkOptions Front::network_options() const {
+  protocol_link::NetworkOptions options = mesh_options(node_.options());
   options.limits.queue_bytes_max = static_cast<std::size_t>(settings_.queue_bytes_max);
   options.reconnect_min = settings_.bound / 600;
   options.reconnect_max = settings_.bound / 15;
@@ -157,13 +158,13 @@ real::NetworkOptions Front::network_options() const {
   return options;
 }
 
-real::Desk::Host Front::desk_host() {
-  return {.step = [](const real::Desk::Host::Body& body) { body(); },
+protocol_service::Desk::Host Front::desk_host() {
+  return {.step = [](const protocol_service::Desk::Host::Body& body) { body(); },
           .connected = [this] { return mesh_.versions(); },
           .wall_ms = host_.wall_ms};
 }
 
-real::ClientLine::Way Front::way() {
+protocol_service::ClientLine::Way Front::way() {
   return {.loop = ports_.loop(),
           .dial = member_dial(streams_, host_.finds_name_of, kClientPort),
           .address_of = [](NodeId member) { return member_address_of(member).text(); },
@@ -172,28 +173,29 @@ real::ClientLine::Way Front::way() {
           .call_deadline = settings_.bound / kCallParts};
 }
 
-real::ReceptionOptions Front::reception_options() const {
+protocol_service::ReceptionOptions Front::reception_options() const {
   const NodeOptions& node = node_.options();
-  return {.hello = {.party = real::Party::kClient,
-                    .version_max = real::kClientVersion,
-                    .cluster = node.cluster,
-                    .log = node.log,
-                    .sender = node.self},
-          .limits = {.frame_bytes_max = node.entry_bytes_max + real::kClientOverheadBytes,
-                     .queue_bytes_max = static_cast<std::size_t>(settings_.queue_bytes_max)},
-          .hello_deadline = settings_.bound / kSilenceParts,
-          .strangers_max = kStrangersMax,
-          .connections_max = static_cast<std::size_t>(settings_.connections_max),
-          .requests_max = kRequestsEach};
+  return {
+      .hello = {.party = protocol_link::Party::kClient,
+                .version_max = protocol_link::kClientVersion,
+                .cluster = node.cluster,
+                .log = node.log,
+                .sender = node.self},
+      .limits = {.frame_bytes_max = node.entry_bytes_max + protocol_client::kClientOverheadBytes,
+                 .queue_bytes_max = static_cast<std::size_t>(settings_.queue_bytes_max)},
+      .hello_deadline = settings_.bound / kSilenceParts,
+      .strangers_max = kStrangersMax,
+      .connections_max = static_cast<std::size_t>(settings_.connections_max),
+      .requests_max = kRequestsEach};
 }
 
 void Front::start() {
-  streams_.listen(real::Mesh::kStrangerLimits, std::bind_front(&Front::accept, this));
+  streams_.listen(protocol_link::Mesh::kStrangerLimits, std::bind_front(&Front::accept, this));
   mesh_.begin();
   gauge_.begin();
 }
 
-void Front::accept(real::ConnectionPtr connection) {
+void Front::accept(protocol_link::ConnectionPtr connection) {
   const std::uint8_t port = sim::Streams::port_of(*connection);
   if (connection->remote_host() != member_address_of(host_.clients).host && port != kClientPort)
     return mesh_.accept(std::move(connection));
@@ -201,12 +203,13 @@ void Front::accept(real::ConnectionPtr connection) {
   takes_clients_ ? reception_.accept(std::move(connection)) : connection->close();
 }
 
-void Front::handle(real::Request request, real::Desk::Reply reply) {
+void Front::handle(protocol_client::Request request, protocol_service::Desk::Reply reply) {
   host_.asked(request);
-  admission_.handle(std::move(request), [this, reply = std::move(reply)](real::Response response) {
-    host_.answered(response);
-    reply(std::move(response));
-  });
+  admission_.handle(std::move(request),
+                    [this, reply = std::move(reply)](protocol_client::Response response) {
+                      host_.answered(response);
+                      reply(std::move(response));
+                    });
 }
 
 bool Front::on_frame(const Frame& frame) {
@@ -232,18 +235,18 @@ void Front::block_log(Duration time) {
   log_blocked_until_ = ports_.loop().now() + time;
 }
 
-void Front::say(real::Level, std::string_view event, const Fields&) {
+void Front::say(protocol_link::Level, std::string_view event, const Fields&) {
   lines_.write(*this, event, [](std::uint64_t) { return "lines_lost"; });
 }
 
 bool Front::is_ready() const {
-  return node_.is_ready() && real::why_unready(desk_.status(), desk_.branch()).empty();
+  return node_.is_ready() && protocol_client::why_unready(desk_.status(), desk_.branch()).empty();
 }
 
 bool Front::is_ready_but_for_silent_disk() const {
-  real::MemberStatus status = desk_.status();
+  protocol_client::MemberStatus status = desk_.status();
   if (status.disk) status.disk->silent = Duration();
-  return node_.is_ready() && real::why_unready(status, desk_.branch()).empty();
+  return node_.is_ready() && protocol_client::why_unready(status, desk_.branch()).empty();
 }
 
 std::string Front::excess() const {

@@ -72,7 +72,7 @@ class FrontPorts final : private Network, private Disk, private Tracer {
   std::function<void()> learned_;
 };
 
-class Front final : private real::Journal, private real::LogOutput {
+class Front final : private protocol_link::Journal, private protocol_link::LogOutput {
  public:
   // What it is told by the world, and tells it.
   struct Host {
@@ -87,8 +87,8 @@ class Front final : private real::Journal, private real::LogOutput {
     // The machine's wall clock, in Unix milliseconds.
     std::function<std::uint64_t()> wall_ms;
     // For the judges: each request of a client, and each answer.
-    std::function<void(const real::Request&)> asked;
-    std::function<void(const real::Response&)> answered;
+    std::function<void(const protocol_client::Request&)> asked;
+    std::function<void(const protocol_client::Response&)> answered;
   };
 
   // Everything given by reference outlives it.  It ends the node's fibers.
@@ -120,40 +120,40 @@ class Front final : private real::Journal, private real::LogOutput {
   std::string excess() const;
 
  private:
-  void say(real::Level level, std::string_view event, const Fields& fields) override;
+  void say(protocol_link::Level level, std::string_view event, const Fields& fields) override;
 
   bool has_room() override { return ports_.loop().now() >= log_blocked_until_; }
 
   void write(std::string_view) override { log_has_blocked_ |= !has_room(); }
 
-  void accept(real::ConnectionPtr connection);
-  void handle(real::Request request, real::Desk::Reply reply);
-  real::NetworkOptions network_options() const;
-  real::Desk::Host desk_host();
-  real::ReceptionOptions reception_options() const;
-  real::ClientLine::Way way();
+  void accept(protocol_link::ConnectionPtr connection);
+  void handle(protocol_client::Request request, protocol_service::Desk::Reply reply);
+  protocol_link::NetworkOptions network_options() const;
+  protocol_service::Desk::Host desk_host();
+  protocol_service::ReceptionOptions reception_options() const;
+  protocol_service::ClientLine::Way way();
 
   FrontPorts& ports_;
   Node& node_;
   const ClientSettings& settings_;
   Host host_;
-  real::LossyLines lines_;
+  protocol_link::LossyLines lines_;
   Instant log_blocked_until_;
   bool log_has_blocked_ = false;
   bool is_stopping_ = false;
   bool takes_clients_ = true;
   sim::Streams streams_;
-  real::Mesh mesh_;
-  real::BallastKeeper ballast_;
-  real::DiskGauge gauge_;
-  real::Desk desk_;
-  const real::ReceptionOptions reception_options_;
-  const real::ClientLine::Way way_;
-  real::Forwarder forwarder_;
-  real::RetentionKeeper keeper_;
-  real::Admission admission_;
-  real::Reception reception_;
-  real::Departure departure_;
+  protocol_link::Mesh mesh_;
+  protocol_service::BallastKeeper ballast_;
+  protocol_service::DiskGauge gauge_;
+  protocol_service::Desk desk_;
+  const protocol_service::ReceptionOptions reception_options_;
+  const protocol_service::ClientLine::Way way_;
+  protocol_service::Forwarder forwarder_;
+  protocol_service::RetentionKeeper keeper_;
+  protocol_service::Admission admission_;
+  protocol_service::Reception reception_;
+  protocol_service::Departure departure_;
 };
 
 }  // namespace holdfast::scenarios

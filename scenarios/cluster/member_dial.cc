@@ -8,7 +8,7 @@ namespace holdfast::scenarios {
 namespace {
 
 // A call whose name server does not answer.
-class HangingCall final : public real::Connection {
+class HangingCall final : public protocol_link::Connection {
  public:
   void start(Events) override {}
 
@@ -33,29 +33,29 @@ class HangingCall final : public real::Connection {
 
 }  // namespace
 
-real::Address member_address_of(NodeId machine) {
+protocol_link::Address member_address_of(NodeId machine) {
   return {"node" + std::to_string(int{machine.value}), machine.value};
 }
 
-real::Dial member_dial(sim::Streams& streams,
-                       std::function<bool(NodeId)> finds_name_of,
-                       std::uint8_t port) {
+protocol_link::Dial member_dial(sim::Streams& streams,
+                                std::function<bool(NodeId)> finds_name_of,
+                                std::uint8_t port) {
   return [&streams, port, finds_name_of = std::move(finds_name_of)](
-             const real::Address& to,
-             const real::Connection::Limits& limits,
-             real::Connection::Events events) -> real::ConnectionPtr {
+             const protocol_link::Address& to,
+             const protocol_link::Connection::Limits& limits,
+             protocol_link::Connection::Events events) -> protocol_link::ConnectionPtr {
     const NodeId machine{static_cast<std::uint8_t>(to.port)};
     if (!finds_name_of(machine)) return std::make_shared<HangingCall>();
     return streams.dial(machine, limits, std::move(events), port);
   };
 }
 
-real::NetworkOptions mesh_options(const NodeOptions& node) {
-  real::NetworkOptions options{.hello = {.cluster = node.cluster,
-                                         .log = node.log,
-                                         .config = node.membership.digest(),
-                                         .sender = node.self},
-                               .is_newcomer = node.newcomer};
+protocol_link::NetworkOptions mesh_options(const NodeOptions& node) {
+  protocol_link::NetworkOptions options{.hello = {.cluster = node.cluster,
+                                                  .log = node.log,
+                                                  .config = node.membership.digest(),
+                                                  .sender = node.self},
+                                        .is_newcomer = node.newcomer};
   for (const NodeId id : node.membership.founders().members)
     options.members.push_back({id, member_address_of(id)});
   return options;

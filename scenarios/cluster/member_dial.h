@@ -12,15 +12,15 @@
 namespace holdfast::scenarios {
 
 // Its host is what Connection::remote_host() says of that machine.
-real::Address member_address_of(NodeId machine);
+protocol_link::Address member_address_of(NodeId machine);
 
 // Connects by `streams`, which outlives it.  A call to a machine whose name is not found at that
 // moment is never answered.
-real::Dial member_dial(sim::Streams& streams,
-                       std::function<bool(NodeId)> finds_name_of,
-                       std::uint8_t port = 0);
+protocol_link::Dial member_dial(sim::Streams& streams,
+                                std::function<bool(NodeId)> finds_name_of,
+                                std::uint8_t port = 0);
 
 // The hello and the founders of a member with these options.
-real::NetworkOptions mesh_options(const NodeOptions& node);
+protocol_link::NetworkOptions mesh_options(const NodeOptions& node);
 
 }  // namespace holdfast::scenarios

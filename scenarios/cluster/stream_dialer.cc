@@ -6,15 +6,16 @@
 namespace holdfast::scenarios {
 namespace {
 
-using real::ErrorKind;
-using real::Failed;
+using protocol_client::ErrorKind;
+using protocol_client::Failed;
 
 constexpr const char* kLate = "no answer in time";
-constexpr real::Connection::Limits kLimits{.frame_bytes_max = 1 << 30, .queue_bytes_max = 1 << 30};
+constexpr protocol_link::Connection::Limits kLimits{.frame_bytes_max = 1 << 30,
+                                                    .queue_bytes_max = 1 << 30};
 
 }  // namespace
 
-real::Address client_address_of(NodeId member) {
+protocol_link::Address client_address_of(NodeId member) {
   return {"node" + std::to_string(int{member.value}), member.value};
 }
 
@@ -35,12 +36,13 @@ StreamChannel::StreamChannel(ClientMachine& machine, NodeId to, Certificate cert
                                             }},
                                        static_cast<std::uint8_t>(certificate))) {}
 
-real::ClientResult<void> StreamChannel::greet(const real::Hello& hello, Instant deadline) {
+protocol_client::ClientResult<void> StreamChannel::greet(const protocol_link::Hello& hello,
+                                                         Instant deadline) {
   Frame frame;
   Error wrong = send_frame(encode(hello), deadline);
   if (wrong.empty()) wrong = receive_frame(frame, deadline);
   if (!wrong.empty()) return tl::unexpected(Failed{.kind = ErrorKind::kUnreachable, .text = wrong});
-  const auto welcome = real::decode_welcome(*frame);
+  const auto welcome = protocol_link::decode_welcome(*frame);
   HOLDFAST_CHECK(welcome.has_value(), frame->size());
   welcome_ = *welcome;
   const std::string_view refusal = refusal_in(welcome_, hello);
@@ -48,7 +50,7 @@ real::ClientResult<void> StreamChannel::greet(const real::Hello& hello, Instant 
   return tl::unexpected(Failed{.kind = ErrorKind::kRefused, .text = std::string(refusal)});
 }
 
-real::Channel::Error StreamChannel::send_frame(std::string_view body, Instant) const {
+protocol_client::Channel::Error StreamChannel::send_frame(std::string_view body, Instant) const {
   return connection_->send(std::make_shared<const std::string>(body)) ? "" : ended_;
 }
 
@@ -56,7 +58,7 @@ bool StreamChannel::await_readable(Instant deadline) {
   return stirred_.await_until(deadline, [this] { return is_readable(); });
 }
 
-real::Channel::Error StreamChannel::receive_frame(Frame& frame, Instant deadline) {
+protocol_client::Channel::Error StreamChannel::receive_frame(Frame& frame, Instant deadline) {
   if (!await_readable(deadline)) return kLate;
   if (frames_.empty()) return ended_;
   frame = std::move(frames_.front());
@@ -64,8 +66,8 @@ real::Channel::Error StreamChannel::receive_frame(Frame& frame, Instant deadline
   return "";
 }
 
-real::ClientResult<std::unique_ptr<StreamChannel>> StreamDialer::open_stream(
-    const real::Address& to, const real::Hello& hello, Instant deadline) {
+protocol_client::ClientResult<std::unique_ptr<StreamChannel>> StreamDialer::open_stream(
+    const protocol_link::Address& to, const protocol_link::Hello& hello, Instant deadline) {
   const NodeId member{static_cast<std::uint8_t>(to.port)};
   if (const Instant answers = machine_.names_hang[member]; answers > now()) {
     sleep_until(std::min(answers, deadline));

@@ -20,7 +20,7 @@
 namespace holdfast::scenarios {
 
 // Of the client port of a member.
-real::Address client_address_of(NodeId member);
+protocol_link::Address client_address_of(NodeId member);
 
 // What the clients of one machine share.
 struct ClientMachine {
@@ -31,7 +31,7 @@ struct ClientMachine {
   std::map<NodeId, Instant> names_hang = {};
 };
 
-class StreamChannel final : public real::Channel {
+class StreamChannel final : public protocol_client::Channel {
  public:
   // `machine` outlives it.
   StreamChannel(ClientMachine& machine, NodeId to, Certificate certificate);
@@ -39,7 +39,7 @@ class StreamChannel final : public real::Channel {
   ~StreamChannel() override { connection_->close(); }
 
   // For fibers: says hello, and waits for the welcome.
-  real::ClientResult<void> greet(const real::Hello& hello, Instant deadline);
+  protocol_client::ClientResult<void> greet(const protocol_link::Hello& hello, Instant deadline);
 
   std::uint16_t version() const override { return welcome_.version; }
 
@@ -60,11 +60,11 @@ class StreamChannel final : public real::Channel {
   std::deque<Frame> frames_;
   // Why it has ended; empty: it has not.
   std::string ended_;
-  real::Welcome welcome_;
-  real::ConnectionPtr connection_;
+  protocol_link::Welcome welcome_;
+  protocol_link::ConnectionPtr connection_;
 };
 
-class StreamDialer final : public real::Dialer {
+class StreamDialer final : public protocol_client::Dialer {
  public:
   // `machine` outlives it.
   StreamDialer(ClientMachine& machine, Certificate certificate)
@@ -77,15 +77,15 @@ class StreamDialer final : public real::Dialer {
 
   Random& random() override { return machine_.random; }
 
-  real::ClientResult<std::unique_ptr<real::Channel>> open(const real::Address& to,
-                                                          const real::Hello& hello,
-                                                          Instant deadline) override {
+  protocol_client::ClientResult<std::unique_ptr<protocol_client::Channel>> open(
+      const protocol_link::Address& to,
+      const protocol_link::Hello& hello,
+      Instant deadline) override {
     return open_stream(to, hello, deadline);
   }
 
-  real::ClientResult<std::unique_ptr<StreamChannel>> open_stream(const real::Address& to,
-                                                                 const real::Hello& hello,
-                                                                 Instant deadline);
+  protocol_client::ClientResult<std::unique_ptr<StreamChannel>> open_stream(
+      const protocol_link::Address& to, const protocol_link::Hello& hello, Instant deadline);
 
   // Connections that were welcomed.
   std::uint64_t opened() const { return opened_; }

@@ -230,8 +230,8 @@ tl::expected<std::unique_ptr<Release>, std::string> Release::load(std::string ve
   release->core_.reset(reinterpret_cast<plug::Entry>(entry)());
   release->version_of_ = version_of;
   const auto [least, most] = release->core_->wire_versions();
-  const auto common =
-      real::common_version(real::Hello{}, real::Hello{.version_min = least, .version_max = most});
+  const auto common = protocol_link::common_version(
+      protocol_link::Hello{}, protocol_link::Hello{.version_min = least, .version_max = most});
   if (!common) {
     return tl::unexpected("it speaks wire versions " + std::to_string(least) + " to " +
                           std::to_string(most) + ", and today's members speak none of them");
@@ -246,7 +246,7 @@ bool Release::is_sent(const Frame& frame) const {
 }
 
 bool Release::has_member_lists() const {
-  return wire_version_ >= real::kListsVersion;
+  return wire_version_ >= protocol_link::kListsVersion;
 }
 
 void Release::initialise(const Seat& seat) const {

@@ -40,8 +40,8 @@ std::string address_of(NodeId machine) {
 }
 
 // What outlives the processes of a machine.
-struct Site final : real::Journal {
-  void say(real::Level, std::string_view event, const Fields& fields) override {
+struct Site final : protocol_link::Journal {
+  void say(protocol_link::Level, std::string_view event, const Fields& fields) override {
     if (event == "member_runs_twice") twice.insert(fields.front().value);
   }
 
@@ -52,7 +52,7 @@ struct Site final : real::Journal {
   std::set<std::string> twice;
   // Null while it is down.
   Node* node = nullptr;
-  const real::Mesh* mesh = nullptr;
+  const protocol_link::Mesh* mesh = nullptr;
 };
 
 class Machine final : public Process {
@@ -73,7 +73,7 @@ class Machine final : public Process {
               network_callbacks()) {
     site_.mesh = &mesh_;
     if (id == kClone) return;
-    const auto follow = [this] { real::follow_members(*node_, mesh_); };
+    const auto follow = [this] { protocol_service::follow_members(*node_, mesh_); };
     const auto invited = [this, &world, id](NodeId as) {
       site_.options.self = as;
       world.end_process(id);
@@ -95,7 +95,8 @@ class Machine final : public Process {
   }
 
   void start() override {
-    streams_.listen(real::Mesh::kStrangerLimits, std::bind_front(&real::Mesh::accept, &mesh_));
+    streams_.listen(protocol_link::Mesh::kStrangerLimits,
+                    std::bind_front(&protocol_link::Mesh::accept, &mesh_));
     mesh_.begin();
     if (node_) node_->start();
   }
@@ -113,14 +114,14 @@ class Machine final : public Process {
   void on_disconnect(NodeId machine) override { streams_.cut(machine); }
 
  private:
-  real::NetworkOptions network_options() const {
-    real::NetworkOptions options = mesh_options(site_.options);
+  protocol_link::NetworkOptions network_options() const {
+    protocol_link::NetworkOptions options = mesh_options(site_.options);
     options.reconnect_max = kTurn * 2;
     options.call_deadline = options.hello_deadline = kTurn * 5;
     return options;
   }
 
-  real::Mesh::Callbacks network_callbacks() {
+  protocol_link::Mesh::Callbacks network_callbacks() {
     return {.deliver = [this](const Frame& frame) { node_ ? node_->on_frame(frame) : void(); },
             .disconnected = [this](NodeId id) { node_ ? node_->on_disconnect(id) : void(); },
             .lines = {.deliver = [this](LineId line,
@@ -132,7 +133,7 @@ class Machine final : public Process {
   Site& site_;
   sim::StepLoop loop_;
   sim::Streams streams_;
-  real::Mesh mesh_;
+  protocol_link::Mesh mesh_;
   std::optional<Node> node_;
 };
 

@@ -45,7 +45,7 @@ void StepLoop::post(std::function<void()> task) {
   arm();
 }
 
-std::shared_ptr<real::Loop::Alarm> StepLoop::make_alarm(std::function<void()> fired) {
+std::shared_ptr<protocol_link::Loop::Alarm> StepLoop::make_alarm(std::function<void()> fired) {
   return std::make_shared<StepAlarm>(*this, std::move(fired));
 }
 

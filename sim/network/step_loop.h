@@ -16,7 +16,7 @@
 
 namespace holdfast::sim {
 
-class StepLoop final : public real::Loop, public Clock {
+class StepLoop final : public protocol_link::Loop, public Clock {
  public:
   // `clock` outlives it, and it outlives its timers.
   explicit StepLoop(Clock& clock) : clock_(clock) {}

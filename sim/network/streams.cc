@@ -41,7 +41,8 @@ struct Streams::Head {
   std::uint32_t number = 0;
 };
 
-class Streams::End final : public real::Connection, public std::enable_shared_from_this<End> {
+class Streams::End final : public protocol_link::Connection,
+                           public std::enable_shared_from_this<End> {
  public:
   // `life`: of the process that was called, if that is this one.
   End(Streams& streams, NodeId other, std::uint64_t stream, std::uint32_t life)
@@ -98,9 +99,9 @@ class Streams::End final : public real::Connection, public std::enable_shared_fr
 
   std::string remote_host() const override { return "node" + std::to_string(int{other_.value}); }
 
-  real::Peer peer() const override { return peer_; }
+  protocol_link::Peer peer() const override { return peer_; }
 
-  void certify(real::Peer peer) { peer_ = std::move(peer); }
+  void certify(protocol_link::Peer peer) { peer_ = std::move(peer); }
 
   NodeId other() const { return other_; }
 
@@ -222,7 +223,7 @@ class Streams::End final : public real::Connection, public std::enable_shared_fr
   std::uint32_t life_;
   Limits limits_;
   Events events_;
-  real::Peer peer_;
+  protocol_link::Peer peer_;
   bool reads_ = false;
   bool is_finishing_ = false;
   bool is_over_ = false;
@@ -237,10 +238,10 @@ class Streams::End final : public real::Connection, public std::enable_shared_fr
   std::uint32_t handed_over_ = 0;
   Instant heard_;
   Duration resend_ = kResendMin;
-  real::Timer timer_;
+  protocol_link::Timer timer_;
 };
 
-Streams::Streams(Network& network, real::Loop& loop, NodeId self, std::uint64_t life)
+Streams::Streams(Network& network, protocol_link::Loop& loop, NodeId self, std::uint64_t life)
     : network_(network),
       loop_(loop),
       self_(self),
@@ -248,15 +249,15 @@ Streams::Streams(Network& network, real::Loop& loop, NodeId self, std::uint64_t 
 
 Streams::~Streams() = default;
 
-void Streams::listen(const real::Connection::Limits& limits, Accepted accepted) {
+void Streams::listen(const protocol_link::Connection::Limits& limits, Accepted accepted) {
   limits_ = limits;
   accepted_ = std::move(accepted);
 }
 
-real::ConnectionPtr Streams::dial(NodeId to,
-                                  const real::Connection::Limits& limits,
-                                  real::Connection::Events events,
-                                  std::uint8_t port) {
+protocol_link::ConnectionPtr Streams::dial(NodeId to,
+                                           const protocol_link::Connection::Limits& limits,
+                                           protocol_link::Connection::Events events,
+                                           std::uint8_t port) {
   HOLDFAST_CHECK(dialled_ + 1 < 1 << kPortShift, dialled_);
   const std::uint64_t stream = std::uint64_t{self_.value} << 56 | life_ << 32 |
                                std::uint64_t{port} << kPortShift | ++dialled_;
@@ -268,11 +269,11 @@ real::ConnectionPtr Streams::dial(NodeId to,
   return end;
 }
 
-void Streams::certify(real::Connection& connection, real::Peer peer) {
+void Streams::certify(protocol_link::Connection& connection, protocol_link::Peer peer) {
   static_cast<End&>(connection).certify(std::move(peer));
 }
 
-std::uint8_t Streams::port_of(const real::Connection& connection) {
+std::uint8_t Streams::port_of(const protocol_link::Connection& connection) {
   return static_cast<const End&>(connection).port();
 }
 

@@ -21,30 +21,30 @@ namespace holdfast::sim {
 
 class Streams {
  public:
-  using Accepted = std::function<void(real::ConnectionPtr)>;
+  using Accepted = std::function<void(protocol_link::ConnectionPtr)>;
 
   static constexpr Duration kGiveUp = Duration::milliseconds(1500);
 
   // `network` and `loop` outlive it, and it outlives its connections.  `life` tells the lives of
   // the process apart.
-  Streams(Network& network, real::Loop& loop, NodeId self, std::uint64_t life);
+  Streams(Network& network, protocol_link::Loop& loop, NodeId self, std::uint64_t life);
   ~Streams();
 
   Streams(const Streams&) = delete;
   Streams& operator=(const Streams&) = delete;
 
   // As real::Listener::open() and real::dial().  While `accepted` is empty calls are refused.
-  void listen(const real::Connection::Limits& limits, Accepted accepted);
-  real::ConnectionPtr dial(NodeId to,
-                           const real::Connection::Limits& limits,
-                           real::Connection::Events events,
-                           std::uint8_t port = 0);
+  void listen(const protocol_link::Connection::Limits& limits, Accepted accepted);
+  protocol_link::ConnectionPtr dial(NodeId to,
+                                    const protocol_link::Connection::Limits& limits,
+                                    protocol_link::Connection::Events events,
+                                    std::uint8_t port = 0);
 
   // Which port its caller named.  Requires: `accepted` got it.
-  static std::uint8_t port_of(const real::Connection& connection);
+  static std::uint8_t port_of(const protocol_link::Connection& connection);
 
   // What its peer() says from now on.  Requires: `accepted` got it.
-  static void certify(real::Connection& connection, real::Peer peer);
+  static void certify(protocol_link::Connection& connection, protocol_link::Peer peer);
 
   // The frame of a connection that this carries, empty for an acknowledgement and the like; none:
   // it is of no stream, or damaged.
@@ -65,10 +65,10 @@ class Streams {
   void transmit(NodeId to, Head head, std::string_view payload = {});
 
   Network& network_;
-  real::Loop& loop_;
+  protocol_link::Loop& loop_;
   const NodeId self_;
   const std::uint64_t life_;
-  real::Connection::Limits limits_;
+  protocol_link::Connection::Limits limits_;
   Accepted accepted_;
   // By a number that the caller made.
   std::map<std::uint64_t, std::shared_ptr<End>> ends_;

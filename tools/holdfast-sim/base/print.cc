@@ -5,7 +5,7 @@
 namespace holdfast::tools {
 
 std::string printable(std::string_view text) {
-  const std::string lines = real::terminal_lines(text);
+  const std::string lines = protocol_link::terminal_lines(text);
   std::string out;
   out.reserve(lines.size());
   // GitHub skips white space before a command, also that of Unicode.
@@ -25,7 +25,7 @@ std::string printable(std::string_view text) {
 }
 
 std::string printable_line(std::string_view text) {
-  return printable(real::terminal_text(text));
+  return printable(protocol_link::terminal_text(text));
 }
 
 }  // namespace holdfast::tools

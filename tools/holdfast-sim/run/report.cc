@@ -23,7 +23,7 @@ constexpr std::size_t kLinesMax = 20;
 
 // For text and attributes of XML 1.0, in UTF-8.  What XML cannot hold is written as \xNN.
 std::string xml_escaped(std::string_view text) {
-  std::string valid = real::terminal_lines(text);
+  std::string valid = protocol_link::terminal_lines(text);
   // U+FFFE and U+FFFF.
   for (const unsigned last : {0xbeu, 0xbfu}) {
     const std::string refused{'\xef', '\xbf', static_cast<char>(last)};
@@ -309,7 +309,7 @@ std::string to_annotations(const Report& report) {
 }
 
 std::string publish(const Report& report, const ReportFiles& files) {
-  if (files.annotate) fmt::print("{}", real::terminal_lines(to_annotations(report)));
+  if (files.annotate) fmt::print("{}", protocol_link::terminal_lines(to_annotations(report)));
   std::fflush(stdout);
   std::string problem;
   if (!files.json.empty()) {
