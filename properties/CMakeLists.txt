@@ -1,12 +1,12 @@
 # The list of all judges, and the set of them that watches one run.
 holdfast_layer(properties
-  HEADERS catalog.h panel.h stakes.h
-  SOURCES catalog.cc panel.cc stakes.cc
+  HEADERS catalog.h judge_set.h impacts.h
+  SOURCES catalog.cc judge_set.cc impacts.cc
   DEPS safety_judges client_judges liveness_judges)
 
 holdfast_rest_is_for_developers()
 
 add_subdirectory(tests)
 
-add_executable(panel_bench EXCLUDE_FROM_ALL panel_bench.cc)
+add_executable(panel_bench EXCLUDE_FROM_ALL judge_set_bench.cc)
 target_link_libraries(panel_bench PRIVATE holdfast::properties holdfast_warnings benchmark::benchmark_main)

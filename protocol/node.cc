@@ -33,7 +33,7 @@ Node::Node(NodeOptions options,
       scheduler_(ports_.clock, stacks),
       members_(options_.membership, options_.newcomer),
       peers_(options_, members_, ports_),
-      phone_(options_, members_, peers_, ports_),
+      non_voter_channel_(options_, members_, peers_, ports_),
       requests_(ports_.tracer),
       replica_({options_, ports_, scheduler_, members_, peers_, store_, *this}),
       ballots_(options_, replica_),
@@ -44,11 +44,11 @@ Node::Node(NodeOptions options,
       witness_(wiring_),
       coordinator_(wiring_, proposer_, catchup_),
       elector_(wiring_, coordinator_),
-      listener_(wiring_, phone_, catchup_),
-      feeds_(wiring_, phone_, coordinator_, listener_),
-      changer_(wiring_, phone_, coordinator_, elector_),
+      listener_(wiring_, non_voter_channel_, catchup_),
+      feeds_(wiring_, non_voter_channel_, coordinator_, listener_),
+      changer_(wiring_, non_voter_channel_, coordinator_, elector_),
       recovery_(wiring_, proposer_, catchup_, coordinator_, *this),
-      member_barrier_(wiring_, phone_),
+      member_barrier_(wiring_, non_voter_channel_),
       log_(wiring_, proposer_, catchup_, coordinator_, member_barrier_) {
   HOLDFAST_REQUIRE(options_.invalid().empty(), options_.invalid());
   peers_.on_succession([this](NodeId member) {
@@ -117,13 +117,13 @@ void Node::on_frame(const Frame& frame) {
   end_step();
 }
 
-void Node::on_line(LineId line, const Frame& frame) {
+void Node::on_line(ConnectionId line, const Frame& frame) {
   if (state_ != State::kReady) return;
-  if (auto message = phone_.accept(frame)) dispatch(line, *message);
+  if (auto message = non_voter_channel_.accept(frame)) dispatch(line, *message);
   end_step();
 }
 
-void Node::on_line_end(LineId line, std::string_view why) {
+void Node::on_line_end(ConnectionId line, std::string_view why) {
   if (state_ != State::kReady) return;
   feeds_.on_line_end(line);
   listener_.on_line_end(line, why);
@@ -165,8 +165,8 @@ bool Node::is_too_much(const Message& message) const {
   return true;
 }
 
-// Answers that are counted, and what only a member of the present list may ask, need the same list
-// on both sides.  The rest are facts, which are true under any list.
+// RequestHandler that are counted, and what only a member of the present list may ask, need the
+// same list on both sides.  The rest are facts, which are true under any list.
 bool Node::is_fenced(const Envelope& envelope) {
   if (envelope.version == members_.version()) return false;
   peers_.settle_lists(envelope);
@@ -246,7 +246,7 @@ void Node::dispatch(Envelope& envelope) {
              envelope.body);
 }
 
-void Node::dispatch(LineId line, LineMessage& message) {
+void Node::dispatch(ConnectionId line, LineMessage& message) {
   replica_.hear_founders(message.founders);
   hear_chosen(message.chosen);
   if (message.list && message.list->founders == members_.founders()) {
@@ -267,7 +267,7 @@ void Node::dispatch(LineId line, LineMessage& message) {
 
 // An answer says that this machine is at the version that it names, so that no older list can make
 // it vote: it leaves when the disk has that.
-void Node::say_standing(LineId line, const StandingRequest& request) {
+void Node::say_standing(ConnectionId line, const StandingRequest& request) {
   const Metadata& metadata = replica_.image().metadata();
   const bool never_voted = metadata.status == Status::kEmpty && !replica_.has_seat();
   if (never_voted && request.id != NodeId{} && request.id != options_.self) {
@@ -281,29 +281,29 @@ void Node::say_standing(LineId line, const StandingRequest& request) {
                              members_.describe().known.of(options_.self) != Incarnation{};
   replica_.when_durable([this, line, id = wants_another ? NodeId{} : options_.self] {
     const Metadata& now = replica_.image().metadata();
-    phone_.say(line,
-               StandingReply{.id = id,
-                             .status = now.status,
-                             .directory = now.directory,
-                             .missing = replica_.image().first_missing(Position{}),
-                             .client_address = options_.client_address,
-                             .http_address = options_.http_address,
-                             .grpc_address = options_.grpc_address});
+    non_voter_channel_.say(line,
+                           StandingReply{.id = id,
+                                         .status = now.status,
+                                         .directory = now.directory,
+                                         .missing = replica_.image().first_missing(Position{}),
+                                         .client_address = options_.client_address,
+                                         .http_address = options_.http_address,
+                                         .grpc_address = options_.grpc_address});
   });
 }
 
-void Node::say_end(LineId line) {
+void Node::say_end(ConnectionId line) {
   // More would take the fibers of this member's own clients.
   constexpr std::size_t kMax = 16;
   const bool votes = replica_.image().metadata().status == Status::kVoting;
-  if (!votes || barriers_ >= kMax) return phone_.say(line, BarrierReply{});
+  if (!votes || barriers_ >= kMax) return non_voter_channel_.say(line, BarrierReply{});
   ++barriers_;
   scheduler_.spawn([this, line] {
     const StackNote note(scheduler_, "say the end", [&](StateHash& hash) { hash.add(line); });
     const auto upto = log_.reader().barrier(options_.recovery_deadline);
     --barriers_;
-    phone_.say(line,
-               BarrierReply{.is_known = upto.has_value(), .upto = upto.value_or(std::nullopt)});
+    non_voter_channel_.say(
+        line, BarrierReply{.is_known = upto.has_value(), .upto = upto.value_or(std::nullopt)});
   });
 }
 

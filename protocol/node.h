@@ -64,8 +64,8 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   void on_frame(const Frame& frame) override;
   void on_alarm() override;
   void on_disconnect(NodeId member) override;
-  void on_line(LineId line, const Frame& frame) override;
-  void on_line_end(LineId line, std::string_view why) override;
+  void on_line(ConnectionId line, const Frame& frame) override;
+  void on_line_end(ConnectionId line, std::string_view why) override;
 
   // One step in which the application on this node does something, such as spawning a fiber.  Does
   // nothing unless is_ready().
@@ -212,9 +212,9 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   bool is_too_much(const Message& message) const;
   void dispatch(Envelope& envelope);
   void hear_chosen(const ChosenUpto& chosen);
-  void dispatch(LineId line, LineMessage& message);
-  void say_standing(LineId line, const StandingRequest& request);
-  void say_end(LineId line);
+  void dispatch(ConnectionId line, LineMessage& message);
+  void say_standing(ConnectionId line, const StandingRequest& request);
+  void say_end(ConnectionId line);
   void look_for_seat();
   bool is_fenced(const Envelope& envelope);
   bool is_by_coordinator(const Envelope& envelope) const;
@@ -247,7 +247,7 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   Scheduler scheduler_;
   Members members_;
   Peers peers_;
-  Phone phone_;
+  NonVoterChannel non_voter_channel_;
   Requests requests_;
   Replica replica_;
   Ballots ballots_;

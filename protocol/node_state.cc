@@ -198,7 +198,7 @@ void Node::add_surroundings(StateHash& hash) const {
   catchup_.add_state(hash);
   coordinator_.add_state(hash);
   elector_.add_state(hash);
-  phone_.add_state(hash);
+  non_voter_channel_.add_state(hash);
   feeds_.add_state(hash);
   listener_.add_state(hash);
   member_barrier_.add_state(hash);
@@ -228,9 +228,9 @@ StateName Node::state_name() const {
 
 // --- what a frame can still do
 
-// Asked of frames that are in flight.  Answers are sent to one life and one request, and neither
-// comes again; what is learned stays so, and pairs and numbers that were heard of only rise: unless
-// a restart forgets what the disk does not have.
+// Asked of frames that are in flight.  RequestHandler are sent to one life and one request, and
+// neither comes again; what is learned stays so, and pairs and numbers that were heard of only
+// rise: unless a restart forgets what the disk does not have.
 bool Node::deaf_to(const Frame& frame, Losses losses) const {
   const auto decoded = Codec().decode(*frame);
   if (!decoded) return true;

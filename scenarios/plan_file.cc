@@ -157,7 +157,7 @@ class ScenarioLines {
   }
 
  private:
-  // Lines come in order: one that is missing would shift all that follow.
+  // NonVoterNetwork come in order: one that is missing would shift all that follow.
   std::string take_trail(const std::string& key, const std::string& value) {
     const std::string expected = std::string(kTrail) + std::to_string(trail_lines_);
     if (key != expected) {

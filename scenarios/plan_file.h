@@ -52,7 +52,8 @@ struct PlanFile {
   // The plan is no longer the recorded one: somebody edited the file.  Its fingerprint then means
   // nothing.
   bool edited = false;
-  // Lines that this build cannot read, each with the reason; parse_foreign_plan_file() only.
+  // NonVoterNetwork that this build cannot read, each with the reason; parse_foreign_plan_file()
+  // only.
   std::vector<std::string> skipped;
 };
 

@@ -58,7 +58,7 @@ class Run {
     world_.set_event_sink(hooks.events);
     if (guests_) guests_->begin(cluster_);
     if (plan.cluster.judges_conflicts != 0 && can_notice_conflicts(plan)) {
-      cluster_.panel().conflict()->watch();
+      cluster_.judge_set().conflict()->watch();
     }
   }
 
@@ -71,7 +71,7 @@ class Run {
     }
     if (!is_beyond()) {
       if (guests_) guests_->finish();
-      cluster_.panel().finish();
+      cluster_.judge_set().finish();
     }
     if (hooks_.at_end) hooks_.at_end(cluster_);
     return conclude();
@@ -121,7 +121,7 @@ class Run {
 
   // Whether a judge has objected; whoever wants to know is told.
   bool objected() {
-    const properties::Verdict& verdict = cluster_.panel().verdict();
+    const properties::Verdict& verdict = cluster_.judge_set().verdict();
     if (verdict.clean()) return false;
     if (!told_ && hooks_.at_violation) hooks_.at_violation(verdict.violations());
     told_ = true;
@@ -216,7 +216,7 @@ class Run {
     const std::uint64_t pick =
         sim::below(KeyedRandom(plan_.world.seed).at("leader").draw(), ids.size());
     const auto by = automatic ? std::nullopt : std::optional(ids[pick]);
-    properties::Progress& progress = *cluster_.panel().progress();
+    properties::Progress& progress = *cluster_.judge_set().progress();
     // The log of a guest takes no entry of ours; its last calls append.
     appended_ = guests_ != nullptr;
     if (!appended_) {
@@ -304,7 +304,7 @@ class Run {
       return !silent;
     };
     if (run_until(explained, plan_.liveness_events_max) || !silent || undecided_) return;
-    cluster_.panel().progress()->object(
+    cluster_.judge_set().progress()->object(
         *silent, "a change of the members does not go on, and it does not say what it waits for");
   }
 
@@ -331,7 +331,7 @@ class Run {
       return behind == nullptr;
     };
     if (run_until(fed, plan_.liveness_events_max) || behind == nullptr || undecided_) return;
-    cluster_.panel().progress()->object(
+    cluster_.judge_set().progress()->object(
         who,
         "a listener does not get the log: it has everything below " +
             std::to_string(behind->image().first_missing(Position{}).value) + " of " +
@@ -382,12 +382,12 @@ class Run {
       return too_much.empty();
     };
     if (run_until(roomy, kRoomEvents) || too_much.empty() || undecided_) return;
-    cluster_.panel().bounded()->object(who, too_much);
+    cluster_.judge_set().bounded()->object(who, too_much);
   }
 
   RunResult conclude() {
     RunResult result;
-    const properties::Verdict& verdict = cluster_.panel().verdict();
+    const properties::Verdict& verdict = cluster_.judge_set().verdict();
     result.fingerprint = world_.fingerprint();
     result.simulated = world_.now() - Instant();
     result.counters = world_.counters();
@@ -403,7 +403,7 @@ class Run {
       result.note = *undecided_;
     }
     if (liveness_failed_) {
-      result.note = properties::to_text(properties::progress_report(cluster_.panel().facts()));
+      result.note = properties::to_text(properties::progress_report(cluster_.judge_set().facts()));
     }
     return result;
   }

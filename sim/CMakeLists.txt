@@ -1,7 +1,7 @@
 # A world in one thread: machines, links, virtual time, and what goes wrong.
 holdfast_layer(sim
-  HEADERS cast.h determinism.h event_queue.h event_record.h fault_budget.h fingerprint.h observer.h requests.h
-    sim_clock.h sim_node.h toy_cast.h unaccounted_bench.h world.h world_counters.h
+  HEADERS node_factory.h determinism.h event_queue.h event_record.h fault_budget.h fingerprint.h observer.h requests.h
+    sim_clock.h sim_node.h toy_node_factory.h unaccounted_bench.h world.h world_counters.h
   SOURCES determinism.cc event_record.cc fault_budget.cc observer.cc sim_clock.cc sim_node.cc world.cc
     world_counters.cc world_faults.cc world_lives.cc
   DEPS env link sim_disk sim_plan sim_network
@@ -15,7 +15,7 @@ holdfast_test(world_test APART
 
 # A world without its processes.
 holdfast_test(sim_test
-  SOURCES frame_lines_test.cc plan_test.cc sim_network_test.cc sim_parts_test.cc streams_test.cc
+  SOURCES sim_non_voter_network_test.cc plan_test.cc sim_network_test.cc sim_parts_test.cc streams_test.cc
   DEPS sim
   LIBS rapidcheck rapidcheck_gtest)
 

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sim/toy_cast.h"
+#include "sim/toy_node_factory.h"
 #include "sim/world.h"
 
 namespace holdfast::sim {
@@ -13,7 +13,7 @@ using testing::HasSubstr;
 
 // Two nodes pass a ball; from pass `changed` on it is another ball.
 void play(EventSink& sink, int passes, int changed) {
-  ToyCast cast;
+  ToyNodeFactory cast;
   int number = 0;
   const auto pass = [&](Toy& toy) {
     if (++number > passes) return;

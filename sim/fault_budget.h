@@ -3,8 +3,8 @@
 // How much may be wrong with the cluster at once: what the protocol promises to survive.
 //
 // The promise covers any crash and any trouble of the network.  How many disks may be lost at once
-// depends on who has recovered from the last loss, which only the cast knows (Cast::may_wipe).
-// Profile `beyond` lifts every limit.
+// depends on who has recovered from the last loss, which only the cast knows
+// (NodeFactory::may_wipe). Profile `beyond` lifts every limit.
 
 #include <array>
 #include <cstdint>

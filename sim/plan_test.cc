@@ -10,7 +10,7 @@
 #include "sim/plan/arbitrary_plan.h"
 #include "sim/plan/knobs.h"
 #include "sim/plan/schedule.h"
-#include "sim/toy_cast.h"
+#include "sim/toy_node_factory.h"
 #include "sim/world.h"
 
 namespace holdfast::sim {
@@ -184,7 +184,7 @@ TEST(Schedule, AClassSwitchedOffLeavesTheOthersAsTheyWere) {
 
 // A list of faults taken apart in any way still runs.
 RC_GTEST_PROP(Plan, AnyFaultsRunToTheEnd, ()) {
-  ToyCast cast;
+  ToyNodeFactory cast;
   cast.script.start = [](Toy& toy) {
     toy.ports.clock.set_alarm(toy.ports.clock.now() + Duration::milliseconds(7));
   };

@@ -8,14 +8,14 @@
 
 #include "protocol/env/check.h"
 
-#include "sim/toy_cast.h"
+#include "sim/toy_node_factory.h"
 #include "sim/world.h"
 
 namespace holdfast::conformance {
 namespace {
 
 // Boots what the suite gives it.
-class HarnessCast final : public sim::Cast {
+class HarnessNodeFactory final : public sim::NodeFactory {
  public:
   PortsHarness::Boot boot_process;
 
@@ -41,8 +41,8 @@ class WorldHarness final : public PortsHarness {
     options.quorum = count / 2 + 1;
     options.network.tail_ppm = 100'000;
     options.clock.drift_max_ppm = 100'000;
-    cast_.boot_process = boot;
-    world_.emplace(options, cast_, observer_);
+    node_factory_.boot_process = boot;
+    world_.emplace(options, node_factory_, observer_);
     for (unsigned i = 0; i < count; ++i) {
       HOLDFAST_CHECK(world_->disk(sim::node_at(i)).files().make_directory(directory({})) == 0);
     }
@@ -59,7 +59,7 @@ class WorldHarness final : public PortsHarness {
   bool repeatable() const override { return true; }
 
  private:
-  HarnessCast cast_;
+  HarnessNodeFactory node_factory_;
   sim::ToyObserver observer_;
   std::optional<sim::World> world_;
 };

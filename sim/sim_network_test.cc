@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-#include "sim/toy_cast.h"
+#include "sim/toy_node_factory.h"
 
 namespace holdfast::sim {
 namespace {

@@ -13,7 +13,7 @@
 #include "sim/plan/keyed_random.h"
 #include "sim/plan/topology.h"
 #include "sim/sim_clock.h"
-#include "sim/toy_cast.h"
+#include "sim/toy_node_factory.h"
 
 namespace holdfast::sim {
 namespace {

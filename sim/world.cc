@@ -7,7 +7,7 @@
 #include "protocol/env/check.h"
 #include "protocol/env/hash.h"
 
-#include "sim/network/frame_lines.h"
+#include "sim/network/sim_non_voter_network.h"
 #include "sim/plan/keyed_random.h"
 
 namespace holdfast::sim {
@@ -27,9 +27,9 @@ constexpr std::int64_t kDriftHighest = 1'000'000;
 
 }  // namespace
 
-World::World(const WorldOptions& options, Cast& cast, Observer& observer)
+World::World(const WorldOptions& options, NodeFactory& cast, Observer& observer)
     : options_(options),
-      cast_(cast),
+      node_factory_(cast),
       observer_(observer),
       wants_frames_(observer.wants_frames()),
       context_{observer, Instant()},
@@ -447,8 +447,9 @@ void World::send(NodeId from, Requests::Send& send) {
     if (travel) transmit(from, to, std::move(send.frame), *travel);
     return;
   }
-  const auto carrier = FrameLines::is_on_a_line(*send.frame) ? SimNetwork::Carrier::kConnection
-                                                             : SimNetwork::Carrier::kNetwork;
+  const auto carrier = SimNonVoterNetwork::is_on_a_line(*send.frame)
+                           ? SimNetwork::Carrier::kConnection
+                           : SimNetwork::Carrier::kNetwork;
   const SimNetwork::Fate fate = network_.send(from, to, now(), carrier);
   if (fate.copies == 0) {
     using Loss = SimNetwork::Fate::Loss;

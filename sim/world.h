@@ -25,13 +25,13 @@
 #include "protocol/env/node_id.h"
 #include "protocol/env/time.h"
 
-#include "sim/cast.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/event_queue.h"
 #include "sim/event_record.h"
 #include "sim/fault_budget.h"
 #include "sim/fingerprint.h"
 #include "sim/network/sim_network.h"
+#include "sim/node_factory.h"
 #include "sim/observer.h"
 #include "sim/plan/faults.h"
 #include "sim/plan/options.h"
@@ -57,7 +57,7 @@ class World final : private DiskHost {
 
   // Nobody lives yet.  `cast` and `observer` must outlive the world.
   // Requires: validate(options) found nothing.
-  World(const WorldOptions& options, Cast& cast, Observer& observer);
+  World(const WorldOptions& options, NodeFactory& cast, Observer& observer);
   ~World() override;
 
   World(const World&) = delete;
@@ -304,7 +304,7 @@ class World final : private DiskHost {
   void note_fault(FaultMoment moment, const ScheduledFault& scheduled);
 
   WorldOptions options_;
-  Cast& cast_;
+  NodeFactory& node_factory_;
   Observer& observer_;
   const bool wants_frames_;
   StepContext context_;

@@ -35,7 +35,7 @@ class Ponger final : public Process {
   unsigned turn_ = 0;
 };
 
-class PongCast final : public Cast {
+class PongNodeFactory final : public NodeFactory {
  public:
   std::unique_ptr<Process> boot(NodeId node, const Ports& ports, leveldb::Env&) override {
     return std::make_unique<Ponger>(node, ports);
@@ -71,7 +71,7 @@ WorldOptions bench_options() {
 }
 
 void deliver(benchmark::State& state, const WorldOptions& options) {
-  PongCast cast;
+  PongNodeFactory cast;
   NobodyWatches observer;
   World world(options, cast, observer);
   world.boot_all();
@@ -103,7 +103,7 @@ void ping_pong_in_trouble(benchmark::State& state) {
 BENCHMARK(ping_pong_in_trouble);
 
 void make_and_destroy_a_world(benchmark::State& state) {
-  PongCast cast;
+  PongNodeFactory cast;
   NobodyWatches observer;
   const WorldOptions options = bench_options();
   for (auto _ : state) {

@@ -7,7 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sim/toy_cast.h"
+#include "sim/toy_node_factory.h"
 #include "sim/world.h"
 
 namespace holdfast::sim {
@@ -27,12 +27,12 @@ class WorldFaultTest : public testing::Test {
  protected:
   World& make(const WorldOptions& options, std::vector<Fault> faults) {
     world_.reset();
-    world_.emplace(options, cast_, observer_);
+    world_.emplace(options, node_factory_, observer_);
     world_->schedule(faults);
     return *world_;
   }
 
-  ToyCast cast_;
+  ToyNodeFactory node_factory_;
   ToyObserver observer_;
   std::optional<World> world_;
 };
@@ -54,7 +54,7 @@ TEST_F(WorldFaultTest, ACrashedNodeComesBackAfterItsTime) {
   EXPECT_FALSE(world.up(kOne));
   world.run_until(after(ms(40)));
   EXPECT_TRUE(world.up(kOne));
-  EXPECT_THAT(cast_.powered_off, ElementsAre(kOne));
+  EXPECT_THAT(node_factory_.powered_off, ElementsAre(kOne));
 }
 
 TEST_F(WorldFaultTest, ARestartKeepsThePowerOn) {
@@ -62,7 +62,7 @@ TEST_F(WorldFaultTest, ARestartKeepsThePowerOn) {
   world.boot_all();
   world.run_until(after(ms(20)));
   EXPECT_EQ(world.counters().boots, 2u);
-  EXPECT_TRUE(cast_.powered_off.empty());
+  EXPECT_TRUE(node_factory_.powered_off.empty());
 }
 
 TEST_F(WorldFaultTest, ACrashCanCutOffASuffixOfAStep) {
@@ -73,7 +73,7 @@ TEST_F(WorldFaultTest, ACrashCanCutOffASuffixOfAStep) {
     WorldOptions options = quiet_options(2);
     options.seed = seed;
     bool job_ran = false;
-    cast_.script.alarm = [&](Toy& toy) {
+    node_factory_.script.alarm = [&](Toy& toy) {
       for (int i = 0; i < 5; ++i) {
         toy.ports.network.send(kTwo, frame_of("frame " + std::to_string(i)));
         if (i == 2)
@@ -81,7 +81,7 @@ TEST_F(WorldFaultTest, ACrashCanCutOffASuffixOfAStep) {
               Lane::kCommit, [&] { job_ran = true; }, [] { FAIL(); });
       }
     };
-    cast_.script.start = [](Toy& toy) {
+    node_factory_.script.start = [](Toy& toy) {
       if (toy.node == kOne) toy.ports.clock.set_alarm(Instant::at(ms(20).ns()));
     };
     observer_.frames.clear();
@@ -108,7 +108,7 @@ TEST_F(WorldFaultTest, ACrashCanCutOffASuffixOfAStep) {
 TEST_F(WorldFaultTest, AWipedNodeHasNothingLeft) {
   World& world = make(quiet_options(3), {{FaultKind::kWipe, ms(50), ms(10), kOne, {}, 0}});
   std::vector<bool> found;
-  cast_.script.start = [&](Toy& toy) {
+  node_factory_.script.start = [&](Toy& toy) {
     toy.ports.disk.submit(
         Lane::kCommit,
         [&found, &files = toy.files, node = toy.node] {
@@ -120,21 +120,21 @@ TEST_F(WorldFaultTest, AWipedNodeHasNothingLeft) {
   world.boot_all();
   world.run_until(after(ms(100)));
   EXPECT_THAT(found, ElementsAre(false, false));
-  EXPECT_THAT(cast_.wiped_nodes, ElementsAre(kOne));
+  EXPECT_THAT(node_factory_.wiped_nodes, ElementsAre(kOne));
 }
 
 TEST_F(WorldFaultTest, APausedNodeDoesNothingWhileItsClockRuns) {
   World& world = make(quiet_options(2), {{FaultKind::kPause, ms(10), ms(50), kOne, {}, 0}});
   std::vector<std::pair<std::string, std::int64_t>> seen;
-  cast_.script.start = [](Toy& toy) {
+  node_factory_.script.start = [](Toy& toy) {
     if (toy.node == kOne) toy.ports.clock.set_alarm(Instant::at(ms(20).ns()));
     if (toy.node == kTwo) toy.ports.clock.set_alarm(Instant::at(ms(15).ns()));
   };
-  cast_.script.alarm = [&](Toy& toy) {
+  node_factory_.script.alarm = [&](Toy& toy) {
     if (toy.node == kOne) seen.emplace_back("alarm", toy.ports.clock.now().ns());
     if (toy.node == kTwo) toy.ports.network.send(kOne, frame_of("frame"));
   };
-  cast_.script.frame = [&](Toy& toy, const std::string& text) {
+  node_factory_.script.frame = [&](Toy& toy, const std::string& text) {
     seen.emplace_back(text, toy.ports.clock.now().ns());
   };
   world.boot_all();
@@ -147,7 +147,7 @@ TEST_F(WorldFaultTest, ACrashEndsAPause) {
                       {{FaultKind::kPause, ms(10), ms(50), kOne, {}, 0},
                        {FaultKind::kRestart, ms(20), ms(1), kOne, {}, 0}});
   world.boot_all();
-  world.at(after(ms(12)), kTwo, [&] { cast_.send(kTwo, kOne, "lost with its receiver"); });
+  world.at(after(ms(12)), kTwo, [&] { node_factory_.send(kTwo, kOne, "lost with its receiver"); });
   world.run_until(after(ms(30)));
   EXPECT_FALSE(world.paused(kOne));
   world.run_until(after(ms(100)));
@@ -160,14 +160,14 @@ TEST_F(WorldFaultTest, ASlowNodesRequestsLeaveLaterAndInOrder) {
       make(quiet_options(2), {{FaultKind::kSlow, ms(5), ms(100), kOne, {}, ms(10).ns()}});
   std::vector<std::string> texts;
   Instant last;
-  cast_.script.frame = [&](Toy&, const std::string& text) {
+  node_factory_.script.frame = [&](Toy&, const std::string& text) {
     texts.push_back(text);
     last = world.now();
   };
   world.boot_all();
   for (int i = 0; i < 5; ++i) {
     world.at(after(ms(10) + Duration::nanoseconds(i)), kOne, [&, i] {
-      cast_.send(kOne, kTwo, std::to_string(i));
+      node_factory_.send(kOne, kTwo, std::to_string(i));
     });
   }
   world.run_until(after(ms(300)));
@@ -194,7 +194,7 @@ TEST_F(WorldFaultTest, DisksFailWhileTheFaultLastsAndNotAfterwards) {
     world.boot_all();
     for (const std::int64_t time : {5, 15, 35}) {
       world.at(after(ms(time)), kOne, [&] {
-        cast_.ports[0]->disk.submit(
+        node_factory_.ports[0]->disk.submit(
             Lane::kCommit,
             [&] { good.push_back(write_synced(world.disk(kOne).files()) == 0); },
             [] {});
@@ -213,7 +213,7 @@ TEST_F(WorldFaultTest, AStalledAndASlowDiskTakeTheirTime) {
   world.boot_all();
   for (const NodeId node : {kOne, kTwo}) {
     world.at(after(ms(10)), node, [&, node] {
-      cast_.ports[index_of(node)]->disk.submit(
+      node_factory_.ports[index_of(node)]->disk.submit(
           Lane::kCommit, [] {}, [&, node] { ended[node] = world.now(); });
     });
   }
@@ -245,12 +245,12 @@ TEST_F(WorldFaultTest, FaultsAimAtWhoeverPlaysTheRoleThen) {
                       {{FaultKind::kCrashLost, ms(10), ms(5), Role::kCoordinator, {}, 0},
                        {FaultKind::kCrashLost, ms(30), ms(5), Role::kCoordinator, {}, 0},
                        {FaultKind::kCrashLost, ms(50), ms(5), Role::kCatchingUp, {}, 0}});
-  cast_.roles[Role::kCoordinator] = {kTwo};
+  node_factory_.roles[Role::kCoordinator] = {kTwo};
   world.boot_all();
   world.run_until(after(ms(20)));
-  cast_.roles[Role::kCoordinator] = {kThree};
+  node_factory_.roles[Role::kCoordinator] = {kThree};
   world.run_until(after(ms(100)));
-  EXPECT_THAT(cast_.powered_off, ElementsAre(kTwo, kThree));
+  EXPECT_THAT(node_factory_.powered_off, ElementsAre(kTwo, kThree));
   EXPECT_EQ(world.counters().skipped_for_target[catalogue_index(FaultKind::kCrashLost)], 1u);
 }
 
@@ -262,45 +262,45 @@ TEST_F(WorldFaultTest, TheBudgetRefusesAndCounts) {
   World& world = make(quiet_options(3), faults);
   world.boot_all();
   world.at(after(ms(1)), [&] { EXPECT_TRUE(write_synced(world.disk(kThree).files()) == 0); });
-  world.at(after(ms(20)), [&] { cast_.wipes_allowed = false; });
+  world.at(after(ms(20)), [&] { node_factory_.wipes_allowed = false; });
   world.run_until(after(ms(100)));
-  EXPECT_THAT(cast_.wiped_nodes, ElementsAre(kOne));
+  EXPECT_THAT(node_factory_.wiped_nodes, ElementsAre(kOne));
   EXPECT_EQ(world.counters().skipped_by_budget[catalogue_index(FaultKind::kWipe)], 1u);
   EXPECT_EQ(world.counters().skipped_by_budget[catalogue_index(FaultKind::kBitFlip)], 1u);
 
-  cast_.wiped_nodes.clear();
-  cast_.wipes_allowed = true;
+  node_factory_.wiped_nodes.clear();
+  node_factory_.wipes_allowed = true;
   WorldOptions beyond = quiet_options(3);
   beyond.profile = Profile::kBeyond;
   World& other = make(beyond, faults);
   other.boot_all();
   other.at(after(ms(1)), [&] { EXPECT_TRUE(write_synced(other.disk(kThree).files()) == 0); });
   other.run_until(after(ms(100)));
-  EXPECT_THAT(cast_.wiped_nodes, ElementsAre(kOne, kTwo));
+  EXPECT_THAT(node_factory_.wiped_nodes, ElementsAre(kOne, kTwo));
   EXPECT_EQ(other.counters().injected_of(FaultKind::kBitFlip), 1u);
 }
 
 TEST_F(WorldFaultTest, TheCastMayForbidAWipe) {
-  cast_.wipes_allowed = false;
+  node_factory_.wipes_allowed = false;
   World& world = make(quiet_options(3), {{FaultKind::kWipe, ms(10), ms(5), kOne, {}, 0}});
   world.boot_all();
   world.run_until(after(ms(100)));
-  EXPECT_TRUE(cast_.wiped_nodes.empty());
+  EXPECT_TRUE(node_factory_.wiped_nodes.empty());
 }
 
 // A wipe waits for a step of its target; until then the others may have lost too much.
 TEST_F(WorldFaultTest, TheCastIsAskedAgainWhenAWipeComesTrue) {
-  cast_.script.alarm = [](Toy& toy) { toy.ports.network.send(kTwo, frame_of("a step")); };
-  cast_.script.start = [](Toy& toy) {
+  node_factory_.script.alarm = [](Toy& toy) { toy.ports.network.send(kTwo, frame_of("a step")); };
+  node_factory_.script.start = [](Toy& toy) {
     if (toy.node == kOne) toy.ports.clock.set_alarm(Instant::at(ms(40).ns()));
   };
   World& world = make(quiet_options(3), {{FaultKind::kWipe, ms(10), ms(5), kOne, {}, 1}});
   world.boot_all();
   world.run_until(after(ms(20)));
   EXPECT_EQ(world.counters().injected_of(FaultKind::kWipe), 1u);
-  cast_.wipes_allowed = false;
+  node_factory_.wipes_allowed = false;
   world.run_until(after(ms(100)));
-  EXPECT_TRUE(cast_.wiped_nodes.empty());
+  EXPECT_TRUE(node_factory_.wiped_nodes.empty());
   EXPECT_TRUE(world.up(kOne));
   EXPECT_EQ(world.counters().injected_of(FaultKind::kWipe), 0u);
   EXPECT_EQ(world.counters().skipped_by_budget[catalogue_index(FaultKind::kWipe)], 1u);

@@ -139,7 +139,7 @@ NodeId World::resolve(const Fault& fault) {
   if (const NodeId* node = std::get_if<NodeId>(&fault.target)) {
     return exists(*node) ? *node : NodeId{0};
   }
-  const std::vector<NodeId> players = cast_.with_role(std::get<Role>(fault.target));
+  const std::vector<NodeId> players = node_factory_.with_role(std::get<Role>(fault.target));
   if (players.empty()) return NodeId{0};
   const KeyedRandom targets = KeyedRandom(options_.seed).at("target");
   const NodeId chosen = players[below(targets.draw(identity(fault)), players.size())];
@@ -161,7 +161,7 @@ bool World::affordable(const Fault& fault, NodeId node) {
 // What else was lost since may have made the difference, so it is asked when the disk is lost.
 bool World::dispensable(const Fault& fault, NodeId node) {
   const bool promised = options_.profile == Profile::kDefault;
-  return fault.kind != FaultKind::kWipe || !promised || cast_.may_wipe(node);
+  return fault.kind != FaultKind::kWipe || !promised || node_factory_.may_wipe(node);
 }
 
 bool World::begin_fault(const Event& event) {
@@ -325,7 +325,7 @@ void World::begin_on_node(ScheduledFault& scheduled) {
     machine.node->disk().flip_bit("", fault.group.key);
   } else if (fault.kind == K::kStaleCopy) {
     scheduled.image = std::make_unique<FileSystemImage>(machine.node->disk().snapshot());
-    cast_.copied(scheduled.node, identity(fault));
+    node_factory_.copied(scheduled.node, identity(fault));
   } else {
     begin_on_disk(scheduled);
   }
@@ -390,7 +390,7 @@ void World::end_on_disk(const ScheduledFault& scheduled) {
 bool World::may_put_back(const ScheduledFault& scheduled) {
   if (options_.profile != Profile::kDefault) return true;
   return budget_.allows(FaultKind::kRestart, scheduled.node) &&
-         cast_.may_put_back(scheduled.node, identity(scheduled.fault));
+         node_factory_.may_put_back(scheduled.node, identity(scheduled.fault));
 }
 
 void World::restore_stale_copy(const ScheduledFault& scheduled) {
@@ -398,7 +398,7 @@ void World::restore_stale_copy(const ScheduledFault& scheduled) {
   const KeyedRandom key = KeyedRandom(options_.seed).at("crash").at(identity(scheduled.fault));
   if (machine.node->up()) take_down(machine, draw_crash(FaultKind::kRestart, key));
   machine.node->disk().restore_snapshot(*scheduled.image);
-  cast_.put_back(scheduled.node, identity(scheduled.fault));
+  node_factory_.put_back(scheduled.node, identity(scheduled.fault));
   plan_boot(machine, options_.restart_min);
 }
 
@@ -447,7 +447,7 @@ void World::crash_by_fault(std::size_t number) {
   if (fault.kind == FaultKind::kWipe) {
     machine.node->disk().wipe();
     note_life(LifeMoment::kWiped, scheduled.node);
-    cast_.wiped(scheduled.node);
+    node_factory_.wiped(scheduled.node);
   }
   plan_boot(machine, fault.duration);
 }

@@ -6,7 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sim/toy_cast.h"
+#include "sim/toy_node_factory.h"
 #include "sim/world.h"
 
 namespace holdfast::sim {
@@ -29,7 +29,7 @@ class WorldLinkTest : public testing::Test {
  protected:
   void run(WorldOptions options, std::vector<Fault> faults) {
     options_ = options;
-    world_.emplace(options, cast_, observer_);
+    world_.emplace(options, node_factory_, observer_);
     world_->schedule(faults);
     world_->boot_all();
     for (std::int64_t time = 10; time <= 100; time += 10) {
@@ -44,7 +44,7 @@ class WorldLinkTest : public testing::Test {
   void greet(NodeId node, std::int64_t time) {
     for (std::int64_t to = 1; to <= options_.nodes; ++to) {
       const NodeId peer{static_cast<std::uint8_t>(to)};
-      if (peer != node) cast_.send(node, peer, std::to_string(time));
+      if (peer != node) node_factory_.send(node, peer, std::to_string(time));
     }
   }
 
@@ -67,7 +67,7 @@ class WorldLinkTest : public testing::Test {
   }
 
   WorldOptions options_;
-  ToyCast cast_;
+  ToyNodeFactory node_factory_;
   ToyObserver observer_;
   std::optional<World> world_;
 };
@@ -274,7 +274,7 @@ TEST_F(WorldLinkTest, HealingMakesTheCoreWholeAndLeavesTheRestAsItIs) {
       {FaultKind::kPause, ms(7), ms(300), kTwo, {}, 0},
       {FaultKind::kCrashLost, ms(6), ms(300), NodeId{5}, {}, 0},
       {FaultKind::kIsolate, ms(600), ms(300), kTwo, {}, 0}};
-  world_.emplace(options, cast_, observer_);
+  world_.emplace(options, node_factory_, observer_);
   world_->schedule(faults);
   world_->boot_all();
   world_->run_until(after(ms(50)));
@@ -313,7 +313,7 @@ using Told = std::set<std::pair<int, int>>;
 // done.
 Told told_in(std::uint64_t seed, const std::function<void(World&)>& happens) {
   Told told;
-  ToyCast cast;
+  ToyNodeFactory cast;
   ToyObserver observer;
   cast.script.disconnect = [&](Toy& toy, NodeId from) { told.emplace(from.value, toy.node.value); };
   WorldOptions options = quiet_options(3);

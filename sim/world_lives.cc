@@ -28,7 +28,7 @@ void World::boot(NodeId id) {
   ++counted_.boots;
   note_life(LifeMoment::kBooted, id);
   run_step(machine, [&] {
-    node.adopt(cast_.boot(id, node.ports(), node.disk().files()));
+    node.adopt(node_factory_.boot(id, node.ports(), node.disk().files()));
     HOLDFAST_CHECK(node.up(), id);
     node.process().start();
   });
@@ -66,7 +66,7 @@ void World::take_down(Machine& machine, const CrashChoice& choice) {
   ++counted_.crashes;
   note_life(choice.power ? LifeMoment::kPowerLost : LifeMoment::kKilled, id);
   if (choice.power) {
-    cast_.power_failed(id);
+    node_factory_.power_failed(id);
     return;
   }
   // The system closes the connections of a process that ended.

@@ -8,7 +8,7 @@
 
 #include "sim/determinism.h"
 #include "sim/plan/schedule.h"
-#include "sim/toy_cast.h"
+#include "sim/toy_node_factory.h"
 
 namespace holdfast::sim {
 namespace {
@@ -27,21 +27,21 @@ class WorldTest : public testing::Test {
  protected:
   World& make(const WorldOptions& options) {
     world_.reset();
-    world_.emplace(options, cast_, observer_);
+    world_.emplace(options, node_factory_, observer_);
     return *world_;
   }
 
-  ToyCast cast_;
+  ToyNodeFactory node_factory_;
   ToyObserver observer_;
   std::optional<World> world_;
 };
 
 TEST_F(WorldTest, AFrameArrivesAfterItsDelay) {
   std::vector<std::string> got;
-  cast_.script.start = [](Toy& toy) {
+  node_factory_.script.start = [](Toy& toy) {
     if (toy.node == kOne) toy.ports.network.send(kTwo, frame_of("hello"));
   };
-  cast_.script.frame = [&](Toy& toy, const std::string& text) {
+  node_factory_.script.frame = [&](Toy& toy, const std::string& text) {
     EXPECT_EQ(toy.node, kTwo);
     got.push_back(text);
   };
@@ -56,7 +56,7 @@ TEST_F(WorldTest, AFrameArrivesAfterItsDelay) {
 }
 
 TEST_F(WorldTest, AFrameToNobodyIsLost) {
-  cast_.script.start = [](Toy& toy) { toy.ports.network.send(NodeId{200}, frame_of("x")); };
+  node_factory_.script.start = [](Toy& toy) { toy.ports.network.send(NodeId{200}, frame_of("x")); };
   World& world = make(quiet_options(1));
   world.boot_all();
   EXPECT_EQ(world.run_events(10), RunEnd::kQuiet);
@@ -65,11 +65,11 @@ TEST_F(WorldTest, AFrameToNobodyIsLost) {
 
 TEST_F(WorldTest, AnAlarmRingsOnceAndNeverEarly) {
   std::vector<std::int64_t> rings;
-  cast_.script.start = [](Toy& toy) {
+  node_factory_.script.start = [](Toy& toy) {
     toy.ports.clock.set_alarm(toy.ports.clock.now() + ms(5));
     toy.ports.clock.set_alarm(toy.ports.clock.now() + ms(9));
   };
-  cast_.script.alarm = [&](Toy& toy) { rings.push_back(toy.ports.clock.now().ns()); };
+  node_factory_.script.alarm = [&](Toy& toy) { rings.push_back(toy.ports.clock.now().ns()); };
   World& world = make(quiet_options(1));
   world.boot_all();
   world.run_until(after(ms(100)));
@@ -78,26 +78,28 @@ TEST_F(WorldTest, AnAlarmRingsOnceAndNeverEarly) {
 
 TEST_F(WorldTest, AnAlarmMovesForwardAndCanBeTakenBack) {
   std::vector<std::int64_t> rings;
-  cast_.script.start = [](Toy& toy) { toy.ports.clock.set_alarm(Instant::at(ms(50).ns())); };
-  cast_.script.frame = [](Toy& toy, const std::string& text) {
+  node_factory_.script.start = [](Toy& toy) {
+    toy.ports.clock.set_alarm(Instant::at(ms(50).ns()));
+  };
+  node_factory_.script.frame = [](Toy& toy, const std::string& text) {
     toy.ports.clock.set_alarm(text == "never" ? Instant::never() : Instant::at(ms(20).ns()));
   };
-  cast_.script.alarm = [&](Toy& toy) { rings.push_back(toy.ports.clock.now().ns()); };
+  node_factory_.script.alarm = [&](Toy& toy) { rings.push_back(toy.ports.clock.now().ns()); };
   World& world = make(quiet_options(2));
   world.boot_all();
-  world.step(kOne, [&] { cast_.send(kOne, kTwo, "sooner"); });
-  world.step(kTwo, [&] { cast_.send(kTwo, kOne, "never"); });
+  world.step(kOne, [&] { node_factory_.send(kOne, kTwo, "sooner"); });
+  world.step(kTwo, [&] { node_factory_.send(kTwo, kOne, "never"); });
   world.run_until(after(ms(200)));
   EXPECT_THAT(rings, ElementsAre(ms(20).ns()));
 }
 
 TEST_F(WorldTest, AnAlarmInThePastRingsInAStepOfItsOwn) {
   int rings = 0;
-  cast_.script.start = [&](Toy& toy) {
+  node_factory_.script.start = [&](Toy& toy) {
     toy.ports.clock.set_alarm(toy.ports.clock.now());
     EXPECT_EQ(rings, 0);
   };
-  cast_.script.alarm = [&](Toy&) { ++rings; };
+  node_factory_.script.alarm = [&](Toy&) { ++rings; };
   World& world = make(quiet_options(1));
   world.boot_all();
   EXPECT_EQ(rings, 0);
@@ -121,8 +123,8 @@ TEST_F(WorldTest, AlarmsAreNeverEarlyUnderDriftAndJumps) {
       deadlines[index_of(toy.node)] = now + ms(7) + Duration::nanoseconds(333 * rings);
       toy.ports.clock.set_alarm(deadlines[index_of(toy.node)]);
     };
-    cast_.script.start = arm;
-    cast_.script.alarm = [&](Toy& toy) {
+    node_factory_.script.start = arm;
+    node_factory_.script.alarm = [&](Toy& toy) {
       ++rings;
       EXPECT_GE(toy.ports.clock.now(), deadlines[index_of(toy.node)]);
       arm(toy);
@@ -143,7 +145,7 @@ TEST_F(WorldTest, AlarmsAreNeverEarlyUnderDriftAndJumps) {
 
 TEST_F(WorldTest, ADiskJobRunsWhenItEndsAndThenItsDone) {
   std::vector<std::string> order;
-  cast_.script.start = [&](Toy& toy) {
+  node_factory_.script.start = [&](Toy& toy) {
     toy.ports.disk.submit(
         Lane::kCommit, [&] { order.push_back("job"); }, [&] { order.push_back("done"); });
     order.push_back("submitted");
@@ -156,7 +158,7 @@ TEST_F(WorldTest, ADiskJobRunsWhenItEndsAndThenItsDone) {
 }
 
 TEST_F(WorldTest, DeadPortsAreInertWhileTheProcessUnwinds) {
-  cast_.script.destroyed = [](Toy& toy) {
+  node_factory_.script.destroyed = [](Toy& toy) {
     toy.ports.network.send(toy.node == kOne ? kTwo : kOne, frame_of("from the dead"));
     toy.ports.clock.set_alarm(Instant());
     toy.ports.disk.submit(
@@ -169,15 +171,17 @@ TEST_F(WorldTest, DeadPortsAreInertWhileTheProcessUnwinds) {
   EXPECT_EQ(world.run_until(after(ms(100))), RunEnd::kQuiet);
   EXPECT_EQ(world.counters().network.sent, 0u);
   EXPECT_TRUE(observer_.events.empty());
-  EXPECT_THAT(cast_.powered_off, ElementsAre(kOne));
+  EXPECT_THAT(node_factory_.powered_off, ElementsAre(kOne));
 }
 
 TEST_F(WorldTest, AnOldLifesFrameReachesTheNewLife) {
   std::vector<std::uint32_t> lives;
   World& world = make(quiet_options(2));
-  cast_.script.frame = [&](Toy&, const std::string&) { lives.push_back(world.counters().boots); };
+  node_factory_.script.frame = [&](Toy&, const std::string&) {
+    lives.push_back(world.counters().boots);
+  };
   world.boot_all();
-  world.step(kOne, [&] { cast_.send(kOne, kTwo, "late"); });
+  world.step(kOne, [&] { node_factory_.send(kOne, kTwo, "late"); });
   world.crash(kTwo, CrashChoice{});
   world.boot(kTwo);
   world.run_until(after(ms(10)));
@@ -187,7 +191,7 @@ TEST_F(WorldTest, AnOldLifesFrameReachesTheNewLife) {
 TEST_F(WorldTest, ANodeThatEndsItsProcessIsStartedAgain) {
   int starts = 0;
   World& world = make(quiet_options(1));
-  cast_.script.start = [&](Toy& toy) {
+  node_factory_.script.start = [&](Toy& toy) {
     if (++starts <= 3) world.end_process(toy.node);
   };
   world.boot_all();
@@ -196,13 +200,13 @@ TEST_F(WorldTest, ANodeThatEndsItsProcessIsStartedAgain) {
   EXPECT_EQ(starts, 4);
   EXPECT_TRUE(world.up(kOne));
   EXPECT_EQ(world.counters().stops, 3u);
-  EXPECT_TRUE(cast_.powered_off.empty()) << "only the process ended";
+  EXPECT_TRUE(node_factory_.powered_off.empty()) << "only the process ended";
 }
 
 TEST_F(WorldTest, ActionsRunAtTheirTimeAndNodeActionsAreSteps) {
   std::vector<std::string> order;
   World& world = make(quiet_options(2));
-  cast_.script.frame = [&](Toy&, const std::string& text) { order.push_back(text); };
+  node_factory_.script.frame = [&](Toy&, const std::string& text) { order.push_back(text); };
   world.boot(kOne);
   world.at(after(ms(3)), [&] { order.push_back("outside"); });
   world.at(after(ms(2)), kOne, [&] { order.push_back("inside"); });
@@ -213,10 +217,10 @@ TEST_F(WorldTest, ActionsRunAtTheirTimeAndNodeActionsAreSteps) {
 
 TEST_F(WorldTest, RunFunctionsSayWhyTheyReturned) {
   World& world = make(quiet_options(2));
-  cast_.script.start = [](Toy& toy) {
+  node_factory_.script.start = [](Toy& toy) {
     if (toy.node == kOne) toy.ports.network.send(kTwo, frame_of("ball"));
   };
-  cast_.script.frame = [&](Toy& toy, const std::string&) {
+  node_factory_.script.frame = [&](Toy& toy, const std::string&) {
     toy.ports.network.send(toy.node == kOne ? kTwo : kOne, frame_of("ball"));
     if (world.events() == 50) world.stop();
   };
@@ -234,7 +238,7 @@ TEST_F(WorldTest, RunFunctionsSayWhyTheyReturned) {
 TEST_F(WorldTest, EveryLifeDrawsAnewAndStreamsDoNotDisturbEachOther) {
   std::vector<std::uint64_t> nonces;
   std::vector<std::uint64_t> backoffs;
-  cast_.script.start = [&](Toy& toy) {
+  node_factory_.script.start = [&](Toy& toy) {
     nonces.push_back(toy.ports.random.draw(RandomStream::kBootNonce));
     if (nonces.size() == 1) toy.ports.random.draw(RandomStream::kPeerChoice);
     backoffs.push_back(toy.ports.random.draw(RandomStream::kBackoff));
@@ -277,7 +281,7 @@ ToyScript chatter() {
 }
 
 std::uint64_t run_drawn(std::uint64_t seed) {
-  ToyCast cast;
+  ToyNodeFactory cast;
   cast.script = chatter();
   cast.roles[Role::kCoordinator] = {kOne};
   cast.roles[Role::kVoting] = {kOne, kTwo, kThree};
@@ -309,7 +313,7 @@ TEST(WorldDeterminismTest, TheSameSeedGivesTheSameFingerprintAndOthersDiffer) {
 // The same up to the moment, another run from there, and each of them always the same.
 TEST(WorldDeterminismTest, ChanceCanBeDrawnAnewFromAMomentOn) {
   const auto play = [](Duration rekey_at, std::uint64_t rekey_seed) {
-    ToyCast cast;
+    ToyNodeFactory cast;
     cast.script = chatter();
     ToyObserver observer;
     observer.frames_wanted = false;
@@ -339,7 +343,7 @@ TEST(WorldDeterminismTest, ChanceCanBeDrawnAnewFromAMomentOn) {
 TEST(WorldDeterminismTest, ObservingChangesNothing) {
   std::array<std::uint64_t, 2> prints{};
   for (const bool watched : {false, true}) {
-    ToyCast cast;
+    ToyNodeFactory cast;
     cast.script = chatter();
     ToyObserver observer;
     observer.frames_wanted = watched;

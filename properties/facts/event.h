@@ -28,7 +28,7 @@ struct Event {
   std::span<const std::uint64_t> words;
   std::string_view bytes;
 
-  // Requires: the kind has that many words; the panel has checked the event as a whole.
+  // Requires: the kind has that many words; the judge set has checked the event as a whole.
   std::uint64_t word(std::size_t i) const { return words[i]; }
 };
 

@@ -11,8 +11,8 @@ namespace {
 
 // Reports look up the stakes of the catalog (stakes.h); that of another judge travels in its text.
 std::string with_stake(std::string text, const PropertyInfo& info) {
-  if (info.stake.empty()) return text;
-  return fmt::format("{}; at stake: {}", text, info.stake);
+  if (info.impact.empty()) return text;
+  return fmt::format("{}; at stake: {}", text, info.impact);
 }
 
 }  // namespace

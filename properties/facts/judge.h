@@ -45,7 +45,7 @@ struct PropertyInfo {
   // Where it is argued for.
   std::string_view reference;
   // What a client could lose if it is broken, in one sentence.
-  std::string_view stake = {};
+  std::string_view impact = {};
 };
 
 // What a judge reads and where it puts what it finds; both outlive the judge.

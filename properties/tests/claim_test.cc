@@ -14,7 +14,7 @@ namespace {
 
 // Whether the first violation of the property has the words, and no further digit after them.
 testing::AssertionResult says(Story& run, std::string_view property, const std::string& words) {
-  for (const Violation& violation : run.panel().verdict().violations()) {
+  for (const Violation& violation : run.judge_set().verdict().violations()) {
     if (violation.property != property) continue;
     const std::string text = violation.text + ".";
     const std::size_t at = text.find(words);
@@ -124,7 +124,7 @@ TEST(Claim, TwoListsOfOneVersion) {
 
 TEST(Claim, AJudgeFromElsewhereSaysItsOwnStake) {
   static constexpr PropertyInfo kOwn{
-      .name = "own", .statement = "", .reference = "", .stake = "money"};
+      .name = "own", .statement = "", .reference = "", .impact = "money"};
 
   struct Own : Judge {
     explicit Own(const Bench& bench) : Judge(kOwn, {EventKind::kBooted}, bench) {}
@@ -133,7 +133,7 @@ TEST(Claim, AJudgeFromElsewhereSaysItsOwnStake) {
   };
 
   Story run;
-  run.panel().seat(std::make_unique<Own>(run.panel().bench()));
+  run.judge_set().seat(std::make_unique<Own>(run.judge_set().bench()));
   run.boot(1);
   EXPECT_TRUE(says(run, "own", "it boots; at stake: money"));
 }

@@ -16,7 +16,7 @@ constexpr std::int64_t kBound = 1'000'000'000;
 
 TEST(Available, ObjectsOnlyAfterTheBoundWithoutAnExcuse) {
   Story run;
-  Available& judge = *run.panel().available();
+  Available& judge = *run.judge_set().available();
   judge.allow(kBound);
   judge.look(kBound);
   judge.excuse(kBound);
@@ -30,18 +30,18 @@ TEST(Available, ObjectsOnlyAfterTheBoundWithoutAnExcuse) {
 TEST(Available, OnlyAnAcknowledgementCounts) {
   for (const Outcome outcome : {Outcome::kOk, Outcome::kFailed, Outcome::kUnknown}) {
     Story run;
-    run.panel().available()->allow(kBound);
+    run.judge_set().available()->allow(kBound);
     run.wait(kBound);
     run.event(1, EventKind::kAppendCalled, {1, 2, 0, 0});
     run.event(1, EventKind::kAppendReturned, {1, static_cast<std::uint64_t>(outcome), 1});
-    run.panel().available()->look(kBound + kBound / 2);
+    run.judge_set().available()->look(kBound + kBound / 2);
     EXPECT_EQ(run.count("available"), outcome == Outcome::kOk ? 0u : 1u);
   }
 }
 
 TEST(Truthful, EachViewMayBeWrongForAWhile) {
   Story run;
-  Truthful& judge = *run.panel().truthful();
+  Truthful& judge = *run.judge_set().truthful();
   judge.allow(kBound);
   judge.look(0, {.status_says_yes = true});
   judge.look(kBound, {.status_says_yes = true});
@@ -57,21 +57,21 @@ TEST(Truthful, EachViewMayBeWrongForAWhile) {
 
 TEST(Truthful, AFalseAlarmIsWrongAsWell) {
   Story run;
-  run.panel().truthful()->allow(kBound);
+  run.judge_set().truthful()->allow(kBound);
   for (const std::int64_t now : {kBound, 3 * kBound})
-    run.panel().truthful()->look(now, {.acknowledged = true, .coordinator_is_ready = true});
+    run.judge_set().truthful()->look(now, {.acknowledged = true, .coordinator_is_ready = true});
   EXPECT_THAT(run.describe(), HasSubstr("the status has said that appends do not work"));
 }
 
 std::size_t conflicts(std::uint64_t second_digest, std::optional<StoreError::Kind> stop) {
   Story run({{1}, {2}, {3}}, 2, Profile::kBeyond);
-  run.panel().conflict()->watch();
+  run.judge_set().conflict()->watch();
   run.boot_all();
   const std::uint64_t flags = event_flags(Value::nop(), true);
   run.event(1, EventKind::kLearned, {0, flags, 7, 0});
   run.event(2, EventKind::kLearned, {0, flags, second_digest, 0});
   if (stop) run.event(1, EventKind::kStopped, {static_cast<std::uint64_t>(*stop)});
-  run.panel().finish();
+  run.judge_set().finish();
   return run.count("conflict");
 }
 

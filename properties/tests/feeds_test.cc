@@ -25,7 +25,7 @@ class FeedsTest : public ::testing::Test {
       run_.boot(node, {.status = Status::kEmpty});
       listens(node, 0, 1);
     }
-    run_.panel().feeds()->allow_circles(kLongest);
+    run_.judge_set().feeds()->allow_circles(kLongest);
   }
 
   // Directories are ten times their nodes.
@@ -90,7 +90,7 @@ TEST_F(FeedsTest, a_circle_ends_once_everything_works) {
   listens(4, 6, 2);
   listens(6, 5, 2);
   listens(5, 4, 2);
-  run_.panel().on_heal(std::array{NodeId{1}, NodeId{2}, NodeId{4}, NodeId{5}, NodeId{6}});
+  run_.judge_set().on_heal(std::array{NodeId{1}, NodeId{2}, NodeId{4}, NodeId{5}, NodeId{6}});
   run_.wait(kLongest / 2);
   learns(6, 0);
   EXPECT_EQ(objections(), 0u) << run_.describe();
@@ -103,7 +103,7 @@ TEST_F(FeedsTest, a_circle_ends_once_everything_works) {
 TEST_F(FeedsTest, a_circle_that_was_left_is_none) {
   listens(4, 5, 2);
   listens(5, 4, 2);
-  run_.panel().on_heal(std::array{NodeId{1}, NodeId{2}, NodeId{4}, NodeId{5}});
+  run_.judge_set().on_heal(std::array{NodeId{1}, NodeId{2}, NodeId{4}, NodeId{5}});
   listens(5, 0, 1);
   run_.wait(10 * kLongest);
   learns(5, 0);

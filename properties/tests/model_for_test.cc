@@ -8,31 +8,31 @@
 
 namespace holdfast::properties {
 
-void play(const Tape& tape, Panel& panel) {
+void play(const Tape& tape, JudgeSet& judge_set) {
   std::uint64_t seq = 0;
   for (const TapeItem& item : tape) {
     switch (item.what) {
       case TapeItem::What::kEvent:
         ++seq;
-        panel.on_event({.seq = seq,
-                        .time_ns = static_cast<std::int64_t>(seq) * 1000,
-                        .node = {item.node},
-                        .kind = item.kind,
-                        .words = item.words,
-                        .bytes = {}});
+        judge_set.on_event({.seq = seq,
+                            .time_ns = static_cast<std::int64_t>(seq) * 1000,
+                            .node = {item.node},
+                            .kind = item.kind,
+                            .words = item.words,
+                            .bytes = {}});
         break;
       case TapeItem::What::kBoot:
-        panel.on_boot({item.node});
+        judge_set.on_boot({item.node});
         break;
       case TapeItem::What::kCrash:
-        panel.on_crash({item.node});
+        judge_set.on_crash({item.node});
         break;
       case TapeItem::What::kWipe:
-        panel.on_wipe({item.node});
+        judge_set.on_wipe({item.node});
         break;
     }
   }
-  panel.finish();
+  judge_set.finish();
 }
 
 std::uint64_t Model::Draw::below(std::uint64_t bound) {

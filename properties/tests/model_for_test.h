@@ -2,7 +2,7 @@
 
 // A tiny reference model of the log: members that vote, learn, crash, lose disks and truncate by
 // the rules, one operation at a time.  It writes what happens on a tape, which can be played to a
-// panel as it is, or with one event spoiled.
+// judge set as it is, or with one event spoiled.
 
 #include <cstdint>
 #include <map>
@@ -13,7 +13,7 @@
 
 #include "protocol/model/action.h"
 
-#include "properties/panel.h"
+#include "properties/judge_set.h"
 
 namespace holdfast::properties {
 
@@ -30,7 +30,7 @@ struct TapeItem {
 using Tape = std::vector<TapeItem>;
 
 // Plays the tape to the end of the run.
-void play(const Tape& tape, Panel& panel);
+void play(const Tape& tape, JudgeSet& judge_set);
 
 class Model {
  public:

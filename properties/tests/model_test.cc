@@ -15,9 +15,9 @@
 namespace holdfast::properties {
 namespace {
 
-std::string found(const Panel& panel) {
+std::string found(const JudgeSet& judge_set) {
   std::string text;
-  for (const Violation& violation : panel.verdict().violations())
+  for (const Violation& violation : judge_set.verdict().violations())
     text += violation.describe() + "\n";
   return text;
 }
@@ -35,10 +35,10 @@ Model random_history() {
 
 RC_GTEST_PROP(Model, NoJudgeObjectsToACorrectHistory, ()) {
   const Model model = random_history();
-  Panel panel(model.members());
-  play(model.tape(), panel);
-  RC_LOG() << found(panel);
-  RC_ASSERT(panel.verdict().clean());
+  JudgeSet judge_set(model.members());
+  play(model.tape(), judge_set);
+  RC_LOG() << found(judge_set);
+  RC_ASSERT(judge_set.verdict().clean());
 }
 
 // Spoils the tape at one of the places it fits; false if there is none.
@@ -255,9 +255,9 @@ RC_GTEST_PROP(Model, OneSpoiledEventIsFlagged, ()) {
   Tape tape = model.tape();
   RC_TAG(which);
   RC_PRE(all[which](tape));
-  Panel panel(model.members());
-  play(tape, panel);
-  RC_ASSERT(!panel.verdict().clean());
+  JudgeSet judge_set(model.members());
+  play(tape, judge_set);
+  RC_ASSERT(!judge_set.verdict().clean());
 }
 
 }  // namespace

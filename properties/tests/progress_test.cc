@@ -17,7 +17,7 @@ Story healed() {
   Story run;
   run.boot_all();
   run.append(1, 0);
-  run.panel().on_heal(kCore);
+  run.judge_set().on_heal(kCore);
   return run;
 }
 
@@ -26,34 +26,34 @@ TEST(Progress, NothingRequiredNothingJudged) {
   run.boot_all();
   run.finish();
   EXPECT_CLEAN(run);
-  EXPECT_TRUE(run.panel().progress()->done());
+  EXPECT_TRUE(run.judge_set().progress()->done());
 }
 
 TEST(Progress, CompletedInTime) {
   Story run = healed();
-  run.panel().progress()->require({.goal = Goal::kAppend, .by = {}, .within_events = 100});
-  EXPECT_FALSE(run.panel().progress()->done());
+  run.judge_set().progress()->require({.goal = Goal::kAppend, .by = {}, .within_events = 100});
+  EXPECT_FALSE(run.judge_set().progress()->done());
   run.append(2, 1);
-  EXPECT_TRUE(run.panel().progress()->done());
+  EXPECT_TRUE(run.judge_set().progress()->done());
   run.finish();
   EXPECT_CLEAN(run);
 }
 
 TEST(Progress, CompletedTooLate) {
   Story run = healed();
-  run.panel().progress()->require({.goal = Goal::kAppend, .by = {}, .within_events = 3});
+  run.judge_set().progress()->require({.goal = Goal::kAppend, .by = {}, .within_events = 3});
   run.append(2, 1);
   EXPECT_EQ(run.count("progress"), 1u);
-  EXPECT_EQ(run.panel().verdict().exit_code(), 11);
+  EXPECT_EQ(run.judge_set().verdict().exit_code(), 11);
 }
 
 TEST(Progress, NeverCompleted) {
   Story run = healed();
-  run.panel().progress()->require({.goal = Goal::kElect, .by = NodeId{2}, .within_events = 5});
+  run.judge_set().progress()->require({.goal = Goal::kElect, .by = NodeId{2}, .within_events = 5});
   run.event(2, EventKind::kElectCalled, {50});
   run.electing(2, ballot(9, 2));
-  EXPECT_FALSE(run.panel().progress()->overdue(10));
-  EXPECT_TRUE(run.panel().progress()->overdue(100));
+  EXPECT_FALSE(run.judge_set().progress()->overdue(10));
+  EXPECT_TRUE(run.judge_set().progress()->overdue(100));
   run.finish();
   EXPECT_EQ(run.count("progress"), 1u);
   EXPECT_THAT(run.describe(), HasSubstr("operation 50 (elect_called"));
@@ -62,24 +62,24 @@ TEST(Progress, NeverCompleted) {
 
 TEST(Progress, FailedAttemptsAndStrangersDoNotCount) {
   Story run = healed();
-  run.panel().progress()->require({.goal = Goal::kElect, .by = {}, .within_events = 100});
+  run.judge_set().progress()->require({.goal = Goal::kElect, .by = {}, .within_events = 100});
   run.event(1, EventKind::kElectCalled, {50});
   run.event(1, EventKind::kElectReturned, {50, 1, 0});
   run.event(3, EventKind::kElectCalled, {51});
   run.event(3, EventKind::kElectReturned, {51, 0, 0});
-  EXPECT_FALSE(run.panel().progress()->done());
+  EXPECT_FALSE(run.judge_set().progress()->done());
   run.event(1, EventKind::kElectCalled, {52});
   run.event(1, EventKind::kElectReturned, {52, 0, 0});
-  EXPECT_TRUE(run.panel().progress()->done());
+  EXPECT_TRUE(run.judge_set().progress()->done());
   EXPECT_CLEAN(run);
 }
 
 TEST(Progress, WhatWasCalledBeforeDoesNotCount) {
   Story run = healed();
   run.event(1, EventKind::kElectCalled, {50});
-  run.panel().progress()->require({.goal = Goal::kElect, .by = {}, .within_events = 100});
+  run.judge_set().progress()->require({.goal = Goal::kElect, .by = {}, .within_events = 100});
   run.event(1, EventKind::kElectReturned, {50, 0, 0});
-  EXPECT_FALSE(run.panel().progress()->done());
+  EXPECT_FALSE(run.judge_set().progress()->done());
 }
 
 TEST(Progress, AMemberThatIsToVoteMaySayItOrComeBackVoting) {
@@ -89,17 +89,18 @@ TEST(Progress, AMemberThatIsToVoteMaySayItOrComeBackVoting) {
     run.boot_all();
     run.wipe(2);
     run.boot(2, {.status = Status::kEmpty, .rounds = 0});
-    run.panel().on_heal(std::vector<NodeId>{{1}, {2}, {3}});
-    run.panel().progress()->require({.goal = Goal::kVote, .by = NodeId{2}, .within_events = 100});
+    run.judge_set().on_heal(std::vector<NodeId>{{1}, {2}, {3}});
+    run.judge_set().progress()->require(
+        {.goal = Goal::kVote, .by = NodeId{2}, .within_events = 100});
     run.event(2, EventKind::kStatus, {static_cast<std::uint64_t>(Status::kRecovering), 1, 0});
-    EXPECT_FALSE(run.panel().progress()->done());
+    EXPECT_FALSE(run.judge_set().progress()->done());
     if (restarts) {
       run.crash(2);
       run.boot(2);
     } else {
       run.event(2, EventKind::kStatus, {kVotes, 1, 0});
     }
-    EXPECT_TRUE(run.panel().progress()->done()) << (restarts ? "restarts" : "says it");
+    EXPECT_TRUE(run.judge_set().progress()->done()) << (restarts ? "restarts" : "says it");
   }
 }
 
@@ -109,10 +110,10 @@ TEST(Progress, ACoreWithTooFewVotersIsNoFailure) {
   run.append(1, 0);
   run.wipe(2);
   run.boot(2, {.status = Status::kEmpty, .rounds = 0});
-  run.panel().on_heal(kCore);
-  run.panel().progress()->require({.goal = Goal::kAppend, .by = {}, .within_events = 5});
-  ASSERT_TRUE(run.panel().progress()->cannot_recover());
-  EXPECT_THAT(*run.panel().progress()->cannot_recover(), HasSubstr("2 (EMPTY)"));
+  run.judge_set().on_heal(kCore);
+  run.judge_set().progress()->require({.goal = Goal::kAppend, .by = {}, .within_events = 5});
+  ASSERT_TRUE(run.judge_set().progress()->cannot_recover());
+  EXPECT_THAT(*run.judge_set().progress()->cannot_recover(), HasSubstr("2 (EMPTY)"));
   run.finish();
   EXPECT_CLEAN(run);
 }
@@ -124,7 +125,7 @@ TEST(ProgressReport, NamesStateLastEventAndWhatIsWaitedFor) {
   run.append_called(1, 2, entry(2));
   run.event(3, EventKind::kCatchingUp, {0, 9});
   run.crash(2);
-  const auto report = progress_report(run.panel().facts());
+  const auto report = progress_report(run.judge_set().facts());
   ASSERT_EQ(report.size(), 3u);
   EXPECT_EQ(report[0].waits_for.substr(0, 11), "operation 2");
   EXPECT_EQ(report[0].frontier, Position{1});

@@ -28,7 +28,7 @@ void pass_time(Story& run, int events) {
 TEST(Steady, OneElectionMoreThanAllowed) {
   Story run;
   run.boot_all();
-  run.panel().steady()->allow({.elections_max = 2});
+  run.judge_set().steady()->allow({.elections_max = 2});
   elected(run, 1, 5);
   stepped_down(run, 1, 5);
   elected(run, 2, 6);
@@ -37,7 +37,7 @@ TEST(Steady, OneElectionMoreThanAllowed) {
   elected(run, 1, 7);
   EXPECT_EQ(run.count("steady"), 1u);
   EXPECT_THAT(run.describe(), HasSubstr("election 3 of the run"));
-  EXPECT_EQ(run.panel().verdict().violations().back().failure, FailureClass::kLiveness);
+  EXPECT_EQ(run.judge_set().verdict().violations().back().failure, FailureClass::kLiveness);
 }
 
 TEST(Steady, WithoutLimitsNothingIsChurn) {
@@ -49,14 +49,14 @@ TEST(Steady, WithoutLimitsNothingIsChurn) {
     pass_time(run, 100);
   }
   EXPECT_EQ(run.count("steady"), 0u);
-  EXPECT_EQ(run.panel().steady()->elections(), 45u);
+  EXPECT_EQ(run.judge_set().steady()->elections(), 45u);
 }
 
 // Every event takes a microsecond.
 TEST(Steady, NobodyCoordinatesForTooLong) {
   Story run;
   run.boot_all();
-  run.panel().steady()->allow({.leaderless_ns_max = 50'000});
+  run.judge_set().steady()->allow({.leaderless_ns_max = 50'000});
   elected(run, 1, 5);
   pass_time(run, 100);
   stepped_down(run, 1, 5);
@@ -73,24 +73,24 @@ TEST(Steady, NobodyCoordinatesForTooLong) {
 TEST(Steady, ADeposedCoordinatorThatDoesNotKnowYetIsNoGap) {
   Story run;
   run.boot_all();
-  run.panel().steady()->allow({.leaderless_ns_max = 10'000});
+  run.judge_set().steady()->allow({.leaderless_ns_max = 10'000});
   elected(run, 1, 5);
   elected(run, 2, 6);
   run.crash(2);
   pass_time(run, 5);
   stepped_down(run, 1, 5);
   pass_time(run, 20);
-  run.panel().finish();
+  run.judge_set().finish();
   EXPECT_EQ(run.count("steady"), 1u);
 }
 
 TEST(Steady, AfterTheCoreIsHealedNothingCounts) {
   Story run;
   run.boot_all();
-  run.panel().steady()->allow({.elections_max = 1});
+  run.judge_set().steady()->allow({.elections_max = 1});
   elected(run, 1, 5);
   const std::vector<NodeId> core{{1}, {2}};
-  run.panel().on_heal(core);
+  run.judge_set().on_heal(core);
   elected(run, 2, 6);
   EXPECT_EQ(run.count("steady"), 0u);
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-// Event streams for the tests of judges: a panel, and one call per event with typed operands.
+// Event streams for the tests of judges: a judge set, and one call per event with typed operands.
 
 #include <algorithm>
 #include <cstdint>
@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "properties/panel.h"
+#include "properties/judge_set.h"
 
 namespace holdfast::properties {
 
@@ -52,13 +52,13 @@ class Story {
                  Profile profile = Profile::kBudget,
                  std::uint64_t key_positions = 1 << 16,
                  std::size_t founders = 0)
-      : panel_(std::make_unique<Panel>(
+      : judge_set_(std::make_unique<JudgeSet>(
             Members{
                 .ids = ids, .quorum = quorum, .founders = founders, .key_positions = key_positions},
             profile)),
         ids_(std::move(ids)) {}
 
-  Panel& panel() { return *panel_; }
+  JudgeSet& judge_set() { return *judge_set_; }
 
   // Every event takes a microsecond.
   void event(std::uint8_t node,
@@ -66,12 +66,12 @@ class Story {
              std::initializer_list<std::uint64_t> words,
              std::string_view bytes = {}) {
     ++seq_;
-    panel_->on_event({.seq = seq_,
-                      .time_ns = static_cast<std::int64_t>(frozen_ ? frozen_ : seq_) * 1000,
-                      .node = {node},
-                      .kind = kind,
-                      .words = {words.begin(), words.size()},
-                      .bytes = bytes});
+    judge_set_->on_event({.seq = seq_,
+                          .time_ns = static_cast<std::int64_t>(frozen_ ? frozen_ : seq_) * 1000,
+                          .node = {node},
+                          .kind = kind,
+                          .words = {words.begin(), words.size()},
+                          .bytes = bytes});
   }
 
   // From here on time stands still: one step.
@@ -85,7 +85,7 @@ class Story {
   void promises_are_told() { promises_by_itself_ = false; }
 
   void boot(std::uint8_t n, const Directory& d = {}) {
-    panel_->on_boot({n});
+    judge_set_->on_boot({n});
     if (d.status == Status::kVoting) up_.try_emplace(n);
     event(n, EventKind::kBooted, {seq_ + 77});
     event(n,
@@ -115,10 +115,10 @@ class Story {
       boot(id.value, d);
   }
 
-  void crash(std::uint8_t n) { panel_->on_crash({n}); }
+  void crash(std::uint8_t n) { judge_set_->on_crash({n}); }
 
   void wipe(std::uint8_t n) {
-    panel_->on_wipe({n});
+    judge_set_->on_wipe({n});
     up_.erase(n);
   }
 
@@ -223,14 +223,16 @@ class Story {
   // " at #29": the last event, as texts name it.
   std::string last() const { return " at #" + std::to_string(seq_); }
 
-  void finish() { panel_->finish(); }
+  void finish() { judge_set_->finish(); }
 
-  std::uint64_t count(std::string_view property) const { return panel_->verdict().count(property); }
+  std::uint64_t count(std::string_view property) const {
+    return judge_set_->verdict().count(property);
+  }
 
   // The properties found violated.
   std::set<std::string> found() const {
     std::set<std::string> names;
-    for (const Violation& violation : panel_->verdict().violations())
+    for (const Violation& violation : judge_set_->verdict().violations())
       names.insert(std::string(violation.property));
     return names;
   }
@@ -238,7 +240,7 @@ class Story {
   // Everything found, for messages.
   std::string describe() const {
     std::string text;
-    for (const Violation& violation : panel_->verdict().violations())
+    for (const Violation& violation : judge_set_->verdict().violations())
       text += violation.describe() + "\n";
     return text;
   }
@@ -253,7 +255,7 @@ class Story {
     }
   }
 
-  std::unique_ptr<Panel> panel_;
+  std::unique_ptr<JudgeSet> judge_set_;
   std::vector<NodeId> ids_;
   bool promises_by_itself_ = true;
   // Members with a disk, and what they have promised by themselves.

@@ -31,7 +31,7 @@ class TimesTest : public testing::Test {
   }
 
   Story run;
-  Times& judge = *run.panel().times();
+  Times& judge = *run.judge_set().times();
 };
 
 TEST_F(TimesTest, AnEntryMayGoOnlyWhenItIsAsOldAsTheLimit) {

@@ -182,7 +182,7 @@ TEST(Truncation, LongHistoriesAreForgottenWithoutFalseAlarms) {
     run.truncate(++op, p - 2, p);
     ++p;
   }
-  EXPECT_GT(run.panel().facts().chosen().forgotten().value, 1500u);
+  EXPECT_GT(run.judge_set().facts().chosen().forgotten().value, 1500u);
   run.wipe(3);
   run.boot(3, {.status = Status::kRecovering, .rounds = 0});
   run.learned(3, 5, entry(6));

@@ -12,8 +12,8 @@ set_source_files_properties(${base}.cc ${base}.h PROPERTIES COMPILE_OPTIONS -w)
 
 # The client protocol, and all that a client decides.
 holdfast_layer(calls
-  HEADERS append_queue.h change_progress.h cluster_client.h codec.h dialer.h health.h messages.h notices.h options.h outlook.h readers.h roles.h route.h successor.h survey.h write_call.h
-  SOURCES append_queue.cc change_progress.cc cluster_client.cc codec.cc dialer.cc health.cc messages.cc notices.cc outlook.cc readers.cc roles.cc route.cc successor.cc survey.cc write_call.cc
+  HEADERS append_queue.h change_progress.h cluster_client.h codec.h dialer.h health.h messages.h notices.h options.h health_summary.h readers.h roles.h route.h successor.h survey.h write_call.h
+  SOURCES append_queue.cc change_progress.cc cluster_client.cc codec.cc dialer.cc health.cc messages.cc notices.cc health_summary.cc readers.cc roles.cc route.cc successor.cc survey.cc write_call.cc
           ${base}.cc ${base}.h
   DEPS model link
   LIBS protobuf::libprotobuf-lite)
@@ -22,7 +22,7 @@ target_include_directories(holdfast_calls SYSTEM PRIVATE ${generated})
 holdfast_rest_is_for_developers()
 
 holdfast_test(calls_test
-  SOURCES change_progress_test.cc codec_test.cc outlook_test.cc route_test.cc
+  SOURCES change_progress_test.cc codec_test.cc health_summary_test.cc route_test.cc
   DEPS calls
   LIBS rapidcheck rapidcheck_gtest protobuf::libprotobuf-lite)
 target_include_directories(calls_test SYSTEM PRIVATE ${generated})

@@ -132,7 +132,7 @@ Survey survey(ClusterClient& client, Duration patience) {
                     .status = row.status ? std::optional(*row.status) : std::nullopt,
                     .is_starting = !row.status && row.status.error().kind == ErrorKind::kNotReady});
   }
-  found.outlook = outlook_of(seen);
+  found.health_summary = health_summary_of(seen);
   Descent(client, found, patience).run();
   return found;
 }

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "protocol/client/cluster_client.h"
-#include "protocol/client/outlook.h"
+#include "protocol/client/health_summary.h"
 
 namespace holdfast::protocol_client {
 
@@ -57,7 +57,7 @@ struct Survey {
   Position next;
   // Empty, or a sentence about the change of members that is under way.
   std::string change;
-  Outlook outlook;
+  HealthSummary health_summary;
 };
 
 // Each member has `patience` to answer; all listeners together have as long, or two seconds.

@@ -14,9 +14,9 @@
 
 #include "protocol/env/network.h"
 
-#include "protocol/model/line_messages.h"
 #include "protocol/model/messages.h"
 #include "protocol/model/metadata.h"
+#include "protocol/model/non_voter_messages.h"
 
 namespace holdfast {
 

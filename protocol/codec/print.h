@@ -4,9 +4,9 @@
 
 #include "protocol/codec/log.pb.h"
 #include "protocol/codec/wire.pb.h"
-#include "protocol/model/line_messages.h"
 #include "protocol/model/messages.h"
 #include "protocol/model/metadata.h"
+#include "protocol/model/non_voter_messages.h"
 
 namespace holdfast::codec {
 

@@ -4,8 +4,8 @@
 
 #include "protocol/env/clock.h"
 #include "protocol/env/disk.h"
-#include "protocol/env/lines.h"
 #include "protocol/env/network.h"
+#include "protocol/env/non_voter_network.h"
 #include "protocol/env/random.h"
 #include "protocol/env/tracer.h"
 
@@ -20,7 +20,7 @@ struct Ports {
   Random& random;
   Tracer& tracer;
   // Null: there are no lines.
-  Lines* lines = nullptr;
+  NonVoterNetwork* lines = nullptr;
 };
 
 // One life of a node, from boot to crash or shutdown, as a world runs it.
@@ -44,9 +44,9 @@ class Process {
 
   // A frame on a line; and the end of one that this process did not end itself, with the reason in
   // words for people.
-  virtual void on_line(LineId, const Frame&) {}
+  virtual void on_line(ConnectionId, const Frame&) {}
 
-  virtual void on_line_end(LineId, std::string_view) {}
+  virtual void on_line_end(ConnectionId, std::string_view) {}
 };
 
 }  // namespace holdfast

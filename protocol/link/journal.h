@@ -51,7 +51,7 @@ class OncePerMinute {
   // this one back as well.
   bool allows(const std::string& key, Instant now, std::uint64_t& held_back);
 
-  // Lines that were held back, and that no later one of their key has told of.
+  // NonVoterNetwork that were held back, and that no later one of their key has told of.
   struct Owed {
     std::string key;
     std::uint64_t held_back = 0;

@@ -32,7 +32,7 @@ class LossyLines {
   // The line that says how many were lost.
   using Note = std::function<std::string(std::uint64_t lost)>;
 
-  // Lines end with a newline.
+  // NonVoterNetwork end with a newline.
   void write(LogOutput& out, std::string_view line, const Note& note);
 
  private:

@@ -254,7 +254,7 @@ class Mesh::Caller {
   }
 
   // What it says from now on comes on that line.
-  void welcome_guest(LineId line, std::uint16_t version) {
+  void welcome_guest(ConnectionId line, std::uint16_t version) {
     line_ = line;
     deadline_.cancel();
     connection_->set_limits(mesh_.options_.limits);
@@ -299,14 +299,14 @@ class Mesh::Caller {
   // The answer is still sent, after this object's end.
   void say_goodbye(Verdict verdict) {
     say(welcome(verdict, mesh_.options_.hello.version_max));
-    mesh_.farewells_.say(std::exchange(connection_, nullptr));
+    mesh_.lingering_connections_.say(std::exchange(connection_, nullptr));
   }
 
   std::uint64_t number() const { return number_; }
 
   NodeId member() const { return member_; }
 
-  bool stranger() const { return member_ == NodeId{} && line_ == LineId{}; }
+  bool stranger() const { return member_ == NodeId{} && line_ == ConnectionId{}; }
 
   const ConnectionPtr& connection() const { return connection_; }
 
@@ -320,7 +320,7 @@ class Mesh::Caller {
   }
 
   void on_frame(const Frame& frame) {
-    if (line_ != LineId{}) return mesh_.lines_.heard(line_, frame);
+    if (line_ != ConnectionId{}) return mesh_.lines_.heard(line_, frame);
     if (!stranger()) {
       mesh_.count(mesh_.kind_of(frame), &FrameCounts::received);
       mesh_.callbacks_.deliver(frame);
@@ -342,10 +342,10 @@ class Mesh::Caller {
     if (stranger()) mesh_.note_refusal(*this, "silence", why);
     Mesh& mesh = mesh_;
     const NodeId member = member_;
-    const LineId line = line_;
+    const ConnectionId line = line_;
     mesh.drop(*this);
     if (member != NodeId{}) mesh.callbacks_.disconnected(member);
-    if (line != LineId{}) mesh.lines_.lost(line, why);
+    if (line != ConnectionId{}) mesh.lines_.lost(line, why);
   }
 
   Mesh& mesh_;
@@ -355,7 +355,7 @@ class Mesh::Caller {
   NodeId claimed_;
   NodeId member_;
   // Of a guest.
-  LineId line_;
+  ConnectionId line_;
   std::uint64_t challenge_ = 0;
   std::optional<Instant> replaced_at_;
   // It replaced a connection that had just replaced another.
@@ -371,7 +371,7 @@ Mesh::Mesh(Host host, NetworkOptions options, Callbacks callbacks)
       options_(std::move(options)),
       callbacks_(std::move(callbacks)),
       refusals_(loop_, journal_, "members"),
-      farewells_(options_.strangers_max),
+      lingering_connections_(options_.strangers_max),
       lines_(loop_, dial_, options_, callbacks_.lines) {}
 
 Mesh::~Mesh() = default;

@@ -16,11 +16,11 @@
 #include "protocol/env/random.h"
 
 #include "protocol/link/dial.h"
-#include "protocol/link/farewells.h"
 #include "protocol/link/hello.h"
 #include "protocol/link/journal.h"
-#include "protocol/link/line_port.h"
+#include "protocol/link/lingering_connections.h"
 #include "protocol/link/loop.h"
+#include "protocol/link/non_voter_port.h"
 #include "protocol/link/refusal_log.h"
 
 namespace holdfast::protocol_link {
@@ -104,7 +104,7 @@ class Mesh : public Network {
     std::function<void(const Frame&)> deliver;
     std::function<void(NodeId)> disconnected;
     // What lines() brings.
-    LinePort::Callbacks lines = {};
+    NonVoterPort::Callbacks lines = {};
   };
 
   // Of a connection that is given to accept().
@@ -132,7 +132,7 @@ class Mesh : public Network {
   // that they hear of it.  `founders`: the digest that names the log.
   void follow(const std::vector<MemberAddress>& members, std::uint64_t founders);
 
-  Lines& lines() { return lines_; }
+  NonVoterNetwork& lines() { return lines_; }
 
   const NetworkOptions& options() const { return options_; }
 
@@ -173,9 +173,9 @@ class Mesh : public Network {
   NetworkCounters counters_;
   OncePerMinute quiet_;
   RefusalLog refusals_;
-  Farewells farewells_;
+  LingeringConnections lingering_connections_;
 
-  LinePort lines_;
+  NonVoterPort lines_;
   std::map<NodeId, std::unique_ptr<Link>> links_;
   // Who may call as a member.
   std::set<NodeId> members_;

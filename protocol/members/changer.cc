@@ -69,11 +69,14 @@ class Changer::Stepping {
   Changer& changer_;
 };
 
-Changer::Changer(Proposer::Wiring wiring, Phone& phone, Coordinator& coordinator, Elector& elector)
+Changer::Changer(Proposer::Wiring wiring,
+                 NonVoterChannel& non_voter_channel,
+                 Coordinator& coordinator,
+                 Elector& elector)
     : w_(wiring),
       coordinator_(coordinator),
       elector_(elector),
-      newcomers_(wiring, phone),
+      newcomers_(wiring, non_voter_channel),
       news_(wiring.scheduler) {}
 
 ChangeResult Changer::change(std::vector<ListedMember> goal,

@@ -24,7 +24,10 @@ enum class OpenGoal : std::uint8_t { kStays, kReplaced };
 
 class Changer {
  public:
-  Changer(Proposer::Wiring wiring, Phone& phone, Coordinator& coordinator, Elector& elector);
+  Changer(Proposer::Wiring wiring,
+          NonVoterChannel& non_voter_channel,
+          Coordinator& coordinator,
+          Elector& elector);
 
   // For fibers, on the member that coordinates.  Makes `goal` the members of the log, and returns
   // when they are and a quorum of them has the list on its disks, or when this member cannot go on.

@@ -61,7 +61,7 @@ Duration Feeds::age() const {
   return std::clamp(w_.scheduler.now() - heard, Duration(), kAgeTold);
 }
 
-FeedRefusal Feeds::judge(LineId line, const FeedRequest& request) {
+FeedRefusal Feeds::judge(ConnectionId line, const FeedRequest& request) {
   const auto kicked = kicked_.find(request.directory);
   if (kicked != kicked_.end() && w_.scheduler.now() < kicked->second) return FeedRefusal::kSentAway;
   const bool is_known = places_.contains(line);
@@ -83,16 +83,16 @@ FeedRefusal Feeds::judge(LineId line, const FeedRequest& request) {
 }
 
 // Its own listeners may have a place.
-void Feeds::refuse(LineId line, FeedRefusal refusal) {
+void Feeds::refuse(ConnectionId line, FeedRefusal refusal) {
   w_.ports.tracer.reach(Point::kFeedRefused);
   places_.erase(line);
   FeedReply reply{.refusal = refusal, .learned = {}};
   for (const auto& [other, place] : places_)
     if (!place.listener.address.empty()) reply.others.push_back(place.listener.address);
-  phone_.say(line, std::move(reply));
+  non_voter_channel_.say(line, std::move(reply));
 }
 
-void Feeds::on_request(LineId line, std::uint64_t version, const FeedRequest& request) {
+void Feeds::on_request(ConnectionId line, std::uint64_t version, const FeedRequest& request) {
   const FeedRefusal refusal = judge(line, request);
   if (refusal != FeedRefusal::kNone) return refuse(line, refusal);
   const auto [at, is_new] = places_.try_emplace(line);
@@ -108,7 +108,7 @@ void Feeds::on_request(LineId line, std::uint64_t version, const FeedRequest& re
   w_.scheduler.spawn([this, line, version, from = request.from] { answer(line, version, from); });
 }
 
-void Feeds::answer(LineId line, std::uint64_t version, Position from) {
+void Feeds::answer(ConnectionId line, std::uint64_t version, Position from) {
   const LogImage& image = w_.replica.image();
   const Instant deadline = w_.scheduler.now() + feed_hold(w_.options);
   const StackNote note(w_.scheduler, "feed", [&](StateHash& hash) {
@@ -140,11 +140,12 @@ void Feeds::answer(LineId line, std::uint64_t version, Position from) {
   if (place == places_.end()) return;
   place->second.is_open = false;
   place->second.asked = w_.scheduler.now();
-  phone_.say(
+  non_voter_channel_.say(
       line,
       FeedReply{
           .refusal = FeedRefusal::kNone, .learned = std::move(reply), .path = path(), .age = age()},
-      w_.members.version() > version ? Phone::Telling::kMembers : Phone::Telling::kNothing);
+      w_.members.version() > version ? NonVoterChannel::Telling::kMembers
+                                     : NonVoterChannel::Telling::kNothing);
 }
 
 void Feeds::add_state(StateHash& hash) const {

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "protocol/members/listener.h"
-#include "protocol/members/phone.h"
+#include "protocol/members/non_voter_channel.h"
 #include "protocol/paxos/coordinator.h"
 
 namespace holdfast {
@@ -24,11 +24,11 @@ class Feeds {
  public:
   // `listener`: this machine as one.
   Feeds(Proposer::Wiring wiring,
-        Phone& phone,
+        NonVoterChannel& non_voter_channel,
         const Coordinator& coordinator,
         const Listener& listener)
       : w_(wiring),
-        phone_(phone),
+        non_voter_channel_(non_voter_channel),
         coordinator_(coordinator),
         listener_(listener) {}
 
@@ -38,9 +38,9 @@ class Feeds {
   }
 
   // `version`: of the listener's member list.
-  void on_request(LineId line, std::uint64_t version, const FeedRequest& request);
+  void on_request(ConnectionId line, std::uint64_t version, const FeedRequest& request);
 
-  void on_line_end(LineId line) { places_.erase(line); }
+  void on_line_end(ConnectionId line) { places_.erase(line); }
 
   // Listeners that have asked lately.
   std::size_t count() const;
@@ -75,15 +75,15 @@ class Feeds {
 
   std::vector<DirectoryId> path() const;
   bool is_free(const Place& place) const;
-  void refuse(LineId line, FeedRefusal refusal);
-  FeedRefusal judge(LineId line, const FeedRequest& request);
-  void answer(LineId line, std::uint64_t version, Position from);
+  void refuse(ConnectionId line, FeedRefusal refusal);
+  FeedRefusal judge(ConnectionId line, const FeedRequest& request);
+  void answer(ConnectionId line, std::uint64_t version, Position from);
 
   Proposer::Wiring w_;
-  Phone& phone_;
+  NonVoterChannel& non_voter_channel_;
   const Coordinator& coordinator_;
   const Listener& listener_;
-  std::map<LineId, Place> places_;
+  std::map<ConnectionId, Place> places_;
   // Those sent away, and until when.
   std::map<DirectoryId, Instant> kicked_;
   // Since there are listeners: when the coordinator was last heard, or the first of them came.

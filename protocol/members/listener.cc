@@ -15,7 +15,7 @@ constexpr std::int64_t kHoldsSilent = 3;
 constexpr std::int64_t kPatienceMax = 64;
 // A coordinator has better things to do, but it may be the only member that is up.
 constexpr std::int64_t kHoldsAtCoordinator = 60;
-// Answers in a row that lack entries which are known to be chosen.
+// RequestHandler in a row that lack entries which are known to be chosen.
 constexpr std::uint64_t kBehindMax = 2;
 // In one round; then it begins again with the members.
 constexpr std::size_t kAskedMax = 256;
@@ -44,33 +44,33 @@ std::string text_of(FeedRefusal refusal) {
 
 }  // namespace
 
-Listener::Listener(Proposer::Wiring wiring, Phone& phone, CatchUp& catchup)
+Listener::Listener(Proposer::Wiring wiring, NonVoterChannel& non_voter_channel, CatchUp& catchup)
     : w_(wiring),
-      phone_(phone),
+      non_voter_channel_(non_voter_channel),
       catchup_(catchup),
       news_(wiring.scheduler) {}
 
 std::optional<std::string> Listener::upstream() const {
-  if (line_ == LineId{} || !is_fed_) return std::nullopt;
+  if (line_ == ConnectionId{} || !is_fed_) return std::nullopt;
   return round_[next_ - 1];
 }
 
 void Listener::run() {
   while (true) {
     if (!listens() || addresses().empty()) {
-      if (line_ != LineId{}) leave("");
+      if (line_ != ConnectionId{}) leave("");
       w_.scheduler.rest("no listener");
       news_.wait();
       continue;
     }
-    if (line_ != LineId{} || find_next()) ask();
+    if (line_ != ConnectionId{} || find_next()) ask();
   }
 }
 
 std::vector<std::string> Listener::addresses() const {
   const std::vector<std::string>& wanted = w_.replica.image().metadata().upstreams;
   if (!wanted.empty()) return wanted;
-  std::vector<std::string> all = phone_.members();
+  std::vector<std::string> all = non_voter_channel_.members();
   if (!last_resort_) return all;
   // Those of an old list may all have left.
   for (const std::string& contact : w_.options.contacts) {
@@ -102,7 +102,7 @@ bool Listener::find_next() {
   if (round_.empty()) return false;
   stays_until_ = last_resort_ ? w_.scheduler.now() + feed_hold(w_.options) * kHoldsAtCoordinator
                               : Instant::never();
-  line_ = phone_.call(round_[next_++]);
+  line_ = non_voter_channel_.call(round_[next_++]);
   is_fed_ = false;
   behind_ = 0;
   return true;
@@ -115,7 +115,7 @@ void Listener::reset(std::vector<std::string> upstreams) {
   next_ = 0;
   last_resort_ = false;
   refused_for_.clear();
-  if (line_ != LineId{}) leave("");
+  if (line_ != ConnectionId{}) leave("");
   news_.notify_all();
 }
 
@@ -128,7 +128,7 @@ void Listener::note_upstream(DirectoryId upstream, std::uint64_t depth) {
 }
 
 void Listener::leave(std::string why) {
-  phone_.hang_up(line_);
+  non_voter_channel_.hang_up(line_);
   line_ = {};
   note_upstream({}, 0);
   if (!why.empty()) refused_for_ = std::move(why);
@@ -145,13 +145,13 @@ void Listener::ask() {
   const Metadata& metadata = w_.replica.image().metadata();
   const Position from = w_.replica.image().first_missing(Position{});
   reply_.reset();
-  phone_.say(line_,
-             FeedRequest{.directory = metadata.directory,
-                         .from = from,
-                         .last_resort = last_resort_,
-                         .address = w_.options.address,
-                         .client_address = w_.options.client_address,
-                         .http_address = w_.options.http_address});
+  non_voter_channel_.say(line_,
+                         FeedRequest{.directory = metadata.directory,
+                                     .from = from,
+                                     .last_resort = last_resort_,
+                                     .address = w_.options.address,
+                                     .client_address = w_.options.client_address,
+                                     .http_address = w_.options.http_address});
   const Duration least = feed_hold(w_.options) * kHoldsSilent;
   const Instant asked = w_.scheduler.now();
   const Instant deadline = asked + least * patience_;
@@ -159,7 +159,8 @@ void Listener::ask() {
   {
     // Also when it votes meanwhile: the answer has the entries that the next change waits for.
     const NotedWait wait(w_.scheduler, "for an answer");
-    const bool heard = news_.await_until(deadline, [&] { return reply_ || line_ == LineId{}; });
+    const bool heard =
+        news_.await_until(deadline, [&] { return reply_ || line_ == ConnectionId{}; });
     if (!heard) return leave("it does not answer");
   }
   if (!reply_) return;
@@ -210,13 +211,13 @@ void Listener::store(FetchReply& learned) {
   maybe(w_.replica.make_room(deadline));
 }
 
-void Listener::on_reply(LineId line, FeedReply& reply) {
+void Listener::on_reply(ConnectionId line, FeedReply& reply) {
   if (line != line_) return;
   reply_ = std::move(reply);
   news_.notify_all();
 }
 
-void Listener::on_line_end(LineId line, std::string_view why) {
+void Listener::on_line_end(ConnectionId line, std::string_view why) {
   if (line != line_) return;
   line_ = {};
   note_upstream({}, 0);

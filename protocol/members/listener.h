@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "protocol/members/phone.h"
+#include "protocol/members/non_voter_channel.h"
 #include "protocol/paxos/catchup.h"
 
 namespace holdfast {
@@ -28,13 +28,13 @@ class Listener {
   // Listeners between a member and the last one of a branch.
   static constexpr std::size_t kDepthMax = 6;
 
-  Listener(Proposer::Wiring wiring, Phone& phone, CatchUp& catchup);
+  Listener(Proposer::Wiring wiring, NonVoterChannel& non_voter_channel, CatchUp& catchup);
 
   // For a fiber of its own.
   void run();
 
-  void on_reply(LineId line, FeedReply& reply);
-  void on_line_end(LineId line, std::string_view why);
+  void on_reply(ConnectionId line, FeedReply& reply);
+  void on_line_end(ConnectionId line, std::string_view why);
 
   // From now on it learns from these addresses only, and is kept at that by its directory; none: it
   // finds a place itself again.
@@ -50,7 +50,7 @@ class Listener {
   bool listens() const { return !w_.replica.has_seat(); }
 
   // Its upstream has answered its last question.
-  bool is_fed() const { return listens() && line_ != LineId{} && is_fed_; }
+  bool is_fed() const { return listens() && line_ != ConnectionId{} && is_fed_; }
 
   // It had one that did.
   bool was_fed() const { return listens() && was_fed_; }
@@ -77,7 +77,7 @@ class Listener {
   void store(FetchReply& learned);
 
   Proposer::Wiring w_;
-  Phone& phone_;
+  NonVoterChannel& non_voter_channel_;
   CatchUp& catchup_;
   Event news_;
   // Those to ask in this round, and the next of them.
@@ -87,7 +87,7 @@ class Listener {
   // Then it looks for a better upstream.
   Instant stays_until_ = Instant::never();
   // 0: none.
-  LineId line_;
+  ConnectionId line_;
   // It has answered.
   bool is_fed_ = false;
   bool was_fed_ = false;
@@ -95,7 +95,7 @@ class Listener {
   std::int64_t patience_ = 1;
   // In this round.
   bool is_answered_ = false;
-  // Answers in a row without an entry that was chosen.
+  // RequestHandler in a row without an entry that was chosen.
   std::uint64_t behind_ = 0;
   std::vector<DirectoryId> path_;
   // As last recorded.

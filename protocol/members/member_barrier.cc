@@ -21,7 +21,7 @@ std::optional<BarrierReply> MemberBarrier::ask(Instant deadline) {
   const StackNote note(
       w_.scheduler, "member barrier", [&](StateHash& hash) { hash.add(deadline); });
   while (true) {
-    std::vector<std::string> members = phone_.members();
+    std::vector<std::string> members = non_voter_channel_.members();
     while (!members.empty()) {
       std::swap(members.back(),
                 members[w_.ports.random.below(RandomStream::kPeerChoice, members.size())]);
@@ -37,9 +37,9 @@ std::optional<BarrierReply> MemberBarrier::ask(Instant deadline) {
 }
 
 std::optional<BarrierReply> MemberBarrier::ask_one(const std::string& address, Instant deadline) {
-  const LineId line = phone_.call(address);
+  const ConnectionId line = non_voter_channel_.call(address);
   asked_.try_emplace(line);
-  phone_.say(line, BarrierRequest{});
+  non_voter_channel_.say(line, BarrierRequest{});
   const Instant now = w_.scheduler.now();
   const Duration patience =
       std::max(w_.options.chosen_interval * kIntervalsSilent, (deadline - now) / kParts);
@@ -60,18 +60,18 @@ std::optional<BarrierReply> MemberBarrier::ask_one(const std::string& address, I
   if (found == asked_.end()) return std::nullopt;
   const std::optional<BarrierReply> reply = found->second;
   asked_.erase(found);
-  phone_.hang_up(line);
+  non_voter_channel_.hang_up(line);
   return reply && reply->is_known ? reply : std::nullopt;
 }
 
-void MemberBarrier::on_reply(LineId line, const BarrierReply& reply) {
+void MemberBarrier::on_reply(ConnectionId line, const BarrierReply& reply) {
   const auto found = asked_.find(line);
   if (found == asked_.end()) return;
   found->second = reply;
   news_.notify_all();
 }
 
-void MemberBarrier::on_line_end(LineId line) {
+void MemberBarrier::on_line_end(ConnectionId line) {
   if (asked_.erase(line) != 0) news_.notify_all();
 }
 

@@ -45,7 +45,7 @@ std::vector<Standing> Newcomers::look(MemberList& list, Duration patience) {
   std::erase_if(visits_, [&](const auto& entry) {
     const bool stays = std::ranges::any_of(
         wanted, [&](const ListedMember* member) { return member->address == entry.first; });
-    if (!stays) phone_.hang_up(entry.second.line);
+    if (!stays) non_voter_channel_.hang_up(entry.second.line);
     return !stays;
   });
   const Position needed = w_.replica.image().first_missing(Position{});
@@ -86,14 +86,14 @@ void Newcomers::ask(const std::string& address, Visit& visit) {
   // That a line has ended may never be heard.
   constexpr int kUnansweredMax = 8;
   if (visit.unanswered++ >= kUnansweredMax) {
-    phone_.hang_up(visit.line);
+    non_voter_channel_.hang_up(visit.line);
     visit.line = {};
   }
-  if (visit.line == LineId{}) {
-    visit.line = phone_.call(address);
+  if (visit.line == ConnectionId{}) {
+    visit.line = non_voter_channel_.call(address);
     visit.unanswered = 1;
   }
-  phone_.say(visit.line, StandingRequest{visit.id}, Phone::Telling::kMembers);
+  non_voter_channel_.say(visit.line, StandingRequest{visit.id}, NonVoterChannel::Telling::kMembers);
 }
 
 Standing Newcomers::standing_of(const ListedMember& newcomer,
@@ -125,24 +125,24 @@ Standing Newcomers::standing_of(const ListedMember& newcomer,
 void Newcomers::tell() {
   for (auto& [address, visit] : visits_) {
     visit.reply.reset();
-    if (visit.line != LineId{}) ask(address, visit);
+    if (visit.line != ConnectionId{}) ask(address, visit);
   }
 }
 
 void Newcomers::dismiss() {
   for (const auto& [address, visit] : visits_)
-    phone_.hang_up(visit.line);
+    non_voter_channel_.hang_up(visit.line);
   visits_.clear();
 }
 
-Newcomers::Visit* Newcomers::visit_on(LineId line) {
+Newcomers::Visit* Newcomers::visit_on(ConnectionId line) {
   const auto found = std::ranges::find_if(
       visits_, [line](const auto& entry) { return entry.second.line == line; });
   return found == visits_.end() ? nullptr : &found->second;
 }
 
 // An answer under another list says nothing of what it will do under this one.
-void Newcomers::on_reply(LineId line, std::uint64_t version, const StandingReply& reply) {
+void Newcomers::on_reply(ConnectionId line, std::uint64_t version, const StandingReply& reply) {
   Visit* const visit = visit_on(line);
   if (visit == nullptr || version != w_.members.version()) return;
   visit->reply = reply;
@@ -150,7 +150,7 @@ void Newcomers::on_reply(LineId line, std::uint64_t version, const StandingReply
   heard_.notify_all();
 }
 
-void Newcomers::on_line_end(LineId line, std::string_view why) {
+void Newcomers::on_line_end(ConnectionId line, std::string_view why) {
   Visit* const visit = visit_on(line);
   if (visit == nullptr) return;
   visit->line = {};

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "protocol/members/phone.h"
+#include "protocol/members/non_voter_channel.h"
 #include "protocol/paxos/member_steps.h"
 #include "protocol/paxos/proposer.h"
 
@@ -18,9 +18,9 @@ namespace holdfast {
 
 class Newcomers {
  public:
-  Newcomers(Proposer::Wiring wiring, Phone& phone)
+  Newcomers(Proposer::Wiring wiring, NonVoterChannel& non_voter_channel)
       : w_(wiring),
-        phone_(phone),
+        non_voter_channel_(non_voter_channel),
         heard_(wiring.scheduler) {}
 
   // For fibers.  Asks those of the goal that are no members yet, until each has learned what this
@@ -34,8 +34,8 @@ class Newcomers {
   // No machine joins any more.
   void dismiss();
 
-  void on_reply(LineId line, std::uint64_t version, const StandingReply& reply);
-  void on_line_end(LineId line, std::string_view why);
+  void on_reply(ConnectionId line, std::uint64_t version, const StandingReply& reply);
+  void on_line_end(ConnectionId line, std::string_view why);
 
   // All that what it does later depends on (node_state.cc).
   void add_state(StateHash& hash) const;
@@ -43,7 +43,7 @@ class Newcomers {
  private:
   struct Visit {
     NodeId id;
-    LineId line;
+    ConnectionId line;
     // Under the present list.
     std::optional<StandingReply> reply;
     // Why there is no line.
@@ -54,10 +54,10 @@ class Newcomers {
 
   void ask(const std::string& address, Visit& visit);
   Standing standing_of(const ListedMember& newcomer, const Visit& visit, Position needed) const;
-  Visit* visit_on(LineId line);
+  Visit* visit_on(ConnectionId line);
 
   Proposer::Wiring w_;
-  Phone& phone_;
+  NonVoterChannel& non_voter_channel_;
   // By address.
   std::map<std::string, Visit> visits_;
   Event heard_;

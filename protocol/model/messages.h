@@ -220,9 +220,9 @@ struct Envelope {
   Incarnation incarnation;
   // The sender's boot.
   BootNonce boot;
-  // Answers: the boot of the asker, as its request said.  Requests: none.
+  // RequestHandler: the boot of the asker, as its request said.  Requests: none.
   BootNonce echo;
-  // Requests: chosen by the asker, unique in its boot.  Answers: echoed.  Notices: 0.
+  // Requests: chosen by the asker, unique in its boot.  RequestHandler: echoed.  Notices: 0.
   RequestId request;
   // The largest pair the sender knows.
   ChosenUpto chosen;

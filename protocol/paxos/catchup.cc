@@ -10,7 +10,8 @@
 namespace holdfast {
 namespace {
 
-// Answers of more than this part of what one may carry are too many bytes to be sent by everybody.
+// RequestHandler of more than this part of what one may carry are too many bytes to be sent by
+// everybody.
 constexpr std::size_t kHeavyShare = 8;
 
 std::size_t size_of(const FetchReply& reply) {

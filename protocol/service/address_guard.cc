@@ -19,7 +19,7 @@ namespace {
 
 // Each check has connections of its own.
 constexpr std::size_t kChecksMax = 16;
-// What is left of a client's patience when it gets a refusal; the desk leaves as much.
+// What is left of a client's patience when it gets a refusal; the dispatcher leaves as much.
 constexpr int kPatienceParts = 8;
 
 std::string machine_text(NodeId id) {
@@ -49,7 +49,7 @@ std::vector<ListedMember> new_in(std::vector<ListedMember> goal, const MemberLis
 // first as a guest at its port for members, then as a client.  A silent address ends the round.
 class AddressGuard::Check {
  public:
-  Check(AddressGuard& guard, std::uint64_t number, Request request, Desk::Reply reply)
+  Check(AddressGuard& guard, std::uint64_t number, Request request, Dispatcher::Reply reply)
       : guard_(guard),
         node_(guard.node_),
         way_(guard.way_),
@@ -61,9 +61,9 @@ class AddressGuard::Check {
         lines_(way_.loop,
                way_.dial,
                network_,
-               {.deliver = [this](LineId, const Frame& frame) { on_standing(frame); },
+               {.deliver = [this](ConnectionId, const Frame& frame) { on_standing(frame); },
                 .ended =
-                    [this](LineId, const std::string& why) {
+                    [this](ConnectionId, const std::string& why) {
                       try_again(machine().address + " cannot be reached: " + why);
                     }}),
         round_(way_.loop, [this] { begin_round(); }),
@@ -90,16 +90,16 @@ class AddressGuard::Check {
     if (!node_.coordinating()) return refer();
     list_ = node_.members().describe();
     const bool is_repeated =
-        progress_of(change(), guard_.desk_.members()) == ChangeProgress::kUnderWay;
+        progress_of(change(), guard_.dispatcher_.members()) == ChangeProgress::kUnderWay;
     const auto goal = wanted_members(list_, change(), {});
-    // The desk says what is wrong with a request.
+    // The dispatcher says what is wrong with a request.
     machines_ = goal && !is_repeated ? new_in(*goal, list_) : std::vector<ListedMember>();
     std::ranges::reverse(machines_);
     client_addresses_.clear();
     call_next();
   }
 
-  // The desk would wait for a coordinator too, but this member may turn out to be that one.
+  // The dispatcher would wait for a coordinator too, but this member may turn out to be that one.
   void refer() {
     if (const auto coordinator = node_.coordinator()) {
       return fail({.kind = ErrorKind::kNotCoordinator,
@@ -139,7 +139,7 @@ class AddressGuard::Check {
 
   void call_as_guest() {
     called_ = machine().address;
-    line_ = LineId{2 * calls_++ + 1};
+    line_ = ConnectionId{2 * calls_++ + 1};
     lines_.call(line_, called_);
     ask_standing();
   }
@@ -197,7 +197,7 @@ class AddressGuard::Check {
       judge_silence();
     };
     client_ = call(called_, NodeId{}, {up, answered, ended});
-    for (const ListedClient& other : guard_.desk_.members().members) {
+    for (const ListedClient& other : guard_.dispatcher_.members().members) {
       if (!may_be_silent_ || other.id == machine().id || other.id == node_.options().self) continue;
       const auto reached = [this] {
         may_be_silent_ = false;
@@ -212,13 +212,13 @@ class AddressGuard::Check {
     }
   }
 
-  std::unique_ptr<ClientLine> call(const std::string& address,
-                                   NodeId member,
-                                   ClientLine::Events events) const {
-    ClientLine::Way way = way_;
+  std::unique_ptr<ClientConnection> call(const std::string& address,
+                                         NodeId member,
+                                         ClientConnection::Events events) const {
+    ClientConnection::Way way = way_;
     way.address_of = [address](NodeId) { return address; };
     way.configured_address_of = nullptr;
-    return std::make_unique<ClientLine>(way, member, std::move(events));
+    return std::make_unique<ClientConnection>(way, member, std::move(events));
   }
 
   void on_status(NodeId id, const Response& response) {
@@ -289,7 +289,7 @@ class AddressGuard::Check {
   }
 
   void fail(Failed failed) {
-    if (node_.members().list()) failed.members = guard_.desk_.members().members;
+    if (node_.members().list()) failed.members = guard_.dispatcher_.members().members;
     const auto self = guard_.checks_.extract(number_);
     reply_({request_.id, std::move(failed)});
   }
@@ -307,10 +307,10 @@ class AddressGuard::Check {
 
   AddressGuard& guard_;
   const Node& node_;
-  const ClientLine::Way& way_;
+  const ClientConnection::Way& way_;
   const std::uint64_t number_;
   Request request_;
-  Desk::Reply reply_;
+  Dispatcher::Reply reply_;
   // Of the client's patience.
   const Instant end_;
   std::string waits_for_;
@@ -323,16 +323,16 @@ class AddressGuard::Check {
 
   Codec codec_;
   const NetworkOptions network_;
-  LinePort lines_;
-  LineId line_;
+  NonVoterPort lines_;
+  ConnectionId line_;
   std::uint64_t calls_ = 0;
 
-  std::unique_ptr<ClientLine> client_;
+  std::unique_ptr<ClientConnection> client_;
   // Why that line has ended.
   std::optional<std::string> silence_;
   // The machine's file names the address, and no other member has answered at its client address.
   bool may_be_silent_ = false;
-  std::map<NodeId, std::unique_ptr<ClientLine>> others_;
+  std::map<NodeId, std::unique_ptr<ClientConnection>> others_;
 
   Timer round_;
   Timer question_;
@@ -340,23 +340,23 @@ class AddressGuard::Check {
 };
 
 AddressGuard::AddressGuard(const Node& node,
-                           const Desk& desk,
-                           const ClientLine::Way& way,
+                           const Dispatcher& dispatcher,
+                           const ClientConnection::Way& way,
                            Handle next)
     : node_(node),
-      desk_(desk),
+      dispatcher_(dispatcher),
       way_(way),
       next_(std::move(next)) {}
 
 AddressGuard::~AddressGuard() = default;
 
-void AddressGuard::handle(Request request, Desk::Reply reply) {
+void AddressGuard::handle(Request request, Dispatcher::Reply reply) {
   if (std::holds_alternative<MembersRequest>(request.body)) reply = with_news(std::move(reply));
   const auto* const change = std::get_if<ChangeMembersRequest>(&request.body);
   const bool names_addresses = change != nullptr &&
                                change->purpose != ChangeMembersRequest::Purpose::kFinishUpgrade &&
                                (change->moved || !change->add.empty());
-  // The desk refuses everything while the member starts.
+  // The dispatcher refuses everything while the member starts.
   if (!names_addresses || !node_.is_ready()) return next_(std::move(request), std::move(reply));
   if (checks_.size() >= kChecksMax) {
     return reply({request.id,
@@ -367,7 +367,7 @@ void AddressGuard::handle(Request request, Desk::Reply reply) {
   checks_[last_] = std::make_unique<Check>(*this, last_, std::move(request), std::move(reply));
 }
 
-Desk::Reply AddressGuard::with_news(Desk::Reply reply) const {
+Dispatcher::Reply AddressGuard::with_news(Dispatcher::Reply reply) const {
   if (checks_.empty()) return reply;
   return
       [reply = std::move(reply), news = checks_.begin()->second->waits_for()](Response response) {

@@ -14,32 +14,35 @@
 #include <memory>
 
 #include "protocol/node.h"
-#include "protocol/service/client_line.h"
-#include "protocol/service/desk.h"
+#include "protocol/service/client_connection.h"
+#include "protocol/service/dispatcher.h"
 
 namespace holdfast::protocol_service {
 
 class AddressGuard {
  public:
-  using Handle = std::function<void(Request, Desk::Reply)>;
+  using Handle = std::function<void(Request, Dispatcher::Reply)>;
 
   // What is given by reference outlives it.  `way.dial` has to reach the members' ports as well.
-  AddressGuard(const Node& node, const Desk& desk, const ClientLine::Way& way, Handle next);
+  AddressGuard(const Node& node,
+               const Dispatcher& dispatcher,
+               const ClientConnection::Way& way,
+               Handle next);
   ~AddressGuard();
 
   // Passes the request on to `next`, unless it is a change with an address that fails the check.
   // kNewcomerWaits: nobody has answered there in time.  kChangeRefused: another machine has.
-  void handle(Request request, Desk::Reply reply);
+  void handle(Request request, Dispatcher::Reply reply);
 
  private:
   class Check;
 
   // Adds what a check waits for to a list of members.
-  Desk::Reply with_news(Desk::Reply reply) const;
+  Dispatcher::Reply with_news(Dispatcher::Reply reply) const;
 
   const Node& node_;
-  const Desk& desk_;
-  const ClientLine::Way& way_;
+  const Dispatcher& dispatcher_;
+  const ClientConnection::Way& way_;
   const Handle next_;
   std::map<std::uint64_t, std::unique_ptr<Check>> checks_;
   std::uint64_t last_ = 0;

@@ -8,7 +8,7 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// What is left of a client's patience when it gets its answer; the desk leaves as much.
+// What is left of a client's patience when it gets its answer; the dispatcher leaves as much.
 constexpr int kPatienceParts = 8;
 // Of a heartbeat interval: between two looks, and before refused writes are sent again.
 constexpr int kPauseParts = 8;
@@ -41,20 +41,20 @@ std::vector<std::uint64_t> numbers_of(const Map& writes, const Wanted& wanted) {
 }  // namespace
 
 Forwarder::Forwarder(const Node& node,
-                     Desk& desk,
-                     const ClientLine::Way& way,
+                     Dispatcher& dispatcher,
+                     const ClientConnection::Way& way,
                      std::size_t writes_max)
     : node_(node),
-      desk_(desk),
+      dispatcher_(dispatcher),
       way_(way),
       writes_max_(writes_max),
       timer_(way.loop, [this] { look(); }) {}
 
-void Forwarder::handle(Request request, Desk::Reply reply) {
+void Forwarder::handle(Request request, Dispatcher::Reply reply) {
   if (request.forward && only_redirects(request))
     return redirect(std::move(request), std::move(reply));
   if (!request.forward || !is_write(request))
-    return desk_.handle(std::move(request), std::move(reply));
+    return dispatcher_.handle(std::move(request), std::move(reply));
   enqueue(std::move(request), std::move(reply));
 }
 
@@ -65,7 +65,7 @@ bool Forwarder::only_redirects(const Request& request) const {
 }
 
 // In place of the request, a member is asked who coordinates.
-void Forwarder::redirect(Request request, Desk::Reply reply) {
+void Forwarder::redirect(Request request, Dispatcher::Reply reply) {
   const char* const why =
       is_write(request) ? "this listener has [tls] but no [roles], so it passes no writes on; "
                           "ask a member, or give it the members' [roles]"
@@ -78,7 +78,7 @@ void Forwarder::redirect(Request request, Desk::Reply reply) {
   });
 }
 
-void Forwarder::enqueue(Request request, Desk::Reply reply) {
+void Forwarder::enqueue(Request request, Dispatcher::Reply reply) {
   if (writes_.size() >= writes_max_) {
     return reply({request.id,
                   Failed{.kind = ErrorKind::kOverloaded,
@@ -101,7 +101,7 @@ void Forwarder::look() {
   advance();
 }
 
-// The desk keeps its own deadlines.
+// The dispatcher keeps its own deadlines.
 void Forwarder::expire() {
   const Instant now = way_.loop.now();
   const auto is_late = [&](std::uint64_t, const Write& write) {
@@ -144,7 +144,7 @@ void Forwarder::advance() {
     resume_at_ = now;
   }
   if (!is_reached() || now < resume_at_) return;
-  // Answers may come at once, and remove writes.
+  // RequestHandler may come at once, and remove writes.
   for (auto at = writes_.lower_bound(next_); at != writes_.end() && !is_refused_;
        at = writes_.lower_bound(next_)) {
     const std::uint64_t number = at->first;
@@ -153,7 +153,7 @@ void Forwarder::advance() {
   }
 }
 
-// The desk waits for a coordinator if there is none, and then names it.
+// The dispatcher waits for a coordinator if there is none, and then names it.
 NodeId Forwarder::wanted_target() {
   if (!listens()) {
     return node_.coordinating() ? NodeId{} : node_.coordinator().value_or(NodeId{});
@@ -197,22 +197,22 @@ bool Forwarder::is_reached() {
   if (line_ == nullptr && now >= resume_at_) {
     if (!calling_since_ || now > called_at_ + way_.call_deadline + patience) calling_since_ = now;
     called_at_ = now;
-    line_ = std::make_unique<ClientLine>(
+    line_ = std::make_unique<ClientConnection>(
         way_,
         target_,
-        ClientLine::Events{.up =
-                               [this] {
-                                 calling_since_.reset();
-                                 advance();
-                               },
-                           .answered =
-                               [this](Response response) {
-                                 owed_ -= std::min<std::size_t>(owed_, 1);
-                                 silent_since_ = way_.loop.now();
-                                 const std::uint64_t number = response.id;
-                                 on_answer(number, std::move(response));
-                               },
-                           .ended = [this](const std::string& why) { hang_up(why); }});
+        ClientConnection::Events{.up =
+                                     [this] {
+                                       calling_since_.reset();
+                                       advance();
+                                     },
+                                 .answered =
+                                     [this](Response response) {
+                                       owed_ -= std::min<std::size_t>(owed_, 1);
+                                       silent_since_ = way_.loop.now();
+                                       const std::uint64_t number = response.id;
+                                       on_answer(number, std::move(response));
+                                     },
+                                 .ended = [this](const std::string& why) { hang_up(why); }});
   }
   if (!calling_since_ || now < *calling_since_ + patience) return false;
   const Failed refusal = not_coordinator(
@@ -241,8 +241,8 @@ bool Forwarder::send(std::uint64_t number, Write& write) {
   if (unanswered_++ == 0) heard_at_ = now;
   if (!is_local()) return true;
   request.patience = request.patience + request.patience / (kPatienceParts - 1);
-  desk_.handle(std::move(request),
-               [this, number](Response response) { on_answer(number, std::move(response)); });
+  dispatcher_.handle(std::move(request),
+                     [this, number](Response response) { on_answer(number, std::move(response)); });
   return true;
 }
 
@@ -293,11 +293,11 @@ Failed Forwarder::unknown(const std::string& why) const {
 }
 
 Failed Forwarder::not_coordinator(std::optional<NodeId> coordinator, const std::string& why) const {
-  return {
-      .kind = ErrorKind::kNotCoordinator,
-      .text = "nothing written: " + why,
-      .coordinator = coordinator,
-      .members = node_.members().list() ? desk_.members().members : std::vector<ListedClient>()};
+  return {.kind = ErrorKind::kNotCoordinator,
+          .text = "nothing written: " + why,
+          .coordinator = coordinator,
+          .members =
+              node_.members().list() ? dispatcher_.members().members : std::vector<ListedClient>()};
 }
 
 }  // namespace holdfast::protocol_service

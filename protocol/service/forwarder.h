@@ -20,8 +20,8 @@
 #include <utility>
 
 #include "protocol/node.h"
-#include "protocol/service/client_line.h"
-#include "protocol/service/desk.h"
+#include "protocol/service/client_connection.h"
+#include "protocol/service/dispatcher.h"
 
 namespace holdfast::protocol_service {
 
@@ -29,12 +29,12 @@ class Forwarder {
  public:
   // What is given by reference outlives it; the node's fibers end before it.
   Forwarder(const Node& node,
-            Desk& desk,
-            const ClientLine::Way& way,
-            std::size_t writes_max = Desk::Limits().requests_max);
+            Dispatcher& dispatcher,
+            const ClientConnection::Way& way,
+            std::size_t writes_max = Dispatcher::Limits().requests_max);
 
-  // As Desk::handle(), which gets all but the writes with Request::forward.
-  void handle(Request request, Desk::Reply reply);
+  // As Dispatcher::handle(), which gets all but the writes with Request::forward.
+  void handle(Request request, Dispatcher::Reply reply);
 
   // The coordinator takes a listener for a member, so a listener that cannot tell what a client may
   // do must not write for it.  While `is_checked` says no, such clients are sent to the
@@ -51,7 +51,7 @@ class Forwarder {
  private:
   struct Write {
     Request request;
-    Desk::Reply reply;
+    Dispatcher::Reply reply;
     Instant deadline;
     bool is_sent = false;
     // The last one, which the client gets at the deadline.
@@ -63,8 +63,8 @@ class Forwarder {
   bool listens() const { return node_.is_ready() && node_.listener().listens(); }
 
   bool only_redirects(const Request& request) const;
-  void redirect(Request request, Desk::Reply reply);
-  void enqueue(Request request, Desk::Reply reply);
+  void redirect(Request request, Dispatcher::Reply reply);
+  void enqueue(Request request, Dispatcher::Reply reply);
   NodeId wanted_target();
   void guess_again(std::optional<NodeId> named);
   void look();
@@ -81,8 +81,8 @@ class Forwarder {
   Failed not_coordinator(std::optional<NodeId> coordinator, const std::string& why) const;
 
   const Node& node_;
-  Desk& desk_;
-  const ClientLine::Way& way_;
+  Dispatcher& dispatcher_;
+  const ClientConnection::Way& way_;
   const std::size_t writes_max_;
   std::function<bool()> is_checked_ = [] { return true; };
   // By the order in which they came.
@@ -96,11 +96,11 @@ class Forwarder {
   // The target has refused one: nothing more is sent until all are answered.
   bool is_refused_ = false;
   Instant resume_at_;
-  // 0: the desk.  A removed member's own id may be another machine's.
+  // 0: the dispatcher.  A removed member's own id may be another machine's.
   NodeId target_;
   // Whom a listener takes for the coordinator.
   NodeId guess_;
-  std::unique_ptr<ClientLine> line_;
+  std::unique_ptr<ClientConnection> line_;
   // When the target last answered, or began to owe an answer.
   Instant heard_at_;
   // The same, but writes whose time is up count as well, and so many answers are owed on the line.

@@ -24,21 +24,24 @@ std::string seconds_text(std::uint64_t ms) {
 
 }  // namespace
 
-QuorumClock::QuorumClock(
-    const Node& node, Desk& desk, const ClientLine::Way& way, Journal& journal, Duration interval)
+QuorumClock::QuorumClock(const Node& node,
+                         Dispatcher& dispatcher,
+                         const ClientConnection::Way& way,
+                         Journal& journal,
+                         Duration interval)
     : node_(node),
-      desk_(desk),
+      dispatcher_(dispatcher),
       way_(way),
       journal_(journal),
       interval_(interval),
       readings_(node.options().self),
       timer_(way.loop, [this] { tick(); }) {
-  desk_.take_time_from([this] { return time_for_entry(); });
+  dispatcher_.take_time_from([this] { return time_for_entry(); });
   timer_.set(way_.loop.now() + interval_ / kTicksPerInterval);
 }
 
 QuorumClock::~QuorumClock() {
-  desk_.take_time_from(nullptr);
+  dispatcher_.take_time_from(nullptr);
 }
 
 std::optional<ClockReadings::Bounds> QuorumClock::bounds() {
@@ -47,14 +50,14 @@ std::optional<ClockReadings::Bounds> QuorumClock::bounds() {
 
 // The present moment.  Readings that no longer hold are forgotten, and awaited again.
 ClockReadings::Now QuorumClock::look() {
-  const ClockReadings::Now now{way_.loop.now(), desk_.wall_ms()};
+  const ClockReadings::Now now{way_.loop.now(), dispatcher_.wall_ms()};
   for (const NodeId member : readings_.forget_outdated(now))
     settled_.erase(member);
   return now;
 }
 
 bool QuorumClock::is_needed() const {
-  return node_.is_ready() && desk_.has_times() && !node_.listener().listens();
+  return node_.is_ready() && dispatcher_.has_times() && !node_.listener().listens();
 }
 
 bool QuorumClock::agrees(ClockReadings::Now now) const {
@@ -89,7 +92,7 @@ void QuorumClock::tick() {
     settled_.insert(members.begin(), members.end());
   if (!waits(now)) {
     ticks_waited_ = 0;
-    desk_.on_time();
+    dispatcher_.on_time();
     if (node_.coordinating()) warn(now);
   }
   if (agrees(now) && now.steady < next_round_) return;
@@ -107,9 +110,9 @@ void QuorumClock::ask(NodeId member) {
   };
   const auto answered = [this, member](const Response& response) { take(member, response); };
   const auto ended = [this, member](const std::string&) { questions_.erase(member); };
-  questions_[member] = {
-      std::make_unique<ClientLine>(way_, member, ClientLine::Events{up, answered, ended}),
-      way_.loop.now()};
+  questions_[member] = {std::make_unique<ClientConnection>(
+                            way_, member, ClientConnection::Events{up, answered, ended}),
+                        way_.loop.now()};
 }
 
 void QuorumClock::take(NodeId member, const Response& response) {
@@ -117,7 +120,7 @@ void QuorumClock::take(NodeId member, const Response& response) {
   const auto* const status = std::get_if<MemberStatus>(&response.body);
   if (status == nullptr || !readings_.note(member, status->clock_ms, asked, look())) return;
   settled_.insert(member);
-  desk_.on_time();
+  dispatcher_.on_time();
 }
 
 void QuorumClock::warn(ClockReadings::Now now) {

@@ -1,7 +1,7 @@
 #pragma once
 
-// Reads the wall clocks of the other members at their client addresses, and gives the desk the
-// time for new entries (docs/operate/retention.md, Clocks).
+// Reads the wall clocks of the other members at their client addresses, and gives the dispatcher
+// the time for new entries (docs/operate/retention.md, Clocks).
 //
 // Every member does so once entries have times, so that a new coordinator has readings at once.
 
@@ -13,9 +13,9 @@
 
 #include "protocol/link/journal.h"
 #include "protocol/node.h"
-#include "protocol/service/client_line.h"
+#include "protocol/service/client_connection.h"
 #include "protocol/service/clock_readings.h"
-#include "protocol/service/desk.h"
+#include "protocol/service/dispatcher.h"
 
 namespace holdfast::protocol_service {
 
@@ -23,8 +23,8 @@ class QuorumClock {
  public:
   // What is given by reference outlives it.  Clocks that disagree are read every `interval`.
   QuorumClock(const Node& node,
-              Desk& desk,
-              const ClientLine::Way& way,
+              Dispatcher& dispatcher,
+              const ClientConnection::Way& way,
               Journal& journal,
               Duration interval);
   ~QuorumClock();
@@ -37,7 +37,7 @@ class QuorumClock {
 
  private:
   struct Question {
-    std::unique_ptr<ClientLine> line;
+    std::unique_ptr<ClientConnection> line;
     // When the call began; once the line is up, when the request left.
     Instant asked;
   };
@@ -53,8 +53,8 @@ class QuorumClock {
   void warn(ClockReadings::Now now);
 
   const Node& node_;
-  Desk& desk_;
-  const ClientLine::Way& way_;
+  Dispatcher& dispatcher_;
+  const ClientConnection::Way& way_;
   Journal& journal_;
   const Duration interval_;
   ClockReadings readings_;

@@ -14,14 +14,17 @@ constexpr std::uint64_t kSkewMaxMs = 60'000;
 
 }  // namespace
 
-RetentionKeeper::RetentionKeeper(
-    const Node& node, Desk& desk, const ClientLine::Way& way, Journal& journal, Duration interval)
+RetentionKeeper::RetentionKeeper(const Node& node,
+                                 Dispatcher& dispatcher,
+                                 const ClientConnection::Way& way,
+                                 Journal& journal,
+                                 Duration interval)
     : node_(node),
-      desk_(desk),
+      dispatcher_(dispatcher),
       way_(way),
       journal_(journal),
       interval_(interval),
-      clock_(node, desk, way, journal, interval),
+      clock_(node, dispatcher, way, journal, interval),
       timer_(way.loop, [this] { tick(); }) {
   timer_.set(way_.loop.now() + interval_);
 }
@@ -41,8 +44,8 @@ void RetentionKeeper::tick() {
 
 void RetentionKeeper::ask(const RetentionRequest& request) {
   is_asking_ = true;
-  desk_.handle({.body = request},
-               [this, request](const Response& response) { take(request, response); });
+  dispatcher_.handle({.body = request},
+                     [this, request](const Response& response) { take(request, response); });
 }
 
 // May be inside a step of the node.

@@ -10,8 +10,8 @@
 
 #include "protocol/link/journal.h"
 #include "protocol/node.h"
-#include "protocol/service/client_line.h"
-#include "protocol/service/desk.h"
+#include "protocol/service/client_connection.h"
+#include "protocol/service/dispatcher.h"
 #include "protocol/service/quorum_clock.h"
 
 namespace holdfast::protocol_service {
@@ -20,8 +20,8 @@ class RetentionKeeper {
  public:
   // What is given by reference outlives it; the node's fibers end before it.
   RetentionKeeper(const Node& node,
-                  Desk& desk,
-                  const ClientLine::Way& way,
+                  Dispatcher& dispatcher,
+                  const ClientConnection::Way& way,
                   Journal& journal,
                   Duration interval = Duration::seconds(1));
 
@@ -37,8 +37,8 @@ class RetentionKeeper {
   void carry_out();
 
   const Node& node_;
-  Desk& desk_;
-  const ClientLine::Way& way_;
+  Dispatcher& dispatcher_;
+  const ClientConnection::Way& way_;
   Journal& journal_;
   const Duration interval_;
   QuorumClock clock_;

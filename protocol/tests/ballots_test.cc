@@ -12,7 +12,7 @@ namespace {
 
 using test::Cluster;
 using test::Fate;
-using test::Mail;
+using test::SentMessage;
 
 std::vector<Ballot> elections(const Cluster& cluster, std::uint8_t id) {
   std::vector<Ballot> ballots;
@@ -28,7 +28,7 @@ TEST(Ballots, NoMessageCarriesARoundBeforeItIsDurable) {
   Cluster cluster;
   int promises = 0;
   std::uint64_t round = 0;
-  cluster.rule = [&](const Mail& mail) {
+  cluster.rule = [&](const SentMessage& mail) {
     if (const auto* request = mail.as<PromiseRequest>()) {
       ++promises;
       round = request->ballot.round();

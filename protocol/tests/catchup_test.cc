@@ -14,7 +14,7 @@ namespace {
 
 using test::Cluster;
 using test::Fate;
-using test::Mail;
+using test::SentMessage;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
@@ -45,7 +45,7 @@ TEST_F(CatchUpTest, AMemberThatSleptLearnsByAskingWithoutABallot) {
   Cluster cluster;
   write_without_three(cluster, 5);
   int ballots = 0;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     ballots += m.as<PromiseRequest>() != nullptr || (m.as<WriteRequest>() && m.from.value != 1);
     return Fate::kDeliver;
   };
@@ -101,13 +101,14 @@ TEST_F(CatchUpTest, AVotingMemberWritesWhatItFetchesInPieces) {
 TEST_F(CatchUpTest, WhatAVotingMemberIsToldWithoutAskingGoesWithItsNextVote) {
   Cluster cluster({.change = [](NodeOptions& options) { options.fetched_apart_bytes = 1 << 20; }});
   // Of the election, which decides position 0, member 3 hears no more than the outcome.
-  cluster.rule = test::drop(
-      [](const Mail& m) { return m.as<FetchRequest>() || (m.to.value == 3 && !m.as<Learned>()); });
+  cluster.rule = test::drop([](const SentMessage& m) {
+    return m.as<FetchRequest>() || (m.to.value == 3 && !m.as<Learned>());
+  });
   ASSERT_TRUE(cluster.elect(1).ok());
   ASSERT_TRUE(cluster.run_until([&] { return cluster.image(3).learned({0}); }));
   const auto& records = cluster.member(3).image.records;
   EXPECT_FALSE(records.contains(Position{0}));
-  cluster.rule = test::drop([](const Mail& m) { return m.as<FetchRequest>() != nullptr; });
+  cluster.rule = test::drop([](const SentMessage& m) { return m.as<FetchRequest>() != nullptr; });
   ASSERT_TRUE(cluster.append(1, "a").ok());
   cluster.run_for(Duration::milliseconds(10));
   EXPECT_TRUE(records.contains(Position{1}));
@@ -148,7 +149,7 @@ TEST_F(CatchUpTest, WhoHasNothingDoesNotSayHowLongTheOthersTake) {
   // 4 hears of nothing and tells 5 so at once; the answers of 1, 2 and 3 come long after a question
   // waits at first.
   const Duration slow = cluster.member(5).options.resend_min * 3;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     if (m.to.value == 4 && !m.as<FetchRequest>()) return Fate::kDrop;
     if (m.to.value != 5 || m.from.value == 4 || !m.as<FetchReply>()) return Fate::kDeliver;
     cluster.deliver(m.to, m.frame, slow);
@@ -228,7 +229,7 @@ TEST_F(CatchUpTest, BeginMayBeOnePastTheEnd) {
   ASSERT_EQ(cluster.truncate(1, Position{4}).position, Position{4});
   idle(cluster);
   // 3 hears of begin but of nothing above it.
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     const auto* reply = m.as<FetchReply>();
     return reply && reply->from >= Position{4} ? Fate::kDrop : Fate::kDeliver;
   };
@@ -252,7 +253,9 @@ TEST_F(CatchUpTest, PaxosRunsWhereNobodyHasLearned) {
   ASSERT_TRUE(cluster.elect(1).ok());
   cluster.run_for(Duration::milliseconds(20));
   // Everybody votes, nobody hears that it is chosen.
-  cluster.rule = [](const Mail& m) { return m.as<ChosenNotice>() ? Fate::kDrop : Fate::kDeliver; };
+  cluster.rule = [](const SentMessage& m) {
+    return m.as<ChosenNotice>() ? Fate::kDrop : Fate::kDeliver;
+  };
   ASSERT_EQ(cluster.append(1, "a").outcome, Outcome::kOk);
   cluster.crash(1);
   cluster.rule = {};
@@ -265,7 +268,9 @@ TEST_F(CatchUpTest, PaxosRunsWhereNobodyHasLearned) {
 TEST_F(CatchUpTest, AFillIsToldTheOutcomeByOneMember) {
   Cluster cluster;
   write_without_three(cluster, 2);
-  cluster.rule = [](const Mail& m) { return m.as<FetchRequest>() ? Fate::kDrop : Fate::kDeliver; };
+  cluster.rule = [](const SentMessage& m) {
+    return m.as<FetchRequest>() ? Fate::kDrop : Fate::kDeliver;
+  };
   cluster.boot(3);
   cluster.run_for(Duration::milliseconds(20));
   ASSERT_TRUE(cluster.elect(3).ok());
@@ -286,7 +291,7 @@ TEST_F(CatchUpTest, QuestionsAndBallotsAreBoundedAlsoBehindTheFirstGap) {
   records[Position{10}] = cluster.member(2).image.records.at(Position{10});
   ASSERT_TRUE(records[Position{10}].learned);
   std::size_t most = 0;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     if (cluster.up(3)) most = std::max(most, cluster.node(3).scheduler().fibers());
     return m.as<FetchRequest>() ? Fate::kDrop : Fate::kDeliver;
   };
@@ -305,11 +310,13 @@ TEST_F(CatchUpTest, QuestionsAndBallotsAreBoundedAlsoBehindTheFirstGap) {
 TEST_F(CatchUpTest, AFillIsToldTruncated) {
   Cluster cluster;
   write_without_three(cluster, 20);
-  cluster.rule = [](const Mail& m) { return m.as<FetchRequest>() ? Fate::kDrop : Fate::kDeliver; };
+  cluster.rule = [](const SentMessage& m) {
+    return m.as<FetchRequest>() ? Fate::kDrop : Fate::kDeliver;
+  };
   cluster.boot(3);
   cluster.run_for(Duration::seconds(1));
   // 3 knows what is chosen, and asks for the outcome of position 1 by a ballot, when it is gone.
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     if (m.as<FetchRequest>()) return Fate::kDrop;
     return m.as<PromiseRequest>() && m.from.value == 3 ? Fate::kHold : Fate::kDeliver;
   };
@@ -334,7 +341,7 @@ TEST_F(CatchUpTest, AWriteToATruncatedPositionIsToldSo) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
   // The write of position 1 to member 3 arrives when it is long gone.
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     const auto* write = m.as<WriteRequest>();
     const bool late = write && write->position == Position{1} && m.to.value == 3;
     return late ? Fate::kHold : Fate::kDeliver;
@@ -353,7 +360,7 @@ TEST_F(CatchUpTest, AWriteToATruncatedPositionIsToldSo) {
 TEST_F(CatchUpTest, ALateLearnedMessageForATruncatedPositionIsDropped) {
   Cluster cluster;
   // The fill of position 0 is told to 3 when it is truncated.
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     return m.as<Learned>() && m.to.value == 3 ? Fate::kHold : Fate::kDeliver;
   };
   ASSERT_TRUE(cluster.elect(1).ok());
@@ -429,7 +436,9 @@ TEST_F(CatchUpTest, ReaderErrorsNameTheirPosition) {
 TEST_F(CatchUpTest, AReadOfAPendingEntryFails) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
-  cluster.rule = [](const Mail& m) { return m.as<WriteReply>() ? Fate::kDrop : Fate::kDeliver; };
+  cluster.rule = [](const SentMessage& m) {
+    return m.as<WriteReply>() ? Fate::kDrop : Fate::kDeliver;
+  };
   cluster.start_append(1, "a");
   cluster.run_for(Duration::milliseconds(10));
   const auto pending = cluster.read(2, 0, 1);
@@ -440,7 +449,7 @@ TEST_F(CatchUpTest, AReadOfAPendingEntryFails) {
 TEST_F(CatchUpTest, HolesAreReportedAlsoAtTheTailOfTheRange) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     if (m.to.value != 3) return Fate::kDeliver;
     if (m.as<FetchReply>()) return Fate::kDrop;
     const auto* write = m.as<WriteRequest>();
@@ -487,7 +496,7 @@ TEST_F(CatchUpTest, AReadThatFindsATombstoneOfWhichMemoryDoesNotKnowYetFails) {
   Cluster cluster({.window = 1});
   ASSERT_TRUE(cluster.elect(1).ok());
   // 3 has all but positions 1 and 2.
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     if (m.to.value != 3) return Fate::kDeliver;
     const auto* write = m.as<WriteRequest>();
     const bool lost = write && (write->position <= Position{2} || write->position >= Position{13});
@@ -536,7 +545,7 @@ TEST_F(CatchUpTest, CatchupReadsUpToWhatIsKnownToBeChosenAndDeposesNobody) {
   Cluster cluster;
   write_without_three(cluster, 5);
   idle(cluster);
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     return m.as<WriteReply>() && m.to.value == 1 ? Fate::kDrop : Fate::kDeliver;
   };
   cluster.start_append(1, "in flight");

@@ -16,7 +16,7 @@ using test::Cluster;
 using test::drop;
 using test::Fate;
 using test::Later;
-using test::Mail;
+using test::SentMessage;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
@@ -41,7 +41,7 @@ TEST(Together, WhatComesInOneStepTravelsAndIsAnsweredTogether) {
   ASSERT_TRUE(cluster.elect(1).ok());
   std::vector<std::size_t> writes;
   std::vector<std::uint64_t> votes;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     if (const auto* request = m.as<WriteRequest>()) writes.push_back(request->rest.size() + 1);
     if (const auto* reply = m.as<WriteReply>()) votes.push_back(reply->more + 1);
     return Fate::kDeliver;
@@ -63,7 +63,7 @@ TEST(Together, AMemberThatDoesNotVoteSaysSoOnce) {
   Cluster cluster({.empty = {3}});
   ASSERT_TRUE(cluster.elect(1).ok());
   std::vector<std::uint64_t> ignored;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     const auto* reply = m.as<WriteReply>();
     if (reply && reply->answer == Answer::kIgnored) ignored.push_back(reply->more + 1);
     return Fate::kDeliver;
@@ -78,7 +78,7 @@ TEST(Together, AMemberThatDoesNotVoteSaysSoOnce) {
 TEST(Together, TooFewVotersAreNoticedAtAnyOfThePositions) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
-  cluster.rule = drop([](const Mail& m) { return m.as<RecoverReply>() != nullptr; });
+  cluster.rule = drop([](const SentMessage& m) { return m.as<RecoverReply>() != nullptr; });
   cluster.wipe(2);
   cluster.wipe(3);
   const auto all = append_together(cluster, {"a", "b"});
@@ -90,7 +90,7 @@ TEST(Together, SoMuchGoesIntoAFrame) {
   Cluster cluster({.change = [](NodeOptions& options) { options.fetch_bytes_max = 400; }});
   ASSERT_TRUE(cluster.elect(1).ok());
   std::vector<std::size_t> writes;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     const auto* request = m.as<WriteRequest>();
     if (request && m.to.value == 2) writes.push_back(request->rest.size() + 1);
     return Fate::kDeliver;
@@ -106,7 +106,7 @@ TEST(Together, SoMuchGoesIntoAFrame) {
 TEST(Together, AFrameOfSeveralThatIsLostIsMadeUpFor) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
-  cluster.rule = drop([](const Mail& m) {
+  cluster.rule = drop([](const SentMessage& m) {
     const auto* request = m.as<WriteRequest>();
     return request && !request->rest.empty();
   });
@@ -134,7 +134,7 @@ TEST(Together, OnePositionOfAFrameMayBeRefused) {
   cluster.deliver(NodeId{3}, Codec().encode(envelope));
   cluster.run_for(Duration::milliseconds(20));
   std::vector<std::pair<Answer, std::uint64_t>> told;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     const auto* reply = m.as<WriteReply>();
     if (reply && m.from.value == 3) told.emplace_back(reply->answer, reply->more);
     return m.to.value == 2 ? Fate::kDrop : Fate::kDeliver;

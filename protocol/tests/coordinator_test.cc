@@ -18,7 +18,7 @@ using test::drop;
 using test::Fate;
 using test::hold;
 using test::Later;
-using test::Mail;
+using test::SentMessage;
 using test::writes;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
@@ -125,7 +125,7 @@ TEST_F(CoordinatorTest, ElectingAgainEndsTheFormerTerm) {
 TEST_F(CoordinatorTest, PromisesAreAskedForAgainWhenTheyGetLost) {
   Cluster cluster;
   int lost = 0;
-  cluster.rule = drop([&](const Mail& m) { return m.as<PromiseReply>() && lost++ < 4; });
+  cluster.rule = drop([&](const SentMessage& m) { return m.as<PromiseReply>() && lost++ < 4; });
   EXPECT_TRUE(cluster.elect(1).ok());
   EXPECT_TRUE(cluster.reached(Point::kPromiseResent));
 }
@@ -133,7 +133,7 @@ TEST_F(CoordinatorTest, PromisesAreAskedForAgainWhenTheyGetLost) {
 TEST_F(CoordinatorTest, DoubledMessagesAreCountedOnce) {
   Cluster cluster({.members = 5});
   // Only 2 answers, everything twice: 1 and 2 are no quorum of five.
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     const bool among = m.from.value <= 2 && m.to.value <= 2;
     return among ? Fate::kTwice : Fate::kDrop;
   };
@@ -146,7 +146,7 @@ TEST_F(CoordinatorTest, DoubledMessagesAreCountedOnce) {
 TEST_F(CoordinatorTest, WritesAreChosenOutOfOrderButAcknowledgedInOrder) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
-  cluster.rule = hold([](const Mail& m) { return writes(m, 1); });
+  cluster.rule = hold([](const SentMessage& m) { return writes(m, 1); });
   const auto a = cluster.start_append(1, "a");
   const auto b = cluster.start_append(1, "b");
   const auto c = cluster.start_append(1, "c");
@@ -167,7 +167,7 @@ TEST_F(CoordinatorTest, AppendsBeyondTheWindowQueue) {
   Cluster cluster({.window = 2});
   ASSERT_TRUE(cluster.elect(1).ok());
   std::uint64_t highest = 0;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     if (const auto* write = m.as<WriteRequest>())
       highest = std::max(highest, write->position.value);
     return m.as<WriteRequest>() ? Fate::kHold : Fate::kDeliver;
@@ -200,7 +200,7 @@ TEST_F(CoordinatorTest, ALostWriteIsSentAgain) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
   int lost = 0;
-  cluster.rule = drop([&](const Mail& m) { return m.as<WriteRequest>() && lost++ < 2; });
+  cluster.rule = drop([&](const SentMessage& m) { return m.as<WriteRequest>() && lost++ < 2; });
   EXPECT_EQ(cluster.append(1, "a").outcome, Outcome::kOk);
   EXPECT_TRUE(cluster.reached(Point::kWriteResent));
 }
@@ -209,7 +209,7 @@ TEST_F(CoordinatorTest, ALostAnswerIsGivenAgainFromTheVote) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
   int lost = 0;
-  cluster.rule = drop([&](const Mail& m) { return m.as<WriteReply>() && lost++ < 2; });
+  cluster.rule = drop([&](const SentMessage& m) { return m.as<WriteReply>() && lost++ < 2; });
   EXPECT_EQ(cluster.append(1, "a").outcome, Outcome::kOk);
   EXPECT_TRUE(cluster.reached(Point::kWriteResendAccepted));
 }
@@ -219,7 +219,7 @@ TEST_F(CoordinatorTest, NoAnswerLeavesBeforeTheVoteIsDurable) {
   ASSERT_TRUE(cluster.elect(1).ok());
   cluster.run_for(Duration::milliseconds(20));
   int answers = 0;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     if (m.as<WriteReply>()) ++answers;
     return Fate::kDeliver;
   };
@@ -237,7 +237,7 @@ TEST_F(CoordinatorTest, TheCoordinatorsOwnVoteCountsOnlyOnceDurable) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
   cluster.run_for(Duration::milliseconds(20));
-  cluster.rule = drop([](const Mail& m) { return m.to.value == 3; });
+  cluster.rule = drop([](const SentMessage& m) { return m.to.value == 3; });
   cluster.hold_disk(1);
   const auto a = cluster.start_append(1, "a");
   cluster.run_for(Duration::seconds(1));
@@ -302,7 +302,7 @@ TEST_F(CoordinatorTest, AMissedDeadlineLeavesTheWindowUnknownAndTheQueueUndone) 
 TEST_F(CoordinatorTest, AnUnknownWriteMayTurnOutToHaveHappened) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
-  cluster.rule = drop([](const Mail& m) { return m.as<WriteReply>() != nullptr; });
+  cluster.rule = drop([](const SentMessage& m) { return m.as<WriteReply>() != nullptr; });
   EXPECT_EQ(cluster.append(1, "a").outcome, Outcome::kUnknown);
   cluster.rule = {};
   const ElectResult elected = cluster.elect(2);
@@ -329,7 +329,7 @@ TEST_F(CoordinatorTest, AnUnknownWriteThatReachedNobodyElseMayBeReplacedByANop) 
 TEST_F(CoordinatorTest, AfterAFailoverAnEarlierAppendMayBeMissingWhileALaterOneSurvives) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
-  cluster.rule = drop([](const Mail& m) { return m.as<WriteReply>() || writes(m, 1); });
+  cluster.rule = drop([](const SentMessage& m) { return m.as<WriteReply>() || writes(m, 1); });
   const auto a = cluster.start_append(1, "a");
   const auto b = cluster.start_append(1, "b");
   EXPECT_EQ(cluster.wait(a).outcome, Outcome::kUnknown);
@@ -348,10 +348,11 @@ TEST_F(CoordinatorTest, ADelayedWriteOfAnOldCoordinatorOverwritesNothing) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
   // The write of 1 reaches nobody in time.
-  cluster.rule = hold([](const Mail& m) { return m.as<WriteRequest>() && m.from.value == 1; });
+  cluster.rule =
+      hold([](const SentMessage& m) { return m.as<WriteRequest>() && m.from.value == 1; });
   const auto a = cluster.start_append(1, "old");
   cluster.run_for(Duration::milliseconds(5));
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     const bool one = m.from.value == 1 || m.to.value == 1;
     return one ? Fate::kDrop : Fate::kDeliver;
   };
@@ -369,12 +370,12 @@ TEST_F(CoordinatorTest, ADelayedWriteOfAnOldCoordinatorOverwritesNothing) {
 TEST_F(CoordinatorTest, ALatePromiseOfAnEarlierElectionIsNotCounted) {
   Cluster cluster({.members = 5});
   // The promises of 2 and 3 to the first election arrive during the second.
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     if (m.as<PromiseReply>() && m.to.value == 1) return Fate::kHold;
     return Fate::kDeliver;
   };
   EXPECT_EQ(cluster.elect(1).failure, Failure::kDeadline);
-  cluster.rule = drop([](const Mail& m) { return m.as<PromiseReply>() != nullptr; });
+  cluster.rule = drop([](const SentMessage& m) { return m.as<PromiseReply>() != nullptr; });
   const auto second = cluster.start_elect(1);
   cluster.run_for(Duration::milliseconds(5));
   cluster.release();
@@ -385,11 +386,11 @@ TEST_F(CoordinatorTest, ALatePromiseOfAnEarlierElectionIsNotCounted) {
 TEST_F(CoordinatorTest, AnswersToAnEarlierLifeAreNotCounted) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
-  cluster.rule = hold([](const Mail& m) { return m.as<PromiseReply>() && m.to.value == 1; });
+  cluster.rule = hold([](const SentMessage& m) { return m.as<PromiseReply>() && m.to.value == 1; });
   cluster.start_elect(1);
   cluster.run_for(Duration::milliseconds(20));
   cluster.restart(1);
-  cluster.rule = drop([](const Mail& m) { return m.as<PromiseReply>() && m.to.value == 1; });
+  cluster.rule = drop([](const SentMessage& m) { return m.as<PromiseReply>() && m.to.value == 1; });
   const auto next = cluster.start_elect(1);
   cluster.run_for(Duration::milliseconds(5));
   cluster.release();
@@ -400,7 +401,7 @@ TEST_F(CoordinatorTest, TheNoticeThatAPositionIsChosenMayOvertakeItsWrite) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
   cluster.run_for(Duration::milliseconds(20));
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     if (m.to.value != 3) return Fate::kDeliver;
     if (writes(m, 1)) return Fate::kHold;
     // No fetching: the mark alone must do.
@@ -420,13 +421,13 @@ TEST_F(CoordinatorTest, AWriteToALearnedPositionIsAnswered) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
   // 3 learns position 1 by asking; only then the write arrives there, twice.
-  cluster.rule = hold([](const Mail& m) { return writes(m, 1) && m.to.value == 3; });
+  cluster.rule = hold([](const SentMessage& m) { return writes(m, 1) && m.to.value == 3; });
   ASSERT_EQ(cluster.append(1, "a").outcome, Outcome::kOk);
   idle(cluster);
   ASSERT_TRUE(cluster.image(3).learned(Position{1}));
   EXPECT_TRUE(cluster.reached(Point::kFetchLearns));
   int answers = 0;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     const auto* reply = m.as<WriteReply>();
     if (reply && m.from.value == 3 && reply->answer == Answer::kAccept) ++answers;
     return Fate::kDeliver;
@@ -497,7 +498,7 @@ TEST_F(CoordinatorTest, TruncateIsValidated) {
 TEST_F(CoordinatorTest, TruncateNamesTheAcknowledgedFrontierAlsoInsideAWindow) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
-  cluster.rule = hold([](const Mail& m) { return m.as<WriteRequest>() != nullptr; });
+  cluster.rule = hold([](const SentMessage& m) { return m.as<WriteRequest>() != nullptr; });
   const auto a = cluster.start_append(1, "a");
   EXPECT_EQ(cluster.truncate(1, Position{2}).failure, Failure::kBadTruncate)
       << "position 1 is in flight";
@@ -512,7 +513,7 @@ TEST_F(CoordinatorTest, ABeginIsShownOnlyOnceItsTruncateIsDurable) {
   for (int i = 1; i <= 3; ++i)
     ASSERT_EQ(cluster.append(1, std::to_string(i)).outcome, Outcome::kOk);
   idle(cluster);
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     // 2 gets the TRUNCATE as a learned action, and its disk stands still.
     return m.to.value == 2 && m.as<WriteRequest>() ? Fate::kDrop : Fate::kDeliver;
   };
@@ -580,7 +581,7 @@ TEST_F(CoordinatorTest, AFailedWriteStopsTheMember) {
   ASSERT_TRUE(cluster.elect(1).ok());
   cluster.run_for(Duration::milliseconds(20));
   int answers = 0;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     answers += m.from.value == 2;
     return Fate::kDeliver;
   };
@@ -610,7 +611,7 @@ TEST_F(CoordinatorTest, AStoppedMemberSendsNothingAlsoWhenAnotherJobEndsWell) {
   cluster.member(2).disk.complete(Lane::kBulk);
   ASSERT_TRUE(cluster.member(2).stopped);
   int sent = 0;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     sent += m.from.value == 2;
     return Fate::kDeliver;
   };

@@ -10,7 +10,7 @@ namespace {
 using test::Cluster;
 using test::ClusterOptions;
 using test::Fate;
-using test::Mail;
+using test::SentMessage;
 
 constexpr Duration kTimeout = Duration::milliseconds(500);
 constexpr Duration kInterval = Duration::milliseconds(50);
@@ -128,7 +128,7 @@ TEST(Elector, AConnectionThatEndedByItselfDeposesNobody) {
   Cluster cluster(automatic());
   const std::uint8_t first = settle(cluster);
   cluster.run_for(ms(210));
-  cluster.rule = [first](const Mail& m) {
+  cluster.rule = [first](const SentMessage& m) {
     const bool unheard = m.from.value == first && m.to.value == after(first) && m.as<Heartbeat>();
     return unheard ? Fate::kDrop : Fate::kDeliver;
   };
@@ -149,8 +149,8 @@ TEST(Elector, AMemberThatAloneIsCutOffDoesNotAskAgainAtOnce) {
     const std::uint8_t first = settle(cluster, 5);
     const std::uint8_t deaf = first == 5 ? 1 : first + 1;
     cluster.run_for(ms(210));
-    cluster.rule =
-        test::drop([=](const Mail& m) { return m.from.value == first && m.to.value == deaf; });
+    cluster.rule = test::drop(
+        [=](const SentMessage& m) { return m.from.value == first && m.to.value == deaf; });
     const int before = count(cluster, EventKind::kCanvassing);
     cluster.node(deaf).on_disconnect(NodeId{first});
     cluster.run_for(kTimeout * 20);
@@ -224,7 +224,7 @@ TEST(Elector, AMemberCutOffFromTheCoordinatorOnlyIsRefused) {
   Cluster cluster(automatic());
   const std::uint8_t first = settle(cluster);
   const std::uint8_t cut = after(first);
-  cluster.rule = [=](const Mail& m) {
+  cluster.rule = [=](const SentMessage& m) {
     const bool between = (m.from.value == first && m.to.value == cut) ||
                          (m.from.value == cut && m.to.value == first);
     return between ? Fate::kDrop : Fate::kDeliver;
@@ -246,7 +246,9 @@ TEST(Elector, AMemberThatHearsNobodyIsHarmless) {
   Cluster cluster(automatic());
   const std::uint8_t first = settle(cluster);
   const std::uint8_t deaf = after(first);
-  cluster.rule = [=](const Mail& m) { return m.to.value == deaf ? Fate::kDrop : Fate::kDeliver; };
+  cluster.rule = [=](const SentMessage& m) {
+    return m.to.value == deaf ? Fate::kDrop : Fate::kDeliver;
+  };
   cluster.run_for(Duration::seconds(60));
   EXPECT_TRUE(cluster.reached(Point::kCanvassUnanswered));
   EXPECT_EQ(coordinator_of(cluster), first);
@@ -263,7 +265,9 @@ TEST(Elector, ACoordinatorThatHearsNoAnswersStepsDownAndAnotherIsElectedOnce) {
   Cluster cluster(automatic());
   const std::uint8_t first = settle(cluster);
   // Its heartbeats still arrive, so nobody else would ever run.
-  cluster.rule = [=](const Mail& m) { return m.to.value == first ? Fate::kDrop : Fate::kDeliver; };
+  cluster.rule = [=](const SentMessage& m) {
+    return m.to.value == first ? Fate::kDrop : Fate::kDeliver;
+  };
   const Instant start = cluster.now();
   ASSERT_TRUE(cluster.run_until([&] { return !cluster.node(first).coordinating(); }));
   EXPECT_LE(cluster.now() - start, kTimeout + kInterval * 2);
@@ -304,7 +308,7 @@ TEST(Elector, RivalsThatCanvassAtTheSameTimeSettleIt) {
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     Cluster cluster(automatic(5, {}, seed));
     // Slow enough that canvasses and elections overlap.
-    cluster.rule = [&](const Mail& m) {
+    cluster.rule = [&](const SentMessage& m) {
       if (m.as<Heartbeat>()) return Fate::kDeliver;
       cluster.deliver(m.to, m.frame, ms(60));
       return Fate::kDrop;
@@ -340,7 +344,7 @@ TEST(Elector, AQuorumThatVotesElectsAroundOneThatDoesNot) {
   options.empty = {2};
   Cluster cluster(std::move(options));
   // It never finds out what it would have to learn before it votes.
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     return m.to.value == 2 && m.as<RecoverReply>() ? Fate::kDrop : Fate::kDeliver;
   };
   const std::uint8_t first = settle(cluster);
@@ -386,7 +390,7 @@ TEST(Elector, APreferredMemberThatIsBackTakesOverOnce) {
 TEST(Elector, APreferredMemberThatCannotBeElectedIsGivenLessAndLessOften) {
   Cluster cluster(automatic(3, {NodeId{3}}));
   // It answers, but nobody hears its elections.
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     return m.from.value == 3 && m.as<PromiseRequest>() ? Fate::kDrop : Fate::kDeliver;
   };
   cluster.run_for(Duration::seconds(600));
@@ -417,7 +421,9 @@ TEST(Elector, HandingOverFinishesTheWindowFirst) {
   const std::uint8_t first = settle(cluster);
   const std::uint8_t next = after(first);
   // What is written stays on its way for a while.
-  cluster.rule = [](const Mail& m) { return m.as<WriteReply>() ? Fate::kHold : Fate::kDeliver; };
+  cluster.rule = [](const SentMessage& m) {
+    return m.as<WriteReply>() ? Fate::kHold : Fate::kDeliver;
+  };
   std::vector<test::Later<WriteResult>> before;
   for (int i = 0; i < 12; ++i)
     before.push_back(append_here(cluster, first, "in flight"));
@@ -449,7 +455,7 @@ TEST(Elector, AHandOverThatComesTwiceIsObeyedOnce) {
   const std::uint8_t first = settle(cluster);
   const std::uint8_t next = after(first);
   Frame again;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     if (m.as<HandOver>()) again = m.frame;
     return Fate::kDeliver;
   };
@@ -467,7 +473,9 @@ TEST(Elector, AHandOverThatOvertakesAHeartbeatIsObeyed) {
   Cluster cluster(automatic());
   const std::uint8_t first = settle(cluster);
   const std::uint8_t next = after(first);
-  cluster.rule = [](const Mail& m) { return m.as<Heartbeat>() ? Fate::kHold : Fate::kDeliver; };
+  cluster.rule = [](const SentMessage& m) {
+    return m.as<Heartbeat>() ? Fate::kHold : Fate::kDeliver;
+  };
   cluster.run_for(kInterval);
   // Its election waits for the round of its ballot to be durable.
   cluster.hold_disk(next);
@@ -487,7 +495,9 @@ TEST(Elector, AHandOverThatIsLostCostsATimeout) {
   Cluster cluster(automatic());
   const std::uint8_t first = settle(cluster);
   const std::uint8_t next = after(first);
-  cluster.rule = [](const Mail& m) { return m.as<HandOver>() ? Fate::kDrop : Fate::kDeliver; };
+  cluster.rule = [](const SentMessage& m) {
+    return m.as<HandOver>() ? Fate::kDrop : Fate::kDeliver;
+  };
   EXPECT_TRUE(cluster.wait(
       cluster.spawn(first, [next](Node& node) { return node.hand_over(NodeId{next}); })));
   const Instant start = cluster.now();
@@ -502,7 +512,7 @@ TEST(Elector, ADeposedCoordinatorIsToldByAHeartbeatsAnswer) {
   const std::uint8_t first = settle(cluster);
   const std::uint8_t rival = after(first);
   // An operator's election, which the coordinator does not hear of.
-  cluster.rule = [=](const Mail& m) {
+  cluster.rule = [=](const SentMessage& m) {
     return m.from.value == rival && m.to.value == first ? Fate::kDrop : Fate::kDeliver;
   };
   ASSERT_TRUE(cluster.elect(rival).ok());
@@ -555,13 +565,13 @@ TEST(Elector, ACandidateWhoseDiskStallsWhileItFillsGivesWay) {
   Cluster cluster(options);
   const std::uint8_t first = settle(cluster, 5);
   // Leaves a vote that nobody learned: the next election has to fill.
-  cluster.rule = [=](const Mail& m) {
+  cluster.rule = [=](const SentMessage& m) {
     return m.to.value == first && m.as<WriteReply>() ? Fate::kDrop : Fate::kDeliver;
   };
   const auto lost = append_here(cluster, first, "x");
   cluster.run_for(ms(20));
   std::uint8_t candidate = 0;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     if (m.from.value == first || m.to.value == first) return Fate::kDrop;
     if (const auto* request = m.as<PromiseRequest>(); request && candidate == 0) {
       candidate = m.from.value;
@@ -583,7 +593,7 @@ TEST(Elector, ACandidateWhoseDiskStallsWhileItFillsGivesWay) {
   // Its ballot is late, and asks nobody.
   int asked = 0;
   const auto cut = cluster.rule;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     asked += m.from.value == candidate && m.as<PromiseRequest>() ? 1 : 0;
     return cut(m);
   };

@@ -87,7 +87,7 @@ TEST(Follower, WaitsInSilenceAndWakesWithTheEntry) {
   Follower follower(cluster.node(1));
   EXPECT_THAT(drain(cluster, 1, follower), ElementsAre());
   int fetches = 0;
-  cluster.rule = [&](const test::Mail& mail) {
+  cluster.rule = [&](const test::SentMessage& mail) {
     fetches += mail.as<FetchRequest>() != nullptr;
     return test::Fate::kDeliver;
   };

@@ -23,7 +23,7 @@ namespace {
 using test::Cluster;
 using test::Fate;
 using test::Later;
-using test::Mail;
+using test::SentMessage;
 using test::text;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
@@ -67,7 +67,7 @@ ReadResult<void> await(Cluster& cluster,
 }
 
 test::Rule drop_writes_of(std::uint8_t id) {
-  return [id](const Mail& m) {
+  return [id](const SentMessage& m) {
     return m.from.value == id && m.as<WriteRequest>() ? Fate::kDrop : Fate::kDeliver;
   };
 }
@@ -132,7 +132,7 @@ TEST_F(LogTest, AHigherPairEndsATermByItsOwnName) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
   // 1 hears nothing of the election, only what the new coordinator says later.
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     return m.to.value == 1 && !m.as<ChosenNotice>() ? Fate::kDrop : Fate::kDeliver;
   };
   ASSERT_TRUE(cluster.elect(2).ok());
@@ -235,7 +235,9 @@ TEST_F(LogTest, EveryMemberThatIsElectedHasTheKeysAlsoAfterARestart) {
 TEST_F(LogTest, ARetryFindsWhatAnElectionFinished) {
   Cluster cluster({.change = [](NodeOptions& o) { o.write_deadline = Duration::seconds(1); }});
   ASSERT_TRUE(cluster.elect(1).ok());
-  cluster.rule = [](const Mail& m) { return m.as<WriteReply>() ? Fate::kDrop : Fate::kDeliver; };
+  cluster.rule = [](const SentMessage& m) {
+    return m.as<WriteReply>() ? Fate::kDrop : Fate::kDeliver;
+  };
   EXPECT_EQ(append(cluster, 1, "a", key(1)).outcome, Outcome::kUnknown);
   cluster.rule = {};
   ASSERT_TRUE(cluster.elect(2).ok());
@@ -294,7 +296,7 @@ TEST_F(LogTest, AnElectionOvertakenBeforeItSettlesIsLost) {
   ASSERT_TRUE(cluster.elect(3).ok());
   idle(cluster);
   // 1 has its promises; before it settles, 2 is elected.
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     const auto* promise = m.as<PromiseRequest>();
     return m.from.value == 1 && promise && promise->settles ? Fate::kHold : Fate::kDeliver;
   };
@@ -329,7 +331,7 @@ TEST_F(LogTest, LearnedIsTheEndOfWhatHasNoGap) {
   const auto learned = [&](std::uint8_t id) { return cluster.node(id).log().reader().learned(); };
   EXPECT_EQ(learned(3), std::nullopt);
   ASSERT_TRUE(cluster.elect(1).ok());
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     const auto* write = m.as<WriteRequest>();
     const bool lost = (write && write->position == Position{2}) || m.as<FetchReply>();
     return m.to.value == 3 && lost ? Fate::kDrop : Fate::kDeliver;
@@ -368,7 +370,7 @@ TEST_F(LogTest, ABarrierFindsWhatWasAcknowledgedAMomentAgo) {
   ASSERT_TRUE(cluster.elect(1).ok());
   idle(cluster);
   // 3 voted for nothing of it and heard of nothing.
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     return m.to.value == 3 && m.as<WriteRequest>() ? Fate::kDrop : Fate::kDeliver;
   };
   for (const char* word : {"a", "b"})
@@ -400,7 +402,9 @@ TEST_F(LogTest, ABarrierDoesNotPassAWriteThatNobodyFinishes) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
   idle(cluster);
-  cluster.rule = [](const Mail& m) { return m.as<WriteReply>() ? Fate::kDrop : Fate::kDeliver; };
+  cluster.rule = [](const SentMessage& m) {
+    return m.as<WriteReply>() ? Fate::kDrop : Fate::kDeliver;
+  };
   cluster.start_append(1, "a");
   cluster.run_for(Duration::milliseconds(5));
   cluster.crash(1);
@@ -510,7 +514,7 @@ class OneWriterEach {
                     o.chosen_interval = Duration::milliseconds(20);
                     o.backoff = Duration::milliseconds(5);
                   }}) {
-    cluster_.rule = [this](const Mail&) { return drawn_fate(order_, mails_); };
+    cluster_.rule = [this](const SentMessage&) { return drawn_fate(order_, mails_); };
   }
 
   void act(std::uint8_t decision) {

@@ -1,4 +1,4 @@
-// Members that change, on toy ports; scenarios/catalog/member_stories.h has the faults.
+// Members that change, on toy ports; scenarios/catalog/member_scenarios.h has the faults.
 
 #include <string>
 #include <vector>
@@ -134,7 +134,7 @@ TEST_F(Members, are_reported_before_they_are_written_to) {
   cluster.member(1).members = [&] { reported = cluster.node(1).members().now().members; };
   cluster.restart(1);
   std::size_t sent = 0;
-  cluster.rule = [&](const Mail& mail) {
+  cluster.rule = [&](const SentMessage& mail) {
     if (mail.from == NodeId{1}) {
       ++sent;
       EXPECT_THAT(reported, ::testing::Contains(mail.to));

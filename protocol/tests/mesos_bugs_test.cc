@@ -15,8 +15,8 @@ namespace {
 using test::Cluster;
 using test::ClusterOptions;
 using test::Fate;
-using test::Mail;
 using test::Rule;
+using test::SentMessage;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
@@ -48,7 +48,7 @@ TEST(MesosBugs, B1NothingBelowALearnedTruncateIsMissing) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
   idle(cluster);
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     const auto* write = m.as<WriteRequest>();
     const bool missed = m.to.value == 3 && ((write && write->position < Position{6}) ||
                                             m.as<FetchReply>() || m.as<Learned>());
@@ -61,7 +61,7 @@ TEST(MesosBugs, B1NothingBelowALearnedTruncateIsMissing) {
   EXPECT_EQ(cluster.image(3).begin().position, Position{6});
   EXPECT_THAT(cluster.image(3).missing(Position{}, Position{6}, 10), IsEmpty());
   int asked = 0;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     const auto* promise = m.as<PromiseRequest>();
     asked += promise && promise->position;
     return Fate::kDeliver;
@@ -94,7 +94,7 @@ TEST(MesosBugs, B13AMemberThatIsNotInItsOwnListIsToldSo) {
 // In Mesos a quorum of IGNORED aborted whoever filled, here in the middle of an election ...
 TEST(MesosBugs, B36AnElectionWhoseVotersLoseTheirDisksFails) {
   Cluster cluster;
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     const auto* promise = m.as<PromiseRequest>();
     return promise && promise->position ? Fate::kHold : Fate::kDeliver;
   };
@@ -133,7 +133,7 @@ TEST(MesosBugs, B6AMemberThatLostItsDiskDoesNotVoteBeforeItHasRecovered) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
   ASSERT_EQ(cluster.append(1, "a").outcome, Outcome::kOk);
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     return m.to.value == 3 && m.as<FetchReply>() ? Fate::kHold : Fate::kDeliver;
   };
   cluster.wipe(3);
@@ -159,7 +159,9 @@ TEST(MesosBugs, B6AMemberThatLostItsDiskDoesNotVoteBeforeItHasRecovered) {
 void leave_a_vote_unlearned(Cluster& cluster) {
   ASSERT_TRUE(cluster.elect(1).ok());
   ASSERT_EQ(cluster.append(1, "a").outcome, Outcome::kOk);
-  cluster.rule = [](const Mail& m) { return m.as<WriteReply>() ? Fate::kDrop : Fate::kDeliver; };
+  cluster.rule = [](const SentMessage& m) {
+    return m.as<WriteReply>() ? Fate::kDrop : Fate::kDeliver;
+  };
   cluster.start_append(1, "b");
   cluster.run_for(Duration::milliseconds(10));
   cluster.restart(1);
@@ -174,7 +176,7 @@ TEST(MesosBugs, B7OneLostMessageDoesNotKeepAMemberFromRecovering) {
     Cluster cluster;
     leave_a_vote_unlearned(cluster);
     int passed = 0;
-    cluster.rule = [&](const Mail& m) {
+    cluster.rule = [&](const SentMessage& m) {
       if (m.from.value != 3 && m.to.value != 3) return Fate::kDeliver;
       return ++passed == lost ? Fate::kDrop : Fate::kDeliver;
     };
@@ -188,9 +190,9 @@ TEST(MesosBugs, B7OneLostMessageDoesNotKeepAMemberFromRecovering) {
   EXPECT_GT(messages, 20);
 }
 
-// Answers to members that have begun to start do not reach them; `alone` votes first.
+// RequestHandler to members that have begun to start do not reach them; `alone` votes first.
 Rule only_one_starts(Cluster& cluster, std::uint8_t alone) {
-  return [&cluster, alone](const Mail& m) {
+  return [&cluster, alone](const SentMessage& m) {
     const bool late = m.to.value != alone && m.as<RecoverReply>() && cluster.up(m.to.value) &&
                       status(cluster, m.to.value) == Status::kStarting;
     return late ? Fate::kDrop : Fate::kDeliver;

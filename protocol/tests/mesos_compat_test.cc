@@ -16,7 +16,7 @@ namespace {
 using test::Cluster;
 using test::ClusterOptions;
 using test::Fate;
-using test::Mail;
+using test::SentMessage;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::Not;
@@ -42,7 +42,7 @@ Position lose_an_acknowledged_entry(Cluster& cluster) {
   EXPECT_TRUE(cluster.elect(1).ok());
   idle(cluster);
   // "old" is voted for by 1 and late at 5; 2 is elected without both.
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     if (m.from.value == 1 && m.to.value == 5 && m.as<WriteRequest>()) return Fate::kHold;
     const bool apart = m.from.value == 1 || m.to.value == 1;
     return apart || m.from.value == 5 || m.to.value == 5 ? Fate::kDrop : Fate::kDeliver;
@@ -51,14 +51,14 @@ Position lose_an_acknowledged_entry(Cluster& cluster) {
   cluster.run_for(Duration::milliseconds(5));
   EXPECT_TRUE(cluster.elect(2).ok());
   // 2, 3 and 5 vote for "new".
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     const auto away = [](NodeId id) { return id.value == 1 || id.value == 4; };
     return away(m.from) || away(m.to) ? Fate::kDrop : Fate::kDeliver;
   };
   const WriteResult acknowledged = cluster.append(2, "new");
   EXPECT_EQ(acknowledged.outcome, Outcome::kOk);
   // Now 5 gets "old", and {1, 4, 5} elect without 2 and 3.
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     const auto away = [](NodeId id) { return id.value == 2 || id.value == 3; };
     return away(m.from) || away(m.to) ? Fate::kDrop : Fate::kDeliver;
   };
@@ -93,7 +93,7 @@ Ballot promise_and_forget(Cluster& cluster) {
   EXPECT_TRUE(cluster.elect(1).ok());
   // Between two notices of 1, at which 2 would give way.
   cluster.run_for(Duration::milliseconds(250));
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     const bool told = m.from.value == 2 && m.to.value == 3 && m.as<PromiseRequest>();
     return told ? Fate::kDeliver : Fate::kDrop;
   };
@@ -143,7 +143,7 @@ TEST(MesosCompat, D3AcknowledgesTwoEntriesAtOnePosition) {
   Cluster cluster(with({.d3 = true}));
   go_on_after_a_refusal(cluster);
   EXPECT_TRUE(cluster.node(1).coordinating()) << "in Mesos nothing deposes but the caller";
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     return m.from.value + m.to.value == 3 ? Fate::kDrop : Fate::kDeliver;
   };
   EXPECT_EQ(cluster.append(2, "x").position, Position{2});
@@ -178,7 +178,7 @@ TEST(MesosCompat, D8RunsOneBallotPerPositionOneAtATime) {
   write_without_three(cluster, 8);
   int fetches = 0;
   std::vector<std::uint64_t> asked;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     fetches += m.as<FetchRequest>() != nullptr;
     const auto* promise = m.as<PromiseRequest>();
     if (promise && m.to.value == 1) {
@@ -223,7 +223,7 @@ TEST(MesosCompat, D8ElectionsFillWithBallotsToo) {
   cluster.boot(3);
   idle(cluster);
   int fetches = 0;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     fetches += m.as<FetchRequest>() != nullptr;
     return Fate::kDeliver;
   };

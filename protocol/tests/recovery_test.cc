@@ -20,8 +20,8 @@ namespace {
 
 using test::Cluster;
 using test::Fate;
-using test::Mail;
 using test::Rule;
+using test::SentMessage;
 using test::ToyImage;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
@@ -50,18 +50,18 @@ bool comes_to_vote(Cluster& cluster, std::uint8_t id) {
   return comes_to(cluster, id, Status::kVoting);
 }
 
-bool registers(const Mail& m) {
+bool registers(const SentMessage& m) {
   const auto* request = m.as<RecoverRequest>();
   return request != nullptr && request->registering && !request->about_to_vote;
 }
 
-bool announces(const Mail& m) {
+bool announces(const SentMessage& m) {
   const auto* request = m.as<RecoverRequest>();
   return request != nullptr && request->about_to_vote;
 }
 
-Rule without(bool (*which)(const Mail&)) {
-  return [which](const Mail& m) { return which(m) ? Fate::kDrop : Fate::kDeliver; };
+Rule without(bool (*which)(const SentMessage&)) {
+  return [which](const SentMessage& m) { return which(m) ? Fate::kDrop : Fate::kDeliver; };
 }
 
 // All that vote are counted: by whoever is elected, with no more than a quorum up.
@@ -78,7 +78,7 @@ void expect_to_work(Cluster& cluster, const std::vector<std::uint8_t>& up) {
 TEST(Recovery, WhoVotesWasRegisteredAndThenConfirmed) {
   Cluster cluster;
   std::vector<std::string> steps;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     if (registers(m)) steps.push_back("register");
     if (announces(m)) steps.push_back("confirm");
     return Fate::kDeliver;
@@ -105,7 +105,7 @@ TEST(Recovery, EverythingIsFetchedOnceAndWithoutABallot) {
     ASSERT_EQ(cluster.append(1, std::to_string(i)).outcome, Outcome::kOk);
   std::map<Position, int> asked;
   int ballots = 0;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     const auto* request = m.as<FetchRequest>();
     if (request && m.to.value == 1 && request->to.value < kEntries) ++asked[request->from];
     ballots += m.as<PromiseRequest>() != nullptr;
@@ -136,7 +136,7 @@ TEST(Recovery, AMemberThatIsNotConfirmedDoesNotVote) {
 
 TEST(Recovery, AConfirmationIsDurableBeforeItIsSaid) {
   Cluster cluster;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     if (announces(m)) cluster.hold_disk(1);
     return Fate::kDeliver;
   };
@@ -154,7 +154,7 @@ TEST(Recovery, AConfirmationThatIsLostIsAskedForAgain) {
   for (const bool answers : {false, true}) {
     Cluster cluster;
     int lost = 0;
-    cluster.rule = [&](const Mail& m) {
+    cluster.rule = [&](const SentMessage& m) {
       const bool confirms =
           m.as<RecoverReply>() != nullptr && m.envelope.known.voted(NodeId{3}) == Incarnation{1};
       const bool loses = (answers ? confirms : announces(m)) && lost < 3;
@@ -170,7 +170,7 @@ TEST(Recovery, AConfirmationThatIsLostIsAskedForAgain) {
 
 TEST(Recovery, AConfirmationThatComesTwiceCostsOneWriteAndCountsOnce) {
   Cluster cluster;
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     return announces(m) || m.as<RecoverReply>() ? Fate::kTwice : Fate::kDeliver;
   };
   cluster.wipe(3);
@@ -191,7 +191,7 @@ TEST(Recovery, AConfirmationThatComesTwiceCostsOneWriteAndCountsOnce) {
 // It is of a life that may have learned less than the next one has to.
 TEST(Recovery, AConfirmationOfAnEarlierBootIsNotCounted) {
   Cluster cluster;
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     const bool confirms = m.to == NodeId{3} && m.as<RecoverReply>() != nullptr &&
                           m.envelope.known.voted(NodeId{3}) == Incarnation{1};
     return confirms ? Fate::kHold : Fate::kDeliver;
@@ -199,7 +199,7 @@ TEST(Recovery, AConfirmationOfAnEarlierBootIsNotCounted) {
   cluster.wipe(3);
   ASSERT_TRUE(cluster.run_until([&] { return cluster.held.size() >= 2; }));
   cluster.crash(3);
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     return announces(m) || m.as<RecoverReply>() ? Fate::kDrop : Fate::kDeliver;
   };
   cluster.boot(3);
@@ -213,7 +213,7 @@ TEST(Recovery, AConfirmationOfAnEarlierBootIsNotCounted) {
 
 TEST(Recovery, AnAnswerToTheRegistrationIsNoConfirmation) {
   Cluster cluster;
-  cluster.rule = [](const Mail& m) {
+  cluster.rule = [](const SentMessage& m) {
     if (m.from == NodeId{2} && m.as<RecoverReply>()) return Fate::kHold;
     return announces(m) && m.to == NodeId{2} ? Fate::kDrop : Fate::kDeliver;
   };
@@ -238,7 +238,7 @@ TEST(Recovery, ARestartBeforeTheConfirmationRegistersTheSameNumberAgain) {
   ASSERT_TRUE(
       cluster.run_until([&] { return cluster.node(3).recovery().wait == Wait::kConfirmation; }));
   int registrations = 0;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     if (registers(m)) ++registrations;
     return Fate::kDeliver;
   };
@@ -252,7 +252,7 @@ TEST(Recovery, ARestartBeforeTheConfirmationRegistersTheSameNumberAgain) {
 
 TEST(Recovery, ARestartBetweenTheConfirmationAndTheVoteRegistersTheSameNumberAgain) {
   Cluster cluster;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     if (announces(m)) cluster.hold_disk(3);
     return Fate::kDeliver;
   };
@@ -303,7 +303,7 @@ class Outnumbered : public testing::Test {
     // Who says nothing to it, so that it has to hear n5; and is told nothing of an earlier victim.
     const std::uint8_t silent = apart_.empty() ? 1 : *apart_.begin();
     for (const std::uint16_t life : {1, 2}) {
-      cluster_.rule = [this, victim, silent](const Mail& m) {
+      cluster_.rule = [this, victim, silent](const SentMessage& m) {
         const bool told = registers(m) && m.from.value == victim && m.to.value != kFew;
         return told || between(m, victim, silent) || apart(m) ? Fate::kDrop : Fate::kDeliver;
       };
@@ -314,7 +314,9 @@ class Outnumbered : public testing::Test {
       ASSERT_EQ(metadata(cluster_, victim).status, Status::kRecovering);
     }
     apart_.insert(victim);
-    cluster_.rule = [this](const Mail& m) { return apart(m) ? Fate::kDrop : Fate::kDeliver; };
+    cluster_.rule = [this](const SentMessage& m) {
+      return apart(m) ? Fate::kDrop : Fate::kDeliver;
+    };
     cluster_.wipe(victim);
     ASSERT_TRUE(comes_to_vote(cluster_, victim));
     cluster_.run_for(Duration::milliseconds(20));
@@ -324,11 +326,11 @@ class Outnumbered : public testing::Test {
     }
   }
 
-  static bool between(const Mail& m, std::uint8_t a, std::uint8_t b) {
+  static bool between(const SentMessage& m, std::uint8_t a, std::uint8_t b) {
     return (m.from.value == a && m.to.value == b) || (m.from.value == b && m.to.value == a);
   }
 
-  bool apart(const Mail& m) const {
+  bool apart(const SentMessage& m) const {
     return std::ranges::any_of(apart_, [&](std::uint8_t id) { return between(m, id, kFew); });
   }
 
@@ -401,7 +403,7 @@ TEST_F(Outnumbered, TwoOfThemThatWentOnRunningRegisterWithEachOther) {
 // The others know the new number, and its own directory knows that they may.
 TEST_F(Outnumbered, ARestartInTheMiddleOfRenumberingIsVouchedForAgain) {
   lose_two_lives_and_vote(kVictim);
-  cluster_.rule = [&](const Mail& m) {
+  cluster_.rule = [&](const SentMessage& m) {
     if (registers(m) && m.from.value == kVictim) cluster_.hold_disk(kVictim);
     return Fate::kDeliver;
   };
@@ -428,7 +430,7 @@ TEST_F(Outnumbered, BothRoundsOfItsRegistrationTakeTheSameBoots) {
   cluster_.crash(3);
   int rounds = 0;
   RequestId last;
-  cluster_.rule = [&](const Mail& m) {
+  cluster_.rule = [&](const SentMessage& m) {
     if (!registers(m) || m.from.value != kVictim || m.envelope.request == last) {
       return Fate::kDeliver;
     }
@@ -460,7 +462,7 @@ TEST_F(Outnumbered, ANumberThatWasTakenWhileVotingIsAnnouncedAndThenThereIsQuiet
   }));
   cluster_.run_for(Duration::seconds(1));
   int asked = 0;
-  cluster_.rule = [&](const Mail& m) {
+  cluster_.rule = [&](const SentMessage& m) {
     asked += m.as<RecoverRequest>() != nullptr ? 1 : 0;
     return Fate::kDeliver;
   };
@@ -475,7 +477,7 @@ TEST(Recovery, AVoterAnnouncesItsNumberOnceInEveryBootAndItCostsNoWrite) {
   cluster.run_for(Duration::seconds(1));
   const std::size_t written = cluster.member(1).image.batches.size();
   int announced = 0;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     announced += announces(m) ? 1 : 0;
     return Fate::kDeliver;
   };
@@ -496,7 +498,7 @@ TEST(Recovery, AnAnnouncementThatNobodyConfirmsIsMadeLessAndLessOften) {
   cluster.run_for(Duration::seconds(1));
   cluster.crash(2);
   int announced = 0;
-  cluster.rule = [&](const Mail& m) {
+  cluster.rule = [&](const SentMessage& m) {
     announced += announces(m) ? 1 : 0;
     return Fate::kDeliver;
   };

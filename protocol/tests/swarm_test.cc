@@ -18,7 +18,7 @@ using test::Cluster;
 using test::ClusterOptions;
 using test::Fate;
 using test::Later;
-using test::Mail;
+using test::SentMessage;
 
 class History {
  public:
@@ -26,7 +26,7 @@ class History {
       : members_(members),
         seed_(seed),
         cluster_({.members = members, .window = window, .seed = seed, .change = short_times}) {
-    cluster_.rule = [this](const Mail& mail) { return fate(mail); };
+    cluster_.rule = [this](const SentMessage& mail) { return fate(mail); };
   }
 
   // One decision: the low bits say what, the others whom and how long.
@@ -57,7 +57,7 @@ class History {
         frozen_ = frozen_ ^ static_cast<std::uint32_t>(1u << id);
         break;
       case 10:
-        cluster_.release([&](const Mail& m) {
+        cluster_.release([&](const SentMessage& m) {
           return mix(amount, m.envelope.request.value) % 3 == 0 ? Fate::kDeliver : Fate::kHold;
         });
         break;
@@ -120,7 +120,7 @@ class History {
     options.erase_records_max = 3;
   }
 
-  Fate fate(const Mail& mail) {
+  Fate fate(const SentMessage& mail) {
     const std::uint64_t draw = mix(seed_, ++mails_);
     const bool frozen = ((frozen_ >> mail.from.value) | (frozen_ >> mail.to.value)) & 1;
     if (frozen) return cluster_.held.size() < 200 ? Fate::kHold : Fate::kDrop;

@@ -144,7 +144,7 @@ class ToyDisk final : public Disk {
   std::map<Lane, std::deque<std::pair<Job, Done>>> lanes_;
 };
 
-struct Mail {
+struct SentMessage {
   NodeId from;
   NodeId to;
   Envelope envelope;
@@ -158,20 +158,22 @@ struct Mail {
 
 enum class Fate : std::uint8_t { kDeliver, kDrop, kHold, kTwice };
 
-using Rule = std::function<Fate(const Mail&)>;
+using Rule = std::function<Fate(const SentMessage&)>;
 
 // Drops the messages for which `which` holds.
-inline Rule drop(std::function<bool(const Mail&)> which) {
-  return
-      [which = std::move(which)](const Mail& m) { return which(m) ? Fate::kDrop : Fate::kDeliver; };
+inline Rule drop(std::function<bool(const SentMessage&)> which) {
+  return [which = std::move(which)](const SentMessage& m) {
+    return which(m) ? Fate::kDrop : Fate::kDeliver;
+  };
 }
 
-inline Rule hold(std::function<bool(const Mail&)> which) {
-  return
-      [which = std::move(which)](const Mail& m) { return which(m) ? Fate::kHold : Fate::kDeliver; };
+inline Rule hold(std::function<bool(const SentMessage&)> which) {
+  return [which = std::move(which)](const SentMessage& m) {
+    return which(m) ? Fate::kHold : Fate::kDeliver;
+  };
 }
 
-inline bool writes(const Mail& m, std::uint64_t position) {
+inline bool writes(const SentMessage& m, std::uint64_t position) {
   const auto* request = m.as<WriteRequest>();
   return request && request->position.value == position;
 }
@@ -262,20 +264,20 @@ class Cluster {
     };
 
     // Machines are called by their ids; frames on lines are always delivered.
-    class LinePort final : public Lines {
+    class NonVoterPort final : public NonVoterNetwork {
      public:
-      LinePort(Cluster& cluster, NodeId self) : cluster_(cluster), self_(self) {}
+      NonVoterPort(Cluster& cluster, NodeId self) : cluster_(cluster), self_(self) {}
 
-      void call(LineId line, const std::string& address) override {
+      void call(ConnectionId line, const std::string& address) override {
         const auto to = static_cast<std::uint8_t>(std::stoi(address));
         // Unique, and even.
-        const LineId there{(std::uint64_t{self_.value} << 32 | line.value) << 1};
+        const ConnectionId there{(std::uint64_t{self_.value} << 32 | line.value) << 1};
         if (to > cluster_.members_.size()) return;
         ends_[line] = {NodeId{to}, there};
         cluster_.member(to).lines.ends_[there] = {self_, line};
       }
 
-      void send(LineId line, Frame frame) override {
+      void send(ConnectionId line, Frame frame) override {
         const auto end = ends_.find(line);
         if (end == ends_.end()) return;
         cluster_.at(kLatency, [this, to = end->second, frame = std::move(frame)] {
@@ -284,14 +286,14 @@ class Cluster {
         });
       }
 
-      void hang_up(LineId line) override { ends_.erase(line); }
+      void hang_up(ConnectionId line) override { ends_.erase(line); }
 
       void crash() { ends_.clear(); }
 
      private:
       Cluster& cluster_;
       NodeId self_;
-      std::map<LineId, std::pair<NodeId, LineId>> ends_;
+      std::map<ConnectionId, std::pair<NodeId, ConnectionId>> ends_;
     };
 
     NodeId id;
@@ -301,7 +303,7 @@ class Cluster {
     ToyTracer tracer;
     ToyDisk disk;
     Port network;
-    LinePort lines;
+    NonVoterPort lines;
     std::unique_ptr<ToyRandom> random;
     std::unique_ptr<Node> node;
     std::optional<Log::Writer> writer;
@@ -416,12 +418,12 @@ class Cluster {
 
   // Decides over every message sent from now on.
   Rule rule;
-  std::deque<Mail> held;
+  std::deque<SentMessage> held;
 
   // Delivers what was held and matches, in the order of sending.
   void release(const Rule& which = {}) {
-    std::deque<Mail> keep;
-    for (Mail& mail : held) {
+    std::deque<SentMessage> keep;
+    for (SentMessage& mail : held) {
       if (which && which(mail) != Fate::kDeliver) {
         keep.push_back(std::move(mail));
       } else {
@@ -440,7 +442,7 @@ class Cluster {
 
   // Cuts `id` off from everybody, both ways.
   static Rule isolate(std::uint8_t id) {
-    return [id](const Mail& m) {
+    return [id](const SentMessage& m) {
       return m.from.value == id || m.to.value == id ? Fate::kDrop : Fate::kDeliver;
     };
   }
@@ -526,7 +528,7 @@ class Cluster {
   void post(NodeId from, NodeId to, Frame frame) {
     auto envelope = codec_.decode(*frame);
     HOLDFAST_CHECK(envelope.has_value());
-    Mail mail{from, to, std::move(*envelope), std::move(frame)};
+    SentMessage mail{from, to, std::move(*envelope), std::move(frame)};
     switch (rule ? rule(mail) : Fate::kDeliver) {
       case Fate::kDrop:
         return;

@@ -80,7 +80,8 @@ TEST_F(Witnesses, ACopyOfTheSecondLifeTakesAThirdNumber) {
 }
 
 TEST_F(Witnesses, ACopyLearnsNothingWhileItWaits) {
-  cluster.rule = test::drop([](const test::Mail& m) { return m.as<RecallReply>() != nullptr; });
+  cluster.rule =
+      test::drop([](const test::SentMessage& m) { return m.as<RecallReply>() != nullptr; });
   put_back();
   const auto end = cluster.image(2).end();
   ASSERT_TRUE(cluster.append(1, "more").ok());

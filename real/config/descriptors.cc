@@ -32,7 +32,7 @@ void raise_descriptor_limit() {
 
 // LevelDB keeps a fifth for tables at most, and some ten files; members call each other on a few
 // connections each.
-Crowd crowd_for(std::uint64_t descriptors) {
+ConnectionLimits connection_limits_for(std::uint64_t descriptors) {
   const auto share = [descriptors](std::uint64_t part, std::uint64_t most) {
     return static_cast<std::size_t>(std::clamp(descriptors / part, kMin, most));
   };

@@ -16,18 +16,18 @@ void raise_descriptor_limit();
 
 // How many connections there may be at a time, for each port.  Of strangers as many again may be
 // about to read why they are sent away.
-struct Crowd {
+struct ConnectionLimits {
   std::size_t clients = 0;
   std::size_t grpc = 0;
   std::size_t strangers = 0;
   std::size_t http = 0;
 
-  bool operator==(const Crowd&) const = default;
+  bool operator==(const ConnectionLimits&) const = default;
 };
 
 // Of so many descriptors.  The rest is the store's, which fails for good when it cannot open a
 // file, and that of the connections between members.
-Crowd crowd_for(std::uint64_t descriptors);
+ConnectionLimits connection_limits_for(std::uint64_t descriptors);
 
 // Fewer than this are worth a warning.
 inline constexpr std::uint64_t kDescriptorsWanted = 8192;

@@ -19,17 +19,20 @@ TEST(Descriptors, AreRaisedToWhatIsAllowed) {
 }
 
 TEST(Descriptors, LeaveRoomForTheStore) {
-  EXPECT_EQ(crowd_for(1 << 20),
-            (Crowd{.clients = 8192, .grpc = 1024, .strangers = 64, .http = 64}));
-  EXPECT_EQ(crowd_for(20'000).clients, 6928u);
-  EXPECT_EQ(crowd_for(256), (Crowd{.clients = 32, .grpc = 16, .strangers = 12, .http = 12}));
+  EXPECT_EQ(connection_limits_for(1 << 20),
+            (ConnectionLimits{.clients = 8192, .grpc = 1024, .strangers = 64, .http = 64}));
+  EXPECT_EQ(connection_limits_for(20'000).clients, 6928u);
+  EXPECT_EQ(connection_limits_for(256),
+            (ConnectionLimits{.clients = 32, .grpc = 16, .strangers = 12, .http = 12}));
   for (std::uint64_t descriptors = 200; descriptors < 100'000; ++descriptors) {
-    const Crowd crowd = crowd_for(descriptors);
-    const std::uint64_t all = crowd.clients + crowd.grpc + 5 * crowd.strangers + crowd.http;
+    const ConnectionLimits connection_limits = connection_limits_for(descriptors);
+    const std::uint64_t all = connection_limits.clients + connection_limits.grpc +
+                              5 * connection_limits.strangers + connection_limits.http;
     // A fifth for tables, and what there is besides.
     ASSERT_LE(all + descriptors / 5 + 60, descriptors) << descriptors;
   }
-  EXPECT_EQ(crowd_for(0), (Crowd{.clients = 8, .grpc = 8, .strangers = 8, .http = 8}));
+  EXPECT_EQ(connection_limits_for(0),
+            (ConnectionLimits{.clients = 8, .grpc = 8, .strangers = 8, .http = 8}));
 }
 
 }  // namespace

@@ -85,7 +85,8 @@ class HostedMember final : public HostedMemberBase {
   // and waits for its result.  None: the member ended first, and `body` may have run in part.
   template <typename Function, typename Result = std::invoke_result_t<const Function&, Machine&>>
   std::optional<Result> call(const Function& body) {
-    // Answers when it is destroyed, which also happens if the fiber is unwound or never begins.
+    // RequestHandler when it is destroyed, which also happens if the fiber is unwound or never
+    // begins.
     struct Answer {
       ~Answer() { promise.set_value(std::move(result)); }
 

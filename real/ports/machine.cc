@@ -18,11 +18,11 @@ Machine::Machine(EventLoop& loop, Journal& journal, MachineOptions options)
                 .disconnected =
                     [this](NodeId member) { step([&] { process_->on_disconnect(member); }); },
                 .lines = {.deliver =
-                              [this](LineId line, const Frame& frame) {
+                              [this](ConnectionId line, const Frame& frame) {
                                 step([&] { process_->on_line(line, frame); });
                               },
                           .ended =
-                              [this](LineId line, const std::string& why) {
+                              [this](ConnectionId line, const std::string& why) {
                                 step([&] { process_->on_line_end(line, why); });
                               }}}),
       disk_(

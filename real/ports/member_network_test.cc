@@ -549,7 +549,7 @@ TEST_F(MemberNetworkTest, APortInUseIsAnErrorThatSaysWhatToDo) {
 class LinesTest : public MemberNetworkTest {
  protected:
   struct Machine {
-    std::vector<std::pair<LineId, std::string>> heard;
+    std::vector<std::pair<ConnectionId, std::string>> heard;
     std::vector<std::string> ended;
     std::unique_ptr<MemberNetwork> network;
   };
@@ -566,9 +566,9 @@ class LinesTest : public MemberNetworkTest {
             .deliver = [](const Frame&) {},
             .disconnected = [](NodeId) {},
             .lines = {.deliver = [raw](
-                                     LineId line,
+                                     ConnectionId line,
                                      const Frame& frame) { raw->heard.emplace_back(line, *frame); },
-                      .ended = [raw](LineId,
+                      .ended = [raw](ConnectionId,
                                      const std::string& why) { raw->ended.push_back(why); }}});
     EXPECT_TRUE(machine->network->open());
     return machine;
@@ -593,7 +593,7 @@ TEST_F(LinesTest, a_machine_without_an_id_calls_a_member_and_is_called) {
   EXPECT_EQ(one->heard[0].second, "question");
   one->network->lines().send(one->heard[0].first, frame("answer"));
   ASSERT_TRUE(run_until(loop_, [&] { return !other->heard.empty(); }));
-  EXPECT_EQ(other->heard[0], std::pair(LineId{1}, std::string("answer")));
+  EXPECT_EQ(other->heard[0], std::pair(ConnectionId{1}, std::string("answer")));
   EXPECT_EQ(one->network->connected(), 0u) << "it is no member";
 
   // What was said before a line is hung up still arrives; the other side hears of its end.

@@ -147,7 +147,7 @@ std::uint64_t digest_of_send(NodeId to, const Frame& frame) {
   return std::uint64_t{to.value} << kReceiverShift | low_bits(hash_bytes(*frame), kReceiverShift);
 }
 
-std::uint64_t digest_of_line(LineDeed deed, LineId line, std::string_view bytes) {
+std::uint64_t digest_of_line(LineDeed deed, ConnectionId line, std::string_view bytes) {
   return static_cast<std::uint64_t>(deed) << kReceiverShift |
          low_bits(mix(line.value, hash_bytes(bytes)), kReceiverShift);
 }

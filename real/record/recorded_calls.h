@@ -10,8 +10,8 @@
 
 #include <tl/expected.hpp>
 
-#include "protocol/env/lines.h"
 #include "protocol/env/network.h"
+#include "protocol/env/non_voter_network.h"
 #include "protocol/env/tracer.h"
 
 #include "protocol/client/messages.h"
@@ -44,7 +44,7 @@ std::uint64_t digest_of_event(EventKind kind,
 EventKind kind_of_event(std::uint64_t digest);
 std::uint64_t digest_of_send(NodeId to, const Frame& frame);
 enum class LineDeed : std::uint8_t { kCalled, kSaid, kHungUp };
-std::uint64_t digest_of_line(LineDeed deed, LineId line, std::string_view bytes);
+std::uint64_t digest_of_line(LineDeed deed, ConnectionId line, std::string_view bytes);
 std::string_view deed_on_line(std::uint64_t digest);
 NodeId receiver_of_send(std::uint64_t digest);
 // But for what is not of the node: to how many others there is a connection, and how the disk is.

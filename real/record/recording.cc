@@ -83,7 +83,7 @@ class RecordedStore final : public ReplicaStore {
 
 // Stands for the ports towards the process, and for the process towards the machine.
 struct Recording::Impl final : public Clock,
-                               public Lines,
+                               public NonVoterNetwork,
                                public Network,
                                public Disk,
                                public Random,
@@ -137,17 +137,17 @@ struct Recording::Impl final : public Clock,
     ports->network.send(to, std::move(frame));
   }
 
-  void call(LineId line, const std::string& address) override {
+  void call(ConnectionId line, const std::string& address) override {
     if (writer) came.add_lines(digest_of_line(LineDeed::kCalled, line, address));
     ports->lines->call(line, address);
   }
 
-  void send(LineId line, Frame frame) override {
+  void send(ConnectionId line, Frame frame) override {
     if (writer) came.add_lines(digest_of_line(LineDeed::kSaid, line, *frame));
     ports->lines->send(line, std::move(frame));
   }
 
-  void hang_up(LineId line) override {
+  void hang_up(ConnectionId line) override {
     if (writer) came.add_lines(digest_of_line(LineDeed::kHungUp, line, ""));
     ports->lines->hang_up(line);
   }
@@ -213,14 +213,14 @@ struct Recording::Impl final : public Clock,
     step(std::move(given), [&] { process->on_disconnect(member); });
   }
 
-  void on_line(LineId line, const Frame& frame) override {
+  void on_line(ConnectionId line, const Frame& frame) override {
     recording::Given given;
     given.mutable_line()->set_number(line.value);
     given.mutable_line()->set_frame(*frame);
     step(std::move(given), [&] { process->on_line(line, frame); });
   }
 
-  void on_line_end(LineId line, std::string_view why) override {
+  void on_line_end(ConnectionId line, std::string_view why) override {
     recording::Given given;
     given.mutable_line()->set_number(line.value);
     given.mutable_line()->set_ended(std::string(why));

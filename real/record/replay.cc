@@ -13,7 +13,7 @@
 #include "protocol/client/codec.h"
 #include "protocol/model/events.h"
 #include "protocol/node.h"
-#include "protocol/service/answers.h"
+#include "protocol/service/request_handler.h"
 
 #include "real/config/config.h"
 #include "real/record/recorded_calls.h"
@@ -79,7 +79,7 @@ class Comparison {
   std::optional<std::string> text_;
 };
 
-// Answers as the store did.
+// RequestHandler as the store did.
 class RecordedAnswers final : public ReplicaStore {
  public:
   explicit RecordedAnswers(Comparison& comparison) : comparison_(comparison) {}
@@ -174,7 +174,7 @@ class RecordedAnswers final : public ReplicaStore {
 
 // The ports of a life that is over.
 class RecordedWorld final : public Clock,
-                            public Lines,
+                            public NonVoterNetwork,
                             public Network,
                             public Disk,
                             public Random,
@@ -250,15 +250,15 @@ class RecordedWorld final : public Clock,
 
   void send(NodeId to, Frame frame) override { sent_.push_back(digest_of_send(to, frame)); }
 
-  void call(LineId line, const std::string& address) override {
+  void call(ConnectionId line, const std::string& address) override {
     lines_.push_back(digest_of_line(LineDeed::kCalled, line, address));
   }
 
-  void send(LineId line, Frame frame) override {
+  void send(ConnectionId line, Frame frame) override {
     lines_.push_back(digest_of_line(LineDeed::kSaid, line, *frame));
   }
 
-  void hang_up(LineId line) override {
+  void hang_up(ConnectionId line) override {
     lines_.push_back(digest_of_line(LineDeed::kHungUp, line, ""));
   }
 
@@ -376,12 +376,12 @@ class Replay {
                         .elected = [this](std::uint64_t) { answers_->on_term(); },
                         .lost = [this](std::uint64_t, Failure) { answers_->on_term(); }});
     node_->scheduler().use_small_stacks();
-    answers_ =
-        std::make_unique<Answers>(*node_,
-                                  Answers::Limits{},
-                                  Answers::World{.connected = [] { return 0u; },
-                                                 .wanted_bytes = [this] { return wanted_bytes_; },
-                                                 .founders = founders_});
+    answers_ = std::make_unique<RequestHandler>(
+        *node_,
+        RequestHandler::Limits{},
+        RequestHandler::World{.connected = [] { return 0u; },
+                              .wanted_bytes = [this] { return wanted_bytes_; },
+                              .founders = founders_});
   }
 
   void do_again(const recording::Given& given, const recording::Came& came) {
@@ -424,7 +424,7 @@ class Replay {
   }
 
   void give(const recording::Line& line) {
-    const LineId number{line.number()};
+    const ConnectionId number{line.number()};
     if (line.has_ended()) return node_->on_line_end(number, line.ended());
     ++report_.frames;
     node_->on_line(number, std::make_shared<const std::string>(line.frame()));
@@ -467,7 +467,7 @@ class Replay {
   std::shared_ptr<RecordedAnswers> store_;
   std::optional<std::uint64_t> wanted_bytes_;
   std::unique_ptr<Node> node_;
-  std::unique_ptr<Answers> answers_;
+  std::unique_ptr<RequestHandler> answers_;
 };
 
 }  // namespace

@@ -17,9 +17,9 @@ add_custom_command(
 set(then real_config real_disk service real_record real_member real_service real_backup)
 list(TRANSFORM then REPLACE "(.+)" "$<TARGET_OBJECTS:holdfast_\\1>" OUTPUT_VARIABLE objects)
 holdfast_layer(real_server
-  HEADERS certificate_keeper.h chronicle.h daemon.h http_pages.h lookout.h metrics.h preflight.h process_figures.h
+  HEADERS certificate_keeper.h recent_events.h daemon.h http_pages.h status_poller.h metrics.h preflight.h process_figures.h
           progress_log.h status_json.h surveyor.h watchdog.h
-  SOURCES certificate_keeper.cc chronicle.cc daemon.cc http_pages.cc lookout.cc metrics.cc preflight.cc
+  SOURCES certificate_keeper.cc recent_events.cc daemon.cc http_pages.cc status_poller.cc metrics.cc preflight.cc
           process_figures.cc progress_log.cc status_json.cc surveyor.cc watchdog.cc ${page} ${objects}
   DEPS ${then} real_client
   LIBS fmt::fmt prometheus-cpp::core nlohmann_json::nlohmann_json ${HOLDFAST_SYSTEMD})
@@ -28,7 +28,7 @@ target_include_directories(holdfast_real_server SYSTEM PRIVATE ${generated})
 holdfast_rest_is_for_developers()
 
 holdfast_test(real_server_test
-  SOURCES http_pages_test.cc lookout_test.cc metrics_test.cc preflight_test.cc recording_test.cc successor_test.cc watchdog_test.cc
+  SOURCES http_pages_test.cc status_poller_test.cc metrics_test.cc preflight_test.cc recording_test.cc successor_test.cc watchdog_test.cc
   DEPS real_server)
 # Of what protoc makes of recordings.
 target_include_directories(real_server_test SYSTEM PRIVATE ${generated})

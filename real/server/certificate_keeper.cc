@@ -30,10 +30,10 @@ CertificateKeeper::CertificateKeeper(Loop& loop,
   if (security_.members != nullptr) timer_.set(loop_.now());
 }
 
-void CertificateKeeper::supply(ClientDoor& door) {
+void CertificateKeeper::supply(ClientEndpoint& endpoint) {
   if (security_.members == nullptr) return;
-  door_ = &door;
-  door_->use_certificates(security_.clients);
+  endpoint_ = &endpoint;
+  endpoint_->use_certificates(security_.clients);
 }
 
 bool CertificateKeeper::reload(Certificates::WithRoles roles) {
@@ -52,7 +52,7 @@ bool CertificateKeeper::reload(Certificates::WithRoles roles) {
     return false;
   }
   supplied_ = before;
-  if (door_ != nullptr) door_->use_certificates(security_.clients);
+  if (endpoint_ != nullptr) endpoint_->use_certificates(security_.clients);
   const Certificates::Expiry first = (*read)->expiry(std::time(nullptr));
   journal_.say(Level::kInfo,
                "certificates_read",
@@ -77,7 +77,7 @@ std::optional<Certificates::Expiry> CertificateKeeper::expiry() const {
 void CertificateKeeper::look() {
   timer_.set(loop_.now() + kLookPeriod);
   look_at_end();
-  if (door_ != nullptr) look_at_files();
+  if (endpoint_ != nullptr) look_at_files();
   looked_();
 }
 
@@ -107,7 +107,7 @@ void CertificateKeeper::look_at_files() {
       });
   if (tls) {
     supplied_ = now;
-    door_->use_certificates(*tls);
+    endpoint_->use_certificates(*tls);
   } else if (std::exchange(refused_, now) != now) {
     keep(tls.error());
   }

@@ -14,7 +14,7 @@
 #include "protocol/link/loop.h"
 
 #include "real/member/member.h"
-#include "real/service/client_door.h"
+#include "real/service/client_endpoint.h"
 #include "real/wire/certificates.h"
 
 namespace holdfast::real {
@@ -24,9 +24,9 @@ class CertificateKeeper {
   // `loop` and `journal` outlive it.  It calls `looked` every second, outside steps of the node.
   CertificateKeeper(Loop& loop, Journal& journal, Security security, std::function<void()> looked);
 
-  // `door` gets the present certificates, and renewed ones also without SIGHUP.  It must live for
-  // as long as the loop runs.
-  void supply(ClientDoor& door);
+  // `endpoint` gets the present certificates, and renewed ones also without SIGHUP.  It must live
+  // for as long as the loop runs.
+  void supply(ClientEndpoint& endpoint);
 
   // Reads the files again for all ports, and logs the result.  False: the old ones stay.
   bool reload(Certificates::WithRoles roles);
@@ -53,8 +53,8 @@ class CertificateKeeper {
   Journal& journal_;
   const Security security_;
   const std::function<void()> looked_;
-  ClientDoor* door_ = nullptr;
-  // Of the files at the last look, of those that the door has, and of those last refused.
+  ClientEndpoint* endpoint_ = nullptr;
+  // Of the files at the last look, of those that the endpoint has, and of those last refused.
   Stamp seen_;
   Stamp supplied_;
   Stamp refused_;

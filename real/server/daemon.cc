@@ -17,9 +17,9 @@
 #include "protocol/link/refusal_log.h"
 #include "protocol/service/address_guard.h"
 #include "protocol/service/admission.h"
-#include "protocol/service/departure.h"
 #include "protocol/service/forwarder.h"
 #include "protocol/service/retention_keeper.h"
+#include "protocol/service/shutdown.h"
 
 #include "real/config/descriptors.h"
 #include "real/disk/ballast.h"
@@ -28,8 +28,8 @@
 #include "real/record/flight_record.h"
 #include "real/server/certificate_keeper.h"
 #include "real/server/http_pages.h"
-#include "real/server/lookout.h"
 #include "real/server/metrics.h"
+#include "real/server/status_poller.h"
 #include "real/server/watchdog.h"
 #include "real/service/client_port.h"
 #include "real/service/service.h"
@@ -153,7 +153,7 @@ class Daemon {
                 .metrics = [this] { return metrics_.text(moment()); },
                 .survey = [this] { return surveyor_.look(); }}),
         watchdog_(member.loop()),
-        departure_(member.loop(), member.node(), service_, doors()) {
+        shutdown_(member.loop(), member.node(), service_, endpoints()) {
     forwarder_.require_of_listener([this] { return !config_.tls || admission_.has_roles(); });
     disk_.watch_silence([this] {
       // To open a directory takes as long as it is large.
@@ -161,14 +161,14 @@ class Daemon {
     });
     disk_.tell([this] {
       tell_fitness();
-      if (door_ != nullptr) door_->set_ready(is_ready());
+      if (endpoint_ != nullptr) endpoint_->set_ready(is_ready());
     });
   }
 
   ~Daemon() {
     signals_.hold_back();
     client_port_.close();
-    if (door_ != nullptr) door_->close();
+    if (endpoint_ != nullptr) endpoint_->close();
     member_.end();
   }
 
@@ -180,7 +180,7 @@ class Daemon {
     });
     if (const auto opened = client_port_.open(); !opened) return address_failed(opened.error());
     if (const auto opened = open_http_port(); !opened) return address_failed(opened.error());
-    if (const auto opened = open_door(); !opened) return address_failed(opened.error());
+    if (const auto opened = open_endpoint(); !opened) return address_failed(opened.error());
     // The store may need what the ballast takes.
     disk_.begin();
     if (const auto booted = member_.boot(callbacks()); !booted) return booted.error();
@@ -219,7 +219,7 @@ class Daemon {
     return member_.node().is_ready() && why_unready(service_.status(), service_.branch()).empty();
   }
 
-  ClientLine::Way way() {
+  ClientConnection::Way way() {
     return {.loop = member_.loop(),
             .dial =
                 [this](const Address& to, const auto& limits, Connection::Events events) {
@@ -228,7 +228,7 @@ class Daemon {
                 },
             .address_of = [this](NodeId id) { return client_address_in(service_.members(), id); },
             .hello = client_port_options().hello,
-            .limits = ReceptionOptions().limits,
+            .limits = ClientConnectionsOptions().limits,
             .configured_address_of =
                 [this](NodeId id) {
                   const auto at = std::ranges::find(config_.members, id, &Config::Member::id);
@@ -245,9 +245,9 @@ class Daemon {
                      .log = config_.log,
                      .sender = config_.self->id};
     options.limits.frame_bytes_max = config_.client_frame_bytes_max();
-    const Crowd crowd = crowd_for(descriptor_limit());
-    options.connections_max = crowd.clients;
-    options.strangers_max = crowd.strangers;
+    const ConnectionLimits connection_limits = connection_limits_for(descriptor_limit());
+    options.connections_max = connection_limits.clients;
+    options.strangers_max = connection_limits.strangers;
     options.tls = member_.security().clients;
     return options;
   }
@@ -257,7 +257,7 @@ class Daemon {
     if (!address) return {};
     auto port = HttpPort::open(member_.loop(),
                                *address,
-                               {.connections_max = crowd_for(descriptor_limit()).http},
+                               {.connections_max = connection_limits_for(descriptor_limit()).http},
                                [this](std::string_view path) { return pages_.answer(path); });
     if (!port) return tl::unexpected(port.error());
     http_port_ = std::move(*port);
@@ -268,15 +268,15 @@ class Daemon {
     return {};
   }
 
-  tl::expected<void, std::string> open_door() {
-    if (!options_.open_door) return {};
-    auto door = options_.open_door(
+  tl::expected<void, std::string> open_endpoint() {
+    if (!options_.open_endpoint) return {};
+    auto endpoint = options_.open_endpoint(
         member_.loop(), journal_, config_, [this](Request request, ClientPort::Reply reply) {
           handle(std::move(request), std::move(reply));
         });
-    if (!door) return tl::unexpected(door.error());
-    door_ = std::move(*door);
-    if (door_ != nullptr) certificates_.supply(*door_);
+    if (!endpoint) return tl::unexpected(endpoint.error());
+    endpoint_ = std::move(*endpoint);
+    if (endpoint_ != nullptr) certificates_.supply(*endpoint_);
     return {};
   }
 
@@ -303,7 +303,7 @@ class Daemon {
             .refused_frames = refused_frames_of(member_.machine().tracer()),
             .clients_refused = client_port_.refused(),
             .http_refused = http_port_ == nullptr ? 0 : http_port_->refused(),
-            .grpc_refused = door_ == nullptr ? 0 : door_->refused(),
+            .grpc_refused = endpoint_ == nullptr ? 0 : endpoint_->refused(),
             .certificate_expires = expiry ? std::optional(expiry->at) : std::nullopt,
             .certificate_file = expiry ? expiry->file : "",
             .requests_waiting = requests_waiting(),
@@ -322,7 +322,7 @@ class Daemon {
   }
 
   std::size_t requests_waiting() const {
-    return client_port_.waiting() + (door_ == nullptr ? 0 : door_->waiting());
+    return client_port_.waiting() + (endpoint_ == nullptr ? 0 : endpoint_->waiting());
   }
 
   // Roles and certificates are safe only for each other, so both change or neither does.  Roles
@@ -377,19 +377,20 @@ class Daemon {
   void wind_down() {
     journal_.say(Level::kInfo, "stopping", {{"signal", ::sigabbrev_np(*signal_)}});
     maybe(::sd_notify(0, "STOPPING=1") > 0);
-    departure_.begin();
-    member_.run_until([this] { return departure_.is_over(); });
+    shutdown_.begin();
+    member_.run_until([this] { return shutdown_.is_over(); });
   }
 
-  Departure::Doors doors() {
-    return {.handle = [this](Request request,
-                             Desk::Reply reply) { handle(std::move(request), std::move(reply)); },
-            .wind_down =
-                [this] {
-                  client_port_.wind_down();
-                  if (door_ != nullptr) door_->wind_down();
-                },
-            .waiting = [this] { return requests_waiting(); }};
+  Shutdown::Endpoints endpoints() {
+    return {
+        .handle = [this](Request request,
+                         Dispatcher::Reply reply) { handle(std::move(request), std::move(reply)); },
+        .wind_down =
+            [this] {
+              client_port_.wind_down();
+              if (endpoint_ != nullptr) endpoint_->wind_down();
+            },
+        .waiting = [this] { return requests_waiting(); }};
   }
 
   ExitCode address_failed(const std::string& why) {
@@ -411,7 +412,7 @@ class Daemon {
   Ballast ballast_;
   DiskWatch disk_;
   Service service_;
-  const ClientLine::Way way_;
+  const ClientConnection::Way way_;
   Forwarder forwarder_;
   RetentionKeeper keeper_;
   AddressGuard guard_;
@@ -419,22 +420,22 @@ class Daemon {
   ClientPort client_port_;
   Surveyor surveyor_;
   HttpPages pages_;
-  Lookout lookout_{member_, service_, journal_, surveyor_, pages_};
+  StatusPoller status_poller_{member_, service_, journal_, surveyor_, pages_};
   RefusalLog http_refusals_{member_.loop(), journal_, "http"};
   std::unique_ptr<HttpPort> http_port_;
-  std::unique_ptr<ClientDoor> door_;
+  std::unique_ptr<ClientEndpoint> endpoint_;
   Watchdog watchdog_;
-  Departure departure_;
+  Shutdown shutdown_;
 };
 
 void raise_limits(Journal& journal) {
   raise_descriptor_limit();
   if (descriptor_limit() >= kDescriptorsWanted) return;
-  const Crowd crowd = crowd_for(descriptor_limit());
+  const ConnectionLimits connection_limits = connection_limits_for(descriptor_limit());
   journal.say(Level::kWarning,
               "few_descriptors",
               {{"limit", std::to_string(descriptor_limit())},
-               {"clients_max", std::to_string(crowd.clients)},
+               {"clients_max", std::to_string(connection_limits.clients)},
                {"next", "raise the hard limit of open files (LimitNOFILE=, ulimit -Hn)"}});
 }
 

@@ -8,7 +8,7 @@
 #include "real/config/config.h"
 #include "real/config/exit_code.h"
 #include "real/member/member.h"
-#include "real/service/client_door.h"
+#include "real/service/client_endpoint.h"
 
 namespace holdfast::real {
 
@@ -17,7 +17,7 @@ struct DaemonOptions {
   // now, if it is sound.
   std::function<void(const Config&)> reread = nullptr;
   // A further way in for clients; none: there is none.
-  OpenDoor open_door = nullptr;
+  OpenEndpoint open_endpoint = nullptr;
   // See Member::trace_to; empty: none.
   std::string trace_file;
   MemberExtras extras;

@@ -36,10 +36,10 @@ bool is_verbose(std::string_view query) {
   return all.find("&verbose&") != std::string::npos || all.find("&verbose=") != std::string::npos;
 }
 
-ordered_json events_json(const Chronicle* chronicle) {
+ordered_json events_json(const RecentEvents* recent_events) {
   ordered_json all = ordered_json::array();
-  if (chronicle == nullptr) return all;
-  for (const Chronicle::Event& event : chronicle->events())
+  if (recent_events == nullptr) return all;
+  for (const RecentEvents::Event& event : recent_events->events())
     all.push_back({{"time_ms", event.time_ms}, {"text", event.text}});
   return all;
 }
@@ -162,9 +162,9 @@ HttpAnswer HttpPages::awaiting(Page page, Duration patience) const {
   }};
 }
 
-Outlook HttpPages::outlook(const Asked& asked) const {
-  if (asked) return asked->survey.outlook;
-  return outlook_alone(sources_.status(), sources_.members().members.size());
+HealthSummary HttpPages::health_summary(const Asked& asked) const {
+  if (asked) return asked->survey.health_summary;
+  return health_summary_alone(sources_.status(), sources_.members().members.size());
 }
 
 HttpAnswer HttpPages::ready() const {
@@ -174,7 +174,7 @@ HttpAnswer HttpPages::ready() const {
 }
 
 HttpAnswer HttpPages::ready_in_words(const Asked& asked) const {
-  const Outlook found = outlook(asked);
+  const HealthSummary found = health_summary(asked);
   std::string text = found.answer + "\n" + (found.next_step.empty() ? "" : found.next_step + "\n");
   for (const Notice& notice : asked ? notices_of(asked->survey) : std::vector<Notice>())
     text += notice.text + " " + notice.next_step + "\n";
@@ -199,13 +199,14 @@ HttpAnswer HttpPages::status_json(const Asked& asked) const {
   const ListOfMembers list = sources_.members();
   ordered_json members = ordered_json::array();
   for (const ListedClient& member : list.members) {
-    const auto seen = chronicle_ == nullptr ? std::nullopt : chronicle_->last_seen_ms(member.id);
+    const auto seen =
+        recent_events_ == nullptr ? std::nullopt : recent_events_->last_seen_ms(member.id);
     members.push_back({{"member", member.id.value},
                        {"client_address", member.client_address},
                        {"http_address", http_address_of(member)},
                        {"last_seen_ms", seen ? ordered_json(*seen) : nullptr}});
   }
-  const Outlook found = outlook(asked);
+  const HealthSummary found = health_summary(asked);
   ordered_json out{{"schema", "holdfast/member/1"},
                    {"answer", found.answer},
                    {"next_step", found.next_step},
@@ -220,7 +221,7 @@ HttpAnswer HttpPages::status_json(const Asked& asked) const {
   const Branch branch = sources_.branch();
   out["learns_from"] = learns_json(branch);
   out["listeners"] = listeners_json(branch);
-  out["events"] = events_json(chronicle_);
+  out["events"] = events_json(recent_events_);
   return {.content_type = "application/json", .body = json_text(out)};
 }
 

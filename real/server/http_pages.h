@@ -15,7 +15,7 @@
 
 #include "real/config/config.h"
 #include "real/ports/http_port.h"
-#include "real/server/chronicle.h"
+#include "real/server/recent_events.h"
 #include "real/server/surveyor.h"
 
 namespace holdfast::real {
@@ -38,7 +38,7 @@ class HttpPages {
   HttpAnswer answer(std::string_view path) const;
 
   // Where /status.json has its events from; null: there are none.
-  void show(const Chronicle* chronicle) { chronicle_ = chronicle; }
+  void show(const RecentEvents* recent_events) { recent_events_ = recent_events; }
 
  private:
   // What the others said, or why there is nothing: empty if they are still being asked.
@@ -48,7 +48,7 @@ class HttpPages {
   Asked ask_others() const;
   std::optional<HttpAnswer> when_asked(Page page, Duration patience, Duration waited) const;
   HttpAnswer awaiting(Page page, Duration patience) const;
-  Outlook outlook(const Asked& asked) const;
+  HealthSummary health_summary(const Asked& asked) const;
   HttpAnswer ready() const;
   HttpAnswer ready_in_words(const Asked& asked) const;
   HttpAnswer status_json(const Asked& asked) const;
@@ -58,7 +58,7 @@ class HttpPages {
 
   const Config& config_;
   Sources sources_;
-  const Chronicle* chronicle_ = nullptr;
+  const RecentEvents* recent_events_ = nullptr;
 };
 
 }  // namespace holdfast::real

@@ -114,7 +114,8 @@ class AskingPagesTest : public HttpPagesTest {
 
   void others_answered(Duration ago) {
     Survey found;
-    found.outlook = {Outlook::Level::kAtRisk, "Appends work, just.", "Start member 2."};
+    found.health_summary = {
+        HealthSummary::Level::kAtRisk, "Appends work, just.", "Start member 2."};
     asked_ = AgedSurvey{found, ago};
   }
 

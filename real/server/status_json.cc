@@ -84,17 +84,17 @@ ordered_json notices_json(const Survey& found) {
 }  // namespace
 
 ordered_json survey_json(const Survey& found, const std::string& cluster) {
-  const Outlook& outlook = found.outlook;
+  const HealthSummary& health_summary = found.health_summary;
   const bool refused = std::ranges::any_of(
       found.rows, [](const Survey::Row& row) { return row.status && row.status->refuses_appends; });
   ordered_json out = {{"schema", "holdfast/status/1"},
-                      {"answer", outlook.answer},
-                      {"next_step", outlook.next_step},
-                      {"level", name_of(outlook.level)},
+                      {"answer", health_summary.answer},
+                      {"next_step", health_summary.next_step},
+                      {"level", name_of(health_summary.level)},
                       {"notices", notices_json(found)},
                       {"change", found.change},
                       {"cluster", cluster},
-                      {"quorum_votes", outlook.level != Outlook::Level::kStopped},
+                      {"quorum_votes", health_summary.level != HealthSummary::Level::kStopped},
                       {"appends_refused", refused},
                       {"members", ordered_json::array()},
                       {"listeners", ordered_json::array()},

@@ -1,6 +1,6 @@
 # The doors by which clients come to protocol/service.
 holdfast_layer(real_service
-  HEADERS client_door.h client_port.h service.h
+  HEADERS client_endpoint.h client_port.h service.h
   SOURCES client_port.cc service.cc
   DEPS service real_record real_disk)
 

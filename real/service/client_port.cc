@@ -5,15 +5,15 @@
 namespace holdfast::real {
 
 ClientPort::ClientPort(EventLoop& loop, Journal& journal, ClientPortOptions options, Handle handle)
-    : Reception(loop,
-                journal,
-                {.hello = options.hello,
-                 .limits = options.limits,
-                 .hello_deadline = options.hello_deadline,
-                 .strangers_max = options.strangers_max,
-                 .connections_max = options.connections_max,
-                 .requests_max = options.requests_max},
-                std::move(handle)),
+    : ClientConnections(loop,
+                        journal,
+                        {.hello = options.hello,
+                         .limits = options.limits,
+                         .hello_deadline = options.hello_deadline,
+                         .strangers_max = options.strangers_max,
+                         .connections_max = options.connections_max,
+                         .requests_max = options.requests_max},
+                        std::move(handle)),
       event_loop_(loop),
       socket_options_(std::move(options)) {}
 
@@ -33,12 +33,12 @@ tl::expected<void, std::string> ClientPort::open() {
 
 void ClientPort::wind_down() {
   listener_.reset();
-  Reception::wind_down();
+  ClientConnections::wind_down();
 }
 
 void ClientPort::close() {
   listener_.reset();
-  Reception::close();
+  ClientConnections::close();
 }
 
 }  // namespace holdfast::real

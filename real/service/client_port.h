@@ -1,31 +1,31 @@
 #pragma once
 
-// Where clients connect: a listening socket in front of a Reception.
+// Where clients connect: a listening socket in front of a ClientConnections.
 
 #include <cstddef>
 #include <memory>
 #include <string>
 
-#include "protocol/service/reception.h"
+#include "protocol/service/client_connections.h"
 
 #include "real/ports/connection.h"
 
 namespace holdfast::real {
 
-// As ReceptionOptions, and where to listen.
+// As ClientConnectionsOptions, and where to listen.
 struct ClientPortOptions {
   Address address;
   Hello hello;
-  Connection::Limits limits = ReceptionOptions().limits;
+  Connection::Limits limits = ClientConnectionsOptions().limits;
   // With it clients are listened to by TLS only.
   TlsPtr tls;
-  Duration hello_deadline = ReceptionOptions().hello_deadline;
-  std::size_t strangers_max = ReceptionOptions().strangers_max;
-  std::size_t connections_max = ReceptionOptions().connections_max;
-  std::size_t requests_max = ReceptionOptions().requests_max;
+  Duration hello_deadline = ClientConnectionsOptions().hello_deadline;
+  std::size_t strangers_max = ClientConnectionsOptions().strangers_max;
+  std::size_t connections_max = ClientConnectionsOptions().connections_max;
+  std::size_t requests_max = ClientConnectionsOptions().requests_max;
 };
 
-class ClientPort : public Reception {
+class ClientPort : public ClientConnections {
  public:
   // Everything given by reference outlives it.
   ClientPort(EventLoop& loop, Journal& journal, ClientPortOptions options, Handle handle);
@@ -33,7 +33,7 @@ class ClientPort : public Reception {
   // The error says what to do.
   tl::expected<void, std::string> open();
 
-  // As those of Reception, and no more connections are taken.
+  // As those of ClientConnections, and no more connections are taken.
   void wind_down();
   void close();
 

@@ -8,9 +8,10 @@
 namespace holdfast::real {
 namespace {
 
-Desk::Host host_of(Machine& machine, Recording* recording) {
-  Desk::Host host{.step = [&machine](const Desk::Host::Body& body) { machine.step(body); },
-                  .connected = [&machine] { return machine.network().versions(); }};
+Dispatcher::Host host_of(Machine& machine, Recording* recording) {
+  Dispatcher::Host host{
+      .step = [&machine](const Dispatcher::Host::Body& body) { machine.step(body); },
+      .connected = [&machine] { return machine.network().versions(); }};
   host.wall_ms = [] {
     const auto now = std::chrono::system_clock::now().time_since_epoch();
     return std::max<std::int64_t>(
@@ -23,14 +24,14 @@ Desk::Host host_of(Machine& machine, Recording* recording) {
 }  // namespace
 
 Service::Service(Node& node, EventLoop& loop, Machine& machine, Limits limits)
-    : Desk(node,
-           loop,
-           host_of(machine, limits.recording),
-           {.requests_max = limits.requests_max,
-            .answers = limits.answers,
-            .awaiting_max = limits.awaiting_max,
-            .disk = limits.disk,
-            .founders = std::move(limits.founders),
-            .describe = std::move(limits.describe)}) {}
+    : Dispatcher(node,
+                 loop,
+                 host_of(machine, limits.recording),
+                 {.requests_max = limits.requests_max,
+                  .answers = limits.answers,
+                  .awaiting_max = limits.awaiting_max,
+                  .disk = limits.disk,
+                  .founders = std::move(limits.founders),
+                  .describe = std::move(limits.describe)}) {}
 
 }  // namespace holdfast::real

@@ -1,12 +1,12 @@
 #pragma once
 
-// The desk of a member on this machine.
+// The dispatcher of a member on this machine.
 
 #include <cstddef>
 #include <functional>
 #include <vector>
 
-#include "protocol/service/desk.h"
+#include "protocol/service/dispatcher.h"
 
 #include "real/disk/disk_watch.h"
 #include "real/ports/event_loop.h"
@@ -15,13 +15,13 @@
 
 namespace holdfast::real {
 
-class Service : public Desk {
+class Service : public Dispatcher {
  public:
-  // As Desk::Limits.
+  // As Dispatcher::Limits.
   struct Limits {
-    std::size_t requests_max = Desk::Limits().requests_max;
-    Answers::Limits answers = {};
-    std::size_t awaiting_max = Desk::Limits().awaiting_max;
+    std::size_t requests_max = Dispatcher::Limits().requests_max;
+    RequestHandler::Limits answers = {};
+    std::size_t awaiting_max = Dispatcher::Limits().awaiting_max;
     const DiskWatch* disk = nullptr;
     // Hears of every request that begins; null: nobody writes it down.
     Recording* recording = nullptr;

@@ -6,15 +6,15 @@
 #include "sim/plan/keyed_random.h"
 #include "sim/plan/schedule.h"
 
-#include "scenarios/catalog/client_stories.h"
+#include "scenarios/catalog/client_scenarios.h"
 #include "scenarios/catalog/close_calls.h"
-#include "scenarios/catalog/disk_stories.h"
-#include "scenarios/catalog/elector_stories.h"
-#include "scenarios/catalog/listener_stories.h"
-#include "scenarios/catalog/member_stories.h"
-#include "scenarios/catalog/mesos_stories.h"
-#include "scenarios/catalog/rare_stories.h"
-#include "scenarios/catalog/recovery_stories.h"
+#include "scenarios/catalog/disk_scenarios.h"
+#include "scenarios/catalog/elector_scenarios.h"
+#include "scenarios/catalog/listener_scenarios.h"
+#include "scenarios/catalog/member_scenarios.h"
+#include "scenarios/catalog/mesos_scenarios.h"
+#include "scenarios/catalog/rare_scenarios.h"
+#include "scenarios/catalog/recovery_scenarios.h"
 #include "scenarios/catalog/wipes.h"
 
 namespace holdfast::scenarios {

@@ -11,7 +11,7 @@
 #include "protocol/model/events.h"
 
 #include "scenarios/cluster/client_events.h"
-#include "scenarios/cluster/stranger.h"
+#include "scenarios/cluster/foreign_frames.h"
 #include "scenarios/cluster/wanted_members.h"
 
 namespace holdfast::scenarios {

@@ -5,13 +5,13 @@
 
 #include "protocol/model/events.h"
 
-#include "sim/network/frame_lines.h"
+#include "sim/network/sim_non_voter_network.h"
 #include "storage/durable_store.h"
 
 #include "scenarios/cluster/eager_disk.h"
-#include "scenarios/cluster/front.h"
 #include "scenarios/cluster/guest.h"
 #include "scenarios/cluster/rollout.h"
+#include "scenarios/cluster/sim_server.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -70,7 +70,7 @@ class Cluster::Member final : public Process {
   Member(Cluster& cluster, NodeId id, const Ports& ports, Files& files)
       : cluster_(cluster),
         id_(id),
-        front_ports_(cluster.options_.clients.on != 0 ? std::make_unique<FrontPorts>(ports)
+        front_ports_(cluster.options_.clients.on != 0 ? std::make_unique<SimServerPorts>(ports)
                                                       : nullptr),
         ports_(front_ports_ ? front_ports_->for_node() : ports),
         eager_disk_(ports_.disk),
@@ -109,7 +109,7 @@ class Cluster::Member final : public Process {
   }
 
   void on_frame(const Frame& frame) override {
-    if (sim::FrameLines::carries(frame)) {
+    if (sim::SimNonVoterNetwork::carries(frame)) {
       if (const auto heard = lines_.hear(frame)) node_.on_line(heard->line, heard->frame);
     } else if (!front_ || !front_->on_frame(frame)) {
       node_.on_frame(frame);
@@ -124,7 +124,7 @@ class Cluster::Member final : public Process {
 
   void on_disconnect(NodeId member) override {
     if (!front_) node_.on_disconnect(member);
-    for (const LineId line : lines_.cut(member))
+    for (const ConnectionId line : lines_.cut(member))
       node_.on_line_end(line, "the connection ended");
     if (front_) front_->on_disconnect(member);
     end_step();
@@ -171,7 +171,7 @@ class Cluster::Member final : public Process {
   }
 
   void object(const std::string& text) {
-    properties::Bounded* const judge = cluster_.panel_.bounded();
+    properties::Bounded* const judge = cluster_.judge_set_.bounded();
     if (judge != nullptr && !std::exchange(too_much_, true)) judge->object(id_, text);
   }
 
@@ -206,15 +206,15 @@ class Cluster::Member final : public Process {
 
   Cluster& cluster_;
   NodeId id_;
-  const std::unique_ptr<FrontPorts> front_ports_;
+  const std::unique_ptr<SimServerPorts> front_ports_;
   Ports ports_;
   EagerDisk eager_disk_;
-  sim::FrameLines lines_;
+  sim::SimNonVoterNetwork lines_;
   // The node owns it.
   const ReplicaStore* store_ = nullptr;
   Node node_;
   Application application_;
-  const std::unique_ptr<Front> front_;
+  const std::unique_ptr<SimServer> front_;
   const std::unique_ptr<Host> host_;
   // Since its disk last had nothing to do.
   bool coordinated_ = false;
@@ -240,16 +240,16 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
                             .careless = options.careless_clients != 0,
                             .gives_times = visitors.rollout != nullptr,
                             .is_newcomer = [this](NodeId id) { return is_newcomer(id); }},
-      panel_(members_of(world_options, options),
-             world_options.profile == sim::Profile::kBeyond ? properties::Profile::kBeyond
-                                                            : properties::Profile::kBudget),
+      judge_set_(members_of(world_options, options),
+                 world_options.profile == sim::Profile::kBeyond ? properties::Profile::kBeyond
+                                                                : properties::Profile::kBudget),
       machines_(static_cast<std::size_t>(world_options.nodes)) {
   HOLDFAST_REQUIRE(validate(options).empty(), validate(options));
-  if (auto* steady = panel_.steady()) {
+  if (auto* steady = judge_set_.steady()) {
     steady->allow({.elections_max = static_cast<std::uint64_t>(options.elections_max),
                    .leaderless_ns_max = options.leaderless_max.ns()});
   }
-  if (auto* feeds = panel_.feeds()) {
+  if (auto* feeds = judge_set_.feeds()) {
     // What a machine learns from reaches it with the next answer: in each machine of a circle after
     // one question and what its disk takes.  Clocks may be slow.
     const Duration travel = world_options.network.delay_base + world_options.network.delay_spread;
@@ -257,7 +257,7 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
     const Duration turn = feed_hold(options) + travel * 4 + (disk.base + disk.spread) * 4;
     feeds->allow_circles((turn * 2 * (Listener::kDepthMax + 2)).ns());
   }
-  sim::Cast& cast = *this;
+  sim::NodeFactory& cast = *this;
   sim::Observer& observer = *this;
   world_ = std::make_unique<sim::World>(world_options, cast, observer);
   const int founders = nodes_ - static_cast<int>(options_.newcomers);
@@ -318,7 +318,7 @@ void Cluster::initialise(NodeId id) {
 std::unique_ptr<Process> Cluster::boot(NodeId id, const Ports& ports, Files& files) {
   machine(id).catching_up = false;
   ++machine(id).life;
-  if (id == clients()) return boot_crowd(ports);
+  if (id == clients()) return boot_client_pool(ports);
   if (rollout_ != nullptr && rollout_->has_earlier(id)) return boot_earlier(id, ports, files);
   return std::make_unique<Member>(*this, id, ports, files);
 }
@@ -385,7 +385,7 @@ std::vector<NodeId> Cluster::with_role(sim::Role role) {
 // gone by.  What the next one is, is open while it is written.
 bool Cluster::may_wipe(NodeId id) {
   // A first start takes every founder: until each has been up, no disk may hold anything.
-  const auto never_up = [&](NodeId each) { return panel_.facts().replica(each).restores == 0; };
+  const auto never_up = [&](NodeId each) { return judge_set_.facts().replica(each).restores == 0; };
   const bool from_nothing = options_.auto_initialise == AutoInitialise::kOn;
   if (from_nothing && std::ranges::any_of(ids_of(lists_.at(0).members), never_up)) return true;
   const sim::NodeSet others = voting_ - sim::NodeSet::of(id);
@@ -408,7 +408,7 @@ bool Cluster::may_put_back(NodeId id, std::uint64_t copy) {
 // To the judges it is a lost disk.
 void Cluster::put_back(NodeId id, std::uint64_t copy) {
   copies_.put_back(id, copy, open_members(id), machine(id).image);
-  panel_.on_wipe(id);
+  judge_set_.on_wipe(id);
   if (world_->options().profile != sim::Profile::kDefault) return copies_.clear(id);
   lose_disk(id);
 }
@@ -560,17 +560,17 @@ void Cluster::on_event(const sim::TraceEvent& event) {
   }
   if (guests_ != nullptr) guests_->on_event(event);
   if (!beyond_promise_.empty()) return;
-  panel_.on_event({.seq = event.sequence,
-                   .time_ns = event.at.ns(),
-                   .node = event.node,
-                   .kind = event.kind,
-                   .words = {event.words.begin(), event.words.end()},
-                   .bytes = event.bytes});
+  judge_set_.on_event({.seq = event.sequence,
+                       .time_ns = event.at.ns(),
+                       .node = event.node,
+                       .kind = event.kind,
+                       .words = {event.words.begin(), event.words.end()},
+                       .bytes = event.bytes});
   // Guests judge their own stops.
-  if (event.kind == EventKind::kStopped && guests_ == nullptr && panel_.verdict().clean() &&
+  if (event.kind == EventKind::kStopped && guests_ == nullptr && judge_set_.verdict().clean() &&
       world_->options().profile == sim::Profile::kDefault &&
       is_corrupt_without_cause(event, world_->disk(event.node).faults())) {
-    panel_.on_abort(
+    judge_set_.on_abort(
         event.node,
         "its files are corrupt, but no fault has damaged them: " + std::string(event.bytes));
   }
@@ -591,7 +591,7 @@ void Cluster::note_disk_faults(NodeId id) {
                                 DiskFault::kDataSectors,
                                 DiskFault::kDataStretched}) {
     if (faults.of(fault) == 0) continue;
-    panel_.on_storage_fault(id);
+    judge_set_.on_storage_fault(id);
     return;
   }
 }
@@ -608,15 +608,15 @@ void Cluster::on_life(const sim::LifeNote& note) {
   if (conditions_) conditions_->disturb(note.at);
   switch (note.moment) {
     case sim::LifeMoment::kBooted:
-      panel_.on_boot(note.node);
+      judge_set_.on_boot(note.node);
       return;
     case sim::LifeMoment::kPowerLost:
     case sim::LifeMoment::kKilled:
     case sim::LifeMoment::kStopped:
-      panel_.on_crash(note.node);
+      judge_set_.on_crash(note.node);
       return;
     case sim::LifeMoment::kWiped:
-      panel_.on_wipe(note.node);
+      judge_set_.on_wipe(note.node);
       return;
     case sim::LifeMoment::kResumed:
     case sim::LifeMoment::kPaused:
@@ -652,7 +652,7 @@ void Cluster::tell_of_space(const sim::FaultNote& note) {
 void Cluster::on_heal(Instant at, sim::NodeSet core) {
   if (watcher_ != nullptr) watcher_->on_heal(at, core);
   if (guests_ != nullptr) guests_->on_heal(at, core);
-  panel_.on_heal(ids_of(core));
+  judge_set_.on_heal(ids_of(core));
 }
 
 bool Cluster::wants_frames() const {

@@ -2,7 +2,7 @@
 
 // A cluster of members in a simulated world, with an application on each and all judges watching.
 //
-// It casts the world's processes (sim::Cast), passes on what nodes record to the judges
+// It casts the world's processes (sim::NodeFactory), passes on what nodes record to the judges
 // (sim::Observer), and knows what the world may not: who coordinates, who catches up, what a wipe
 // costs.
 
@@ -21,12 +21,12 @@
 #include "protocol/model/replica_store.h"
 #include "protocol/node.h"
 
-#include "sim/cast.h"
+#include "sim/node_factory.h"
 #include "sim/observer.h"
 #include "sim/world.h"
 #include "storage/memory_store.h"
 
-#include "properties/panel.h"
+#include "properties/judge_set.h"
 #include "scenarios/cluster/application.h"
 #include "scenarios/cluster/conditions.h"
 #include "scenarios/cluster/older_copies.h"
@@ -38,9 +38,9 @@ namespace holdfast::scenarios {
 // Counts, indexed by Point.
 using PointCounts = std::array<std::uint64_t, static_cast<std::size_t>(Point::kCount)>;
 
-class Crowd;
-class Front;
-class FrontPorts;
+class ClientPool;
+class SimServer;
+class SimServerPorts;
 class Guests;
 class Rollout;
 
@@ -52,7 +52,7 @@ struct Visitors {
   Rollout* rollout = nullptr;
 };
 
-class Cluster final : private sim::Cast, private sim::Observer {
+class Cluster final : private sim::NodeFactory, private sim::Observer {
  public:
   // Every directory is initialised (unless the members do that), every member boots at once.
   // `stacks`, `watcher` (who sees what the judges see; may be null) and the visitors outlive it.
@@ -66,9 +66,9 @@ class Cluster final : private sim::Cast, private sim::Observer {
 
   sim::World& world() { return *world_; }
 
-  properties::Panel& panel() { return panel_; }
+  properties::JudgeSet& judge_set() { return judge_set_; }
 
-  const properties::Panel& panel() const { return panel_; }
+  const properties::JudgeSet& judge_set() const { return judge_set_; }
 
   const PointCounts& points() const { return points_; }
 
@@ -117,7 +117,7 @@ class Cluster final : private sim::Cast, private sim::Observer {
   struct Machine {
     Member* member = nullptr;
     // Of that member, if it has clients.
-    Front* front = nullptr;
+    SimServer* front = nullptr;
     storage::MemoryImage image;
     bool catching_up = false;
     std::uint64_t life = 0;
@@ -167,10 +167,10 @@ class Cluster final : private sim::Cast, private sim::Observer {
 
   void expect_clients();
   void watch_clients();
-  std::unique_ptr<Process> boot_crowd(const Ports& ports);
+  std::unique_ptr<Process> boot_client_pool(const Ports& ports);
   std::uint64_t wall_ms(NodeId id);
   void excuse_late_times();
-  std::unique_ptr<Front> make_front(FrontPorts& ports, Node& node);
+  std::unique_ptr<SimServer> make_front(SimServerPorts& ports, Node& node);
   void perform_for_clients(const Operation& operation);
 
   Machine& machine(NodeId id) { return machines_[sim::index_of(id)]; }
@@ -185,7 +185,7 @@ class Cluster final : private sim::Cast, private sim::Observer {
   Rollout* rollout_;
   Application::Settings application_settings_;
   Notebook notebook_;
-  properties::Panel panel_;
+  properties::JudgeSet judge_set_;
   PointCounts points_{};
   std::vector<Machine> machines_;
   sim::NodeSet voting_;
@@ -197,7 +197,7 @@ class Cluster final : private sim::Cast, private sim::Observer {
   OlderCopies copies_;
   std::string beyond_promise_;
   // Of the last life of the clients' machine.
-  Crowd* crowd_ = nullptr;
+  ClientPool* client_pool_ = nullptr;
   // Where there are clients, in the default profile.
   std::optional<Conditions> conditions_;
   // Last: its destruction ends the processes, which still use what is above.

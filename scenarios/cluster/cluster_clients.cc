@@ -4,9 +4,9 @@
 #include <limits>
 #include <variant>
 
+#include "scenarios/cluster/client_pool.h"
 #include "scenarios/cluster/cluster.h"
-#include "scenarios/cluster/crowd.h"
-#include "scenarios/cluster/front.h"
+#include "scenarios/cluster/sim_server.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -41,17 +41,18 @@ void tell_of_answer(properties::Times& times,
 }  // namespace
 
 void Cluster::expect_clients() {
-  if (panel_.available() != nullptr) {
+  if (judge_set_.available() != nullptr) {
     conditions_.emplace(
-        panel_,
+        judge_set_,
         options_.clients.bound,
-        Conditions::Host{.members = nodes_,
-                         .clients = clients(),
-                         .node = [this](NodeId id) { return node(id); },
-                         .finds_name_of = [this](NodeId id) { return crowd_->finds_name_of(id); }});
+        Conditions::Host{
+            .members = nodes_,
+            .clients = clients(),
+            .node = [this](NodeId id) { return node(id); },
+            .finds_name_of = [this](NodeId id) { return client_pool_->finds_name_of(id); }});
   }
-  if (panel_.times() != nullptr && 2 * options_.clients.wrong_clocks < nodes_)
-    panel_.times()->watch();
+  if (judge_set_.times() != nullptr && 2 * options_.clients.wrong_clocks < nodes_)
+    judge_set_.times()->watch();
   world_->at(Instant(), [this] { watch_clients(); });
 }
 
@@ -66,15 +67,15 @@ std::uint64_t Cluster::wall_ms(NodeId id) {
 // After an injected fault a member may have two clocks to go by, and then takes the later one.
 void Cluster::excuse_late_times() {
   const ClientSettings& settings = options_.clients;
-  if (panel_.times() != nullptr && settings.wrong_clocks != 0 && settings.clocks_ahead != 0)
-    panel_.times()->allow_lateness(settings.clock_error.ns());
+  if (judge_set_.times() != nullptr && settings.wrong_clocks != 0 && settings.clocks_ahead != 0)
+    judge_set_.times()->allow_lateness(settings.clock_error.ns());
 }
 
 // Until the faults end.
 void Cluster::watch_clients() {
   if (world_->now() >= Instant() + world_->options().length) {
     conditions_.reset();
-    if (world_->up(clients())) crowd_->close();
+    if (world_->up(clients())) client_pool_->close();
     return;
   }
   if (conditions_) conditions_->look(*world_);
@@ -83,14 +84,14 @@ void Cluster::watch_clients() {
              [this] { watch_clients(); });
 }
 
-std::unique_ptr<Process> Cluster::boot_crowd(const Ports& ports) {
+std::unique_ptr<Process> Cluster::boot_client_pool(const Ports& ports) {
   const auto probed = [this](bool acknowledged, bool status_says_yes) {
     if (!conditions_) return;
     // A coordinator whose disk hangs is right to say that it is not ready, also while appends work.
     // They do if no other member has the space to take over, and the others are a quorum.
     const auto is_ready = [&](NodeId id) {
       if (world_->paused(id)) return false;
-      const Front& front = *machine(id).front;
+      const SimServer& front = *machine(id).front;
       return acknowledged ? front.is_ready_but_for_silent_disk() : front.is_ready();
     };
     conditions_->probed(*world_,
@@ -99,22 +100,22 @@ std::unique_ptr<Process> Cluster::boot_crowd(const Ports& ports) {
                          .coordinator_is_ready =
                              std::ranges::any_of(with_role(sim::Role::kCoordinator), is_ready)});
   };
-  auto crowd = std::make_unique<Crowd>(
+  auto client_pool = std::make_unique<ClientPool>(
       ports,
       options_,
       notebook_,
       stacks_,
-      Crowd::Host{.self = clients(),
-                  .life = life(clients()),
-                  .members = nodes_,
-                  .probed = probed,
-                  .forgotten = [this] { return panel_.facts().chosen().forgotten(); }});
-  crowd_ = crowd.get();
-  if (world_->now() >= Instant() + world_->options().length) crowd->close();
-  return crowd;
+      ClientPool::Host{.self = clients(),
+                       .life = life(clients()),
+                       .members = nodes_,
+                       .probed = probed,
+                       .forgotten = [this] { return judge_set_.facts().chosen().forgotten(); }});
+  client_pool_ = client_pool.get();
+  if (world_->now() >= Instant() + world_->options().length) client_pool->close();
+  return client_pool;
 }
 
-std::unique_ptr<Front> Cluster::make_front(FrontPorts& ports, Node& node) {
+std::unique_ptr<SimServer> Cluster::make_front(SimServerPorts& ports, Node& node) {
   const NodeId id = node.options().self;
   const auto free_bytes = [this, id] {
     return world_->disk(id).files().free_bytes().value_or(std::numeric_limits<std::int64_t>::max());
@@ -122,29 +123,30 @@ std::unique_ptr<Front> Cluster::make_front(FrontPorts& ports, Node& node) {
   // Members have the name server of the clients, until the faults end.
   const auto finds_name_of = [this](NodeId other) {
     return world_->now() >= Instant() + world_->options().length || !world_->up(clients()) ||
-           crowd_->finds_name_of(other);
+           client_pool_->finds_name_of(other);
   };
   const auto asked = [this](const protocol_client::Request& request) {
-    if (panel_.times() != nullptr) tell_of_request(*panel_.times(), request);
+    if (judge_set_.times() != nullptr) tell_of_request(*judge_set_.times(), request);
   };
   const auto answered = [this, id](const protocol_client::Response& response) {
-    if (panel_.times() == nullptr) return;
+    if (judge_set_.times() == nullptr) return;
     const sim::FaultTable& injected = world_->counters().injected;
     if (std::ranges::any_of(injected, [](auto count) { return count != 0; })) excuse_late_times();
-    tell_of_answer(*panel_.times(), id, response, world_->now());
+    tell_of_answer(*judge_set_.times(), id, response, world_->now());
   };
-  return std::make_unique<Front>(ports,
-                                 node,
-                                 options_.clients,
-                                 Front::Host{.life = life(id),
-                                             .files = world_->disk(id).files(),
-                                             .free_bytes = free_bytes,
-                                             .clients = clients(),
-                                             .finds_name_of = finds_name_of,
-                                             .end_process = [this, id] { world_->end_process(id); },
-                                             .wall_ms = [this, id] { return wall_ms(id); },
-                                             .asked = asked,
-                                             .answered = answered});
+  return std::make_unique<SimServer>(
+      ports,
+      node,
+      options_.clients,
+      SimServer::Host{.life = life(id),
+                      .files = world_->disk(id).files(),
+                      .free_bytes = free_bytes,
+                      .clients = clients(),
+                      .finds_name_of = finds_name_of,
+                      .end_process = [this, id] { world_->end_process(id); },
+                      .wall_ms = [this, id] { return wall_ms(id); },
+                      .asked = asked,
+                      .answered = answered});
 }
 
 void Cluster::perform_for_clients(const Operation& operation) {
@@ -155,8 +157,8 @@ void Cluster::perform_for_clients(const Operation& operation) {
   const NodeId id = at_member ? operation.node : clients();
   if (!world_->up(id) || world_->paused(id)) return;
   world_->step(id, [&] {
-    if (!at_member) return crowd_->perform(operation);
-    Front& front = *machine(id).front;
+    if (!at_member) return client_pool_->perform(operation);
+    SimServer& front = *machine(id).front;
     operation.kind == OperationKind::kStop ? front.stop()
                                            : front.block_log(Duration::milliseconds(operation.arg));
     front.end_step();

@@ -22,9 +22,9 @@ constexpr K kBlurs[] = {K::kClog,
 
 }  // namespace
 
-Conditions::Conditions(properties::Panel& panel, Duration bound, Host host)
-    : available_(*panel.available()),
-      truthful_(*panel.truthful()),
+Conditions::Conditions(properties::JudgeSet& judge_set, Duration bound, Host host)
+    : available_(*judge_set.available()),
+      truthful_(*judge_set.truthful()),
       host_(std::move(host)) {
   available_.allow(bound.ns());
   truthful_.allow(bound.ns());

@@ -12,7 +12,7 @@
 #include "sim/observer.h"
 #include "sim/world.h"
 
-#include "properties/panel.h"
+#include "properties/judge_set.h"
 
 namespace holdfast::scenarios {
 
@@ -27,8 +27,8 @@ class Conditions {
     std::function<bool(NodeId)> finds_name_of;
   };
 
-  // `panel` outlives it, and judges the default profile.
-  Conditions(properties::Panel& panel, Duration bound, Host host);
+  // `judge set` outlives it, and judges the default profile.
+  Conditions(properties::JudgeSet& judge_set, Duration bound, Host host);
 
   void on_fault(const sim::FaultNote& note);
 

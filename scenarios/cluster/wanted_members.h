@@ -7,7 +7,7 @@
 
 #include "protocol/model/member_list.h"
 
-#include "sim/network/frame_lines.h"
+#include "sim/network/sim_non_voter_network.h"
 #include "sim/plan/topology.h"
 
 namespace holdfast::scenarios {
@@ -25,7 +25,7 @@ std::vector<ListedMember> wanted_members(const MemberList& now,
       goal.push_back({.id = id,
                       .first_life = {},
                       .directory = {},
-                      .address = sim::FrameLines::address_of(id)});
+                      .address = sim::SimNonVoterNetwork::address_of(id)});
     }
   });
   return goal;

@@ -82,7 +82,7 @@ class Toy : public Actor {
 
 using Make = std::function<std::unique_ptr<Actor>(const Ports&)>;
 
-class Toys final : public explore::Company {
+class Toys final : public explore::NodeFactory {
  public:
   explicit Toys(Make make) : make_(std::move(make)) {}
 
@@ -103,7 +103,7 @@ class Toys final : public explore::Company {
   Make make_;
 };
 
-class Nobody final : public explore::Referee {
+class Nobody final : public explore::Oracle {
  public:
   std::string start() const override { return {}; }
 
@@ -111,16 +111,16 @@ class Nobody final : public explore::Referee {
 };
 
 explore::Result search_toys(Make make) {
-  const Toys company(std::move(make));
-  const Nobody referee;
+  const Toys node_factory(std::move(make));
+  const Nobody oracle;
   explore::Bounds bounds;
   bounds.budget.operations[0] = 1;
   bounds.budget.operations[1] = 1;
   bounds.budget.alarms = 1;
   explore::Terms terms;
   terms.audit = true;
-  explore::Members members(company, terms);
-  explore::ClusterSpace space(members, referee, bounds, {});
+  explore::Members members(node_factory, terms);
+  explore::ClusterSpace space(members, oracle, bounds, {});
   return explore::search(space, explore::Order::kBreadthFirst, {});
 }
 

@@ -69,7 +69,7 @@ void add_lost_disks(std::vector<Configuration>& all) {
                  .text =
                      "five members, of which member 1 coordinates; it appends, and member 5, the "
                      "only one that hears of it, votes and loses its disk; 4 may be elected",
-                 .company = {.members = 5},
+                 .node_factory = {.members = 5},
                  .script = lost_vote,
                  .bounds = lost});
   // Without the one that knows most there are fewer schedules.
@@ -80,14 +80,14 @@ void add_lost_disks(std::vector<Configuration>& all) {
   few.where.boots = 0b10000;
   all.push_back({.name = "ghost-vote",
                  .text = "as 'lost-vote'; then 1 goes down, and stays down",
-                 .company = {.members = 5},
+                 .node_factory = {.members = 5},
                  .script = ghost_vote,
                  .bounds = few});
   all.push_back({.name = "mesos_g2b",
                  .text =
                      "as 'ghost-vote', but a member that lost its disk recovers as in Mesos (gap "
                      "G2(b); D2)",
-                 .company = {.members = 5, .compat = {.d2 = true}},
+                 .node_factory = {.members = 5, .compat = {.d2 = true}},
                  .script = std::move(ghost_vote),
                  .bounds = few});
   // Of those who told member 5 that they know of its new life, one loses its disk as well.
@@ -103,7 +103,7 @@ void add_lost_disks(std::vector<Configuration>& all) {
   few.where.boots = 0b00100;
   all.push_back({.name = "ghost-votes",
                  .text = "as 'lost-votes'; then 1 goes down, and stays down",
-                 .company = {.members = 5},
+                 .node_factory = {.members = 5},
                  .script = std::move(ghost_votes),
                  .bounds = few});
   lost.budget.alarms = 3;
@@ -111,7 +111,7 @@ void add_lost_disks(std::vector<Configuration>& all) {
                  .text =
                      "as 'lost-vote'; then member 5 has recovered with the help of 2, 3 and 4, and "
                      "3 has lost its disk",
-                 .company = {.members = 5},
+                 .node_factory = {.members = 5},
                  .script = std::move(lost_votes),
                  .bounds = lost});
 }
@@ -129,7 +129,7 @@ void add_older_copy(std::vector<Configuration>& all) {
   all.push_back({.name = "older-copy",
                  .text = "members 1 and 2 have an entry of which 3 has heard nothing yet; the disk "
                          "of 2 goes back to before it, and 3 may be elected",
-                 .company = {.older_copies = true},
+                 .node_factory = {.older_copies = true},
                  .script = std::move(script),
                  .bounds = second});
 }
@@ -138,7 +138,7 @@ void add_older_copy(std::vector<Configuration>& all) {
 void add_gaps(std::vector<Configuration>& all) {
   all.push_back({.name = "mesos_g1",
                  .text = "as 'elected', but a vote raises no promise (gap G1; D1)",
-                 .company = {.compat = {.d1 = true}},
+                 .node_factory = {.compat = {.d1 = true}},
                  .script = run(3, 0),
                  .bounds = bounds(1, 2, 1)});
   Bounds lost = bounds(1, 1);
@@ -147,7 +147,7 @@ void add_gaps(std::vector<Configuration>& all) {
                  .text =
                      "as 'empty', but a member that lost its disk recovers as in Mesos (gap G2; "
                      "D2)",
-                 .company = {.compat = {.d2 = true}},
+                 .node_factory = {.compat = {.d2 = true}},
                  .script = boots(3),
                  .bounds = lost});
   std::vector<Command> two_terms = run(3, 0);
@@ -157,12 +157,12 @@ void add_gaps(std::vector<Configuration>& all) {
                  .text =
                      "member 1 was elected, then member 2; a refused coordinator goes on under the "
                      "winner's ballot, and so does its client (gap G3; D3)",
-                 .company = {.careless = true, .compat = {.d3 = true}},
+                 .node_factory = {.careless = true, .compat = {.d3 = true}},
                  .script = two_terms,
                  .bounds = bounds(0, 3)});
   all.push_back({.name = "two-terms",
                  .text = "as 'mesos_g3', with the repair in",
-                 .company = {.careless = true},
+                 .node_factory = {.careless = true},
                  .script = std::move(two_terms),
                  .bounds = bounds(0, 3)});
 }
@@ -175,7 +175,7 @@ void add_special(std::vector<Configuration>& all) {
   all.push_back(
       {.name = "impatient",
        .text = "as 'running'; a write is given up after a few alarms, and its client goes on",
-       .company = {.careless = true, .impatient = true},
+       .node_factory = {.careless = true, .impatient = true},
        .script = run(3, 1),
        .bounds = given_up});
   Bounds trimmed;
@@ -184,7 +184,7 @@ void add_special(std::vector<Configuration>& all) {
   trimmed.where.operations[static_cast<std::size_t>(LogOperation::kRead)] = 0b010;
   all.push_back({.name = "pieces",
                  .text = "as 'running', with three entries; what is read is one entry at a time",
-                 .company = {.in_pieces = true},
+                 .node_factory = {.in_pieces = true},
                  .script = run(3, 3),
                  .bounds = trimmed});
   // What is on its way to member 3 stays there.
@@ -203,7 +203,7 @@ void add_special(std::vector<Configuration>& all) {
   all.push_back({.name = "truncated",
                  .text = "as 'running'; then member 1 appended, truncated and appended, of which 3 "
                          "has heard nothing yet",
-                 .company = {},
+                 .node_factory = {},
                  .script = std::move(truncated),
                  .bounds = late});
 
@@ -211,7 +211,7 @@ void add_special(std::vector<Configuration>& all) {
   duel.where.operations[static_cast<std::size_t>(LogOperation::kElect)] = 0b011;
   all.push_back({.name = "duel",
                  .text = "as 'running'; members 1 and 2 may be elected, 3 only votes",
-                 .company = {},
+                 .node_factory = {},
                  .script = run(3, 1),
                  .bounds = duel});
 }
@@ -248,7 +248,7 @@ void add_changes(std::vector<Configuration>& all) {
   grow.budget.crashes = grow.budget.alarms = 1;
   all.push_back({.name = "grow",
                  .text = "one member, which coordinates, and a newcomer that is to join",
-                 .company = {.members = 2, .newcomers = 1, .wanted = 0b11},
+                 .node_factory = {.members = 2, .newcomers = 1, .wanted = 0b11},
                  .script = run(2, 0),
                  .bounds = grow});
   // Alarms are left out: with one at member 1 and a crash, ten minutes are not enough.  Walks with
@@ -257,25 +257,26 @@ void add_changes(std::vector<Configuration>& all) {
   shrink.budget.crashes = 1;
   all.push_back({.name = "shrink",
                  .text = "as 'running'; member 3 is to leave",
-                 .company = {.wanted = 0b011, .impatient = true},
+                 .node_factory = {.wanted = 0b011, .impatient = true},
                  .script = run(3, 1),
                  .bounds = shrink});
   all.push_back({.name = "swap",
                  .text = "two members, of which member 1 coordinates; 3 is to take its place",
-                 .company = {.newcomers = 1, .wanted = 0b110},
+                 .node_factory = {.newcomers = 1, .wanted = 0b110},
                  .script = run(3, 0),
                  .bounds = changes(1, 0, 2)});
   // Elections and crashes are left out: with one of either, five minutes are not enough.  Random
   // walks have them.
-  all.push_back({.name = "replace",
-                 .text = "three members, of which member 1 coordinates; 4 is to take its place",
-                 .company = {.members = 4, .newcomers = 1, .wanted = 0b1110, .impatient = true},
-                 .script = run(4, 0),
-                 .bounds = changes(0, 0, 1)});
+  all.push_back(
+      {.name = "replace",
+       .text = "three members, of which member 1 coordinates; 4 is to take its place",
+       .node_factory = {.members = 4, .newcomers = 1, .wanted = 0b1110, .impatient = true},
+       .script = run(4, 0),
+       .bounds = changes(0, 0, 1)});
   std::vector<Command> script = two_lists();
   all.push_back({.name = "two-lists",
                  .text = "three members, of which 3 has left the log, as only member 1 knows",
-                 .company = {.wanted = 0b011},
+                 .node_factory = {.wanted = 0b011},
                  .script = script,
                  .bounds = bounds(2, 1)});
   script.push_back(command(What::kWipe, 1));
@@ -283,7 +284,7 @@ void add_changes(std::vector<Configuration>& all) {
   wiped.budget.alarms = 2;
   all.push_back({.name = "wiped-in-change",
                  .text = "as 'two-lists', and 2 has lost its disk",
-                 .company = {.wanted = 0b011},
+                 .node_factory = {.wanted = 0b011},
                  .script = std::move(script),
                  .bounds = wiped});
 }
@@ -292,33 +293,33 @@ std::vector<Configuration> all_configurations() {
   std::vector<Configuration> all;
   all.push_back({.name = "boot",
                  .text = "three members of an empty log, all down",
-                 .company = {},
+                 .node_factory = {},
                  .script = {},
                  .bounds = bounds(1, 1)});
   all.push_back({.name = "boot-2",
                  .text = "two members of an empty log, all down",
-                 .company = {.members = 2},
+                 .node_factory = {.members = 2},
                  .script = {},
                  .bounds = bounds(1, 1, 1)});
   all.push_back(
       {.name = "blank",
        .text = "three members with new disks, all down, that initialise the log themselves",
-       .company = {.blank = true},
+       .node_factory = {.blank = true},
        .script = {},
        .bounds = blank_bounds()});
   all.push_back({.name = "empty",
                  .text = "three members of an empty log, all up",
-                 .company = {},
+                 .node_factory = {},
                  .script = boots(3),
                  .bounds = bounds(1, 1)});
   all.push_back({.name = "elected",
                  .text = "three members, of which member 1 coordinates a log without entries",
-                 .company = {},
+                 .node_factory = {},
                  .script = run(3, 0),
                  .bounds = bounds(1, 1)});
   all.push_back({.name = "running",
                  .text = "three members, of which member 1 coordinates a log with one entry",
-                 .company = {},
+                 .node_factory = {},
                  .script = run(3, 1),
                  .bounds = bounds(0, 2, 1)});
 

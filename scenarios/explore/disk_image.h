@@ -10,7 +10,7 @@
 
 #include "protocol/model/replica_store.h"
 
-#include "sim/explore/company.h"
+#include "sim/explore/node_factory.h"
 
 #include "scenarios/explore/explored_store.h"
 #include "scenarios/explore/store_trace.h"

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "scenarios/explore/exploration.h"
-#include "scenarios/explore/log_referee.h"
+#include "scenarios/explore/log_oracle.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -192,14 +192,14 @@ TEST(Configurations, AScriptThatIsNotPossibleIsNamedAndExploresNothing) {
 // The members that vote where its script, and then `more`, lead to.
 std::vector<unsigned> voters_after(const Configuration& configuration,
                                    const std::vector<explore::Command>& more = {}) {
-  const LogCompany company(configuration.company);
-  const LogReferee referee(configuration.company.members, configuration.company.newcomers);
-  explore::Members members(company, {.disks = Disks::kEager});
+  const LogNodeFactory node_factory(configuration.node_factory);
+  const LogOracle oracle(configuration.node_factory.members, configuration.node_factory.newcomers);
+  explore::Members members(node_factory, {.disks = Disks::kEager});
   explore::Bounds bounds = configuration.bounds;
   bounds.links = explore::Links::kConnections;
   bounds.budget = {.alarms = 50, .crashes = 3, .wipes = 2};
   bounds.budget.operations.fill(3);
-  explore::ClusterSpace space(members, referee, bounds, {});
+  explore::ClusterSpace space(members, oracle, bounds, {});
   std::vector<explore::Command> script = configuration.script;
   script.insert(script.end(), more.begin(), more.end());
   EXPECT_EQ(space.start_after(script), "");
@@ -207,7 +207,7 @@ std::vector<unsigned> voters_after(const Configuration& configuration,
   space.initial(start);
   EXPECT_EQ(space.violation(start.next(0)), "");
   std::vector<unsigned> voters;
-  for (explore::Node node = 0; node < company.nodes(); ++node)
+  for (explore::Node node = 0; node < node_factory.nodes(); ++node)
     if ((members.local(start.next(0)[node]).standing.asks & 1) != 0) voters.push_back(node + 1);
   return voters;
 }

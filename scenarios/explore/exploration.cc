@@ -10,7 +10,7 @@
 #include "sim/explore/live_walk.h"
 #include "sim/explore/replay_space.h"
 
-#include "scenarios/explore/log_referee.h"
+#include "scenarios/explore/log_oracle.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -107,12 +107,14 @@ std::vector<std::string> last_words(const ClusterSpace& space,
 
 // All that both engines need.
 struct Arena {
-  const explore::Company& company;
-  const LogReferee& referee;
+  const explore::NodeFactory& node_factory;
+  const LogOracle& oracle;
   const explore::Bounds& bounds;
   const ExploreOptions& options;
 
-  System system() const { return {company, referee, bounds, options.terms, options.reductions}; }
+  System system() const {
+    return {node_factory, oracle, bounds, options.terms, options.reductions};
+  }
 };
 
 // What was not found breadth first.
@@ -159,7 +161,7 @@ void by_replay(const Arena& arena,
     events.insert(events.end(), path.events.begin(), path.events.end());
   } else {
     explore::ReplaySpace replay(
-        arena.company, arena.referee, arena.bounds, options.terms, options.reductions, events);
+        arena.node_factory, arena.oracle, arena.bounds, options.terms, options.reductions, events);
     explored.result = explore::search(replay, options.order, limits);
     if (explored.result.ending != explore::Ending::kViolation) return;
     const auto& last = explored.result.violation.states.back();
@@ -227,23 +229,25 @@ Explored explore_log(const Configuration& configuration,
                      const ExploreOptions& options,
                      const explore::Limits& limits) {
   StoreTrace stores;
-  LogCompanyOptions company_options = configuration.company;
-  if (options.trace_stores) company_options.stores = &stores;
-  Explored explored = explore_company(LogCompany(company_options), configuration, options, limits);
+  LogNodeFactoryOptions node_factory_options = configuration.node_factory;
+  if (options.trace_stores) node_factory_options.stores = &stores;
+  Explored explored =
+      explore_node_factory(LogNodeFactory(node_factory_options), configuration, options, limits);
   explored.stores = std::move(stores);
   return explored;
 }
 
-Explored explore_company(const explore::Company& company,
-                         const Configuration& configuration,
-                         const ExploreOptions& options,
-                         const explore::Limits& limits) {
+Explored explore_node_factory(const explore::NodeFactory& node_factory,
+                              const Configuration& configuration,
+                              const ExploreOptions& options,
+                              const explore::Limits& limits) {
   Explored explored;
-  const LogReferee referee(configuration.company.members, configuration.company.newcomers);
+  const LogOracle oracle(configuration.node_factory.members, configuration.node_factory.newcomers);
   const explore::Bounds bounds = explored.bounds = with_script(configuration);
-  const Arena arena{.company = company, .referee = referee, .bounds = bounds, .options = options};
-  Members members(company, options.terms);
-  ClusterSpace space(members, referee, bounds, options.reductions);
+  const Arena arena{
+      .node_factory = node_factory, .oracle = oracle, .bounds = bounds, .options = options};
+  Members members(node_factory, options.terms);
+  ClusterSpace space(members, oracle, bounds, options.reductions);
   explored.unreachable = space.start_after(configuration.script);
   if (!explored.unreachable.empty()) {
     explored.result.ending = explore::Ending::kStopped;
@@ -260,11 +264,11 @@ Explored explore_company(const explore::Company& company,
 Explored play_events(const Configuration& configuration,
                      const ExploreOptions& options,
                      const std::vector<SystemEvent>& events) {
-  const LogCompany company(configuration.company);
-  const LogReferee referee(configuration.company.members, configuration.company.newcomers);
+  const LogNodeFactory node_factory(configuration.node_factory);
+  const LogOracle oracle(configuration.node_factory.members, configuration.node_factory.newcomers);
   Explored explored;
   explored.bounds = configuration.bounds;
-  System system(company, referee, explored.bounds, options.terms, options.reductions);
+  System system(node_factory, oracle, explored.bounds, options.terms, options.reductions);
   for (const SystemEvent& event : events) {
     auto entry = happen(system, event);
     if (!entry) break;

@@ -13,7 +13,7 @@
 #include "sim/explore/system.h"
 #include "sim/explore/walk.h"
 
-#include "scenarios/explore/log_company.h"
+#include "scenarios/explore/log_node_factory.h"
 #include "scenarios/explore/shorten.h"
 
 namespace holdfast::scenarios {
@@ -22,7 +22,7 @@ namespace holdfast::scenarios {
 struct Configuration {
   std::string name;
   std::string text;
-  LogCompanyOptions company;
+  LogNodeFactoryOptions node_factory;
   // Leads from all members being down to the state in which the search begins.
   std::vector<explore::Command> script;
   // What may happen from there on.
@@ -89,11 +89,11 @@ struct Explored {
   std::string confirmed;
 
   // With a violation: an audit found it, of a member that is no function of what happens to it, and
-  // there is nothing for a referee to confirm.
+  // there is nothing for an oracle to confirm.
   bool not_deterministic = false;
 
   // With a violation: it is a state from which a fair run does not reach the goal, which is nothing
-  // that a referee sees.
+  // that an oracle sees.
   bool is_stuck = false;
 
   bool agreed() const {
@@ -109,10 +109,10 @@ Explored explore_log(const Configuration& configuration,
                      const explore::Limits& limits);
 
 // The same with other members, who record the events of the log.  Does not trace stores.
-Explored explore_company(const explore::Company& company,
-                         const Configuration& configuration,
-                         const ExploreOptions& options,
-                         const explore::Limits& limits);
+Explored explore_node_factory(const explore::NodeFactory& node_factory,
+                              const Configuration& configuration,
+                              const ExploreOptions& options,
+                              const explore::Limits& limits);
 
 // What all members do, from their boots on, when this happens to them within the configuration's
 // bounds, its script aside.  The counterexample ends before the first event that is not possible

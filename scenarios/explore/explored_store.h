@@ -8,7 +8,7 @@
 
 #include "protocol/model/replica_store.h"
 
-#include "sim/explore/company.h"
+#include "sim/explore/node_factory.h"
 
 namespace holdfast::scenarios {
 

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "scenarios/explore/exploration.h"
-#include "scenarios/explore/log_referee.h"
+#include "scenarios/explore/log_oracle.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -50,10 +50,10 @@ TEST(Shorten, AWalkBecomesAsShortAsTheShortest) {
 
 TEST(Shorten, WhatIsShortStaysAsItIs) {
   const Explored shortest = explore_log(configuration_of("mesos_g3"), {}, {});
-  const LogCompany company(configuration_of("mesos_g3").company);
-  const LogReferee referee(3);
+  const LogNodeFactory node_factory(configuration_of("mesos_g3").node_factory);
+  const LogOracle oracle(3);
   const auto begin = [&] {
-    return explore::System(company, referee, shortest.bounds, ExploreOptions().terms, {});
+    return explore::System(node_factory, oracle, shortest.bounds, ExploreOptions().terms, {});
   };
   const Shortened again = shorten(begin, shortest.counterexample, shortest.script_events);
   EXPECT_EQ(again.events.size(), shortest.counterexample.size());

@@ -3,7 +3,7 @@
 // A schedule of the checker tried with what the simulator has: members on real LevelDB and
 // simulated files, judged by all properties.
 //
-// The checker's search has neither: a disk there is a map of records, and who judges is a referee
+// The checker's search has neither: a disk there is a map of records, and who judges is an oracle
 // whose memory must be small, since it is part of every state.  What it finds is worth showing if
 // these say so as well.
 

@@ -8,7 +8,7 @@
 
 #include "protocol/env/hash.h"
 
-#include "scenarios/explore/log_referee.h"
+#include "scenarios/explore/log_oracle.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -27,9 +27,10 @@ std::vector<SystemEvent> walk(const Configuration& configuration,
                               const ExploreOptions& options,
                               std::uint64_t seed) {
   constexpr std::size_t kMost = 70;
-  const LogCompany company(configuration.company);
-  const LogReferee referee(configuration.company.members, configuration.company.newcomers);
-  explore::System system(company, referee, configuration.bounds, options.terms, options.reductions);
+  const LogNodeFactory node_factory(configuration.node_factory);
+  const LogOracle oracle(configuration.node_factory.members, configuration.node_factory.newcomers);
+  explore::System system(
+      node_factory, oracle, configuration.bounds, options.terms, options.reductions);
   std::vector<SystemEvent> events;
   while (events.size() < kMost) {
     const std::vector<SystemEvent> possible = system.possible();
@@ -49,7 +50,7 @@ struct Budgeted {
 
 class Walks : public testing::TestWithParam<Budgeted> {};
 
-// LevelDB does what the checker's disks do, and no judge objects to what no referee objects to.
+// LevelDB does what the checker's disks do, and no judge objects to what no oracle objects to.
 TEST_P(Walks, AreInOrder) {
   constexpr std::uint64_t kWalks = 60;
   Configuration configuration = booting(GetParam().configuration);

@@ -1,6 +1,6 @@
 #pragma once
 
-// What the referee of the log remembers (log_referee.h).
+// What the oracle of the log remembers (log_oracle.h).
 
 #include <cstdint>
 #include <map>

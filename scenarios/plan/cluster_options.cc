@@ -5,7 +5,7 @@
 #include <string>
 #include <variant>
 
-#include "sim/network/frame_lines.h"
+#include "sim/network/sim_non_voter_network.h"
 #include "sim/plan/keyed_random.h"
 #include "sim/plan/knobs.h"
 
@@ -230,9 +230,9 @@ NodeOptions member_options(const ClusterOptions& options, int nodes, NodeId self
   member.self = self;
   member.membership = Membership(std::move(members));
   member.newcomer = self.value > founders;
-  member.address = sim::FrameLines::address_of(self);
+  member.address = sim::SimNonVoterNetwork::address_of(self);
   for (int i = 1; i <= nodes && options.newcomers != 0; ++i)
-    member.contacts.push_back(sim::FrameLines::address_of({static_cast<std::uint8_t>(i)}));
+    member.contacts.push_back(sim::SimNonVoterNetwork::address_of({static_cast<std::uint8_t>(i)}));
   for (std::int64_t i = 0; options.preferred != 0 && i < founders; ++i) {
     member.preference.push_back(
         NodeId{static_cast<std::uint8_t>((options.preferred - 1 + i) % founders + 1)});

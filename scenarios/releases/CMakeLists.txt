@@ -7,8 +7,8 @@ set(releases
   0.2.0=05fd93a)
 
 holdfast_layer(releases
-  HEADERS mixed_company.h plug.h plugged_ports.h release.h upgrades.h
-  SOURCES mixed_company.cc release.cc upgrades.cc
+  HEADERS mixed_node_factory.h plug.h plugged_ports.h release.h upgrades.h
+  SOURCES mixed_node_factory.cc release.cc upgrades.cc
   DEPS scenarios log_explore
   LIBS ${CMAKE_DL_LIBS})
 
@@ -60,7 +60,7 @@ function(holdfast_release_unit name)
   set(units ${units} ${unit} PARENT_SCOPE)
 endfunction()
 
-set(adapter adapter/company.h adapter/company_source.h adapter/member.h adapter/world_ports.h)
+set(adapter adapter/node_factory.h adapter/node_factory_source.h adapter/member.h adapter/world_ports.h)
 list(TRANSFORM adapter PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 
 # holdfast_release_plug_in(<source>...), in the folder of a release: makes ${plug_in}.

@@ -5,7 +5,7 @@
 // sides are compiled from it in one build, so it may change freely.
 //
 // Functions without a comment mean what their namesakes in protocol/env,
-// scenarios/cluster/rollout.h and sim/explore/company.h mean.  Times are nanoseconds, and
+// scenarios/cluster/rollout.h and sim/explore/node_factory.h mean.  Times are nanoseconds, and
 // enumerations their numbers.
 
 #include <array>
@@ -160,9 +160,9 @@ class Actor : public Process {
   virtual std::vector<std::string> survivors() const = 0;
 };
 
-class Company {
+class NodeFactory {
  public:
-  virtual ~Company() = default;
+  virtual ~NodeFactory() = default;
 
   virtual std::string first_image(std::uint32_t node) const = 0;
   virtual std::unique_ptr<Actor> boot(std::uint32_t node,
@@ -191,7 +191,7 @@ class Core {
 
   virtual void initialise(const Settings& settings, std::shared_ptr<Files> files) = 0;
   virtual std::unique_ptr<Member> boot(const Settings& settings, Machine machine) = 0;
-  virtual std::unique_ptr<Company> company(std::uint8_t members) = 0;
+  virtual std::unique_ptr<NodeFactory> node_factory(std::uint8_t members) = 0;
 };
 
 // The one symbol that a plug-in exports.  The caller owns the result.

@@ -6,7 +6,7 @@
 
 #include "protocol/link/hello.h"
 
-#include "sim/network/frame_lines.h"
+#include "sim/network/sim_non_voter_network.h"
 
 #include "scenarios/releases/plugged_ports.h"
 
@@ -241,7 +241,7 @@ tl::expected<std::unique_ptr<Release>, std::string> Release::load(std::string ve
 }
 
 bool Release::is_sent(const Frame& frame) const {
-  if (sim::FrameLines::is_on_a_line(*frame)) return has_member_lists();
+  if (sim::SimNonVoterNetwork::is_on_a_line(*frame)) return has_member_lists();
   return version_of_(*frame) <= wire_version_;
 }
 

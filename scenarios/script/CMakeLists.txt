@@ -1,8 +1,8 @@
 holdfast_layer(script
-  HEADERS command.h commands.h driver.h frame_text.h mail.h stage.h trace.h
-  SOURCES command.cc commands.cc commands_client.cc commands_machine.cc commands_mail.cc commands_members.cc
+  HEADERS command.h commands.h driver.h frame_text.h message_queue.h stage.h trace.h
+  SOURCES command.cc commands.cc commands_client.cc commands_machine.cc commands_messages.cc commands_members.cc
           commands_stage.cc
-          driver.cc frame_text.cc mail.cc stage.cc trace.cc
+          driver.cc frame_text.cc message_queue.cc stage.cc trace.cc
   DEPS scenarios codec
   LIBS fmt::fmt tl::expected)
 

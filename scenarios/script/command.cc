@@ -65,11 +65,11 @@ std::uint64_t Command::need_number(const std::string& name) const {
   return *value;
 }
 
-Stage& stage_of(Theatre& theatre) {
-  if (theatre.stage == nullptr) {
+Stage& stage_of(ScriptContext& script_context) {
+  if (script_context.stage == nullptr) {
     throw ScriptError("there is no cluster yet: start with a line such as `cluster nodes=3`");
   }
-  return *theatre.stage;
+  return *script_context.stage;
 }
 
 NodeId node_of(const Stage& stage, std::string_view word) {
@@ -98,11 +98,11 @@ std::vector<NodeId> nodes_of(const Stage& stage, const Command& command) {
   return nodes;
 }
 
-void run_command(Theatre& theatre, std::string_view line) {
+void run_command(ScriptContext& script_context, std::string_view line) {
   const Command command(line);
   for (const CommandInfo& each : commands()) {
     if (each.name != command.name()) continue;
-    each.run(theatre, command);
+    each.run(script_context, command);
     return;
   }
   std::string names;

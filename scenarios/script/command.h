@@ -56,7 +56,7 @@ class Command {
 };
 
 // What a script has at hand.  A cluster command makes a new stage; there is none before.
-struct Theatre {
+struct ScriptContext {
   std::unique_ptr<Stage> stage;
   Trace::Shown shown = Trace::Shown::kNo;
   // Said by the judges of stages that are gone.
@@ -64,7 +64,7 @@ struct Theatre {
 };
 
 // The stage of the script.  Throws ScriptError before the first cluster command.
-Stage& stage_of(Theatre& theatre);
+Stage& stage_of(ScriptContext& script_context);
 
 // "n2".  Throws ScriptError if there is no such member; the second form also if it is down.
 NodeId node_of(const Stage& stage, std::string_view word);
@@ -78,13 +78,13 @@ struct CommandInfo {
   std::string_view name;
   // One line as in a script.
   std::string_view example;
-  void (*run)(Theatre&, const Command&);
+  void (*run)(ScriptContext&, const Command&);
 };
 
 // Every kind, in the order of their names' groups.
 std::span<const CommandInfo> commands();
 
 // Runs one line.  Throws ScriptError.
-void run_command(Theatre& theatre, std::string_view line);
+void run_command(ScriptContext& script_context, std::string_view line);
 
 }  // namespace holdfast::scenarios::script

@@ -138,11 +138,11 @@ std::string await(const Stage::Call& call, Position to, Duration patience) {
 }
 
 // A call of one member's client that takes nothing but `patience` (1s).
-void run_with_patience(Theatre& theatre,
+void run_with_patience(ScriptContext& script_context,
                        const Command& command,
                        const char* what,
                        std::string (*run)(const Stage::Call&, Duration)) {
-  Stage& stage = stage_of(theatre);
+  Stage& stage = stage_of(script_context);
   command.allow_options({"patience", "for"});
   const NodeId node = only_node_of(stage, command);
   const Duration patience = command.time("patience").value_or(Duration::seconds(1));
@@ -155,8 +155,8 @@ void run_with_patience(Theatre& theatre,
 // Clients of all members named start their writers, at the same time.  Waits until they know the
 // outcome, for at most `for` (90ms).
 // Example: elect n1
-void run_elect(Theatre& theatre, const Command& command) {
-  Stage& stage = stage_of(theatre);
+void run_elect(ScriptContext& script_context, const Command& command) {
+  Stage& stage = stage_of(script_context);
   command.allow_options({"for"});
   for (const NodeId node : live_nodes_of(stage, command))
     stage.begin(node, "elect", elect);
@@ -166,8 +166,8 @@ void run_elect(Theatre& theatre, const Command& command) {
 // A client of the member appends all the entries at once; with `key`, one entry under that key.
 // Waits for the outcomes, for at most `for` (90ms).
 // Example: append n1 a b c for=0ms
-void run_append(Theatre& theatre, const Command& command) {
-  Stage& stage = stage_of(theatre);
+void run_append(ScriptContext& script_context, const Command& command) {
+  Stage& stage = stage_of(script_context);
   command.allow_options({"key", "for"});
   const NodeId node = first_node_of(stage, command);
   if (command.words().size() < 2) throw ScriptError("append needs entries: append n1 a b c");
@@ -189,8 +189,8 @@ void run_append(Theatre& theatre, const Command& command) {
 
 // A client of the member has every position below `to` forgotten.
 // Example: truncate n1 to=4
-void run_truncate(Theatre& theatre, const Command& command) {
-  Stage& stage = stage_of(theatre);
+void run_truncate(ScriptContext& script_context, const Command& command) {
+  Stage& stage = stage_of(script_context);
   command.allow_options({"to", "for"});
   const NodeId node = only_node_of(stage, command);
   const Position to{command.need_number("to")};
@@ -202,8 +202,8 @@ void run_truncate(Theatre& theatre, const Command& command) {
 
 // A client of the member reads what that member has learned.
 // Example: read n2 from=1 to=3
-void run_read(Theatre& theatre, const Command& command) {
-  Stage& stage = stage_of(theatre);
+void run_read(ScriptContext& script_context, const Command& command) {
+  Stage& stage = stage_of(script_context);
   command.allow_options({"from", "to", "for"});
   const NodeId node = only_node_of(stage, command);
   const Position from{command.need_number("from")};
@@ -216,22 +216,22 @@ void run_read(Theatre& theatre, const Command& command) {
 
 // A client of the member has it learn what the others know; it gives up after `patience` (1s).
 // Example: catchup n3 patience=50ms
-void run_catchup(Theatre& theatre, const Command& command) {
-  run_with_patience(theatre, command, "catch up", &catch_up);
+void run_catchup(ScriptContext& script_context, const Command& command) {
+  run_with_patience(script_context, command, "catch up", &catch_up);
 }
 
 // A client of the member has it learn everything that was acknowledged so far; it gives up after
 // `patience` (1s).
 // Example: barrier n3 patience=50ms
-void run_barrier(Theatre& theatre, const Command& command) {
-  run_with_patience(theatre, command, "barrier", &barrier);
+void run_barrier(ScriptContext& script_context, const Command& command) {
+  run_with_patience(script_context, command, "barrier", &barrier);
 }
 
 // A client of the member waits until that member has learned everything up to `to`; it gives up
 // after `patience` (1s).
 // Example: await n2 to=4
-void run_await(Theatre& theatre, const Command& command) {
-  Stage& stage = stage_of(theatre);
+void run_await(ScriptContext& script_context, const Command& command) {
+  Stage& stage = stage_of(script_context);
   command.allow_options({"to", "patience", "for"});
   const NodeId node = only_node_of(stage, command);
   const Position to{command.need_number("to")};

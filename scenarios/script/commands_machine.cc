@@ -18,8 +18,8 @@ bool is_up(Stage& stage, NodeId node) {
 
 // The members lose power: what is not durable is gone, and their clients are told nothing.
 // Example: crash n1
-void run_crash(Theatre& theatre, const Command& command) {
-  Stage& stage = stage_of(theatre);
+void run_crash(ScriptContext& script_context, const Command& command) {
+  Stage& stage = stage_of(script_context);
   command.allow_options({});
   for (const NodeId node : nodes_of(stage, command)) {
     if (!is_up(stage, node)) throw ScriptError(name_of(node) + " is down already");
@@ -29,8 +29,8 @@ void run_crash(Theatre& theatre, const Command& command) {
 
 // Members that are down start again.
 // Example: restart n1
-void run_restart(Theatre& theatre, const Command& command) {
-  Stage& stage = stage_of(theatre);
+void run_restart(ScriptContext& script_context, const Command& command) {
+  Stage& stage = stage_of(script_context);
   command.allow_options({});
   for (const NodeId node : nodes_of(stage, command)) {
     if (is_up(stage, node)) throw ScriptError(name_of(node) + " is up: crash it first");
@@ -41,8 +41,8 @@ void run_restart(Theatre& theatre, const Command& command) {
 
 // The members lose power and everything on their disks, and start again.
 // Example: wipe n3
-void run_wipe(Theatre& theatre, const Command& command) {
-  Stage& stage = stage_of(theatre);
+void run_wipe(ScriptContext& script_context, const Command& command) {
+  Stage& stage = stage_of(script_context);
   command.allow_options({});
   for (const NodeId node : nodes_of(stage, command)) {
     if (!is_up(stage, node)) throw ScriptError(name_of(node) + " is down: restart it first");
@@ -66,8 +66,8 @@ void run_wipe(Theatre& theatre, const Command& command) {
 
 // The disks of the members take their work and do not finish it, until `resume`.
 // Example: stall n2
-void run_stall(Theatre& theatre, const Command& command) {
-  Stage& stage = stage_of(theatre);
+void run_stall(ScriptContext& script_context, const Command& command) {
+  Stage& stage = stage_of(script_context);
   command.allow_options({});
   for (const NodeId node : nodes_of(stage, command))
     stage.world().disk(node).set_stalled();
@@ -75,8 +75,8 @@ void run_stall(Theatre& theatre, const Command& command) {
 
 // Stalled disks go on.
 // Example: resume n2
-void run_resume(Theatre& theatre, const Command& command) {
-  Stage& stage = stage_of(theatre);
+void run_resume(ScriptContext& script_context, const Command& command) {
+  Stage& stage = stage_of(script_context);
   command.allow_options({});
   for (const NodeId node : nodes_of(stage, command))
     stage.world().disk(node).clear_stalled();

@@ -26,8 +26,8 @@ std::string change(const Stage::Call& call, const sim::NodeSet& wanted, Duration
 // A client of the first member has the others become the members of the log; it gives up after
 // `patience` (1s).  `cluster nodes=4 newcomers=1` has a machine, n4, that is no member at first.
 // Example: members n1 n1 n2 n4
-void run_members(Theatre& theatre, const Command& command) {
-  Stage& stage = stage_of(theatre);
+void run_members(ScriptContext& script_context, const Command& command) {
+  Stage& stage = stage_of(script_context);
   command.allow_options({"patience", "for"});
   const std::vector<NodeId> nodes = nodes_of(stage, command);
   if (nodes.size() < 2) {

@@ -18,12 +18,12 @@ std::string setting_of(const std::string& name, const ClusterOptions& members) {
   return name;
 }
 
-void retire(Theatre& theatre) {
-  if (theatre.stage == nullptr) return;
-  theatre.stage->finish();
-  for (std::string& violation : theatre.stage->new_violations())
-    theatre.violations.push_back(std::move(violation));
-  theatre.stage.reset();
+void retire(ScriptContext& script_context) {
+  if (script_context.stage == nullptr) return;
+  script_context.stage->finish();
+  for (std::string& violation : script_context.stage->new_violations())
+    script_context.violations.push_back(std::move(violation));
+  script_context.stage.reset();
 }
 
 std::string state_of(Stage& stage, NodeId id) {
@@ -53,7 +53,7 @@ std::string state_of(Stage& stage, NodeId id) {
 // A new cluster, every member VOTING and its log empty.  The one before, if any, is gone.  Options
 // are settings of the members (`holdfast-sim list`; "log." may be left out) or of the world.
 // Example: cluster nodes=5 window=4 store=leveldb first=100 write_deadline=300ms
-void run_cluster(Theatre& theatre, const Command& command) {
+void run_cluster(ScriptContext& script_context, const Command& command) {
   sim::WorldOptions world = Stage::quiet_world();
   ClusterOptions members = Stage::calm_members();
   if (!command.words().empty()) {
@@ -67,35 +67,35 @@ void run_cluster(Theatre& theatre, const Command& command) {
   for (const std::string& problem : {sim::validate(world), validate(members)}) {
     if (!problem.empty()) throw ScriptError("cluster: " + problem);
   }
-  retire(theatre);
-  theatre.stage = std::make_unique<Stage>(world, members, theatre.shown);
+  retire(script_context);
+  script_context.stage = std::make_unique<Stage>(world, members, script_context.shown);
 }
 
 // Whether messages and what members do are shown, or only what clients are told.
 // Example: trace on
-void run_trace(Theatre& theatre, const Command& command) {
+void run_trace(ScriptContext& script_context, const Command& command) {
   if (command.words().size() != 1 || (command.words()[0] != "on" && command.words()[0] != "off")) {
     throw ScriptError("trace needs one word: on or off");
   }
-  theatre.shown = command.words()[0] == "on" ? Trace::Shown::kYes : Trace::Shown::kNo;
-  if (theatre.stage != nullptr) theatre.stage->trace().show(theatre.shown);
+  script_context.shown = command.words()[0] == "on" ? Trace::Shown::kYes : Trace::Shown::kNo;
+  if (script_context.stage != nullptr) script_context.stage->trace().show(script_context.shown);
 }
 
 // Time passes.
 // Example: run 500ms
-void run_run(Theatre& theatre, const Command& command) {
+void run_run(ScriptContext& script_context, const Command& command) {
   command.allow_options({});
   const auto length =
       command.words().size() == 1 ? sim::parse_duration(command.words()[0]) : std::nullopt;
   if (!length || *length < Duration()) throw ScriptError("run needs one time, such as 500ms");
-  stage_of(theatre).run(*length);
+  stage_of(script_context).run(*length);
 }
 
 // What members hold in memory: what they promised, learned, and voted for without knowing the
 // outcome.  All members if none is named.
 // Example: show n1 n2
-void run_show(Theatre& theatre, const Command& command) {
-  Stage& stage = stage_of(theatre);
+void run_show(ScriptContext& script_context, const Command& command) {
+  Stage& stage = stage_of(script_context);
   command.allow_options({});
   std::vector<NodeId> nodes;
   if (command.words().empty()) {

@@ -10,7 +10,7 @@
 namespace holdfast::scenarios::script {
 namespace {
 
-using Lines = std::vector<std::string>;
+using NonVoterNetwork = std::vector<std::string>;
 
 constexpr std::string_view kDivider = "----";
 // What a block puts out that has nothing to say.
@@ -23,14 +23,14 @@ struct CommandLine {
 
 struct Block {
   // Comments and empty lines before and between the commands, and the commands, as they stand.
-  Lines lead;
+  NonVoterNetwork lead;
   std::vector<CommandLine> commands;
   int divider_line = 0;
-  Lines expected;
+  NonVoterNetwork expected;
 };
 
-Lines lines_of(std::string_view text) {
-  Lines lines;
+NonVoterNetwork lines_of(std::string_view text) {
+  NonVoterNetwork lines;
   while (!text.empty()) {
     const std::size_t end = std::min(text.find('\n'), text.size());
     lines.emplace_back(text.substr(0, end));
@@ -42,13 +42,13 @@ Lines lines_of(std::string_view text) {
 // The blocks, and the comments after the last one.
 struct File {
   std::vector<Block> blocks;
-  Lines tail;
+  NonVoterNetwork tail;
 };
 
 tl::expected<File, std::string> parse(std::string_view text) {
   File file;
   Block block;
-  const Lines lines = lines_of(text);
+  const NonVoterNetwork lines = lines_of(text);
   for (std::size_t i = 0; i < lines.size(); ++i) {
     const std::string& line = lines[i];
     const int number = static_cast<int>(i) + 1;
@@ -74,8 +74,8 @@ tl::expected<File, std::string> parse(std::string_view text) {
   return file;
 }
 
-// Lines common to both stay, in the longest common order.
-std::string diff_of(const Lines& expected, const Lines& actual) {
+// NonVoterNetwork common to both stay, in the longest common order.
+std::string diff_of(const NonVoterNetwork& expected, const NonVoterNetwork& actual) {
   const std::size_t rows = expected.size();
   const std::size_t columns = actual.size();
   std::vector<std::vector<std::size_t>> common(rows + 1, std::vector<std::size_t>(columns + 1));
@@ -121,24 +121,24 @@ class Player {
     write(file.tail);
     while (play_.text.ends_with("\n\n"))
       play_.text.pop_back();
-    if (theatre_.stage != nullptr) {
-      theatre_.stage->finish();
+    if (script_context_.stage != nullptr) {
+      script_context_.stage->finish();
       take_violations();
     }
     return std::move(play_);
   }
 
  private:
-  tl::expected<Lines, std::string> output_of(const Block& block) {
-    Lines output;
+  tl::expected<NonVoterNetwork, std::string> output_of(const Block& block) {
+    NonVoterNetwork output;
     for (const CommandLine& command : block.commands) {
       try {
-        run_command(theatre_, command.text);
+        run_command(script_context_, command.text);
       } catch (const ScriptError& error) {
         return tl::unexpected(fmt::format("line {}: {}", command.line, error.what()));
       }
-      if (theatre_.stage != nullptr) {
-        for (std::string& line : theatre_.stage->trace().take())
+      if (script_context_.stage != nullptr) {
+        for (std::string& line : script_context_.stage->trace().take())
           output.push_back(std::move(line));
         take_violations();
       }
@@ -148,18 +148,18 @@ class Player {
   }
 
   void take_violations() {
-    for (std::string& violation : std::exchange(theatre_.violations, {}))
+    for (std::string& violation : std::exchange(script_context_.violations, {}))
       play_.violations.push_back(std::move(violation));
-    for (std::string& violation : theatre_.stage->new_violations())
+    for (std::string& violation : script_context_.stage->new_violations())
       play_.violations.push_back(std::move(violation));
   }
 
-  void write(const Lines& lines) {
+  void write(const NonVoterNetwork& lines) {
     for (const std::string& line : lines)
       play_.text += line + "\n";
   }
 
-  Theatre theatre_;
+  ScriptContext script_context_;
   Play play_;
 };
 

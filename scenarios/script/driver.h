@@ -26,7 +26,7 @@ struct Mismatch {
   int line = 0;
   // The block's last command.
   std::string command;
-  // Lines that begin with "  " (the same), "- " (expected) or "+ " (what came instead).
+  // NonVoterNetwork that begin with "  " (the same), "- " (expected) or "+ " (what came instead).
   std::string diff;
 };
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "protocol/model/line_messages.h"
 #include "protocol/model/messages.h"
+#include "protocol/model/non_voter_messages.h"
 
 namespace holdfast::scenarios::script {
 

@@ -46,7 +46,7 @@ ClusterOptions Stage::calm_members() {
 
 Stage::Stage(const sim::WorldOptions& world, const ClusterOptions& cluster, Trace::Shown shown)
     : cluster_(std::make_unique<Cluster>(world, cluster, stacks_, &trace_)),
-      mail_(std::make_unique<Mail>(cluster_->world(), trace_)),
+      mail_(std::make_unique<MessageQueue>(cluster_->world(), trace_)),
       nodes_(static_cast<int>(world.nodes)) {
   trace_.watch(cluster_->world());
   trace_.show(shown);
@@ -109,7 +109,7 @@ void Stage::run(Duration length) {
 }
 
 std::vector<std::string> Stage::new_violations() {
-  const auto& all = cluster_->panel().verdict().violations();
+  const auto& all = cluster_->judge_set().verdict().violations();
   std::vector<std::string> fresh;
   for (std::size_t i = violations_told_; i < all.size(); ++i)
     fresh.push_back(all[i].describe());

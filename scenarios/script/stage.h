@@ -14,7 +14,7 @@
 #include "protocol/log.h"
 
 #include "scenarios/cluster/cluster.h"
-#include "scenarios/script/mail.h"
+#include "scenarios/script/message_queue.h"
 #include "scenarios/script/trace.h"
 
 namespace holdfast::scenarios::script {
@@ -44,7 +44,7 @@ class Stage {
 
   Trace& trace() { return trace_; }
 
-  Mail& mail() { return *mail_; }
+  MessageQueue& mail() { return *mail_; }
 
   int nodes() const { return nodes_; }
 
@@ -71,7 +71,7 @@ class Stage {
   std::vector<std::string> new_violations();
 
   // The run is over: the judges have their last word.
-  void finish() { cluster_->panel().finish(); }
+  void finish() { cluster_->judge_set().finish(); }
 
  private:
   // A member and the number of its life.
@@ -92,7 +92,7 @@ class Stage {
   std::map<std::uint64_t, Operation> waiting_;
   std::map<Life, std::unique_ptr<Client>> clients_;
   std::unique_ptr<Cluster> cluster_;
-  std::unique_ptr<Mail> mail_;
+  std::unique_ptr<MessageQueue> mail_;
   int nodes_;
   std::uint64_t operations_ = 0;
   std::size_t violations_told_ = 0;

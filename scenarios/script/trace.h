@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "protocol/model/events.h"
-#include "protocol/model/line_messages.h"
 #include "protocol/model/messages.h"
+#include "protocol/model/non_voter_messages.h"
 
 #include "sim/event_record.h"
 #include "sim/observer.h"

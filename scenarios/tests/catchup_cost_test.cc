@@ -50,7 +50,7 @@ class CatchUpCost : public testing::Test {
     run(cluster, [&] {
       return cluster.node(kSleeper)->image().first_missing(Position{}) > Position{kPositions};
     });
-    EXPECT_TRUE(cluster.panel().verdict().clean());
+    EXPECT_TRUE(cluster.judge_set().verdict().clean());
     return world.now() - begin;
   }
 

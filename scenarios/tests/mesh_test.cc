@@ -22,7 +22,7 @@
 #include "sim/world.h"
 #include "storage/memory_store.h"
 
-#include "scenarios/catalog/client_stories.h"
+#include "scenarios/catalog/client_scenarios.h"
 #include "scenarios/cluster/member_dial.h"
 
 namespace holdfast::scenarios {
@@ -124,9 +124,9 @@ class Machine final : public Process {
   protocol_link::Mesh::Callbacks network_callbacks() {
     return {.deliver = [this](const Frame& frame) { node_ ? node_->on_frame(frame) : void(); },
             .disconnected = [this](NodeId id) { node_ ? node_->on_disconnect(id) : void(); },
-            .lines = {.deliver = [this](LineId line,
+            .lines = {.deliver = [this](ConnectionId line,
                                         const Frame& frame) { node_->on_line(line, frame); },
-                      .ended = [this](LineId line,
+                      .ended = [this](ConnectionId line,
                                       const std::string& why) { node_->on_line_end(line, why); }}};
   }
 
@@ -137,7 +137,7 @@ class Machine final : public Process {
   std::optional<Node> node_;
 };
 
-class Story final : private sim::Cast, private sim::Observer {
+class Story final : private sim::NodeFactory, private sim::Observer {
  public:
   explicit Story(std::uint64_t seed) : lists_name_founders_(seed % 2 == 0) {
     RunPlan plan = draw_clients(seed, sim::Profile::kDefault);
@@ -155,7 +155,7 @@ class Story final : private sim::Cast, private sim::Observer {
       const std::uint64_t draw = sim::KeyedRandom(seed).at("names").draw(i);
       sites_[i].name_hangs_from = Instant() + sim::uniform(draw, Duration(), options.length * 2);
     }
-    sim::Cast& cast = *this;
+    sim::NodeFactory& cast = *this;
     sim::Observer& observer = *this;
     world_ = std::make_unique<sim::World>(options, cast, observer);
     world_->schedule(sim::draw_faults(options));

@@ -127,7 +127,7 @@ class RecoveryCost : public testing::Test {
     run(cluster, [&] { return meter.running && cluster.node(kVictim) != nullptr; });
     const Instant boot = world.now();
     run(cluster, [&] { return cluster.voting().contains(kVictim); });
-    EXPECT_TRUE(cluster.panel().verdict().clean());
+    EXPECT_TRUE(cluster.judge_set().verdict().clean());
     const LogImage& image = cluster.node(kVictim)->image();
     EXPECT_EQ(image.first_missing(Position{}), cluster.node(kWriter)->image().end()->next());
     return {.kilobytes = kilobytes,

@@ -11,7 +11,7 @@
 #include "storage/rescue.h"
 #include "storage/restorer.h"
 
-#include "scenarios/catalog/member_stories.h"
+#include "scenarios/catalog/member_scenarios.h"
 #include "scenarios/catalog/wipes.h"
 #include "scenarios/run.h"
 
@@ -85,7 +85,7 @@ class Merge {
   Merge(Cluster& cluster, const RunPlan& plan, Seen& seen)
       : cluster_(cluster),
         plan_(plan),
-        chosen_(cluster.panel().facts().chosen()),
+        chosen_(cluster.judge_set().facts().chosen()),
         seen_(seen) {}
 
   void run(sim::NodeSet disks) {

@@ -8,9 +8,9 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "sim/explore/company.h"
 #include "sim/explore/fingerprint.h"
-#include "sim/explore/referee.h"
+#include "sim/explore/node_factory.h"
+#include "sim/explore/oracle.h"
 
 namespace holdfast::explore {
 

@@ -42,14 +42,14 @@ Named Named::of(EventName name) {
 }
 
 ClusterSpace::ClusterSpace(Members& members,
-                           const Referee& referee,
+                           const Oracle& oracle,
                            const Bounds& bounds,
                            Reductions reductions)
     : members_(members),
-      referee_(referee),
+      oracle_(oracle),
       bounds_(bounds),
       reductions_(reductions),
-      nodes_(members.company().nodes()),
+      nodes_(members.node_factory().nodes()),
       first_flying_(nodes_ + 1 + kBudgetWords) {}
 
 ClusterSpace::View ClusterSpace::view(Words state) const {
@@ -63,7 +63,7 @@ void ClusterSpace::begin() {
   if (!start_.empty()) return;
   for (Node node = 0; node < nodes_; ++node)
     start_.push_back(members_.first(node));
-  start_.push_back(rulings_.number_of({.memory = referee_.start(), .violation = {}}));
+  start_.push_back(rulings_.number_of({.memory = oracle_.start(), .violation = {}}));
   for (const std::uint32_t word : words_of(bounds_.budget))
     start_.push_back(word);
 }
@@ -352,7 +352,7 @@ std::uint32_t ClusterSpace::ruled(std::uint32_t ruling, Observation seen) {
   const auto [place, fresh] = known_rulings_.try_emplace(key, 0);
   if (fresh) {
     place->second =
-        rulings_.number_of(referee_.judge(rulings_[ruling].memory, members_.observed(seen)));
+        rulings_.number_of(oracle_.judge(rulings_[ruling].memory, members_.observed(seen)));
   }
   return place->second;
 }
@@ -442,7 +442,7 @@ std::string ClusterSpace::text_of(Words state) const {
 std::string ClusterSpace::text_of(Words, EventName event) const {
   const Named named = Named::of(event);
   const auto operation = [&] {
-    return members_.company().name_of(static_cast<std::uint8_t>(named.argument));
+    return members_.node_factory().name_of(static_cast<std::uint8_t>(named.argument));
   };
   switch (named.kind) {
     case Kind::kDeliver:

@@ -1,7 +1,7 @@
 #pragma once
 
 // All that can happen to a few nodes, as states: what each node is, what is in flight, what the
-// referee remembers, and how much of each kind may still happen.
+// oracle remembers, and how much of each kind may still happen.
 //
 // The network keeps frames in no order and may hold any of them for ever, which is how it loses
 // them.  A delivery that changes nothing and sends nothing is no transition.
@@ -16,7 +16,7 @@
 #include "sim/explore/fair_run.h"
 #include "sim/explore/hash_tables.h"
 #include "sim/explore/members.h"
-#include "sim/explore/referee.h"
+#include "sim/explore/oracle.h"
 #include "sim/explore/state_space.h"
 
 namespace holdfast::explore {
@@ -57,10 +57,7 @@ struct Command {
 class ClusterSpace : public StateSpace {
  public:
   // Borrows them.
-  ClusterSpace(Members& members,
-               const Referee& referee,
-               const Bounds& bounds,
-               Reductions reductions);
+  ClusterSpace(Members& members, const Oracle& oracle, const Bounds& bounds, Reductions reductions);
 
   // Begins where these events lead to, instead of with all nodes down; what they take of the budget
   // is gone.  Names the event that is not possible, if there is one.
@@ -139,7 +136,7 @@ class ClusterSpace : public StateSpace {
   std::uint32_t ruled(std::uint32_t ruling, Observation seen);
 
   Members& members_;
-  const Referee& referee_;
+  const Oracle& oracle_;
   Bounds bounds_;
   Reductions reductions_;
   Node nodes_;

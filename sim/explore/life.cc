@@ -99,11 +99,12 @@ std::vector<Cut> cuts(const Standing& standing) {
   return all;
 }
 
-Life::Life(const Company& company, Node node, std::uint32_t life, const Image& image, Terms terms)
+Life::Life(
+    const NodeFactory& node_factory, Node node, std::uint32_t life, const Image& image, Terms terms)
     : node_(node),
       terms_(terms),
       ports_(std::make_unique<Ports>(node, life)),
-      actor_(company.boot(node, life, ports_->all(), image)) {
+      actor_(node_factory.boot(node, life, ports_->all(), image)) {
   if (terms_.identity == Identity::kState) actor_->watch_states();
 }
 

@@ -17,8 +17,8 @@
 #include <utility>
 #include <vector>
 
-#include "sim/explore/company.h"
 #include "sim/explore/fingerprint.h"
+#include "sim/explore/node_factory.h"
 
 namespace holdfast::explore {
 
@@ -84,8 +84,12 @@ std::vector<Cut> cuts(const Standing& standing);
 
 class Life {
  public:
-  // `life` counts the lives of the node, from 1.  The company outlives it.
-  Life(const Company& company, Node node, std::uint32_t life, const Image& image, Terms terms);
+  // `life` counts the lives of the node, from 1.  The node factory outlives it.
+  Life(const NodeFactory& node_factory,
+       Node node,
+       std::uint32_t life,
+       const Image& image,
+       Terms terms);
   ~Life();
 
   // Steps.  Each lasts until the node waits.

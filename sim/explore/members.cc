@@ -35,7 +35,7 @@ std::uint64_t key_of(LocalState local, LocalEvent event) {
 }  // namespace
 
 LocalState Members::first(Node node) {
-  return down(node, {}, images_.number_of(company_.first_image(node)));
+  return down(node, {}, images_.number_of(node_factory_.first_image(node)));
 }
 
 LocalState Members::wiped(LocalState local) {
@@ -43,7 +43,7 @@ LocalState Members::wiped(LocalState local) {
   const Node node = locals_[local].node;
   return down(node,
               {.lives = past.lives, .lost = past.lives},
-              images_.number_of(company_.image_after_wipe(node)));
+              images_.number_of(node_factory_.image_after_wipe(node)));
 }
 
 LocalState Members::down(Node node, const Past& past, std::uint32_t image) {
@@ -122,9 +122,9 @@ const Reaction& Members::react(LocalState local, LocalEvent event) {
   Past past = before.past;
   past.lives += boots ? 1 : 0;
   std::unique_ptr<Life> life =
-      boots
-          ? std::make_unique<Life>(company_, before.node, past.lives, images_[before.image], terms_)
-          : life_at(local);
+      boots ? std::make_unique<Life>(
+                  node_factory_, before.node, past.lives, images_[before.image], terms_)
+            : life_at(local);
   const Deaf deaf = deaf_to(*life, event);
   const Effects effects = apply(*life, before.node, event);
 
@@ -170,9 +170,10 @@ void Members::audit_event(LocalState local, OtherWay way, LocalEvent event) {
   ++audits_;
   const Local before = locals_[way.before];
   auto life =
-      before.up ? live_again(way.before)
-                : std::make_unique<Life>(
-                      company_, before.node, before.past.lives + 1, images_[before.image], terms_);
+      before.up
+          ? live_again(way.before)
+          : std::make_unique<Life>(
+                node_factory_, before.node, before.past.lives + 1, images_[before.image], terms_);
   apply(*life, before.node, way.event);
   const std::uint32_t index = index_of(local, event);
   const Fingerprint effects = digest(apply(*life, before.node, event));
@@ -254,7 +255,7 @@ std::unique_ptr<Life> Members::life_at(LocalState local) {
 std::unique_ptr<Life> Members::live_again(LocalState local) {
   const Local now = locals_[local];
   auto life =
-      std::make_unique<Life>(company_, now.node, now.past.lives, images_[now.image], terms_);
+      std::make_unique<Life>(node_factory_, now.node, now.past.lives, images_[now.image], terms_);
   LocalState at = local;
   while (locals_[at].up)
     at = locals_[at].before;
@@ -305,7 +306,7 @@ std::string Members::text_of(LocalEvent event) const {
     case Happening::kFinishJob:
       return event.argument == 0 ? "at the end of a commit job" : "at the end of a bulk job";
     case Happening::kPerform:
-      return "at " + company_.name_of(event.operation().kind);
+      return "at " + node_factory_.name_of(event.operation().kind);
     case Happening::kDiskError:
       return "when its disk becomes bad";
   }

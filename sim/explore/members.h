@@ -20,7 +20,7 @@
 #include "sim/explore/bounds.h"
 #include "sim/explore/hash_tables.h"
 #include "sim/explore/life.h"
-#include "sim/explore/referee.h"
+#include "sim/explore/oracle.h"
 #include "sim/explore/spares.h"
 #include "sim/explore/typed_behaviour.h"
 
@@ -63,8 +63,10 @@ struct Local {
 
 class Members {
  public:
-  // Borrows the company.
-  Members(const Company& company, Terms terms) : company_(company), terms_(terms) {}
+  // Borrows the node factory.
+  Members(const NodeFactory& node_factory, Terms terms)
+      : node_factory_(node_factory),
+        terms_(terms) {}
 
   // Down, with its first disk.
   LocalState first(Node node);
@@ -114,7 +116,7 @@ class Members {
 
   Observation observation(const Observed& observed) { return observations_.number_of(observed); }
 
-  const Company& company() const { return company_; }
+  const NodeFactory& node_factory() const { return node_factory_; }
 
   const Terms& terms() const { return terms_; }
 
@@ -146,7 +148,7 @@ class Members {
   std::uint64_t audits() const { return audits_; }
 
  private:
-  struct Mail {
+  struct StoredMessage {
     Node from;
     std::uint32_t link;
     // Another life has sent the same; the first is named.
@@ -186,11 +188,11 @@ class Members {
   Fingerprint name_of(const Life& life, LocalState before, LocalEvent event) const;
   std::uint32_t index_of(LocalState local, LocalEvent event) const;
 
-  const Company& company_;
+  const NodeFactory& node_factory_;
   Terms terms_;
   std::vector<Local> locals_;
   HashMap<Fingerprint, LocalState, Names> known_locals_;
-  std::vector<Mail> messages_;
+  std::vector<StoredMessage> messages_;
   HashMap<Fingerprint, Message, Names> known_messages_;
   Interned<Image> images_;
   Interned<Observed> observations_;

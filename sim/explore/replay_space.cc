@@ -52,7 +52,7 @@ Step take_step(Words& path) {
 }  // namespace
 
 std::vector<std::uint32_t> ReplaySpace::path_of(const std::vector<SystemEvent>& events) const {
-  System system(company_, referee_, bounds_, terms_, reductions_);
+  System system(node_factory_, oracle_, bounds_, terms_, reductions_);
   std::vector<std::uint32_t> path;
   for (const SystemEvent& event : events) {
     HOLDFAST_CHECK(system.apply(event));
@@ -66,7 +66,7 @@ void ReplaySpace::initial(Transitions& out) {
 }
 
 System ReplaySpace::play(Words state) const {
-  System system(company_, referee_, bounds_, terms_, reductions_);
+  System system(node_factory_, oracle_, bounds_, terms_, reductions_);
   for (Words path : {Words(start_), state}) {
     while (!path.empty()) {
       const Step step = take_step(path);

@@ -15,14 +15,14 @@ namespace holdfast::explore {
 class ReplaySpace : public StateSpace {
  public:
   // Borrows them.  It begins where `start` leads to.
-  ReplaySpace(const Company& company,
-              const Referee& referee,
+  ReplaySpace(const NodeFactory& node_factory,
+              const Oracle& oracle,
               const Bounds& bounds,
               Terms terms,
               Reductions reductions,
               const std::vector<SystemEvent>& start)
-      : company_(company),
-        referee_(referee),
+      : node_factory_(node_factory),
+        oracle_(oracle),
         bounds_(bounds),
         terms_(terms),
         reductions_(reductions),
@@ -42,8 +42,8 @@ class ReplaySpace : public StateSpace {
   // Also when the state is one that was just found.
   const System& system(Words state);
 
-  const Company& company_;
-  const Referee& referee_;
+  const NodeFactory& node_factory_;
+  const Oracle& oracle_;
   Bounds bounds_;
   Terms terms_;
   Reductions reductions_;

@@ -48,21 +48,21 @@ bool same(const Effects& a, const Effects& b) {
 
 }  // namespace
 
-System::System(const Company& company,
-               const Referee& referee,
+System::System(const NodeFactory& node_factory,
+               const Oracle& oracle,
                const Bounds& bounds,
                Terms terms,
                Reductions reductions)
-    : company_(company),
-      referee_(referee),
+    : node_factory_(node_factory),
+      oracle_(oracle),
       bounds_(bounds),
       terms_(terms),
       reductions_(reductions),
-      machines_(company.nodes()),
-      ruling_{.memory = referee.start(), .violation = {}},
+      machines_(node_factory.nodes()),
+      ruling_{.memory = oracle.start(), .violation = {}},
       budget_(bounds.budget) {
-  for (Node node = 0; node < company.nodes(); ++node)
-    machines_[node].image = company.first_image(node);
+  for (Node node = 0; node < node_factory.nodes(); ++node)
+    machines_[node].image = node_factory.first_image(node);
 }
 
 std::vector<SystemEvent> System::possible() const {
@@ -138,7 +138,7 @@ bool System::is_enabled(const SystemEvent& event) const {
   if (event.node >= machines_.size()) return false;
   const Machine& machine = machines_[event.node];
   if (event.kind == Kind::kWipe) {
-    const bool wiped = machine.image == company_.image_after_wipe(event.node) &&
+    const bool wiped = machine.image == node_factory_.image_after_wipe(event.node) &&
                        machine.lived.lost == machine.lived.lives;
     return budget_.wipes > 0 && (machine.life || !wiped);
   }
@@ -274,8 +274,8 @@ void System::happen_to(const SystemEvent& event) {
   switch (event.kind) {
     case Kind::kBoot: {
       ++machine.lived.lives;
-      machine.life =
-          std::make_unique<Life>(company_, event.node, machine.lived.lives, machine.image, terms_);
+      machine.life = std::make_unique<Life>(
+          node_factory_, event.node, machine.lived.lives, machine.image, terms_);
       machine.past.assign(1, [](Life& life) { return life.start(); });
       break;
     }
@@ -335,14 +335,14 @@ void System::send(Node node, std::vector<Sent> sent) {
 
 void System::observe(Observed observed) {
   observed_ = std::move(observed);
-  ruling_ = referee_.judge(ruling_.memory, observed_);
+  ruling_ = oracle_.judge(ruling_.memory, observed_);
 }
 
 void System::fail(const SystemEvent& event) {
   Machine& machine = machines_[event.node];
   const bool crash = event.kind == Kind::kCrash;
   machine.image =
-      crash ? survivors(event.node)[event.argument] : company_.image_after_wipe(event.node);
+      crash ? survivors(event.node)[event.argument] : node_factory_.image_after_wipe(event.node);
   --(crash ? budget_.crashes : budget_.wipes);
   if (!crash) machine.lived.lost = machine.lived.lives;
   machine.life.reset();
@@ -411,7 +411,8 @@ void System::fail_in(const SystemEvent& event) {
 // Another life to which the same has happened.
 std::unique_ptr<Life> System::twin(Node node) const {
   const Machine& machine = machines_[node];
-  auto life = std::make_unique<Life>(company_, node, machine.lived.lives, machine.image, terms_);
+  auto life =
+      std::make_unique<Life>(node_factory_, node, machine.lived.lives, machine.image, terms_);
   for (const auto& event : machine.past)
     event(*life);
   return life;

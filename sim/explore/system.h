@@ -15,7 +15,7 @@
 
 #include "sim/explore/bounds.h"
 #include "sim/explore/life.h"
-#include "sim/explore/referee.h"
+#include "sim/explore/oracle.h"
 
 namespace holdfast::explore {
 
@@ -50,8 +50,8 @@ constexpr std::uint32_t& way_of(SystemEvent& event) {
 class System {
  public:
   // Borrows them.
-  System(const Company& company,
-         const Referee& referee,
+  System(const NodeFactory& node_factory,
+         const Oracle& oracle,
          const Bounds& bounds,
          Terms terms,
          Reductions reductions);
@@ -92,7 +92,7 @@ class System {
   // The same as ClusterSpace::fingerprint() of the same state.
   Fingerprint name() const;
 
-  // Against what it was before: no node and no memory of the referee has changed; and nothing at
+  // Against what it was before: no node and no memory of the oracle has changed; and nothing at
   // all but that frames are gone.
   bool differs_in_frames_only(const System& before) const;
   bool lost_frames_only(const System& before) const;
@@ -156,8 +156,8 @@ class System {
   Fingerprint name_of_node(Node node) const;
   bool is_dead(const Flying& frame) const;
 
-  const Company& company_;
-  const Referee& referee_;
+  const NodeFactory& node_factory_;
+  const Oracle& oracle_;
   Bounds bounds_;
   Terms terms_;
   Reductions reductions_;

@@ -32,7 +32,7 @@ scenarios::ClusterOptions cluster_of(scenarios::StoreKind store) {
 }
 
 void require_content(const scenarios::Cluster& cluster) {
-  const properties::Verdict& verdict = cluster.panel().verdict();
+  const properties::Verdict& verdict = cluster.judge_set().verdict();
   HOLDFAST_CHECK(verdict.clean(), verdict.violations().front().describe());
 }
 

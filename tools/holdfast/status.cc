@@ -31,7 +31,7 @@ using nlohmann::ordered_json;
 using real::ExitCode;
 using real::MemberStatus;
 using real::Survey;
-using Level = real::Outlook::Level;
+using Level = real::HealthSummary::Level;
 using Row = Survey::Row;
 
 // When each member last answered.
@@ -153,12 +153,13 @@ std::string tables_of(const Survey& found) {
 std::string summary_of(const Survey& found, const std::string& cluster) {
   std::string text;
   if (found.begin < found.next) {
-    text = fmt::format(
-        "{} log of {} has the positions {} to {}. ",
-        found.outlook.level == Level::kStopped ? "As far as is known without a quorum, the" : "The",
-        cluster,
-        found.begin.value,
-        found.next.value - 1);
+    text = fmt::format("{} log of {} has the positions {} to {}. ",
+                       found.health_summary.level == Level::kStopped
+                           ? "As far as is known without a quorum, the"
+                           : "The",
+                       cluster,
+                       found.begin.value,
+                       found.next.value - 1);
   }
   if (const std::size_t count = found.listeners.size(); count > 0) {
     text += fmt::format("{}{} {} the log without a vote; see `holdfast listeners`.",
@@ -170,8 +171,10 @@ std::string summary_of(const Survey& found, const std::string& cluster) {
 }
 
 std::string text_of(const Survey& found, const std::string& cluster, const LastSeen& seen) {
-  std::string text = coloured(wrapped("", found.outlook.answer, 0), found.outlook.level);
-  if (!found.outlook.next_step.empty()) text += wrapped("", found.outlook.next_step, 0);
+  std::string text =
+      coloured(wrapped("", found.health_summary.answer, 0), found.health_summary.level);
+  if (!found.health_summary.next_step.empty())
+    text += wrapped("", found.health_summary.next_step, 0);
   for (const real::Notice& notice : real::notices_of(found)) {
     text += '\n' + coloured(wrapped("", notice.text, 0), Level::kAtRisk) +
             wrapped("", notice.next_step, 0);
@@ -191,9 +194,9 @@ int show_status(const Call& call, bool json, Output& output) {
   const std::string& cluster = call.config.cluster_name;
   output.print_unescaped(json ? json_for(output, real::json_text(survey_json(found, cluster), 2))
                               : text_of(found, cluster, {}));
-  if (found.outlook.level == Level::kStopped) return static_cast<int>(ExitCode::kNoAnswer);
-  return static_cast<int>(found.outlook.level == Level::kRefused ? ExitCode::kRefused
-                                                                 : ExitCode::kDone);
+  if (found.health_summary.level == Level::kStopped) return static_cast<int>(ExitCode::kNoAnswer);
+  return static_cast<int>(found.health_summary.level == Level::kRefused ? ExitCode::kRefused
+                                                                        : ExitCode::kDone);
 }
 
 int watch_status(const Call& call, bool json, Output& output) {

@@ -16,7 +16,7 @@
 #include "real/config/tunables.h"
 #include "real/server/daemon.h"
 #include "real/server/preflight.h"
-#include "real/service/grpc/grpc_door.h"
+#include "real/service/grpc/grpc_endpoint.h"
 
 #include "tools/common/build.h"
 #include "tools/common/files.h"
@@ -69,7 +69,7 @@ int run(const holdfast::real::Config& config, holdfast::real::DaemonOptions opti
   // A file that may not grow (ulimit -f) is an error of the disk like others.
   ::signal(SIGXFSZ, SIG_IGN);
   holdfast::real::TextJournal journal(stderr, config.logging);
-  options.open_door = holdfast::real::open_grpc_door;
+  options.open_endpoint = holdfast::real::open_grpc_endpoint;
   options.reread = [&](const auto& now) { journal.set_level(now.logging.lowest); };
   return exit_with(holdfast::real::run_daemon(config, journal, options));
 }

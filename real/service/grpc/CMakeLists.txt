@@ -16,8 +16,8 @@ add_custom_command(
 set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS "-w")
 
 holdfast_layer(real_grpc
-  HEADERS calls.h convert.h credentials.h grpc_door.h grpc_log.h payload.h
-  SOURCES calls.cc convert.cc credentials.cc grpc_door.cc grpc_log.cc payload.cc ${sources} ${headers}
+  HEADERS calls.h convert.h credentials.h grpc_endpoint.h grpc_log.h payload.h
+  SOURCES calls.cc convert.cc credentials.cc grpc_endpoint.cc grpc_log.cc payload.cc ${sources} ${headers}
   DEPS real_service
   LIBS gRPC::grpc++ protobuf::libprotobuf ZLIB::ZLIB)
 target_include_directories(holdfast_real_grpc SYSTEM PUBLIC ${generated})

@@ -28,7 +28,7 @@ namespace holdfast::real::grpc_api {
 
 class Call;
 
-// What all calls of a door have in common.
+// What all calls of an endpoint have in common.
 class Calls {
  public:
   // Everything given by reference outlives it.

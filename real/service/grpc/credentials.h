@@ -20,7 +20,7 @@ class Credentials {
   // The configuration outlives it.
   explicit Credentials(const Config& config) : config_(config) {}
 
-  // As ClientDoor::use_certificates().
+  // As ClientEndpoint::use_certificates().
   void use(TlsPtr checked);
 
   // Only clients of tls.client_authority are let in.  Requires: the configuration has [tls], and

@@ -3,13 +3,13 @@
 #include <memory>
 
 #include "scenarios/releases/0.1.0/parts.h"
-#include "scenarios/releases/adapter/company.h"
-#include "scenarios/releases/adapter/company_source.h"
+#include "scenarios/releases/adapter/node_factory.h"
+#include "scenarios/releases/adapter/node_factory_source.h"
 
 namespace holdfast::plugged {
 
-std::unique_ptr<plug::Company> make_company(std::uint8_t members) {
-  return std::make_unique<Company<WithDirectorySync<WorldPorts>>>(members);
+std::unique_ptr<plug::NodeFactory> make_node_factory(std::uint8_t members) {
+  return std::make_unique<NodeFactory<WithDirectorySync<WorldPorts>>>(members);
 }
 
 }  // namespace holdfast::plugged

@@ -149,8 +149,8 @@ class Core final : public plug::Core {
     return std::make_unique<Member>(settings, std::move(machine), stacks_);
   }
 
-  std::unique_ptr<plug::Company> company(std::uint8_t members) override {
-    return make_company(members);
+  std::unique_ptr<plug::NodeFactory> node_factory(std::uint8_t members) override {
+    return make_node_factory(members);
   }
 
  private:

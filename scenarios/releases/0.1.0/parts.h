@@ -63,6 +63,6 @@ class Mount {
 std::shared_ptr<ReplicaStore> make_store(const plug::Settings& settings,
                                          std::shared_ptr<Mount> mount);
 
-std::unique_ptr<plug::Company> make_company(std::uint8_t members);
+std::unique_ptr<plug::NodeFactory> make_node_factory(std::uint8_t members);
 
 }  // namespace holdfast::plugged

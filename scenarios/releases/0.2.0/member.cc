@@ -13,8 +13,8 @@
 #include <storage/durable_store.h>
 
 #include "scenarios/releases/0.2.0/files.h"
-#include "scenarios/releases/adapter/company.h"
-#include "scenarios/releases/adapter/company_source.h"
+#include "scenarios/releases/adapter/node_factory.h"
+#include "scenarios/releases/adapter/node_factory_source.h"
 
 namespace holdfast::plugged {
 namespace {
@@ -145,8 +145,8 @@ class Core final : public plug::Core {
     return std::make_unique<Member>(settings, std::move(machine), stacks_);
   }
 
-  std::unique_ptr<plug::Company> company(std::uint8_t members) override {
-    return std::make_unique<Company<WorldPorts>>(members);
+  std::unique_ptr<plug::NodeFactory> node_factory(std::uint8_t members) override {
+    return std::make_unique<NodeFactory<WorldPorts>>(members);
   }
 
  private:

@@ -82,8 +82,8 @@ class Socket {
 
 // Waits until one of `lines`, pointers to what has `handle` and `progress`, can go on, and lets
 // them.
-template <typename Lines>
-void progress_all(const Lines& lines) {
+template <typename NonVoterNetwork>
+void progress_all(const NonVoterNetwork& lines) {
   std::vector<pollfd> handles;
   for (const auto& line : lines)
     handles.push_back(line->handle());

@@ -28,7 +28,7 @@ std::string write_capsule(const std::string& path,
   if (record.crash.empty()) recording.fingerprint = record.figures.fingerprint;
   std::string comment = fmt::format("{}: ", exit_name(record.exit_code()));
   if (!died_first(record) && !record.found.empty()) {
-    const Found& first = record.found.front();
+    const ViolationRecord& first = record.found.front();
     recording.property = first.property;
     recording.event = first.event;
     comment += fmt::format("{} at event {}, {}: {}\ncheck {}\n",

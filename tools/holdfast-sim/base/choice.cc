@@ -6,7 +6,7 @@
 #include "sim/plan/schedule.h"
 #include "sim/plan/text.h"
 
-#include "scenarios/catalog/client_stories.h"
+#include "scenarios/catalog/client_scenarios.h"
 #include "scenarios/cluster/guest.h"
 #include "tools/holdfast-sim/base/text.h"
 

@@ -5,13 +5,13 @@
 #include <fmt/format.h>
 
 #include "protocol/log.h"
-#include "protocol/model/line_messages.h"
 #include "protocol/model/messages.h"
+#include "protocol/model/non_voter_messages.h"
 #include "protocol/model/replica_store.h"
 #include "protocol/model/text.h"
 #include "protocol/paxos/coordinator.h"
 
-#include "sim/network/frame_lines.h"
+#include "sim/network/sim_non_voter_network.h"
 #include "sim/network/streams.h"
 #include "sim/plan/text.h"
 
@@ -442,7 +442,7 @@ std::string frame_text(Codec& codec, std::string_view frame) {
     if (!codec.decode(*said)) return fmt::format("{} bytes on a connection", said->size());
     frame = *said;
   }
-  if (const auto said = sim::FrameLines::payload_of(frame)) {
+  if (const auto said = sim::SimNonVoterNetwork::payload_of(frame)) {
     const auto message = codec.decode_line(*said);
     if (!message) return unreadable(message.error());
     return "on a line: " + std::visit(any_body, message->body) + known_text(message->chosen) +

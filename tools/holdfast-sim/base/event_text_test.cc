@@ -5,10 +5,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "protocol/model/line_messages.h"
+#include "protocol/model/non_voter_messages.h"
 #include "protocol/model/text.h"
 
-#include "sim/network/frame_lines.h"
+#include "sim/network/sim_non_voter_network.h"
 
 namespace holdfast::tools {
 namespace {
@@ -53,7 +53,7 @@ TEST(EventText, has_what_is_said_on_lines) {
 
   Codec codec;
   Outbox outbox;
-  sim::FrameLines lines(outbox, {1}, 1);
+  sim::SimNonVoterNetwork lines(outbox, {1}, 1);
   lines.call({1}, "2");
   const MemberListPtr list(MemberList{.version = 3, .members = {{.id = {1}}, {.id = {4}}}});
   lines.send({1}, codec.encode(LineMessage{.list = list, .body = StandingRequest{.id = {4}}}));

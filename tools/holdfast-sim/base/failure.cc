@@ -37,7 +37,7 @@ std::optional<FailureName> name_of(const SeedRecord& record) {
                        .check = check_in(record.crash)};
   }
   if (record.found.empty()) return std::nullopt;
-  const Found& first = record.found.front();
+  const ViolationRecord& first = record.found.front();
   return FailureName{.kind = first.kind, .property = first.property, .check = first.check};
 }
 

@@ -98,7 +98,7 @@ struct Pool::Worker {
   int errors = -1;
   std::string buffer;
   // Of the run it is in.
-  std::vector<Found> found;
+  std::vector<ViolationRecord> found;
   bool killed = false;
 };
 
@@ -156,9 +156,9 @@ void Pool::start(Worker& worker) {
 namespace {
 
 template <typename Slot>
-class SharedDesk final : public Pool::Desk {
+class SharedDispatcher final : public Pool::Dispatcher {
  public:
-  SharedDesk(const std::atomic<bool>& interrupted, Slot& slot, int results)
+  SharedDispatcher(const std::atomic<bool>& interrupted, Slot& slot, int results)
       : interrupted_(interrupted),
         slot_(slot),
         results_(results) {}
@@ -167,7 +167,7 @@ class SharedDesk final : public Pool::Desk {
 
   void begins_run() override { slot_.in_run = true; }
 
-  void found(const std::vector<Found>& so_far) override {
+  void found(const std::vector<ViolationRecord>& so_far) override {
     SeedRecord record;
     record.found = so_far;
     if (!write_message(results_, record, kFoundSoFar)) ::_exit(1);
@@ -190,14 +190,14 @@ void Pool::work(Worker& worker) {
   ::signal(SIGPIPE, SIG_IGN);
   ::dup2(worker.errors, STDERR_FILENO);
   Shared::Slot& slot = shared_->slots[worker.number];
-  SharedDesk desk(shared_->interrupted, slot, worker.results);
+  SharedDispatcher dispatcher(shared_->interrupted, slot, worker.results);
   while (!shared_->stopped) {
     const std::uint64_t index = shared_->next.fetch_add(1);
     if (index >= options_.count) break;
     slot.in_run = false;
     slot.began_ns = now_ns();
     slot.current = index + 1;
-    SeedRecord record = work_(index, desk);
+    SeedRecord record = work_(index, dispatcher);
     record.index = index;
     std::fflush(nullptr);
     if (::lseek(STDERR_FILENO, 0, SEEK_CUR) > 0) {
@@ -241,21 +241,21 @@ std::optional<SeedRecord> Pool::pop() {
 namespace {
 
 // Ctrl-C reaches this process itself, and nobody is left to tell when it dies.
-class OwnDesk final : public Pool::Desk {
+class OwnDispatcher final : public Pool::Dispatcher {
  public:
   bool interrupted() const override { return interrupt_signal() != 0; }
 
   void begins_run() override {}
 
-  void found(const std::vector<Found>& /*so_far*/) override {}
+  void found(const std::vector<ViolationRecord>& /*so_far*/) override {}
 };
 
 }  // namespace
 
 std::optional<SeedRecord> Pool::play_here() {
-  OwnDesk desk;
+  OwnDispatcher dispatcher;
   const std::uint64_t index = shared_->next++;
-  SeedRecord record = work_(index, desk);
+  SeedRecord record = work_(index, dispatcher);
   record.index = index;
   if (record.interrupted) return std::nullopt;
   return record;
@@ -305,7 +305,7 @@ void Pool::take_records(Worker& worker) {
     if (rest.size() < sizeof size + size) break;
     auto record = load(rest.substr(sizeof size, size));
     HOLDFAST_CHECK(record.has_value(), worker.number, size);
-    worker.found = goes_on ? std::move(record->found) : std::vector<Found>();
+    worker.found = goes_on ? std::move(record->found) : std::vector<ViolationRecord>();
     if (!goes_on && !record->interrupted) arrived_.emplace(record->index, std::move(*record));
     rest.remove_prefix(sizeof size + size);
   }
@@ -362,10 +362,12 @@ void Pool::kill_the_stuck() {
   }
 }
 
-scenarios::RunHooks hooks_of(Pool::Desk& desk) {
+scenarios::RunHooks hooks_of(Pool::Dispatcher& dispatcher) {
   scenarios::RunHooks hooks;
-  hooks.interrupted = [&desk] { return desk.interrupted(); };
-  hooks.at_violation = [&desk](const auto& violations) { desk.found(found_of(violations)); };
+  hooks.interrupted = [&dispatcher] { return dispatcher.interrupted(); };
+  hooks.at_violation = [&dispatcher](const auto& violations) {
+    dispatcher.found(found_of(violations));
+  };
   return hooks;
 }
 

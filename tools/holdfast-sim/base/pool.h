@@ -37,9 +37,9 @@ class Pool {
   };
 
   // What a worker may ask and tell while it works.
-  class Desk {
+  class Dispatcher {
    public:
-    virtual ~Desk() = default;
+    virtual ~Dispatcher() = default;
 
     // True: give up, nobody waits for the result any more.
     virtual bool interrupted() const = 0;
@@ -49,11 +49,11 @@ class Pool {
 
     // What the judges objected to so far, should the process die before it can say so in its
     // record.
-    virtual void found(const std::vector<Found>& so_far) = 0;
+    virtual void found(const std::vector<ViolationRecord>& so_far) = 0;
   };
 
   // Called in a worker.  `index` of the record is set by the pool.
-  using Work = std::function<SeedRecord(std::uint64_t index, Desk& desk)>;
+  using Work = std::function<SeedRecord(std::uint64_t index, Dispatcher& dispatcher)>;
 
   // What a worker died in.
   struct Death {
@@ -61,8 +61,8 @@ class Pool {
     std::string text;
     // It had a plan already.
     bool in_run = false;
-    // What the worker had told its desk.
-    std::vector<Found> found;
+    // What the worker had told its dispatcher.
+    std::vector<ViolationRecord> found;
   };
 
   // Makes the record of a run whose process died; called in the parent.
@@ -112,8 +112,8 @@ class Pool {
   std::uint64_t next_index_ = 0;
 };
 
-// Hooks by which a run in a worker asks and tells its desk.
-scenarios::RunHooks hooks_of(Pool::Desk& desk);
+// Hooks by which a run in a worker asks and tells its dispatcher.
+scenarios::RunHooks hooks_of(Pool::Dispatcher& dispatcher);
 
 // True under a debugger.
 bool is_debugged();

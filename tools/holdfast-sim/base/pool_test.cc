@@ -46,7 +46,7 @@ SeedRecord plain(std::uint64_t index) {
 TEST(Pool, HandsOverWhatWorkersFoundInOrder) {
   Pool pool(
       {.count = 200, .jobs = 3},
-      [](std::uint64_t index, Pool::Desk&) {
+      [](std::uint64_t index, Pool::Dispatcher&) {
         if (index % 7 == 0) ::usleep(3000);
         SeedRecord record = plain(index);
         record.note = std::string(index * 500, 'x');
@@ -65,9 +65,9 @@ TEST(Pool, HandsOverWhatWorkersFoundInOrder) {
 TEST(Pool, ReportsADeathAndGoesOn) {
   Pool pool(
       {.count = 6, .jobs = 2},
-      [](std::uint64_t index, Pool::Desk& desk) {
+      [](std::uint64_t index, Pool::Dispatcher& dispatcher) {
         if (index == 1) std::exit(3);
-        desk.begins_run();
+        dispatcher.begins_run();
         if (index == 3) {
           std::fprintf(stderr, "last words\n");
           std::abort();
@@ -92,9 +92,9 @@ TEST(Pool, ADeathHidesNothingThatWasFoundBefore) {
   };
   Pool pool(
       {.count = 3, .jobs = 1},
-      [](std::uint64_t index, Pool::Desk& desk) {
-        desk.begins_run();
-        if (index < 2) desk.found({{.property = "agreement", .kind = "safety"}});
+      [](std::uint64_t index, Pool::Dispatcher& dispatcher) {
+        dispatcher.begins_run();
+        if (index < 2) dispatcher.found({{.property = "agreement", .kind = "safety"}});
         if (index > 0) std::abort();
         return plain(index);
       },
@@ -113,7 +113,7 @@ TEST(Pool, ADeathHidesNothingThatWasFoundBefore) {
 TEST(Pool, KillsARunThatDoesNotEnd) {
   Pool pool(
       {.count = 3, .jobs = 1, .patience = Duration::seconds(1)},
-      [](std::uint64_t index, Pool::Desk&) {
+      [](std::uint64_t index, Pool::Dispatcher&) {
         while (index == 1)
           ::pause();
         return plain(index);
@@ -127,7 +127,7 @@ TEST(Pool, KillsARunThatDoesNotEnd) {
 TEST(Pool, StopLetsRunsEnd) {
   Pool pool(
       {.count = 1'000'000, .jobs = 2},
-      [](std::uint64_t index, Pool::Desk&) {
+      [](std::uint64_t index, Pool::Dispatcher&) {
         ::usleep(1000);
         return plain(index);
       },
@@ -145,11 +145,11 @@ TEST(Pool, StopLetsRunsEnd) {
 TEST(Pool, InterruptDropsRunsUnderWay) {
   Pool pool(
       {.count = 10, .jobs = 2},
-      [](std::uint64_t index, Pool::Desk& desk) {
-        while (index == 1 && !desk.interrupted())
+      [](std::uint64_t index, Pool::Dispatcher& dispatcher) {
+        while (index == 1 && !dispatcher.interrupted())
           ::usleep(1000);
         SeedRecord record = plain(index);
-        record.interrupted = desk.interrupted();
+        record.interrupted = dispatcher.interrupted();
         return record;
       },
       buried);

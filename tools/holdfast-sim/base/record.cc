@@ -167,8 +167,8 @@ SeedRecord record_of(std::uint64_t index, std::uint64_t seed, const scenarios::R
   return record;
 }
 
-std::vector<Found> found_of(const std::vector<properties::Violation>& violations) {
-  std::vector<Found> all;
+std::vector<ViolationRecord> found_of(const std::vector<properties::Violation>& violations) {
+  std::vector<ViolationRecord> all;
   for (const properties::Violation& violation : violations) {
     all.push_back({.property = std::string(violation.property),
                    .kind = std::string(name_of(violation.failure)),
@@ -192,12 +192,14 @@ int exit_of(std::string_view kind) {
 
 }  // namespace
 
-SeedRecord record_of_death(std::uint64_t seed, std::string text, std::vector<Found> before) {
+SeedRecord record_of_death(std::uint64_t seed,
+                           std::string text,
+                           std::vector<ViolationRecord> before) {
   SeedRecord record;
   record.seed = seed;
   record.crash = std::move(text);
   record.found = std::move(before);
-  for (const Found& found : record.found)
+  for (const ViolationRecord& found : record.found)
     record.figures.exit_code = heavier_exit(record.figures.exit_code, exit_of(found.kind));
   record.found.push_back({.property = std::string(properties::kNoAbort.name),
                           .kind = std::string(exit_name(kExitCrash)),
@@ -215,7 +217,7 @@ std::string save(const SeedRecord& record) {
   Writer writer;
   each_field_of_record(writer, record);
   writer.plain(record.found.size());
-  for (const Found& found : record.found)
+  for (const ViolationRecord& found : record.found)
     each_field(writer, found);
   return writer.take();
 }

@@ -34,7 +34,7 @@ int heavier_exit(int a, int b);
 std::string_view exit_name(int code);
 
 // As properties::Violation, with texts of its own.
-struct Found {
+struct ViolationRecord {
   std::string property;
   std::string kind;
   std::uint64_t event = 0;
@@ -44,7 +44,7 @@ struct Found {
   std::string text;
   std::string check;
 
-  bool operator==(const Found&) const = default;
+  bool operator==(const ViolationRecord&) const = default;
 };
 
 // The figures of a run, plain bytes.
@@ -68,7 +68,7 @@ struct SeedRecord {
   std::uint64_t index = 0;
   std::uint64_t seed = 0;
   RunFigures figures;
-  std::vector<Found> found;
+  std::vector<ViolationRecord> found;
   // Why it is undecided, or who waits for what.
   std::string note;
   // scenarios::RunResult::story.
@@ -99,11 +99,13 @@ struct SeedRecord {
 SeedRecord record_of(std::uint64_t index, std::uint64_t seed, const scenarios::RunResult& result);
 
 // As they are kept in records.
-std::vector<Found> found_of(const std::vector<properties::Violation>& violations);
+std::vector<ViolationRecord> found_of(const std::vector<properties::Violation>& violations);
 
 // Whatever a process died of, it is a broken promise of the same kind as a node that stops.
 // `before`: what its judges had objected to by then; the heaviest of it all counts.
-SeedRecord record_of_death(std::uint64_t seed, std::string text, std::vector<Found> before);
+SeedRecord record_of_death(std::uint64_t seed,
+                           std::string text,
+                           std::vector<ViolationRecord> before);
 
 // Its process died before any judge objected: the death is what failed, and no consequence.
 bool died_first(const SeedRecord& record);

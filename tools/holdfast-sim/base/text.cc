@@ -40,7 +40,7 @@ std::string indented(const std::string& text, std::string_view by) {
   return out;
 }
 
-std::string found_text(const Found& found) {
+std::string found_text(const ViolationRecord& found) {
   return fmt::format("  {} ({}) at event {}, {}, {}\n{}    check {}\n",
                      found.property,
                      found.kind,
@@ -53,12 +53,12 @@ std::string found_text(const Found& found) {
 
 }  // namespace
 
-const Found* worst_of(const SeedRecord& record) {
+const ViolationRecord* worst_of(const SeedRecord& record) {
   if (record.found.empty()) return nullptr;
   const std::string_view wanted = exit_name(record.exit_code());
-  const auto it = std::find_if(record.found.begin(), record.found.end(), [&](const Found& found) {
-    return found.kind == wanted;
-  });
+  const auto it = std::find_if(record.found.begin(),
+                               record.found.end(),
+                               [&](const ViolationRecord& found) { return found.kind == wanted; });
   return it == record.found.end() ? &record.found.front() : &*it;
 }
 
@@ -144,11 +144,11 @@ std::string account_of(const SeedRecord& record, int exit_code) {
   std::string text = fmt::format("FAILED: {}\n", exit_name(exit_code));
   if (!record.crash.empty()) text += indented("the process died: " + record.crash, "  ");
   if (!record.divergence.empty()) text += indented(record.divergence, "  ");
-  const Found* worst = worst_of(record);
+  const ViolationRecord* worst = worst_of(record);
   if (worst != nullptr) text += found_text(*worst);
   constexpr std::size_t kShown = 5;
   std::size_t others = 0;
-  for (const Found& found : record.found)
+  for (const ViolationRecord& found : record.found)
     if (&found != worst && ++others <= kShown) text += found_text(found);
   if (others > kShown) text += fmt::format("  and {} more violations\n", others - kShown);
   if (!record.note.empty()) text += indented(record.note, "  ");

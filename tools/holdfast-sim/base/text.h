@@ -37,7 +37,7 @@ std::vector<std::string> item_lines(const scenarios::RunPlan& plan);
 
 // The violation that names a failed run: the first of the heaviest kind.  None: it only differed
 // from its repetition.
-const Found* worst_of(const SeedRecord& record);
+const ViolationRecord* worst_of(const SeedRecord& record);
 
 // What a failed run broke and where.
 std::string account_of(const SeedRecord& record, int exit_code);

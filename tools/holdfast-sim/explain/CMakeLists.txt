@@ -13,9 +13,9 @@ add_custom_command(
 
 # What a failure is made of: runs played again, made smaller, told apart; and lives of real members.
 holdfast_layer(sim_explain PARSED tool TOGETHER
-  HEADERS break.h diff.h explain.h export.h laboratory.h real_replay.h real_trace.h replay.h shrink.h story.h
+  HEADERS break.h diff.h explain.h export.h plan_runner.h real_replay.h real_trace.h replay.h shrink.h story.h
   SOURCES
-    break.cc diff.cc explain.cc export.cc laboratory.cc real_replay.cc real_trace.cc replay.cc shrink.cc story.cc
+    break.cc diff.cc explain.cc export.cc plan_runner.cc real_replay.cc real_trace.cc replay.cc shrink.cc story.cc
     ${generated}/gdb_script.h
   DEPS sim_explore real_record
   LIBS fmt::fmt nlohmann_json::nlohmann_json)

@@ -10,7 +10,7 @@
 #include "tools/holdfast-sim/base/load.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
-#include "tools/holdfast-sim/explain/laboratory.h"
+#include "tools/holdfast-sim/explain/plan_runner.h"
 
 namespace holdfast::tools {
 namespace {
@@ -51,8 +51,8 @@ int diff_command(const DiffCommand& command) {
     if (!file) return complain("diff", file.error());
     plans.push_back(std::move(file->plan));
   }
-  Laboratory laboratory({.jobs = command.jobs, .budget = {}});
-  const auto records = laboratory.play_all(plans, Laboratory::Until::kEndTold);
+  PlanRunner plan_runner({.jobs = command.jobs, .budget = {}});
+  const auto records = plan_runner.play_all(plans, PlanRunner::Until::kEndTold);
   if (records.size() < plans.size()) {
     print_text("interrupted\n");
     return 128 + interrupt_signal();

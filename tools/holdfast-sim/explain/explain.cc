@@ -39,15 +39,15 @@ struct Passing {
 
 class Explanation {
  public:
-  Explanation(const RunPlan& plan, const FailureName& name, Laboratory& laboratory)
+  Explanation(const RunPlan& plan, const FailureName& name, PlanRunner& plan_runner)
       : plan_(plan),
         name_(name),
-        laboratory_(laboratory) {}
+        plan_runner_(plan_runner) {}
 
   std::string text() {
     needs();
-    if (!laboratory_.stopped()) moments();
-    if (!laboratory_.stopped()) nearest();
+    if (!plan_runner_.stopped()) moments();
+    if (!plan_runner_.stopped()) nearest();
     return std::move(text_);
   }
 
@@ -60,7 +60,7 @@ class Explanation {
     std::vector<RunPlan> plans;
     for (std::uint64_t seed = 1; seed <= kSamples; ++seed)
       plans.push_back(rekeyed(plan, at, seed));
-    const auto records = laboratory_.play_all(plans, Laboratory::Until::kViolation);
+    const auto records = plan_runner_.play_all(plans, PlanRunner::Until::kViolation);
     if (records.size() < plans.size()) return std::nullopt;
     std::uint64_t failed = 0;
     for (std::size_t i = 0; i < records.size(); ++i) {
@@ -109,7 +109,7 @@ class Explanation {
 
   // How likely the failure is when chance is drawn anew from the time of an event on.
   void moments() {
-    const auto played = laboratory_.play(plan_, Laboratory::Until::kViolationTold);
+    const auto played = plan_runner_.play(plan_, PlanRunner::Until::kViolationTold);
     if (!played || !played->crash.empty()) return;
     const auto point = failure_point(*played);
     if (!point || point->event > kEventsMax) return;
@@ -203,7 +203,7 @@ class Explanation {
     std::vector<RunPlan> plans;
     for (const Passing& each : passing_)
       plans.push_back(each.plan);
-    const auto records = laboratory_.play_all(plans, Laboratory::Until::kViolationTold);
+    const auto records = plan_runner_.play_all(plans, PlanRunner::Until::kViolationTold);
     std::size_t best = records.size();
     std::size_t longest = 0;
     std::vector<std::string> lines;
@@ -227,7 +227,7 @@ class Explanation {
 
   const RunPlan& plan_;
   const FailureName& name_;
-  Laboratory& laboratory_;
+  PlanRunner& plan_runner_;
   std::string text_;
   // With other chance the whole plan fails so often that a run without failures means something.
   bool is_frequent_ = false;
@@ -238,8 +238,8 @@ class Explanation {
 
 }  // namespace
 
-std::string explain(const RunPlan& plan, const FailureName& name, Laboratory& laboratory) {
-  return Explanation(plan, name, laboratory).text();
+std::string explain(const RunPlan& plan, const FailureName& name, PlanRunner& plan_runner) {
+  return Explanation(plan, name, plan_runner).text();
 }
 
 }  // namespace holdfast::tools

@@ -7,13 +7,13 @@
 
 #include "scenarios/plan/run_plan.h"
 #include "tools/holdfast-sim/base/failure.h"
-#include "tools/holdfast-sim/explain/laboratory.h"
+#include "tools/holdfast-sim/explain/plan_runner.h"
 
 namespace holdfast::tools {
 
 // Requires: `plan` fails as `name` says.  What there was no time for is left out.
 std::string explain(const scenarios::RunPlan& plan,
                     const FailureName& name,
-                    Laboratory& laboratory);
+                    PlanRunner& plan_runner);
 
 }  // namespace holdfast::tools

@@ -20,7 +20,7 @@
 
 #include "real/trace/trace_file.h"
 
-#include "properties/panel.h"
+#include "properties/judge_set.h"
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/base/event_text.h"
 #include "tools/holdfast-sim/base/input.h"
@@ -238,9 +238,9 @@ properties::Members members_of(unsigned count) {
 
 // Lives are told apart by their first event; whoever boots again has died before, if nobody said
 // so.
-class Court {
+class TraceJudges {
  public:
-  explicit Court(unsigned members) : panel_(members_of(members)) {}
+  explicit TraceJudges(unsigned members) : judge_set_(members_of(members)) {}
 
   // What is wrong with it as an event; empty: nothing.
   std::string hear(const Happening& happening) {
@@ -260,20 +260,20 @@ class Court {
     if (happening.kind == EventKind::kBooted) {
       if (alive_[node.value]) do_deed(node, Deed::kCrash);
       alive_[node.value] = true;
-      panel_.on_boot(node);
+      judge_set_.on_boot(node);
     }
-    if (happening.kind == EventKind::kStopped) panel_.on_storage_fault(node);
+    if (happening.kind == EventKind::kStopped) judge_set_.on_storage_fault(node);
     ++counts_[happening.kind];
-    panel_.on_event({.seq = ++seq_,
-                     .time_ns = happening.at,
-                     .node = node,
-                     .kind = happening.kind,
-                     .words = happening.words,
-                     .bytes = happening.bytes});
+    judge_set_.on_event({.seq = ++seq_,
+                         .time_ns = happening.at,
+                         .node = node,
+                         .kind = happening.kind,
+                         .words = happening.words,
+                         .bytes = happening.bytes});
     return "";
   }
 
-  void finish() { panel_.finish(); }
+  void finish() { judge_set_.finish(); }
 
   // Whether the judge of it can tell anything here.  Reads are the clients', who have no replica
   // (what they saw is judged by `history`); nobody says when all is healed, nor how often
@@ -285,7 +285,7 @@ class Court {
 
   std::vector<const properties::Violation*> violations() const {
     std::vector<const properties::Violation*> found;
-    for (const properties::Violation& violation : panel_.verdict().violations())
+    for (const properties::Violation& violation : judge_set_.verdict().violations())
       if (counts(violation.property)) found.push_back(&violation);
     return found;
   }
@@ -296,7 +296,7 @@ class Court {
 
   std::vector<std::string> properties() const {
     std::vector<std::string> names;
-    for (const properties::PropertyInfo* info : panel_.sitting())
+    for (const properties::PropertyInfo* info : judge_set_.sitting())
       if (counts(info->name)) names.emplace_back(info->name);
     return names;
   }
@@ -305,18 +305,18 @@ class Court {
   void do_deed(NodeId node, Deed deed) {
     switch (deed) {
       case Deed::kCrash:
-        if (std::exchange(alive_[node.value], false)) panel_.on_crash(node);
+        if (std::exchange(alive_[node.value], false)) judge_set_.on_crash(node);
         return;
       case Deed::kWipe:
-        panel_.on_wipe(node);
+        judge_set_.on_wipe(node);
         return;
       case Deed::kDisk:
-        panel_.on_storage_fault(node);
+        judge_set_.on_storage_fault(node);
         return;
     }
   }
 
-  properties::Panel panel_;
+  properties::JudgeSet judge_set_;
   std::array<bool, 256> alive_{};
   std::uint64_t seq_ = 0;
   std::map<EventKind, std::uint64_t> counts_;
@@ -330,14 +330,14 @@ int exit_code_of(const std::vector<const properties::Violation*>& violations) {
   return properties::exit_code(worst);
 }
 
-void print_verdict(const Court& court, bool json) {
-  const auto violations = court.violations();
+void print_verdict(const TraceJudges& trace_judges, bool json) {
+  const auto violations = trace_judges.violations();
   if (json) {
     nlohmann::ordered_json out;
     out["verdict"] = violations.empty() ? "clean" : "violated";
-    out["events"] = court.events();
-    out["properties"] = court.properties();
-    for (const auto& [kind, count] : court.event_counts())
+    out["events"] = trace_judges.events();
+    out["properties"] = trace_judges.properties();
+    for (const auto& [kind, count] : trace_judges.event_counts())
       out["kinds"][std::string(event_name(kind))] = count;
     out["violations"] = nlohmann::ordered_json::array();
     for (const properties::Violation* violation : violations)
@@ -349,9 +349,9 @@ void print_verdict(const Court& court, bool json) {
     print_text("{}\n", violation->describe());
   print_text("{}: {} events, judged by {} properties\n",
              violations.empty() ? "clean" : "violated",
-             grouped(court.events()),
-             court.properties().size());
-  for (const auto& [kind, count] : court.event_counts())
+             grouped(trace_judges.events()),
+             trace_judges.properties().size());
+  for (const auto& [kind, count] : trace_judges.event_counts())
     print_text("  {:<20} {:>12}\n", event_name(kind), grouped(count));
 }
 
@@ -393,14 +393,14 @@ int judge_command(const JudgeCommand& command) {
     if (!reader) return refuse_traces(reader.error());
     merged.add(std::make_unique<TraceSource>(std::move(*reader)));
   }
-  Court court(command.members);
+  TraceJudges trace_judges(command.members);
   for (Happening happening; merged.next(happening);)
-    if (const std::string wrong = court.hear(happening); !wrong.empty())
+    if (const std::string wrong = trace_judges.hear(happening); !wrong.empty())
       return refuse_traces(wrong);
   if (!merged.error().empty()) return refuse_traces(merged.error());
-  court.finish();
-  print_verdict(court, command.json);
-  return exit_code_of(court.violations());
+  trace_judges.finish();
+  print_verdict(trace_judges, command.json);
+  return exit_code_of(trace_judges.violations());
 }
 
 }  // namespace holdfast::tools

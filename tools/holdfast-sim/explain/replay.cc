@@ -211,9 +211,9 @@ std::optional<SeedRecord> play_in_worker(const ReplayCommand& command,
                                          const scenarios::PlanFile& file) {
   Pool pool(
       {.here = is_debugged()},
-      [&](std::uint64_t, Pool::Desk& desk) {
-        desk.begins_run();
-        return Replayer(command, file).play(hooks_of(desk));
+      [&](std::uint64_t, Pool::Dispatcher& dispatcher) {
+        dispatcher.begins_run();
+        return Replayer(command, file).play(hooks_of(dispatcher));
       },
       [&](const Pool::Death& death) {
         return record_of_death(file.plan.world.seed, death.text, death.found);

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "properties/stakes.h"
+#include "properties/impacts.h"
 #include "scenarios/shrink.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/progress_line.h"
@@ -14,7 +14,7 @@
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explain/explain.h"
-#include "tools/holdfast-sim/explain/laboratory.h"
+#include "tools/holdfast-sim/explain/plan_runner.h"
 #include "tools/holdfast-sim/explain/story.h"
 
 namespace holdfast::tools {
@@ -52,8 +52,8 @@ std::string to_string(const PlanSize& size) {
 }
 
 tl::expected<Shrunk, std::string> shrink(const RunPlan& plan, const ShrinkOptions& options) {
-  Laboratory laboratory({.jobs = options.jobs, .budget = options.budget});
-  const auto first = laboratory.play(plan, Laboratory::Until::kViolation);
+  PlanRunner plan_runner({.jobs = options.jobs, .budget = options.budget});
+  const auto first = plan_runner.play(plan, PlanRunner::Until::kViolation);
   if (!first) return tl::unexpected<std::string>("interrupted");
   const auto name = name_of(*first);
   if (!name) {
@@ -66,9 +66,9 @@ tl::expected<Shrunk, std::string> shrink(const RunPlan& plan, const ShrinkOption
   ProgressLine line;
   scenarios::ShrinkHooks hooks;
   hooks.first_failing = [&](const scenarios::ShrinkCandidates& candidates) {
-    return laboratory.first_failing(candidates, *name);
+    return plan_runner.first_failing(candidates, *name);
   };
-  hooks.stopped = [&] { return laboratory.stopped(); };
+  hooks.stopped = [&] { return plan_runner.stopped(); };
   hooks.improved = [&](const RunPlan& smaller, std::string_view pass) {
     if (!options.progress || !line.is_due()) return;
     line.show(fmt::format("shrinking ({}): {} faults, {} operations, {} members; {} runs, {} s",
@@ -76,22 +76,22 @@ tl::expected<Shrunk, std::string> shrink(const RunPlan& plan, const ShrinkOption
                           smaller.faults.size(),
                           smaller.operations.size(),
                           smaller.world.nodes,
-                          grouped(laboratory.runs()),
-                          laboratory.real_ns() / kSecond));
+                          grouped(plan_runner.runs()),
+                          plan_runner.real_ns() / kSecond));
   };
   shrunk.plan = scenarios::shrink(plan, failure_point(*first), hooks);
-  shrunk.complete = !laboratory.stopped();
-  const auto last = laboratory.play(shrunk.plan, Laboratory::Until::kEnd);
+  shrunk.complete = !plan_runner.stopped();
+  const auto last = plan_runner.play(shrunk.plan, PlanRunner::Until::kEnd);
   if (!last) return tl::unexpected<std::string>("interrupted");
   shrunk.record = *last;
   shrunk.events = std::exchange(shrunk.record.telling, "");
   shrunk.after = size_of(shrunk.plan, shrunk.record);
   if (options.explain) {
-    laboratory.extend(*options.explain);
-    shrunk.explanation = explain(shrunk.plan, *name, laboratory);
+    plan_runner.extend(*options.explain);
+    shrunk.explanation = explain(shrunk.plan, *name, plan_runner);
   }
-  shrunk.runs = laboratory.runs();
-  shrunk.real_ns = laboratory.real_ns();
+  shrunk.runs = plan_runner.runs();
+  shrunk.real_ns = plan_runner.real_ns();
   return shrunk;
 }
 
@@ -125,14 +125,14 @@ std::string small_run_text(const Shrunk& shrunk) {
     text += "  " + line + "\n";
   const std::string& calls = shrunk.record.story;
   // A broken promise of a user's state machine is told in its calls, not in the log's events.
-  const bool of_the_log = !properties::stake_of(shrunk.name.property).empty();
+  const bool of_the_log = !properties::impact_of(shrunk.name.property).empty();
   if (!shrunk.events.empty() && (of_the_log || calls.empty()))
     text += "what happens\n" + shrunk.events;
   if (!calls.empty()) text += "the story (* shows the failure)\n";
   for (const std::string& line : split_lines(calls))
     text += "  " + line + "\n";
   if (!shrunk.record.found.empty()) text += "  " + shrunk.record.found.front().text + "\n";
-  return text + stake_text(shrunk.name.property) + shrunk.explanation;
+  return text + impact_text(shrunk.name.property) + shrunk.explanation;
 }
 
 std::string where_text(const std::string& program, const std::string& path) {

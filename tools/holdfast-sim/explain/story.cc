@@ -14,7 +14,7 @@
 #include "protocol/model/messages.h"
 #include "protocol/model/text.h"
 
-#include "properties/stakes.h"
+#include "properties/impacts.h"
 #include "scenarios/run.h"
 #include "tools/holdfast-sim/base/state.h"
 #include "tools/holdfast-sim/base/text.h"
@@ -290,7 +290,9 @@ bool is_named(const std::string& line, const std::string& text) {
 
 }  // namespace
 
-std::string tell_story(const scenarios::RunPlan& plan, const Found& failure, StackPool& stacks) {
+std::string tell_story(const scenarios::RunPlan& plan,
+                       const ViolationRecord& failure,
+                       StackPool& stacks) {
   Story story(failure.event);
   scenarios::RunHooks hooks;
   hooks.watcher = &story;
@@ -316,14 +318,14 @@ std::string tell_story(const scenarios::RunPlan& plan, const Found& failure, Sta
   return text;
 }
 
-std::string stake_text(std::string_view property) {
-  const std::string_view stake = properties::stake_of(property);
+std::string impact_text(std::string_view property) {
+  const std::string_view stake = properties::impact_of(property);
   return stake.empty() ? "" : fmt::format("  at stake: {}\n", stake);
 }
 
 std::string account_with_stake(const SeedRecord& record, int exit_code) {
-  const Found* worst = worst_of(record);
-  return account_of(record, exit_code) + (worst == nullptr ? "" : stake_text(worst->property));
+  const ViolationRecord* worst = worst_of(record);
+  return account_of(record, exit_code) + (worst == nullptr ? "" : impact_text(worst->property));
 }
 
 }  // namespace holdfast::tools

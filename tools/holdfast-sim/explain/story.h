@@ -24,10 +24,12 @@ namespace holdfast::tools {
 
 // Plays `plan` up to its first violation, which is `failure`.  Of a long run the story has the end,
 // and the events that the failure names.
-std::string tell_story(const scenarios::RunPlan& plan, const Found& failure, StackPool& stacks);
+std::string tell_story(const scenarios::RunPlan& plan,
+                       const ViolationRecord& failure,
+                       StackPool& stacks);
 
 // What a client could lose, as an indented line; empty if the catalog does not know the property.
-std::string stake_text(std::string_view property);
+std::string impact_text(std::string_view property);
 
 // account_of(), and what is at stake.
 std::string account_with_stake(const SeedRecord& record, int exit_code);

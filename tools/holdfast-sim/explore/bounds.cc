@@ -10,7 +10,7 @@
 
 #include "sim/plan/text.h"
 
-#include "scenarios/explore/log_company.h"
+#include "scenarios/explore/log_node_factory.h"
 
 namespace holdfast::tools {
 namespace {
@@ -21,10 +21,10 @@ using Named = std::vector<std::pair<std::string, Field*>>;
 
 template <typename Field>
 Named<Field> operations_of(std::array<Field, explore::kOperationKinds>& operations) {
-  const scenarios::LogCompany company({});
+  const scenarios::LogNodeFactory node_factory({});
   Named<Field> all;
   for (std::uint8_t kind = 0; kind < scenarios::kLogOperations; ++kind)
-    all.emplace_back(company.name_of(kind), &operations[kind]);
+    all.emplace_back(node_factory.name_of(kind), &operations[kind]);
   return all;
 }
 

@@ -22,7 +22,7 @@ struct Played {
 };
 
 Played played(LoadedSchedule loaded, bool repaired) {
-  if (repaired) loaded.configuration.company.compat = {};
+  if (repaired) loaded.configuration.node_factory.compat = {};
   const auto& [schedule, configuration, options] = loaded;
   Explored explored = scenarios::play_events(configuration, options, schedule.events);
   scenarios::Tried tried =

@@ -224,7 +224,7 @@ tl::expected<Configuration, std::string> configured(const ExploreCommand& comman
             : fmt::format("'{}' is not a configuration", command.configuration);
     return tl::unexpected(fmt::format("{}; use one of {} (--list describes them)", what, known));
   }
-  if (command.options.liveness && found->company.wanted != 0) {
+  if (command.options.liveness && found->node_factory.wanted != 0) {
     return tl::unexpected(fmt::format(
         "--liveness expects every machine to vote, and the members of '{}' change", found->name));
   }
@@ -238,7 +238,7 @@ tl::expected<Configuration, std::string> configured(const ExploreCommand& comman
     }
   }
   for (const std::string& text : command.where) {
-    std::string problem = set_where(text, configuration.company.members, configuration.bounds);
+    std::string problem = set_where(text, configuration.node_factory.members, configuration.bounds);
     if (!problem.empty()) return tl::unexpected(std::move(problem));
   }
   return configuration;

@@ -229,7 +229,7 @@ class Drawing {
 
 Picture picture_of(const ExploreReport& report, std::string replay) {
   const scenarios::Explored& explored = report.explored;
-  const int nodes = report.configuration.company.members;
+  const int nodes = report.configuration.node_factory.members;
   Drawing drawing(nodes);
   for (const Happened& happened : explored.counterexample)
     drawing.add(happened);
@@ -248,8 +248,7 @@ Picture picture_of(const ExploreReport& report, std::string replay) {
        .time_ns = drawing.now_ns(),
        .node = 0,
        .text = colon == std::string::npos ? text : text.substr(colon + 2),
-       .check =
-           explored.is_stuck ? "sim/explore/fair_run.cc" : "scenarios/explore/log_referee.cc"});
+       .check = explored.is_stuck ? "sim/explore/fair_run.cc" : "scenarios/explore/log_oracle.cc"});
   picture.subject = report.configuration.name + ", explored";
   picture.result.figures.exit_code = explored.is_stuck ? kExitLiveness : kExitSafety;
   picture.result.figures.simulated_ns = drawing.now_ns();

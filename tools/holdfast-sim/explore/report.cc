@@ -84,7 +84,7 @@ std::string event_text(const Happened& happened) {
   const explore::Origin& frame = event.frame;
   const std::string name = fmt::format("{}.{}.{}", frame.sender + 1, frame.step, frame.output);
   const auto operation = [&] {
-    return scenarios::LogCompany({}).name_of(static_cast<std::uint8_t>(event.argument));
+    return scenarios::LogNodeFactory({}).name_of(static_cast<std::uint8_t>(event.argument));
   };
   Codec codec;
   const auto frame_of = [&] { return frame_text(codec, happened.frame); };

@@ -36,7 +36,7 @@ constexpr std::pair<std::string_view, Kind> kKinds[] = {
 };
 
 std::string operation_name(std::uint32_t kind) {
-  return scenarios::LogCompany({}).name_of(static_cast<std::uint8_t>(kind));
+  return scenarios::LogNodeFactory({}).name_of(static_cast<std::uint8_t>(kind));
 }
 
 std::string frame_name(const explore::Origin& frame) {

@@ -128,7 +128,7 @@ class Merger {
 
   // Counts a result, unless some of its seeds are counted.
   void take(const Result& result) {
-    const Account& account = result.shard.account;
+    const Summary& account = result.shard.account;
     if (account.seeds == 0) return;
     if (last_ != nullptr && result.range.first < covered_) {
       merged_.overlapping.push_back(

@@ -22,7 +22,7 @@ struct Merged {
   std::uint64_t asked = 0;
   std::uint64_t shards = 0;
   std::uint64_t shards_finished = 0;
-  Account account;
+  Summary account;
 
   // A line each.
   std::vector<std::string> missing;
@@ -44,7 +44,7 @@ int exit_code_of(const Merged& merged);
 // Of the failures of a class, one for each set of faults that they need: as far as is known, one
 // for each bug.  The one with the lowest seed, of those shrunk if there are any: what is not shrunk
 // tells nothing of what it needs.
-std::vector<FailedSeed> stories_of(const Account& account, const FailureClass& failure);
+std::vector<FailedSeed> stories_of(const Summary& account, const FailureClass& failure);
 
 // The account for people, and for the other formats: the JSON has schema "holdfast-sim/merge/1".
 std::string summary_text(const Merged& merged, std::string_view program);

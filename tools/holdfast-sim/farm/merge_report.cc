@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "properties/stakes.h"
+#include "properties/impacts.h"
 #include "tools/common/build.h"
 #include "tools/common/own_program.h"
 #include "tools/holdfast-sim/base/print.h"
@@ -47,7 +47,7 @@ std::string class_text(const Merged& merged,
                        std::uint64_t seeds,
                        std::string_view program) {
   std::string text = fmt::format("FAILED: {}: {} seeds\n", to_string(what), grouped(seeds)) +
-                     stake_text(what.name.property);
+                     impact_text(what.name.property);
   for (const FailedSeed& story : stories_of(merged.account, what)) {
     text += fmt::format("  {}: seed {}, event {}: {}\n    replay: {}\n",
                         needs_text(story),
@@ -95,7 +95,7 @@ Json json_of(const Merged& merged) {
 
 }  // namespace
 
-std::vector<FailedSeed> stories_of(const Account& account, const FailureClass& failure) {
+std::vector<FailedSeed> stories_of(const Summary& account, const FailureClass& failure) {
   std::vector<FailedSeed> stories;
   const FailedSeed* first = nullptr;
   for (const FailedSeed& failed : account.failures) {
@@ -156,7 +156,7 @@ Report report_of(const Merged& merged, std::string_view program) {
                       .event = story.event,
                       .text = story.text,
                       .check = what.name.check}},
-           .stake = std::string(properties::stake_of(what.name.property)),
+           .stake = std::string(properties::impact_of(what.name.property)),
            .story = story.story});
     }
     report.json["failures"].push_back({{"property", what.name.property},

@@ -44,7 +44,7 @@ std::string file_in(const std::string& folder, const std::string& path) {
   return path.empty() ? "" : fmt::format("{}/{}", folder, fs::path(path).filename().string());
 }
 
-Json failures_json(const Account& account) {
+Json failures_json(const Summary& account) {
   Json rows = Json::array();
   for (const auto& [what, count] : account.classes) {
     Json examples = Json::array();
@@ -69,7 +69,7 @@ Json failures_json(const Account& account) {
   return rows;
 }
 
-void read_failures(const Json& json, Account& account) {
+void read_failures(const Json& json, Summary& account) {
   for (const Json& row : json) {
     const FailureClass what{.name = {.kind = row.at("kind").get<std::string>(),
                                      .property = row.at("property").get<std::string>(),
@@ -94,7 +94,7 @@ void read_failures(const Json& json, Account& account) {
 ShardResult shard_from(const Json& json) {
   ShardResult result{.sweep = sweep_from(json.at("sweep")),
                      .shard = number_from(json.at("shard"), 10),
-                     .account = json.at("sums").get<Account>(),
+                     .account = json.at("sums").get<Summary>(),
                      .finished = json.at("finished").get<bool>()};
   read_failures(json.at("failures"), result.account);
   return result;
@@ -111,7 +111,7 @@ std::string contradiction_in(const Sweep& sweep) {
 std::string contradiction_in(const ShardResult& result) {
   if (std::string problem = contradiction_in(result.sweep); !problem.empty()) return problem;
   if (result.shard >= result.sweep.seeds.shards) return "the sweep has no such shard";
-  const Account& account = result.account;
+  const Summary& account = result.account;
   const std::uint64_t all = range_of(result.sweep, result.shard).count;
   if (account.passed + account.failed + account.undecided != account.seeds || account.seeds > all) {
     return "its seeds do not add up";

@@ -19,8 +19,8 @@
 #include <tl/expected.hpp>
 
 #include "tools/holdfast-sim/base/choice.h"
-#include "tools/holdfast-sim/run/account.h"
 #include "tools/holdfast-sim/run/seeds.h"
+#include "tools/holdfast-sim/run/summary.h"
 
 namespace holdfast::tools {
 
@@ -49,7 +49,7 @@ struct ShardResult {
   // From 0.
   std::uint64_t shard = 0;
   // `account.seeds` of its seeds were played: the first ones, without a gap.
-  Account account;
+  Summary account;
   // Nothing more will come.
   bool finished = false;
 };

@@ -30,7 +30,7 @@ Sweep sweep_with(std::uint64_t first_seed, std::uint64_t seeds, std::uint64_t sh
 
 ShardResult example() {
   ShardResult result{.sweep = sweep_with(kMax - 9, 10, 2), .shard = 1};
-  Account& account = result.account;
+  Summary& account = result.account;
   account = {.seeds = 5, .passed = 2, .failed = 2, .undecided = 1};
   account.undecided_reasons = {{"lost \"too\" much", 1}};
   account.digest = kMax - 1;

@@ -145,7 +145,7 @@ class Shard {
     return kExitPassed;
   }
 
-  static std::string came_out(const Account& account) {
+  static std::string came_out(const Summary& account) {
     return fmt::format("{} seeds ({})", grouped(account.seeds), outcome_text(account));
   }
 

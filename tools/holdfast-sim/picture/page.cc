@@ -174,7 +174,7 @@ Json records_json(const Picture& picture) {
   return rows;
 }
 
-Json found_json(const Found& found) {
+Json found_json(const ViolationRecord& found) {
   Json json = {{"property", found.property},
                {"kind", found.kind},
                {"event", found.event},
@@ -196,7 +196,7 @@ Json failures_json(const Picture& picture) {
   Json rows = Json::array();
   const std::string_view heaviest = exit_name(picture.result.exit_code());
   for (const bool first : {true, false})
-    for (const Found& found : picture.result.found)
+    for (const ViolationRecord& found : picture.result.found)
       if ((found.kind == heaviest) == first) rows.push_back(found_json(found));
   return rows;
 }

@@ -230,7 +230,7 @@ class Trace {
   }
 
   void add_failures() {
-    for (const Found& found : picture_.result.found) {
+    for (const ViolationRecord& found : picture_.result.found) {
       const auto row =
           std::find_if(picture_.rows.begin(), picture_.rows.end(), [&](const PictureRow& each) {
             return each.sequence == found.event;

@@ -14,10 +14,10 @@ add_custom_command(
 # Many runs, and their account for people and for CI.
 holdfast_layer(sim_run PARSED tool TOGETHER
   HEADERS
-    account.h campaign.h date.h forecast.h guide.h ledger.h past.h points.h quarantine.h report.h run.h script.h seeds.h
+    summary.h campaign.h date.h forecast.h guide.h ledger.h past.h points.h quarantine.h report.h run.h script.h seeds.h
     soak.h strikes.h targets.h
   SOURCES
-    account.cc campaign.cc date.cc forecast.cc guide.cc ledger.cc past.cc points.cc quarantine.cc report.cc
+    summary.cc campaign.cc date.cc forecast.cc guide.cc ledger.cc past.cc points.cc quarantine.cc report.cc
     report_text.cc run.cc run_report.cc script.cc seeds.cc soak.cc strikes.cc targets.cc ${generated}/point_places.h
   DEPS sim_explain script
   LIBS fmt::fmt nlohmann_json::nlohmann_json)

@@ -50,7 +50,7 @@ std::string last_lines(const std::string& story) {
 
 class Loop {
  public:
-  Loop(const Campaign& campaign, Account before)
+  Loop(const Campaign& campaign, Summary before)
       : campaign_(campaign),
         range_(campaign.seeds.left()),
         player_(campaign.choice, campaign.repeats, std::bind_front(&Loop::watch, this)),
@@ -72,7 +72,9 @@ class Loop {
       if (campaign_.guide != nullptr) count = std::min(count, campaign_.guide->begin_stretch());
       pool_.emplace(
           Pool::Options{.count = count, .jobs = campaign_.jobs, .here = is_debugged()},
-          [this](std::uint64_t index, Pool::Desk& desk) { return play(index, desk); },
+          [this](std::uint64_t index, Pool::Dispatcher& dispatcher) {
+            return play(index, dispatcher);
+          },
           [this](const Pool::Death& death) { return bury(death); });
       end = play_stretch();
       before_stretch_ += count;
@@ -118,11 +120,11 @@ class Loop {
   }
 
   // Called in a worker.
-  SeedRecord play(std::uint64_t index, Pool::Desk& desk) {
+  SeedRecord play(std::uint64_t index, Pool::Dispatcher& dispatcher) {
     SeedRecord record = player_.play(seed_of(index),
-                                     {.interrupted = hooks_of(desk).interrupted,
-                                      .begins_run = [&desk] { desk.begins_run(); },
-                                      .at_violation = hooks_of(desk).at_violation});
+                                     {.interrupted = hooks_of(dispatcher).interrupted,
+                                      .begins_run = [&dispatcher] { dispatcher.begins_run(); },
+                                      .at_violation = hooks_of(dispatcher).at_violation});
     record.telling = watcher_.take();
     return record;
   }
@@ -245,7 +247,7 @@ class Loop {
   const std::int64_t began_ns_ = now_ns();
   std::int64_t kept_ns_ = 0;
   // What came out, and what happened in the runs of this process.
-  Account account_;
+  Summary account_;
   RunFigures figures_;
   sim::Fingerprint fingerprint_;
   End end_ = End::kAll;
@@ -265,7 +267,7 @@ int CampaignResult::exit_code() const {
   return code == kExitPassed && end == End::kInterrupted ? 128 + interrupt_signal() : code;
 }
 
-CampaignResult play(const Campaign& campaign, Account before) {
+CampaignResult play(const Campaign& campaign, Summary before) {
   return Loop(campaign, std::move(before)).run();
 }
 

@@ -15,8 +15,8 @@
 #include "tools/holdfast-sim/base/choice.h"
 #include "tools/holdfast-sim/base/play.h"
 #include "tools/holdfast-sim/explain/shrink.h"
-#include "tools/holdfast-sim/run/account.h"
 #include "tools/holdfast-sim/run/seeds.h"
+#include "tools/holdfast-sim/run/summary.h"
 
 namespace holdfast::tools {
 
@@ -63,7 +63,7 @@ struct CampaignResult {
   enum class End : std::uint8_t { kAll, kBudget, kFailures, kStopped, kInterrupted, kInvalid };
 
   End end = End::kAll;
-  Account account;
+  Summary account;
   // What is wrong with the choice, after End::kInvalid; else why a decision file could not be
   // written; empty: nothing.
   std::string problem;
@@ -73,7 +73,7 @@ struct CampaignResult {
 
 // Prints failures to standard output and, on a terminal, progress to standard error.  The account
 // goes on after `before`, which has `seeds.done` seeds.
-CampaignResult play(const Campaign& campaign, Account before = {});
+CampaignResult play(const Campaign& campaign, Summary before = {});
 
 // The lines that say who plays what.
 void print_banner(const Campaign& campaign, std::string_view seeds);

@@ -11,7 +11,7 @@
 
 #include <tl/expected.hpp>
 
-#include "tools/holdfast-sim/run/account.h"
+#include "tools/holdfast-sim/run/summary.h"
 
 namespace holdfast::tools {
 

@@ -61,9 +61,9 @@ std::optional<std::vector<PastRun>> play_past(std::vector<PastCapsule> capsules,
   if (capsules.empty()) return past;
   Pool pool(
       {.count = capsules.size(), .jobs = jobs, .here = is_debugged()},
-      [&](std::uint64_t index, Pool::Desk& desk) {
-        desk.begins_run();
-        return play_capsule(capsules[index], stacks, hooks_of(desk));
+      [&](std::uint64_t index, Pool::Dispatcher& dispatcher) {
+        dispatcher.begins_run();
+        return play_capsule(capsules[index], stacks, hooks_of(dispatcher));
       },
       [&](const Pool::Death& death) {
         return record_of_death(capsules[death.index].file.plan.world.seed, death.text, death.found);

@@ -68,7 +68,7 @@ constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
 };
 
 // Lower is closer; none: it has nothing to do with any failure.
-std::optional<std::size_t> distance_of(const PointInfo& point, const Account& account) {
+std::optional<std::size_t> distance_of(const PointInfo& point, const Summary& account) {
   const std::string part = fmt::format(" {} ", point.text.substr(0, point.text.find(':')));
   std::optional<std::size_t> least;
   for (const auto& [what, count] : account.classes) {
@@ -85,7 +85,7 @@ std::optional<std::size_t> distance_of(const PointInfo& point, const Account& ac
 
 }  // namespace
 
-std::vector<Unreached> unreached_points(const Account& account) {
+std::vector<Unreached> unreached_points(const Summary& account) {
   std::vector<Unreached> all;
   for (const PointInfo& point : holdfast::points()) {
     if (account.seeds == 1 || number_of(account.points, point.name, 1) != 0) continue;
@@ -98,7 +98,7 @@ std::vector<Unreached> unreached_points(const Account& account) {
   return all;
 }
 
-std::vector<std::string> suspect_points(const Account& account) {
+std::vector<std::string> suspect_points(const Summary& account) {
   std::vector<std::string> lines;
   for (const auto& [point, related] : unreached_points(account))
     if (related && !point->rare) lines.push_back(fmt::format("{} ({})", point->text, point->name));

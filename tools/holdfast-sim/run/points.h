@@ -10,7 +10,7 @@
 #include "protocol/model/points.h"
 
 #include "scenarios/catalog/catalog.h"
-#include "tools/holdfast-sim/run/account.h"
+#include "tools/holdfast-sim/run/summary.h"
 #include "tools/holdfast-sim/run/targets.h"
 
 namespace holdfast::tools {
@@ -37,9 +37,9 @@ struct Unreached {
 // A bug often closes a path.  So the related points come first: common ones before rare ones, and
 // each by how closely its code bears on the broken property.  One seed leaves out most paths, and
 // has none listed.
-std::vector<Unreached> unreached_points(const Account& account);
+std::vector<Unreached> unreached_points(const Summary& account);
 
 // The related ones that are not rare, a line each.
-std::vector<std::string> suspect_points(const Account& account);
+std::vector<std::string> suspect_points(const Summary& account);
 
 }  // namespace holdfast::tools

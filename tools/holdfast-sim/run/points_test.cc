@@ -40,8 +40,8 @@ TEST(SimPoints, ASoakOfAnotherScenarioMissesItsOwn) {
   EXPECT_THAT(missed_points(Counts{}, *find_scenario("duel")), IsEmpty());
 }
 
-Account failed_without(std::string property, std::initializer_list<Point> unreached) {
-  Account account{.seeds = 50, .points = all_but(Point::kCount)};
+Summary failed_without(std::string property, std::initializer_list<Point> unreached) {
+  Summary account{.seeds = 50, .points = all_but(Point::kCount)};
   for (const Point point : unreached)
     account.points[static_cast<std::size_t>(point)].second = 0;
   account.classes[{.name = {.property = std::move(property)}}] = {.exit_code = 12, .seeds = 1};
@@ -67,7 +67,7 @@ TEST(SimPoints, ThoseNearTheFailureComeFirst) {
 
 TEST(SimPoints, EveryPropertyHasPointsNearIt) {
   for (const properties::CatalogEntry& entry : properties::catalog()) {
-    Account account = failed_without(std::string(entry.info->name), {});
+    Summary account = failed_without(std::string(entry.info->name), {});
     for (auto& [name, count] : account.points)
       count = 0;
     EXPECT_TRUE(unreached_points(account).front().related) << entry.info->name;

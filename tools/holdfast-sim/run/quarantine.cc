@@ -134,7 +134,7 @@ std::string Quarantine::excuse(const Suspect& suspect) {
   if (!suspect.record.divergence.empty() || suspect.record.found.empty()) return "";
   std::set<Row*> rows;
   std::string text;
-  for (const Found& found : suspect.record.found) {
+  for (const ViolationRecord& found : suspect.record.found) {
     Row* row = find([&](const QuarantineEntry& entry) {
       return entry.scenario == suspect.scenario && entry.property == found.property;
     });

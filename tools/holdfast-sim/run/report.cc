@@ -108,7 +108,7 @@ class JunitSuite {
   void add_property(std::string_view property) {
     Incident first;
     for (const Incident& incident : report_.incidents)
-      for (const Found& found : incident.found) {
+      for (const ViolationRecord& found : incident.found) {
         if (found.property != property) continue;
         if (!first.text.empty() && (first.quarantined.empty() || !incident.quarantined.empty())) {
           continue;

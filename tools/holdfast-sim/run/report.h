@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "tools/holdfast-sim/run/account.h"
+#include "tools/holdfast-sim/run/summary.h"
 
 namespace holdfast::tools {
 
@@ -18,7 +18,7 @@ enum class Detail : std::uint8_t {
 };
 
 // "412 seeds, 206.0 seeds/s, ...": while it runs.
-std::string progress_text(const Account& account);
+std::string progress_text(const Summary& account);
 
 // The line that replays a failure: its file if it has one.  `program` is how this program was
 // called, `choice` the arguments that chose the run.
@@ -31,7 +31,7 @@ std::string failure_text(const FailedSeed& failed,
                          std::string_view program,
                          std::string_view choice);
 
-std::string summary_text(const Account& account, Detail detail);
+std::string summary_text(const Summary& account, Detail detail);
 
 // Names with what they are, a line each.
 using Rows = std::vector<std::pair<std::string, std::string>>;
@@ -39,13 +39,13 @@ using Rows = std::vector<std::pair<std::string, std::string>>;
 std::string to_text(const Rows& rows);
 
 // "1,199 passed, 1 failed, 0 undecided"
-std::string outcome_text(const Account& account);
+std::string outcome_text(const Summary& account);
 
 // The figures but the seeds.  `real_time` says whose that is.
-Rows figures_of(const Account& account, std::string_view real_time);
+Rows figures_of(const Summary& account, std::string_view real_time);
 
 // All of it, and a line for every kind of fault and for every point that was not reached.
-std::string whole_text(const Account& account, std::string_view real_time);
+std::string whole_text(const Summary& account, std::string_view real_time);
 
 // Something that failed.
 struct Incident {
@@ -67,7 +67,7 @@ struct Incident {
   // The line that plays it again.
   std::string replay;
   // For the test cases of the properties.
-  std::vector<Found> found;
+  std::vector<ViolationRecord> found;
   // What a client could lose, and FailedSeed::story; either may be empty.
   std::string stake;
   std::string story;

@@ -20,22 +20,22 @@ std::string decimal(double value) {
 }
 
 // Per second of real time.
-std::string rate(std::uint64_t count, const Account& account) {
+std::string rate(std::uint64_t count, const Summary& account) {
   return decimal(ratio_of(static_cast<double>(count) * kSecond, account.real_ns));
 }
 
-std::string speed(const Account& account) {
+std::string speed(const Summary& account) {
   return decimal(ratio_of(static_cast<double>(account.simulated_ns), account.real_ns));
 }
 
-std::string points_reached(const Account& account) {
+std::string points_reached(const Summary& account) {
   const auto reached = std::count_if(account.points.begin(),
                                      account.points.end(),
                                      [](const auto& point) { return point.second != 0; });
   return fmt::format("{} of {}", reached, account.points.size());
 }
 
-std::string seeds_line(const Account& account) {
+std::string seeds_line(const Summary& account) {
   std::string text =
       to_text({{"seeds", fmt::format("{} ({})", grouped(account.seeds), outcome_text(account))}});
   if (account.quarantined != 0) {
@@ -46,7 +46,7 @@ std::string seeds_line(const Account& account) {
   return text;
 }
 
-std::string faults_text(const Account& account) {
+std::string faults_text(const Summary& account) {
   std::string text = fmt::format("  {:<34}{:>14}", "faults", "injected");
   // Files of shards do not have them.
   if (!account.faults_over_budget.empty()) {
@@ -67,7 +67,7 @@ std::string faults_text(const Account& account) {
   return text;
 }
 
-std::string points_text(const Account& account) {
+std::string points_text(const Summary& account) {
   std::string text = to_text({{"points reached", points_reached(account)}});
   for (const auto& [point, related] : unreached_points(account)) {
     text += fmt::format("    not reached{}{}: {} ({})\n",
@@ -79,7 +79,7 @@ std::string points_text(const Account& account) {
   return text;
 }
 
-Rows short_figures_of(const Account& account) {
+Rows short_figures_of(const Summary& account) {
   std::uint64_t injected = 0;
   std::uint64_t kinds = 0;
   for (const auto& [name, count] : account.faults) {
@@ -103,7 +103,7 @@ Rows short_figures_of(const Account& account) {
 
 }  // namespace
 
-std::string progress_text(const Account& account) {
+std::string progress_text(const Summary& account) {
   return fmt::format("{} seeds, {} seeds/s, {}x real time, {} events/s, {} failed, {} points",
                      grouped(account.seeds),
                      rate(account.seeds, account),
@@ -141,14 +141,14 @@ std::string to_text(const Rows& rows) {
   return text;
 }
 
-std::string outcome_text(const Account& account) {
+std::string outcome_text(const Summary& account) {
   return fmt::format("{} passed, {} failed, {} undecided",
                      grouped(account.passed),
                      grouped(account.failed),
                      grouped(account.undecided));
 }
 
-Rows figures_of(const Account& account, std::string_view real_time) {
+Rows figures_of(const Summary& account, std::string_view real_time) {
   return {
       {"events", grouped(account.events)},
       {"messages",
@@ -168,12 +168,12 @@ Rows figures_of(const Account& account, std::string_view real_time) {
                    grouped(account.played_afresh))}};
 }
 
-std::string whole_text(const Account& account, std::string_view real_time) {
+std::string whole_text(const Summary& account, std::string_view real_time) {
   return seeds_line(account) + to_text(figures_of(account, real_time)) + faults_text(account) +
          points_text(account);
 }
 
-std::string summary_text(const Account& account, Detail detail) {
+std::string summary_text(const Summary& account, Detail detail) {
   return "summary\n" +
          (detail == Detail::kWhole ? whole_text(account, "real time")
                                    : seeds_line(account) + to_text(short_figures_of(account))) +

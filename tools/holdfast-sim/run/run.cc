@@ -231,7 +231,7 @@ class Session {
   }
 
   int conclude(const CampaignResult& result) {
-    const Account& account = result.account;
+    const Summary& account = result.account;
     int code = heavier_exit(exit_code_of(past_), account.exit_code());
     if (code == kExitPassed) code = result.exit_code();
     const std::string missed = command_.gate_points ? missed_points(account.points) : std::string();

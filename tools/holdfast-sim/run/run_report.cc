@@ -2,7 +2,7 @@
 
 #include "protocol/model/points.h"
 
-#include "properties/stakes.h"
+#include "properties/impacts.h"
 #include "tools/common/build.h"
 #include "tools/common/own_program.h"
 #include "tools/holdfast-sim/base/text.h"
@@ -22,7 +22,7 @@ Json record_json(const SeedRecord& record,
                  const std::string& quarantined,
                  const std::string& replay) {
   Json violations = Json::array();
-  for (const Found& found : record.found) {
+  for (const ViolationRecord& found : record.found) {
     violations.push_back({{"property", found.property},
                           {"kind", found.kind},
                           {"event", found.event},
@@ -51,7 +51,7 @@ Json small_json(const std::optional<PlanSize>& size) {
           {"events", size->events}};
 }
 
-Json totals_json(const Account& account) {
+Json totals_json(const Summary& account) {
   const auto per_second = [&](std::uint64_t count) {
     return ratio_of(static_cast<double>(count) * kNsPerSecond, account.real_ns);
   };
@@ -69,7 +69,7 @@ Json totals_json(const Account& account) {
   return json;
 }
 
-Json faults_json(const Account& account) {
+Json faults_json(const Summary& account) {
   Json rows = Json::array();
   for (const auto& [name, injected] : account.faults) {
     rows.push_back({{"name", name},
@@ -80,7 +80,7 @@ Json faults_json(const Account& account) {
   return rows;
 }
 
-Json points_json(const Account& account) {
+Json points_json(const Summary& account) {
   Json rows = Json::array();
   for (const PointInfo& point : points()) {
     rows.push_back({{"name", point.name},
@@ -102,7 +102,7 @@ Json steered_json(const Guide* guide) {
 Json json_of(const RunResult& result) {
   const RunCommand& command = result.command;
   const Campaign& campaign = command.campaign;
-  const Account& account = result.seeds.account;
+  const Summary& account = result.seeds.account;
   return {{"schema", "holdfast-sim/run/1"},
           {"version", version()},
           {"core", hex16(source_hash())},
@@ -127,7 +127,7 @@ Json json_of(const RunResult& result) {
 }
 
 Incident incident_of(const SeedRecord& record, std::string who, const std::string& quarantined) {
-  const Found* worst = worst_of(record);
+  const ViolationRecord* worst = worst_of(record);
   const std::string_view kind = exit_name(record.exit_code());
   Incident incident{.who = who,
                     .name = std::move(who),
@@ -140,7 +140,7 @@ Incident incident_of(const SeedRecord& record, std::string who, const std::strin
     incident.broke = fmt::format("{} ({})", worst->property, kind);
     incident.what = fmt::format("event {}: {}", worst->event, worst->text);
     incident.check = worst->check;
-    incident.stake = properties::stake_of(worst->property);
+    incident.stake = properties::impact_of(worst->property);
   }
   // The place of the check is in what the process said when it died.
   if (died_first(record)) incident.check = name_of(record)->check;
@@ -149,7 +149,7 @@ Incident incident_of(const SeedRecord& record, std::string who, const std::strin
 
 Rows rows_of(const RunResult& result) {
   const Campaign& campaign = result.command.campaign;
-  const Account& account = result.seeds.account;
+  const Summary& account = result.seeds.account;
   std::string seeds = fmt::format("{} of {} from {}",
                                   grouped(account.seeds),
                                   grouped(campaign.seeds.count),

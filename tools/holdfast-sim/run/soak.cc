@@ -57,7 +57,7 @@ class LedgerLock {
   bool held_ = false;
 };
 
-std::string result_text(const Account& account) {
+std::string result_text(const Summary& account) {
   if (account.failed == 0) {
     return account.undecided == 0 ? "passed"
                                   : fmt::format("passed ({} undecided)", account.undecided);
@@ -168,7 +168,7 @@ class Soak {
   }
 
   // After so many seeds every path was taken that this scenario is there for, or it is too tame.
-  bool gate(const Account& account) const {
+  bool gate(const Summary& account) const {
     const scenarios::Scenario& scenario = *campaign_.choice.scenario;
     if (account.seeds < seeds_to_reach(scenario)) return true;
     const std::string missed = missed_points(account.points, scenario);
@@ -179,7 +179,7 @@ class Soak {
     return false;
   }
 
-  Ledger after(const Account& account) const {
+  Ledger after(const Summary& account) const {
     Ledger ledger = before_;
     if (account.seeds == 0) return ledger;
     SoakRange range = range_;
@@ -197,7 +197,7 @@ class Soak {
   Campaign campaign_;
   Guide guide_;
   // If the second one is steered.
-  std::optional<Account> first_half_;
+  std::optional<Summary> first_half_;
   SoakRange range_;
   std::string problem_;
 };

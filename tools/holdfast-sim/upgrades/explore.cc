@@ -11,7 +11,7 @@
 #include "sim/plan/text.h"
 
 #include "scenarios/explore/exploration.h"
-#include "scenarios/releases/mixed_company.h"
+#include "scenarios/releases/mixed_node_factory.h"
 #include "tools/common/build.h"
 #include "tools/common/interrupt.h"
 #include "tools/holdfast-sim/base/event_text.h"
@@ -24,7 +24,7 @@ namespace {
 
 using explore::Kind;
 using scenarios::LogOperation;
-using scenarios::MixedCompany;
+using scenarios::MixedNodeFactory;
 using scenarios::Release;
 
 constexpr const char* kUsage =
@@ -46,7 +46,7 @@ exit codes: 0 exhausted, 2 bad usage, 10 a member aborted, 12 a promise was brok
 struct Search {
   const Release* release = nullptr;
   explore::Bounds bounds;
-  // As MixedCompany takes them.  Members 2 and 3 differ in their ids only, but ids break ties.
+  // As MixedNodeFactory takes them.  Members 2 and 3 differ in their ids only, but ids break ties.
   std::vector<std::uint32_t> mixtures{0, 1, 2, 3, 4, 5, 6, 7};
   // As they were given, for the line that repeats a search.
   std::string flags;
@@ -58,7 +58,8 @@ std::string add_to_budget(const std::string& item, explore::Bounds& bounds) {
   if (name != "upgrade" && name != "downgrade") return set_budget(item, bounds);
   const auto amount = sim::parse_unsigned(item.substr(std::min(name.size() + 1, item.size())));
   if (!amount || *amount > 100) return "'" + item + "' needs a number up to 100, such as upgrade=2";
-  const std::uint8_t kind = name == "upgrade" ? MixedCompany::kUpgrade : MixedCompany::kDowngrade;
+  const std::uint8_t kind =
+      name == "upgrade" ? MixedNodeFactory::kUpgrade : MixedNodeFactory::kDowngrade;
   bounds.budget.operations[kind] = static_cast<std::uint8_t>(*amount);
   return "";
 }
@@ -67,7 +68,7 @@ std::string add_to_budget(const std::string& item, explore::Bounds& bounds) {
 std::string take_flag(const std::string& flag, const std::string& value, Search& search) {
   if (flag == "--upgraded") {
     const auto members = value == "none" ? sim::NodeSet() : sim::parse_nodes(value);
-    if (!members || !(*members - sim::NodeSet::first(MixedCompany::kMembers)).empty()) {
+    if (!members || !(*members - sim::NodeSet::first(MixedNodeFactory::kMembers)).empty()) {
       return "--upgraded takes members from 1 to 3, such as 1,3, or none";
     }
     search.mixtures = {static_cast<std::uint32_t>(members->indexes.words[0])};
@@ -95,7 +96,8 @@ tl::expected<Search, std::string> parse(std::span<const std::unique_ptr<Release>
   Search search{.release = releases.back().get()};
   explore::Budget& budget = search.bounds.budget;
   budget.operations[static_cast<std::size_t>(LogOperation::kAppend)] = 1;
-  budget.operations[MixedCompany::kUpgrade] = budget.operations[MixedCompany::kDowngrade] = 1;
+  budget.operations[MixedNodeFactory::kUpgrade] = budget.operations[MixedNodeFactory::kDowngrade] =
+      1;
   budget.crashes = 1;
   if (!words.empty() && !words.front().starts_with('-')) {
     const auto named = std::ranges::find(releases, words.front(), &Release::version);
@@ -115,23 +117,23 @@ tl::expected<Search, std::string> parse(std::span<const std::unique_ptr<Release>
 
 std::string members_text(std::uint32_t nodes) {
   std::vector<explore::Node> ids;
-  for (explore::Node node = 0; node < MixedCompany::kMembers; ++node)
+  for (explore::Node node = 0; node < MixedNodeFactory::kMembers; ++node)
     if (explore::is_at(nodes, node)) ids.push_back(node + 1);
   return ids.empty() ? "none" : fmt::format("{}", fmt::join(ids, ","));
 }
 
 std::string whole_budget_text(explore::Bounds bounds) {
   auto& operations = bounds.budget.operations;
-  const int upgrades = std::exchange(operations[MixedCompany::kUpgrade], 0);
-  const int downgrades = std::exchange(operations[MixedCompany::kDowngrade], 0);
+  const int upgrades = std::exchange(operations[MixedNodeFactory::kUpgrade], 0);
+  const int downgrades = std::exchange(operations[MixedNodeFactory::kDowngrade], 0);
   return fmt::format("{} upgrade={} downgrade={}", budget_text(bounds), upgrades, downgrades);
 }
 
 scenarios::Configuration configuration_of(const explore::Bounds& bounds) {
   using What = explore::Command::What;
-  scenarios::Configuration configuration{.company = {.members = MixedCompany::kMembers},
+  scenarios::Configuration configuration{.node_factory = {.members = MixedNodeFactory::kMembers},
                                          .bounds = bounds};
-  for (explore::Node node = 0; node < MixedCompany::kMembers; ++node)
+  for (explore::Node node = 0; node < MixedNodeFactory::kMembers; ++node)
     configuration.script.push_back({.what = What::kBoot, .node = node});
   configuration.script.push_back({.what = What::kSettle});
   configuration.script.push_back(
@@ -140,7 +142,7 @@ scenarios::Configuration configuration_of(const explore::Bounds& bounds) {
   return configuration;
 }
 
-std::string text_of(const scenarios::Happened& happened, const MixedCompany& company) {
+std::string text_of(const scenarios::Happened& happened, const MixedNodeFactory& node_factory) {
   const explore::SystemEvent& event = happened.event;
   const bool dies = event.kind == Kind::kCrashAtDelivery || event.kind == Kind::kCrashAtOperation;
   const std::string end = dies ? "; the power fails in this step" : "";
@@ -160,15 +162,15 @@ std::string text_of(const scenarios::Happened& happened, const MixedCompany& com
                            : event.kind == Kind::kDiskError ? "error"
                            : event.kind == Kind::kFinishJob
                                ? "disk job"
-                               : company.name_of(static_cast<std::uint8_t>(event.argument));
+                               : node_factory.name_of(static_cast<std::uint8_t>(event.argument));
   return fmt::format("{:>3}  {}{}", event.node + 1, what, end);
 }
 
-void tell_violation(const scenarios::Explored& explored, const MixedCompany& company) {
+void tell_violation(const scenarios::Explored& explored, const MixedNodeFactory& node_factory) {
   fmt::print("  {}\n", explored.result.violation.text);
   if (!explored.agreed()) fmt::print("  the reference engine says: {}\n", explored.confirmed);
   for (const scenarios::Happened& happened : explored.counterexample) {
-    fmt::print("  {}\n", text_of(happened, company));
+    fmt::print("  {}\n", text_of(happened, node_factory));
     for (const explore::Seen& seen : happened.observed.seen)
       fmt::print("         {} {}\n", event_name(seen.kind), words_text(seen.kind, seen.words));
   }
@@ -180,18 +182,18 @@ int search_one(const Search& search, std::uint32_t upgraded) {
                                           search.release->version(),
                                           members_text(upgraded),
                                           search.flags);
-  const MixedCompany company(*search.release, upgraded, search.bounds.links);
+  const MixedNodeFactory node_factory(*search.release, upgraded, search.bounds.links);
   scenarios::LastWords last_words;
   const ExploreAbort abort(command, last_words);
-  const scenarios::Explored explored = scenarios::explore_company(
-      company,
+  const scenarios::Explored explored = scenarios::explore_node_factory(
+      node_factory,
       configuration_of(search.bounds),
       {.last_words = &last_words},
       {.go_on = [](const explore::Progress&) { return interrupt_signal() == 0; }});
   const explore::Result& result = explored.result;
   if (result.ending == explore::Ending::kViolation) {
     fmt::print("violation: {}\n", command);
-    tell_violation(explored, company);
+    tell_violation(explored, node_factory);
     return kExitSafety;
   }
   if (!explored.unreachable.empty()) {

@@ -154,12 +154,12 @@ bool lists_same_members(const real::Config& config, const Survey& found) {
 }
 
 void examine_answers(const real::Config& config, const Survey& found, Findings& findings) {
-  using Level = real::Outlook::Level;
-  const real::Outlook& outlook = found.outlook;
-  const auto level = outlook.level == Level::kWell     ? kFine
-                     : outlook.level == Level::kAtRisk ? kWarning
-                                                       : kProblem;
-  findings.push_back({level, "appends", outlook.answer, outlook.next_step});
+  using Level = real::HealthSummary::Level;
+  const real::HealthSummary& health_summary = found.health_summary;
+  const auto level = health_summary.level == Level::kWell     ? kFine
+                     : health_summary.level == Level::kAtRisk ? kWarning
+                                                              : kProblem;
+  findings.push_back({level, "appends", health_summary.answer, health_summary.next_step});
   const auto answering =
       std::ranges::count_if(found.rows, [](const auto& row) { return !!row.status; });
   for (const Survey::Row& row : found.rows)

@@ -51,10 +51,10 @@ class GuestRun final : public scenarios::Guests {
  public:
   GuestRun(const Definition& definition,
            std::span<const PropertyInfo> properties,
-           std::unique_ptr<Warden> warden)
+           std::unique_ptr<DeterminismGuard> determinism_guard)
       : definition_(definition),
         properties_(properties),
-        warden_(std::move(warden)) {}
+        determinism_guard_(std::move(determinism_guard)) {}
 
   std::unique_ptr<Host> move_in(NodeId id, Node& node, Files& files) override {
     node.log().record_calls([this] { return ++log_calls_; });
@@ -68,9 +68,9 @@ class GuestRun final : public scenarios::Guests {
     cluster_ = &cluster;
     clients_.emplace(definition_, cluster, story_, [this](NodeId id) { return machine_of(id); });
     for (const PropertyInfo& info : properties_) {
-      auto voice = std::make_unique<Voice>(info, cluster.panel().bench());
+      auto voice = std::make_unique<Voice>(info, cluster.judge_set().bench());
       voices_[info.name] = voice.get();
-      cluster.panel().seat(std::move(voice));
+      cluster.judge_set().seat(std::move(voice));
     }
   }
 
@@ -80,7 +80,7 @@ class GuestRun final : public scenarios::Guests {
   }
 
   void after_event() override {
-    if (warden_) warden_->after_event();
+    if (determinism_guard_) determinism_guard_->after_event();
     if (const auto stopped = std::exchange(stopped_, std::nullopt))
       object(kKeepsRunning, stopped->first, stopped->second, Site::here());
     if (!definition_.applied && definition_.invariants.empty()) return;
@@ -113,7 +113,7 @@ class GuestRun final : public scenarios::Guests {
   std::uint64_t calls() const override { return clients_->calls(); }
 
   std::string story() const override {
-    const properties::Violation& first = cluster_->panel().verdict().violations().front();
+    const properties::Violation& first = cluster_->judge_set().verdict().violations().front();
     const Instant seen = Instant() + Duration::nanoseconds(first.time_ns);
     return story_.tell(shown_.empty() ? std::max(seen, objected_at_) : Instant::never(), shown_);
   }
@@ -211,7 +211,7 @@ class GuestRun final : public scenarios::Guests {
 
   const Definition& definition_;
   const std::span<const PropertyInfo> properties_;
-  const std::unique_ptr<Warden> warden_;
+  const std::unique_ptr<DeterminismGuard> determinism_guard_;
   scenarios::Cluster* cluster_ = nullptr;
   std::map<NodeId, Room> rooms_;
   Story story_;
@@ -257,7 +257,7 @@ void GuestRun::on_stop(const sim::TraceEvent& event) {
                   event.node.value,
                   in_quotes(reason, reason.size())));
   // Or the log's own judge would say the same, less clearly, at every restart.
-  cluster_->panel().on_storage_fault(event.node);
+  cluster_->judge_set().on_storage_fault(event.node);
 }
 
 // The step goes on to its end, since a fiber that was held here would show the others a state that
@@ -417,10 +417,11 @@ std::vector<PropertyInfo> properties_of(const Definition& definition) {
   return all;
 }
 
-std::unique_ptr<scenarios::Guests> make_guests(const Definition& definition,
-                                               std::span<const PropertyInfo> properties,
-                                               std::unique_ptr<Warden> warden) {
-  return std::make_unique<GuestRun>(definition, properties, std::move(warden));
+std::unique_ptr<scenarios::Guests> make_guests(
+    const Definition& definition,
+    std::span<const PropertyInfo> properties,
+    std::unique_ptr<DeterminismGuard> determinism_guard) {
+  return std::make_unique<GuestRun>(definition, properties, std::move(determinism_guard));
 }
 
 }  // namespace holdfast::testing

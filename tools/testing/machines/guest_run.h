@@ -12,9 +12,9 @@
 namespace holdfast::testing {
 
 // Watches a run from outside the simulated world, and lives as long as the run.
-class Warden {
+class DeterminismGuard {
  public:
-  virtual ~Warden() = default;
+  virtual ~DeterminismGuard() = default;
 
   virtual void after_event() = 0;
 };
@@ -22,9 +22,10 @@ class Warden {
 // What a definition promises.  The names refer to it.
 std::vector<properties::PropertyInfo> properties_of(const Definition& definition);
 
-// `properties` are the definition's, and outlive the result like it.  `warden` may be null.
+// `properties` are the definition's, and outlive the result like it.  `determinism guard` may be
+// null.
 std::unique_ptr<scenarios::Guests> make_guests(const Definition& definition,
                                                std::span<const properties::PropertyInfo> properties,
-                                               std::unique_ptr<Warden> warden);
+                                               std::unique_ptr<DeterminismGuard> determinism_guard);
 
 }  // namespace holdfast::testing

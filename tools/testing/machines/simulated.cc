@@ -86,10 +86,10 @@ std::string validate(const Definition& definition) {
   return problem.empty() ? "" : "simulation " + in_quotes(definition.name) + ": " + problem;
 }
 
-Simulated::Simulated(const Definition& definition, MakeWarden make_warden)
+Simulated::Simulated(const Definition& definition, MakeDeterminismGuard make_determinism_guard)
     : definition_(definition),
       properties_(properties_of(definition)),
-      make_warden_(std::move(make_warden)),
+      make_determinism_guard_(std::move(make_determinism_guard)),
       summary_("calls:") {
   for (const CallKind& call : definition.calls)
     summary_ += " " + call.name;
@@ -242,7 +242,9 @@ std::string Simulated::validate(const RunPlan& plan) const {
 }
 
 std::unique_ptr<scenarios::Guests> Simulated::guests(const RunPlan&) const {
-  return make_guests(definition_, properties_, make_warden_ ? make_warden_(definition_) : nullptr);
+  return make_guests(definition_,
+                     properties_,
+                     make_determinism_guard_ ? make_determinism_guard_(definition_) : nullptr);
 }
 
 }  // namespace holdfast::testing

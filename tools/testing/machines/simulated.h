@@ -19,10 +19,11 @@ std::string validate(const Definition& definition);
 
 class Simulated final : public scenarios::GuestKind {
  public:
-  using MakeWarden = std::function<std::unique_ptr<Warden>(const Definition&)>;
+  using MakeDeterminismGuard = std::function<std::unique_ptr<DeterminismGuard>(const Definition&)>;
 
   // Requires: validate(definition) found nothing; it outlives this.
-  explicit Simulated(const Definition& definition, MakeWarden make_warden = nullptr);
+  explicit Simulated(const Definition& definition,
+                     MakeDeterminismGuard make_determinism_guard = nullptr);
 
   scenarios::Scenario scenario() const;
 
@@ -47,7 +48,7 @@ class Simulated final : public scenarios::GuestKind {
 
   const Definition& definition_;
   const std::vector<properties::PropertyInfo> properties_;
-  const MakeWarden make_warden_;
+  const MakeDeterminismGuard make_determinism_guard_;
   std::string summary_;
 };
 

@@ -62,7 +62,7 @@ void on_fault(int signal, siginfo_t* info, void* context) {
   ::raise(signal);
 }
 
-class Guard final : public testing::Warden {
+class Guard final : public testing::DeterminismGuard {
  public:
   explicit Guard(bool allows_clock) {
     prepare_stack();
@@ -164,7 +164,7 @@ void before_file(bool writes) {
 
 }  // namespace
 
-std::unique_ptr<testing::Warden> make_guard(const testing::Definition& definition) {
+std::unique_ptr<testing::DeterminismGuard> make_guard(const testing::Definition& definition) {
   return std::make_unique<Guard>(definition.may_read_real_clock);
 }
 

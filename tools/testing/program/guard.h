@@ -12,6 +12,6 @@
 
 namespace holdfast::tools {
 
-std::unique_ptr<testing::Warden> make_guard(const testing::Definition& definition);
+std::unique_ptr<testing::DeterminismGuard> make_guard(const testing::Definition& definition);
 
 }  // namespace holdfast::tools

@@ -18,7 +18,7 @@
 #include "tools/holdfast-sim/base/pool.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
-#include "tools/holdfast-sim/explain/laboratory.h"
+#include "tools/holdfast-sim/explain/plan_runner.h"
 #include "tools/holdfast-sim/explain/replay.h"
 #include "tools/holdfast-sim/explain/shrink.h"
 #include "tools/testing/program/offer.h"
@@ -59,7 +59,7 @@ std::string read_variable(const char* name, std::uint64_t* number) {
 }
 
 Result play_plan(const RunPlan& plan, const std::optional<scenarios::Recording>& recorded) {
-  const auto record = tools::Laboratory({}).play(plan, tools::Laboratory::Until::kEnd);
+  const auto record = tools::PlanRunner({}).play(plan, tools::PlanRunner::Until::kEnd);
   if (!record) return failure("interrupted");
   const std::string compared = recorded ? tools::compared_with(*recorded, *record) : "";
   if (record->failed()) return failure(account_of(*record, record->exit_code()) + compared);
@@ -105,8 +105,8 @@ Tally play_until_failure(const tools::Choice& choice, std::uint64_t first, std::
   tools::Player player(choice, tools::Repeats::kSomeHere);
   tools::Pool pool(
       {.count = count, .jobs = cores(), .here = tools::is_debugged()},
-      [&](std::uint64_t index, tools::Pool::Desk& desk) {
-        return player.play(first + index, {.at_violation = hooks_of(desk).at_violation});
+      [&](std::uint64_t index, tools::Pool::Dispatcher& dispatcher) {
+        return player.play(first + index, {.at_violation = hooks_of(dispatcher).at_violation});
       },
       [&](const tools::Pool::Death& death) {
         return tools::record_of_death(first + death.index, death.text, death.found);

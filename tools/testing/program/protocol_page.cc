@@ -83,19 +83,19 @@ Picture picture_of(int nodes, const std::vector<StoryLine>& story) {
 
 }  // namespace
 
-std::string stake_of(const testing::Protocol& protocol, const testing::own::Breach& breach) {
+std::string impact_of(const testing::Protocol& protocol, const testing::own::Violation& violation) {
   const auto judge =
-      std::ranges::find(protocol.judges, breach.judge, &testing::ProtocolJudge::name);
+      std::ranges::find(protocol.judges, violation.judge, &testing::ProtocolJudge::name);
   return judge == protocol.judges.end() ? "" : judge->stake;
 }
 
-int exit_code_of(const testing::own::Breach& breach) {
-  if (breach.judge == testing::own::kNoException) return kExitCrash;
-  return breach.at_end ? kExitLiveness : kExitSafety;
+int exit_code_of(const testing::own::Violation& violation) {
+  if (violation.judge == testing::own::kNoException) return kExitCrash;
+  return violation.at_end ? kExitLiveness : kExitSafety;
 }
 
 tl::expected<std::string, std::string> page_of(const testing::own::Case& played,
-                                               const testing::own::Account& account,
+                                               const testing::own::RunSummary& account,
                                                std::string replay) {
   if (account.story.size() > Picture::kRowsMax) {
     return tl::unexpected(fmt::format("the story has {} lines, and a page holds {}; use --trace",
@@ -114,16 +114,16 @@ tl::expected<std::string, std::string> page_of(const testing::own::Case& played,
   figures.counters.events = account.world_events;
   if (account.undecided) figures.outcome = scenarios::RunOutcome::kUndecided;
   if (!account.story.empty()) figures.simulated_ns = account.story.back().at.ns();
-  if (const auto& breach = account.breach) {
-    figures.exit_code = exit_code_of(*breach);
-    const std::string stake = stake_of(protocol, *breach);
+  if (const auto& violation = account.violation) {
+    figures.exit_code = exit_code_of(*violation);
+    const std::string stake = impact_of(protocol, *violation);
     if (!stake.empty()) picture.result.note = "at stake: " + stake;
-    picture.result.found.push_back({.property = breach->judge,
+    picture.result.found.push_back({.property = violation->judge,
                                     .kind = std::string(exit_name(figures.exit_code)),
-                                    .event = breach->event,
-                                    .time_ns = breach->at.ns(),
+                                    .event = violation->event,
+                                    .time_ns = violation->at.ns(),
                                     .node = account.story.back().node.value,
-                                    .text = breach->text});
+                                    .text = violation->text});
   }
   std::string page = page_of(picture);
   return page.insert(page.find("</head>"), kStyle);

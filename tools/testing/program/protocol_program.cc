@@ -213,11 +213,11 @@ class Program {
                       seed,
                       replay_line(seed)));
       const scenarios::RunPlan plan = own::draw_plan(variant_.protocol, seed);
-      const own::Account account = play(variant_, plan, own::Telling::kNothing);
-      if ((account.breach || i % kTwiceEvery == 0) && !repeats(plan, account)) {
+      const own::RunSummary account = play(variant_, plan, own::Telling::kNothing);
+      if ((account.violation || i % kTwiceEvery == 0) && !repeats(plan, account)) {
         return not_deterministic(fmt::format("two runs of seed {} differ", seed));
       }
-      if (account.breach) return shrink_and_keep(plan, *account.breach);
+      if (account.violation) return shrink_and_keep(plan, *account.violation);
       events += account.world_events;
       if (!account.undecided) continue;
       ++undecided;
@@ -231,10 +231,10 @@ class Program {
     return undecided == command_.seeds ? kExitUnfinished : kExitPassed;
   }
 
-  bool repeats(const scenarios::RunPlan& plan, const own::Account& first) const {
-    const own::Account second = play(variant_, plan, own::Telling::kNothing);
+  bool repeats(const scenarios::RunPlan& plan, const own::RunSummary& first) const {
+    const own::RunSummary second = play(variant_, plan, own::Telling::kNothing);
     return second.fingerprint == first.fingerprint &&
-           second.breach.has_value() == first.breach.has_value();
+           second.violation.has_value() == first.violation.has_value();
   }
 
   int not_deterministic(const std::string& problem) const {
@@ -247,26 +247,27 @@ class Program {
 
   // A run may depend on its timing so much that little can be taken out of it.  Then later seeds
   // that break the same promise may give a shorter story.
-  scenarios::RunPlan smallest(const scenarios::RunPlan& plan, const own::Breach& breach) const {
-    scenarios::RunPlan best = shrink(variant_, plan, breach);
+  scenarios::RunPlan smallest(const scenarios::RunPlan& plan,
+                              const own::Violation& violation) const {
+    scenarios::RunPlan best = shrink(variant_, plan, violation);
     int tried = 0;
     for (std::uint64_t i = plan.world.seed - command_.seed + 1;
          i < command_.seeds && tried < kOtherFailuresMax && item_count(best) > kFewItems;
          ++i) {
       const scenarios::RunPlan other = own::draw_plan(variant_.protocol, command_.seed + i);
-      const own::Account account = play(variant_, other, own::Telling::kNothing);
-      if (!account.breach || account.breach->judge != breach.judge) continue;
+      const own::RunSummary account = play(variant_, other, own::Telling::kNothing);
+      if (!account.violation || account.violation->judge != violation.judge) continue;
       ++tried;
-      scenarios::RunPlan small = shrink(variant_, other, *account.breach);
+      scenarios::RunPlan small = shrink(variant_, other, *account.violation);
       if (item_count(small) < item_count(best)) best = std::move(small);
     }
     return best;
   }
 
-  int shrink_and_keep(const scenarios::RunPlan& plan, const own::Breach& breach) {
-    print_text("seed {} breaks {}\n", plan.world.seed, breach.judge);
+  int shrink_and_keep(const scenarios::RunPlan& plan, const own::Violation& violation) {
+    print_text("seed {} breaks {}\n", plan.world.seed, violation.judge);
     std::fflush(stdout);
-    const scenarios::RunPlan small = smallest(plan, breach);
+    const scenarios::RunPlan small = smallest(plan, violation);
     const scenarios::RunPlan large = own::draw_plan(variant_.protocol, small.world.seed);
     print_text("seed {} made small: {} faults and {} requests became {} and {}\n",
                small.world.seed,
@@ -308,7 +309,7 @@ class Program {
       case End::kExhausted:
         print_text("exhausted: no judge objects to any schedule within the bounds\n");
         return kExitPassed;
-      case End::kBreach:
+      case End::kViolation:
         print_text("a shortest schedule that fails has {} events\n", found.schedule.size());
         return keep({variant_, found.schedule}, "explored");
       case End::kTooMany:
@@ -321,7 +322,7 @@ class Program {
     HOLDFAST_UNREACHABLE("end of an exploration");
   }
 
-  static tl::expected<own::Account, std::string> told(const own::Case& which) {
+  static tl::expected<own::RunSummary, std::string> told(const own::Case& which) {
     const auto* plan = std::get_if<scenarios::RunPlan>(&which.what);
     if (plan != nullptr) return play(which.variant, *plan, own::Telling::kStory);
     return play(which.variant, std::get<own::Schedule>(which.what));
@@ -330,12 +331,13 @@ class Program {
   // Tells a case that has failed, and writes its file.
   int keep(const own::Case& failed, const std::string& label) const {
     const auto account = told(failed);
-    if (!account || !account->breach) return not_deterministic("the failure does not happen again");
+    if (!account || !account->violation)
+      return not_deterministic("the failure does not happen again");
     const std::string path =
         fmt::format("{}/{}-{}.plan", command_.out, variant_.protocol.name, label);
     const int code = tell(failed, *account, replay_line(path));
-    const std::string problem =
-        write_file(path, save_case(failed, account->breach->judge + ": " + account->breach->text));
+    const std::string problem = write_file(
+        path, save_case(failed, account->violation->judge + ": " + account->violation->text));
     if (!problem.empty()) return complain(problem, code);
     print_text("  replay: {}\n", replay_line(path));
     return code;
@@ -360,7 +362,9 @@ class Program {
     return tell(*read, *account, replay_line(command_.what));
   }
 
-  int tell(const own::Case& played, const own::Account& account, const std::string& replay) const {
+  int tell(const own::Case& played,
+           const own::RunSummary& account,
+           const std::string& replay) const {
     const std::vector<std::string> lines = story_lines(account, command_.trace);
     const std::size_t first =
         command_.trace ? 0 : lines.size() - std::min(lines.size(), kLinesShown);
@@ -368,14 +372,14 @@ class Program {
     for (const std::string& line : std::span(lines).subspan(first))
       print_text("{}\n", printable_line(line));
     int code = kExitPassed;
-    if (const auto& breach = account.breach) {
-      code = exit_code_of(*breach);
+    if (const auto& violation = account.violation) {
+      code = exit_code_of(*violation);
       print_text("FAILED: {} ({}) at #{}: {}\n",
-                 breach->judge,
+                 violation->judge,
                  exit_name(code),
-                 breach->event,
-                 printable_line(breach->text));
-      const std::string stake = stake_of(variant_.protocol, *breach);
+                 violation->event,
+                 printable_line(violation->text));
+      const std::string stake = impact_of(variant_.protocol, *violation);
       if (!stake.empty()) print_text("  at stake: {}\n", stake);
     } else {
       print_text("{}\n", account.undecided ? "undecided: the events ran out" : "passed");

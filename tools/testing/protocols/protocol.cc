@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "sim/explore/company.h"
+#include "sim/explore/node_factory.h"
 
-#include "tools/testing/protocols/jury.h"
+#include "tools/testing/protocols/judge_set.h"
 
 namespace holdfast::testing {
 namespace {

@@ -70,35 +70,35 @@ Protocol counter(const Counter::Deed& deed = idle, bool honest = true) {
       .bounds = {.disk_errors = 1}};
 }
 
-std::optional<Breach> first_breach(const Protocol& protocol, std::uint64_t seeds) {
+std::optional<Violation> first_violation(const Protocol& protocol, std::uint64_t seeds) {
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-    const Account account = play({protocol}, draw_plan(protocol, seed), Telling::kNothing);
+    const RunSummary account = play({protocol}, draw_plan(protocol, seed), Telling::kNothing);
     EXPECT_FALSE(account.undecided);
-    if (account.breach) return account.breach;
+    if (account.violation) return account.violation;
   }
   return std::nullopt;
 }
 
 // Of a shortest schedule, by way of its file.
-std::optional<Breach> explored_breach(const Protocol& protocol) {
+std::optional<Violation> explored_violation(const Protocol& protocol) {
   const Exploration found = explore_all({protocol}, 100'000);
-  if (found.end != End::kBreach) {
+  if (found.end != End::kViolation) {
     EXPECT_EQ(found.end, End::kExhausted) << found.problem;
     return std::nullopt;
   }
   const Case read = parse_case(protocol, save_case({{protocol}, found.schedule}, "")).value();
   EXPECT_EQ(std::get<Schedule>(read.what), found.schedule);
-  return play(read.variant, std::get<Schedule>(read.what)).value().breach;
+  return play(read.variant, std::get<Schedule>(read.what)).value().violation;
 }
 
 TEST(OwnProtocol, WhatIsSavedSurvivesAllButALostDisk) {
   Protocol protocol = counter();
-  EXPECT_FALSE(first_breach(protocol, 200));
-  EXPECT_FALSE(explored_breach(protocol));
+  EXPECT_FALSE(first_violation(protocol, 200));
+  EXPECT_FALSE(explored_violation(protocol));
   protocol.wipes = 1;
-  EXPECT_THAT(first_breach(protocol, 200).value().text,
+  EXPECT_THAT(first_violation(protocol, 200).value().text,
               HasSubstr("a count is lost ('1' was set at #"));
-  EXPECT_EQ(explored_breach(protocol).value().text, "a count is lost ('1' was set at #3)");
+  EXPECT_EQ(explored_violation(protocol).value().text, "a count is lost ('1' was set at #3)");
 }
 
 TEST(OwnProtocol, SavesFailInBoth) {
@@ -109,13 +109,13 @@ TEST(OwnProtocol, SavesFailInBoth) {
   protocol.bounds.crashes = 0;
   for (const sim::FaultInfo& kind : sim::kFaultCatalogue)
     if (kind.fault_class == sim::FaultClass::kCrashes) protocol.without.push_back(kind.kind);
-  EXPECT_TRUE(first_breach(protocol, 200));
-  EXPECT_TRUE(explored_breach(protocol));
+  EXPECT_TRUE(first_violation(protocol, 200));
+  EXPECT_TRUE(explored_violation(protocol));
   protocol.bounds.disk_errors = 0;
   for (const sim::FaultInfo& kind : sim::kFaultCatalogue)
     if (kind.fault_class == sim::FaultClass::kDisks) protocol.without.push_back(kind.kind);
-  EXPECT_FALSE(first_breach(protocol, 50));
-  EXPECT_FALSE(explored_breach(protocol));
+  EXPECT_FALSE(first_violation(protocol, 50));
+  EXPECT_FALSE(explored_violation(protocol));
 }
 
 TEST(OwnProtocol, MistakesOfAProcessAreToldInWords) {
@@ -128,8 +128,8 @@ TEST(OwnProtocol, MistakesOfAProcessAreToldInWords) {
       {[](Station& station, std::int64_t) { station.say("two words", {}); }, "not a word"},
       {[](Station& station, std::int64_t) { station.has("bug"); }, "no such switch"}};
   for (const auto& [deed, words] : cases) {
-    EXPECT_THAT(first_breach(counter(deed), 1).value().text, HasSubstr(words));
-    EXPECT_THAT(explored_breach(counter(deed)).value().text, HasSubstr(words));
+    EXPECT_THAT(first_violation(counter(deed), 1).value().text, HasSubstr(words));
+    EXPECT_THAT(explored_violation(counter(deed)).value().text, HasSubstr(words));
   }
 }
 
@@ -138,13 +138,13 @@ TEST(OwnProtocol, TheCheckerRefusesWhatItDoesNotModel) {
     station.ports().disk.submit(
         Lane::kBulk, [&station] { station.files().exists("/x"); }, [] {});
   });
-  EXPECT_FALSE(first_breach(protocol, 10));
-  EXPECT_THAT(explored_breach(protocol).value().text, HasSubstr("neither files nor disk jobs"));
+  EXPECT_FALSE(first_violation(protocol, 10));
+  EXPECT_THAT(explored_violation(protocol).value().text, HasSubstr("neither files nor disk jobs"));
 }
 
 TEST(OwnProtocol, ADigestThatLeavesSomethingOutIsNoticed) {
   const auto tell = [](Station& station, std::int64_t) { station.send(NodeId{2}, "x"); };
-  EXPECT_FALSE(explored_breach(counter(tell)));
+  EXPECT_FALSE(explored_violation(counter(tell)));
   const Protocol careless = counter(tell, false);
   EXPECT_EQ(explore_all({careless}, 100'000).end, End::kNotDeterministic);
 }
@@ -154,7 +154,7 @@ TEST(OwnProtocol, AJudgeMayObjectToTheEnd) {
   protocol.judges[0].hear = [](JudgeMemory&, const Saying& said) {
     return said.what == "ended" ? "stuck" : "";
   };
-  EXPECT_TRUE(first_breach(protocol, 1).value().at_end);
+  EXPECT_TRUE(first_violation(protocol, 1).value().at_end);
 }
 
 TEST(OwnProtocol, ARunIsTheSameFromItsFile) {

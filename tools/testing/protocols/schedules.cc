@@ -24,21 +24,21 @@ constexpr explore::Terms kTerms{
 constexpr explore::Reductions kReductions{.dead_frames = false, .idle_deliveries = true};
 
 // One life of a node in the checker, whose disk is the bytes that were saved last.
-class Player final : public explore::Actor, private Shelf {
+class Player final : public explore::Actor, private DurableState {
  public:
   Player(const Variant& variant, NodeId id, const Ports& ports, const explore::Image& image)
       : protocol_(variant.protocol),
         tracer_(ports.tracer),
         image_(image),
-        resident_(variant, id, ports, *this) {
+        process_adapter_(variant, id, ports, *this) {
     history_.add(image);
   }
 
-  void start() override { resident_.start(image_); }
+  void start() override { process_adapter_.start(image_); }
 
-  void on_frame(const Frame& frame) override { resident_.on_frame(frame); }
+  void on_frame(const Frame& frame) override { process_adapter_.on_frame(frame); }
 
-  void on_alarm() override { resident_.on_alarm(); }
+  void on_alarm() override { process_adapter_.on_alarm(); }
 
   void watch_states() override {}
 
@@ -48,13 +48,13 @@ class Player final : public explore::Actor, private Shelf {
     StateHash hash;
     hash.add(image_);
     hash.add(fails_);
-    return resident_.add_state(hash) ? hash.name() : history_.name();
+    return process_adapter_.add_state(hash) ? hash.name() : history_.name();
   }
 
   bool deaf_to(const Frame&, explore::Losses) const override { return false; }
 
   void perform(explore::Operation operation) override {
-    resident_.on_request(protocol_.requests[operation.kind].name, operation.serial + 1);
+    process_adapter_.on_request(protocol_.requests[operation.kind].name, operation.serial + 1);
   }
 
   bool hears() const override { return true; }
@@ -92,12 +92,12 @@ class Player final : public explore::Actor, private Shelf {
   StateHash history_;
   Fails fails_ = Fails::kNever;
   bool ended_ = false;
-  Resident resident_;
+  ProcessAdapter process_adapter_;
 };
 
-class Troupe final : public explore::Company, public explore::Referee {
+class ProtocolNodeFactory final : public explore::NodeFactory, public explore::Oracle {
  public:
-  explicit Troupe(const Variant& variant) : variant_(variant) {}
+  explicit ProtocolNodeFactory(const Variant& variant) : variant_(variant) {}
 
   explore::Node nodes() const override {
     return static_cast<explore::Node>(variant_.protocol.nodes);
@@ -129,11 +129,11 @@ class Troupe final : public explore::Company, public explore::Referee {
       if (seen.kind == kThrown) return {.memory = {}, .violation = std::string(kNoException)};
       if (seen.kind == kSaid) sayings.push_back(saying_of(id, seen.bytes));
     }
-    Jury jury(variant_.protocol, memory);
+    JudgeSet judge_set(variant_.protocol, memory);
     for (const Saying& saying : sayings)
-      if (const auto breach = jury.hear(saying, 0))
-        return {.memory = {}, .violation = breach->judge};
-    return {.memory = jury.memory(), .violation = {}};
+      if (const auto violation = judge_set.hear(saying, 0))
+        return {.memory = {}, .violation = violation->judge};
+    return {.memory = judge_set.memory(), .violation = {}};
   }
 
  private:
@@ -170,7 +170,7 @@ explore::Bounds no_bounds() {
 
 // The search names a frame by its bytes, and a schedule by where it came from.  None: the events
 // do not lead there again.
-std::optional<Schedule> schedule_of(const Troupe& troupe,
+std::optional<Schedule> schedule_of(const ProtocolNodeFactory& troupe,
                                     const explore::Members& members,
                                     const std::vector<explore::EventName>& events) {
   System system(troupe, troupe, no_bounds(), kTerms, kReductions);
@@ -192,13 +192,13 @@ std::optional<Schedule> schedule_of(const Troupe& troupe,
   return system.violation().empty() ? std::nullopt : std::optional(schedule);
 }
 
-// Plays a schedule, and shows it to a chronicle as the world would.
+// Plays a schedule, and shows it to a run recorder as the world would.
 class Performance {
  public:
   explicit Performance(const Variant& variant)
       : troupe_(variant),
         system_(troupe_, troupe_, no_bounds(), kTerms, kReductions),
-        chronicle_(variant.protocol, Telling::kStory) {}
+        run_recorder_(variant.protocol, Telling::kStory) {}
 
   // False: it is not possible.
   bool apply(const SystemEvent& event) {
@@ -217,32 +217,32 @@ class Performance {
       show(sim::LifeMoment::kPowerLost, observed);
     if (event.kind == Kind::kWipe) show(sim::LifeMoment::kWiped, observed);
     for (const explore::Seen& seen : observed.seen)
-      chronicle_.on_event({0, at_, explore::id_of(observed.node), seen.kind, {}, seen.bytes});
+      run_recorder_.on_event({0, at_, explore::id_of(observed.node), seen.kind, {}, seen.bytes});
     for (const System::Flying& frame : system_.flying())
       if (std::ranges::count(before, frame.origin, &System::Flying::origin) == 0)
         show(sim::FrameMoment::kSent, frame);
-    chronicle_.on_world_event({.index = events_++, .time_ns = at_.ns()});
+    run_recorder_.on_world_event({.index = events_++, .time_ns = at_.ns()});
     return true;
   }
 
-  Chronicle& chronicle() { return chronicle_; }
+  RunRecorder& run_recorder() { return run_recorder_; }
 
  private:
   void show(sim::FrameMoment moment, const System::Flying& frame) {
-    chronicle_.on_frame({at_,
-                         moment,
-                         explore::id_of(frame.origin.sender),
-                         explore::id_of(frame.sent.to),
-                         frame.sent.frame});
+    run_recorder_.on_frame({at_,
+                            moment,
+                            explore::id_of(frame.origin.sender),
+                            explore::id_of(frame.sent.to),
+                            frame.sent.frame});
   }
 
   void show(sim::LifeMoment moment, const explore::Observed& observed) {
-    chronicle_.on_life({at_, moment, explore::id_of(observed.node), observed.life});
+    run_recorder_.on_life({at_, moment, explore::id_of(observed.node), observed.life});
   }
 
-  Troupe troupe_;
+  ProtocolNodeFactory troupe_;
   System system_;
-  Chronicle chronicle_;
+  RunRecorder run_recorder_;
   Instant at_;
   std::uint64_t events_ = 0;
 };
@@ -251,7 +251,7 @@ class Performance {
 
 Exploration explore_all(const Variant& variant, std::uint64_t states_max) {
   using End = Exploration::End;
-  const Troupe troupe(variant);
+  const ProtocolNodeFactory troupe(variant);
   explore::Members members(troupe, kTerms);
   explore::ClusterSpace space(members, troupe, bounds_of(variant.protocol), kReductions);
   explore::Limits limits;
@@ -264,7 +264,7 @@ Exploration explore_all(const Variant& variant, std::uint64_t states_max) {
     found.end = End::kNotDeterministic;
   } else if (result.ending == explore::Ending::kViolation) {
     auto schedule = schedule_of(troupe, members, result.violation.events);
-    found.end = schedule ? End::kBreach : End::kNotDeterministic;
+    found.end = schedule ? End::kViolation : End::kNotDeterministic;
     if (schedule) found.schedule = std::move(*schedule);
     if (!schedule)
       found.problem =
@@ -275,15 +275,15 @@ Exploration explore_all(const Variant& variant, std::uint64_t states_max) {
   return found;
 }
 
-tl::expected<Account, std::string> play(const Variant& variant, const Schedule& schedule) {
+tl::expected<RunSummary, std::string> play(const Variant& variant, const Schedule& schedule) {
   Performance performance(variant);
-  for (std::size_t i = 0; i < schedule.size() && !performance.chronicle().breached(); ++i) {
+  for (std::size_t i = 0; i < schedule.size() && !performance.run_recorder().breached(); ++i) {
     if (performance.apply(schedule[i])) continue;
     return tl::unexpected(fmt::format(
         "event {} of the schedule is not possible; if the protocol has changed, explore it again",
         i + 1));
   }
-  return performance.chronicle().take();
+  return performance.run_recorder().take();
 }
 
 }  // namespace holdfast::testing::own

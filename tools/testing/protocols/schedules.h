@@ -11,20 +11,20 @@
 
 #include "sim/explore/system.h"
 
-#include "tools/testing/protocols/chronicle.h"
-#include "tools/testing/protocols/resident.h"
+#include "tools/testing/protocols/process_adapter.h"
+#include "tools/testing/protocols/run_recorder.h"
 
 namespace holdfast::testing::own {
 
 using Schedule = std::vector<explore::SystemEvent>;
 
 struct Exploration {
-  enum class End : std::uint8_t { kExhausted, kBreach, kTooMany, kNotDeterministic };
+  enum class End : std::uint8_t { kExhausted, kViolation, kTooMany, kNotDeterministic };
 
   End end = End::kExhausted;
   std::uint64_t states = 0;
   std::uint64_t transitions = 0;
-  // kBreach: a shortest way there.
+  // kViolation: a shortest way there.
   Schedule schedule;
   // kNotDeterministic: who did what.
   std::string problem;
@@ -37,6 +37,6 @@ Exploration explore_all(const Variant& variant, std::uint64_t states_max);
 
 // An event takes a millisecond of the story.  The protocol's bounds do not apply.  An error names
 // the event that is not possible.
-tl::expected<Account, std::string> play(const Variant& variant, const Schedule& schedule);
+tl::expected<RunSummary, std::string> play(const Variant& variant, const Schedule& schedule);
 
 }  // namespace holdfast::testing::own

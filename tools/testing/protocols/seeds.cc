@@ -53,29 +53,29 @@ int write_saved(Files& files, const std::string& bytes) {
 }
 
 // One life of a node in the world.
-class Life final : public Process, private Shelf {
+class Life final : public Process, private DurableState {
  public:
   Life(const Variant& variant, NodeId id, const Ports& ports, Files& files, sim::World& world)
       : id_(id),
         ports_(ports),
         files_(files),
         world_(world),
-        resident_(variant, id, ports, *this) {}
+        process_adapter_(variant, id, ports, *this) {}
 
   void start() override {
     ports_.disk.submit(
         Lane::kCommit,
         [this] { error_ = read_saved(files_, found_); },
-        [this] { error_ == 0 ? resident_.start(found_) : give_up(); });
+        [this] { error_ == 0 ? process_adapter_.start(found_) : give_up(); });
   }
 
-  void on_frame(const Frame& frame) override { resident_.on_frame(frame); }
+  void on_frame(const Frame& frame) override { process_adapter_.on_frame(frame); }
 
-  void on_alarm() override { resident_.on_alarm(); }
+  void on_alarm() override { process_adapter_.on_alarm(); }
 
-  void on_disconnect(NodeId other) override { resident_.on_disconnect(other); }
+  void on_disconnect(NodeId other) override { process_adapter_.on_disconnect(other); }
 
-  Resident& resident() { return resident_; }
+  ProcessAdapter& process_adapter() { return process_adapter_; }
 
  private:
   bool write(const std::string& bytes) override {
@@ -94,7 +94,7 @@ class Life final : public Process, private Shelf {
   std::string found_;
   // After the first, nothing more is written.
   int error_ = 0;
-  Resident resident_;
+  ProcessAdapter process_adapter_;
 };
 
 std::vector<int> nodes_of(const ProtocolRequest& request, int nodes) {
@@ -104,17 +104,17 @@ std::vector<int> nodes_of(const ProtocolRequest& request, int nodes) {
   return all;
 }
 
-class Run final : private sim::Cast {
+class Run final : private sim::NodeFactory {
  public:
   Run(const Variant& variant, const RunPlan& plan, Telling telling)
       : variant_(variant),
         plan_(plan),
-        chronicle_(variant.protocol, telling),
-        world_(plan.world, *this, chronicle_) {}
+        run_recorder_(variant.protocol, telling),
+        world_(plan.world, *this, run_recorder_) {}
 
-  Account play() {
+  RunSummary play() {
     const Protocol& protocol = variant_.protocol;
-    world_.set_event_sink(&chronicle_);
+    world_.set_event_sink(&run_recorder_);
     world_.schedule(plan_.faults);
     for (const scenarios::Operation& operation : plan_.operations)
       request(Instant() + operation.at, operation.node, operation.call);
@@ -129,22 +129,22 @@ class Run final : private sim::Cast {
     }
     bool over = false;
     world_.at(healed + protocol.settle, [&] {
-      chronicle_.hear(world_.now(), {NodeId{}, "ended", {}});
+      run_recorder_.hear(world_.now(), {NodeId{}, "ended", {}});
       over = true;
     });
     world_.boot_all();
-    world_.run_until([&] { return over || chronicle_.breached(); }, kEventsMax);
-    Account account = chronicle_.take();
+    world_.run_until([&] { return over || run_recorder_.breached(); }, kEventsMax);
+    RunSummary account = run_recorder_.take();
     account.fingerprint = world_.fingerprint();
-    account.undecided = !over && !account.breach;
+    account.undecided = !over && !account.violation;
     return account;
   }
 
  private:
   void request(Instant at, NodeId id, const std::string& name) {
     world_.at(at, id, [this, id, name] {
-      Resident& resident = lives_.at(id)->resident();
-      if (resident.started()) resident.on_request(name, ++requests_[name]);
+      ProcessAdapter& process_adapter = lives_.at(id)->process_adapter();
+      if (process_adapter.started()) process_adapter.on_request(name, ++requests_[name]);
     });
   }
 
@@ -164,7 +164,7 @@ class Run final : private sim::Cast {
 
   const Variant& variant_;
   const RunPlan& plan_;
-  Chronicle chronicle_;
+  RunRecorder run_recorder_;
   // Of each node the last; valid while the node is up.
   std::map<NodeId, Life*> lives_;
   std::map<std::string, std::int64_t> requests_;
@@ -219,18 +219,18 @@ RunPlan draw_plan(const Protocol& protocol, std::uint64_t seed) {
   return plan;
 }
 
-Account play(const Variant& variant, const RunPlan& plan, Telling telling) {
+RunSummary play(const Variant& variant, const RunPlan& plan, Telling telling) {
   return Run(variant, plan, telling).play();
 }
 
-RunPlan shrink(const Variant& variant, const RunPlan& plan, const Breach& breach) {
+RunPlan shrink(const Variant& variant, const RunPlan& plan, const Violation& violation) {
   const auto is_ours = [&](const RunPlan& candidate) {
     return candidate.world.nodes == variant.protocol.nodes &&
            std::ranges::all_of(candidate.operations, [](const scenarios::Operation& operation) {
              return !operation.call.empty();
            });
   };
-  const auto point_of = [](const Breach& each) {
+  const auto point_of = [](const Violation& each) {
     return scenarios::FailurePoint{.at = each.at - Instant(), .event = each.event};
   };
   std::uint64_t played = 0;
@@ -241,15 +241,15 @@ RunPlan shrink(const Variant& variant, const RunPlan& plan, const Breach& breach
     for (std::size_t i = 0; i < candidates.count && !hooks.stopped(); ++i) {
       const RunPlan candidate = candidates.make(i);
       if (!is_ours(candidate)) continue;
-      const Account account = play(variant, candidate, Telling::kNothing);
+      const RunSummary account = play(variant, candidate, Telling::kNothing);
       played += account.world_events;
-      if (!account.breach || account.breach->judge != breach.judge) continue;
-      if (candidates.events_max && account.breach->event > *candidates.events_max) continue;
-      return scenarios::ShrinkHit{.index = i, .point = point_of(*account.breach)};
+      if (!account.violation || account.violation->judge != violation.judge) continue;
+      if (candidates.events_max && account.violation->event > *candidates.events_max) continue;
+      return scenarios::ShrinkHit{.index = i, .point = point_of(*account.violation)};
     }
     return std::nullopt;
   };
-  RunPlan small = scenarios::shrink(plan, point_of(breach), hooks);
+  RunPlan small = scenarios::shrink(plan, point_of(violation), hooks);
   small.cluster = {};
   return small;
 }

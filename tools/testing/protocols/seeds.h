@@ -7,8 +7,8 @@
 #include <cstdint>
 
 #include "scenarios/plan/run_plan.h"
-#include "tools/testing/protocols/chronicle.h"
-#include "tools/testing/protocols/resident.h"
+#include "tools/testing/protocols/process_adapter.h"
+#include "tools/testing/protocols/run_recorder.h"
 
 namespace holdfast::testing::own {
 
@@ -16,13 +16,13 @@ namespace holdfast::testing::own {
 
 scenarios::RunPlan draw_plan(const Protocol& protocol, std::uint64_t seed);
 
-// Ends with the first breach.  Requires: the plan is valid, and has the protocol's nodes and
+// Ends with the first violation.  Requires: the plan is valid, and has the protocol's nodes and
 // requests.
-Account play(const Variant& variant, const scenarios::RunPlan& plan, Telling telling);
+RunSummary play(const Variant& variant, const scenarios::RunPlan& plan, Telling telling);
 
-// The smallest plan to which the same judge objects.  `breach` is that of `plan`.
+// The smallest plan to which the same judge objects.  `violation` is that of `plan`.
 scenarios::RunPlan shrink(const Variant& variant,
                           const scenarios::RunPlan& plan,
-                          const Breach& breach);
+                          const Violation& violation);
 
 }  // namespace holdfast::testing::own

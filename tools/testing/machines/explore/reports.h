@@ -1,6 +1,6 @@
 #pragma once
 
-// What a member with a state machine records for the referee and for stories, besides the events
+// What a member with a state machine records for the oracle and for stories, besides the events
 // of the log:
 //
 //   kAsked     {number, attempt}

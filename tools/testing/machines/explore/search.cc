@@ -20,12 +20,12 @@ using explore::SystemEvent;
 // The reference, with all that it borrows.
 struct Reference {
   Reference(const Setup& setup, bool narrates)
-      : company(setup, narrates),
-        referee(setup, company),
-        system(company, referee, setup.whole_bounds(), terms_of(setup), {}) {}
+      : node_factory(setup, narrates),
+        oracle(setup, node_factory),
+        system(node_factory, oracle, setup.whole_bounds(), terms_of(setup), {}) {}
 
-  Company company;
-  Referee referee;
+  NodeFactory node_factory;
+  Oracle oracle;
   System system;
 };
 
@@ -113,9 +113,9 @@ void search_by_replay(const Setup& setup,
                       Searched& searched) {
   const Reference reference(setup, false);
   explore::ReplaySpace space(
-      reference.company, reference.referee, setup.whole_bounds(), terms_of(setup), {}, events);
+      reference.node_factory, reference.oracle, setup.whole_bounds(), terms_of(setup), {}, events);
   searched.result = explore::search(space, explore::Order::kBreadthFirst, limits);
-  searched.reached = reference.referee.reached();
+  searched.reached = reference.oracle.reached();
   if (searched.result.ending != explore::Ending::kViolation) return;
   for (const SystemEvent& event : space.events_of(searched.result.violation.states.back()))
     events.push_back(event);
@@ -129,10 +129,10 @@ Searched search(const Setup& setup,
                 LastWords* last_words,
                 Engine engine) {
   HOLDFAST_REQUIRE(setup.definition->digest != nullptr);
-  const Company company(setup);
-  const Referee referee(setup, company);
-  explore::Members members(company, terms_of(setup));
-  ClusterSpace space(members, referee, setup.whole_bounds(), {});
+  const NodeFactory node_factory(setup);
+  const Oracle oracle(setup, node_factory);
+  explore::Members members(node_factory, terms_of(setup));
+  ClusterSpace space(members, oracle, setup.whole_bounds(), {});
   explore::Whereabouts whereabouts;
   if (last_words != nullptr) {
     last_words->lines = [&] { return last_lines(space, members, whereabouts); };
@@ -150,7 +150,7 @@ Searched search(const Setup& setup,
     explore::Limits told = limits;
     told.whereabouts = &whereabouts;
     searched.result = explore::search(space, explore::Order::kBreadthFirst, told);
-    searched.reached = referee.reached();
+    searched.reached = oracle.reached();
   }
   if (last_words != nullptr) last_words->lines = nullptr;
   searched.locals = space.locals_met().count;

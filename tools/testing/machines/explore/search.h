@@ -9,7 +9,7 @@
 #include "sim/explore/search.h"
 
 #include "scenarios/explore/exploration.h"
-#include "tools/testing/machines/explore/referee.h"
+#include "tools/testing/machines/explore/oracle.h"
 #include "tools/testing/machines/explore/setup.h"
 
 namespace holdfast::scenarios::guest {

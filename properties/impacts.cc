@@ -1,0 +1,59 @@
+#include "properties/impacts.h"
+
+#include <utility>
+
+namespace holdfast::properties {
+namespace {
+
+constexpr std::pair<std::string_view, std::string_view> kImpacts[] = {
+    {"agreement", "two clients can read different entries at the same position"},
+    {"learned_is_chosen",
+     "a client can read an entry that a later coordinator replaces with another one"},
+    {"voting",
+     "a second value can be chosen at this position and replace an entry that was acknowledged"},
+    {"lists",
+     "the old and the new members can decide without each other, so a change of members can lose "
+     "acknowledged entries"},
+    {"feeds", "a client that reads from a listener can miss entries, or wait for them forever"},
+    {"durability", "an entry that a client was told is in the log can be lost"},
+    {"election_completeness",
+     "the new coordinator can overwrite acknowledged entries, or serve a log without them"},
+    {"validity", "a client can read an entry that nobody appended, or one with other bytes"},
+    {"exactly_once",
+     "a state machine can apply an entry twice, or apply one whose append was reported as failed"},
+    {"once_per_key",
+     "a client that retries with an idempotency key can have its entry applied twice"},
+    {"real_time_order",
+     "an entry can land before one that was acknowledged earlier, so readers apply them in the "
+     "wrong order or miss it"},
+    {"no_holes", "a reader can skip an entry, or get a wrong one, and is not told"},
+    {"refusals",
+     "a client can give up on entries that are there, or retry a read that will never succeed"},
+    {"truncation", "entries that nobody truncated can be deleted, or truncated ones can come back"},
+    {"monotonic",
+     "other members rely on what this one said, so a later coordinator can choose another value "
+     "and replace an entry that was acknowledged"},
+    {"no_abort",
+     "clients lose this member although its disk works, and the whole log if a quorum stops in "
+     "the same way"},
+    {"history",
+     "clients have seen what no single log explains: an entry was lost, repeated or out of order"},
+    {"progress", "clients can wait forever although enough members are well"},
+    {"steady", "appends are refused or end with an unknown outcome more often than they need to"},
+    {"bounded", "a member can run out of memory, connections or disk space, and stop serving"},
+    {"available", "clients cannot append although enough members are well and within reach"},
+    {"truthful",
+     "clients are sent to a member that cannot serve them, or an outage raises no alarm"},
+    {"conflict", "members keep serving different entries at the same position, and nobody is told"},
+    {"times", "retention can delete acknowledged entries early, and a read by time can miss them"},
+};
+
+}  // namespace
+
+std::string_view impact_of(std::string_view property) {
+  for (const auto& [name, impact] : kImpacts)
+    if (name == property) return impact;
+  return {};
+}
+
+}  // namespace holdfast::properties

@@ -1,0 +1,164 @@
+#include "protocol/client/health_summary.h"
+
+#include <vector>
+
+#include "protocol/env/check.h"
+
+#include "protocol/client/health.h"
+
+namespace holdfast::protocol_client {
+namespace {
+
+using Level = HealthSummary::Level;
+using Ids = std::vector<NodeId>;
+
+// Each member is in one of the first six.
+struct Groups {
+  Ids voting;
+  Ids down;
+  Ids starting;
+  Ids stalled;
+  Ids recovering;
+  Ids empty;
+  Ids low;
+  bool has_coordinator = false;
+  bool refuses = false;
+};
+
+Groups groups_of(std::span<const SeenMember> members) {
+  Groups groups;
+  for (const auto& [id, status, is_starting] : members) {
+    if (!status) {
+      (is_starting ? groups.starting : groups.down).push_back(id);
+      continue;
+    }
+    if (status->disk && status->disk->silent != Duration()) {
+      groups.stalled.push_back(id);
+    } else if (status->status == Status::kVoting) {
+      groups.voting.push_back(id);
+    } else {
+      (status->status == Status::kRecovering ? groups.recovering : groups.empty).push_back(id);
+    }
+    if (status->disk && status->disk->wanted_bytes) groups.low.push_back(id);
+    groups.has_coordinator |= status->role == MemberRole::kCoordinator;
+    groups.refuses |= status->refuses_appends;
+  }
+  return groups;
+}
+
+// "member 2", "members 1, 2 and 3"
+std::string named(const Ids& ids) {
+  std::string text = ids.size() == 1 ? "member " : "members ";
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    if (i > 0) text += i + 1 == ids.size() ? " and " : ", ";
+    text += std::to_string(int{ids[i].value});
+  }
+  return text;
+}
+
+std::string disks_are_full(const Ids& ids) {
+  if (ids.empty()) return "no member has space";
+  return ids.size() == 1 ? "the disk of " + named(ids) + " is nearly full"
+                         : "the disks of " + named(ids) + " are nearly full";
+}
+
+constexpr const char* kMakeSpace =
+    "Free space there, or delete old entries for good with `holdfast truncate`.";
+
+// For the members that cast no votes.  Requires: there are some.
+std::string step_for_absent(const Groups& groups, bool has_quorum) {
+  if (!groups.down.empty()) {
+    const std::string start = "Start " + named(groups.down) + ", or repair the network. ";
+    if (has_quorum) return start + "For a machine that is lost, run `holdfast member replace`.";
+    return start + "If most disks are lost for good, see `holdfast rescue --help`.";
+  }
+  if (!groups.stalled.empty())
+    return "Check the disk and the kernel's log of " + named(groups.stalled) + ".";
+  if (!groups.starting.empty())
+    return "Wait for " + named(groups.starting) + " to finish starting, and stop no other member.";
+  if (groups.voting.empty() && groups.recovering.empty()) {
+    return "If this cluster is new, stop each member, run `holdfast init` there, and start it "
+           "again. If it is not, its disks are lost: restore a backup.";
+  }
+  Ids waiting = groups.recovering;
+  waiting.insert(waiting.end(), groups.empty.begin(), groups.empty.end());
+  if (has_quorum) return "Wait for " + named(waiting) + " to recover, and stop no other member.";
+  return "Too many disks are lost for " + named(waiting) +
+         " to recover. Bring an original disk back, or see `holdfast rescue --help`.";
+}
+
+}  // namespace
+
+std::string_view name_of(HealthSummary::Level level) {
+  switch (level) {
+    case Level::kWell:
+      return "well";
+    case Level::kAtRisk:
+      return "at_risk";
+    case Level::kRefused:
+      return "refused";
+    case Level::kStopped:
+      return "stopped";
+  }
+  HOLDFAST_UNREACHABLE("level");
+}
+
+HealthSummary health_summary_of(std::span<const SeenMember> members) {
+  const Groups groups = groups_of(members);
+  const std::size_t quorum = members.size() / 2 + 1;
+  const std::size_t votes = groups.voting.size();
+  const std::string count = std::to_string(votes) + " of " + std::to_string(members.size()) +
+                            (votes == 1 ? " members votes" : " members vote");
+  if (groups.down.size() == members.size()) {
+    return {
+        Level::kStopped,
+        "No member answers, so appends from here do not work.",
+        "Check that the members run, and that this machine has their addresses and reaches them."};
+  }
+  if (votes < quorum) {
+    return {Level::kStopped,
+            "Appends do not work: " + count + ", and " + std::to_string(quorum) + " are needed.",
+            step_for_absent(groups, false)};
+  }
+  if (groups.refuses)
+    return {
+        Level::kRefused, "Appends are refused: " + disks_are_full(groups.low) + ".", kMakeSpace};
+  if (!groups.has_coordinator) {
+    return {Level::kAtRisk,
+            "Appends wait: no member that answers coordinates.",
+            "An election takes a few seconds. If this lasts, check the links between the members."};
+  }
+  if (votes < members.size()) {
+    return {Level::kAtRisk,
+            votes == quorum ? "Appends work; one more failure stops them."
+                            : "Appends work, but only " + count + ".",
+            step_for_absent(groups, true)};
+  }
+  if (!groups.low.empty())
+    return {Level::kAtRisk, "Appends work, but " + disks_are_full(groups.low) + ".", kMakeSpace};
+  // That is how it was set up, and no news.
+  if (votes == quorum) return {Level::kWell, "Appends work; any failure stops them.", ""};
+  return {Level::kWell, "Appends work.", ""};
+}
+
+HealthSummary health_summary_alone(const MemberStatus& own, std::size_t members) {
+  constexpr const char* kAsk = "Run `holdfast status`, which asks all members.";
+  if (own.status != Status::kVoting)
+    return {Level::kAtRisk, "This machine does not vote, and cannot tell if appends work.", kAsk};
+  if (own.refuses_appends)
+    return {Level::kRefused, "Appends are refused: " + disks_are_full({}) + ".", kMakeSpace};
+  if (!own.coordinator)
+    return {Level::kStopped, "Appends do not seem to work: no coordinator is known here.", kAsk};
+  const std::size_t reached = std::size_t{own.connected} + 1;
+  const std::string links = "this member reaches " + std::to_string(own.connected) + " of the " +
+                            std::to_string(members - 1) + " others.";
+  if (reached < members / 2 + 1)
+    return {Level::kStopped, "Appends do not seem to work: " + links, kAsk};
+  if (reached < members) return {Level::kAtRisk, "Appends seem to work, but " + links, kAsk};
+  if (const std::string trouble = own.disk ? trouble_of(*own.disk) : ""; !trouble.empty())
+    return {
+        Level::kAtRisk, "Appends may work, but this member is in trouble: " + trouble + ".", kAsk};
+  return {Level::kWell, "Appends seem to work.", ""};
+}
+
+}  // namespace holdfast::protocol_client

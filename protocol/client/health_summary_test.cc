@@ -1,0 +1,196 @@
+#include "protocol/client/health_summary.h"
+
+#include <string_view>
+#include <vector>
+
+#include <gmock/gmock.h>
+
+#include "protocol/client/health.h"
+#include "protocol/client/notices.h"
+
+namespace holdfast::protocol_client {
+namespace {
+
+using ::testing::HasSubstr;
+using Level = HealthSummary::Level;
+
+// A letter for each member: Coordinator, Voter, down (-), Recovering, Empty, Low on space, Stalled,
+// and a coordinator that is Full; ? is opening its directory.
+std::vector<SeenMember> cluster(std::string_view letters) {
+  std::vector<SeenMember> members;
+  for (const char letter : letters) {
+    const NodeId id{static_cast<std::uint8_t>(members.size() + 1)};
+    MemberStatus status{.member = id, .status = Status::kVoting, .disk = DiskStatus{}};
+    if (letter == 'C' || letter == 'F') status.role = MemberRole::kCoordinator;
+    if (letter == 'R') status.status = Status::kRecovering;
+    if (letter == 'E') status.status = Status::kEmpty;
+    if (letter == 'L' || letter == 'F') status.disk->wanted_bytes = 1;
+    if (letter == 'S') status.disk->silent = Duration::seconds(6);
+    status.refuses_appends = letter == 'F';
+    const bool answers = letter != '-' && letter != '?';
+    members.push_back({id, answers ? std::optional(status) : std::nullopt, letter == '?'});
+  }
+  return members;
+}
+
+TEST(HealthSummary, SaysWhetherAppendsWorkAndWhatToDo) {
+  const struct {
+    std::string_view members;
+    Level level;
+    const char* answer;
+    const char* step;
+  } cases[] = {
+      {"CVV", Level::kWell, "Appends work.", ""},
+      {"C", Level::kWell, "Appends work; any failure stops them.", ""},
+      {"CV-", Level::kAtRisk, "Appends work; one more failure stops them.", "Start member 3"},
+      {"CVVV-", Level::kAtRisk, "Appends work, but only 4 of 5 members vote.", "member replace"},
+      {"CVR", Level::kAtRisk, "Appends work; one more failure stops them.", "Wait for member 3"},
+      {"CV?", Level::kAtRisk, "Appends work; one more failure stops them.", "3 to finish starting"},
+      {"CSV", Level::kAtRisk, "Appends work; one more failure stops them.", "disk"},
+      {"CLV", Level::kAtRisk, "Appends work, but the disk of member 2 is nearly full.", "truncate"},
+      {"VVV", Level::kAtRisk, "Appends wait: no member that answers coordinates.", "election"},
+      {"FLL",
+       Level::kRefused,
+       "Appends are refused: the disks of members 1, 2 and 3 are nearly full.",
+       "Free space"},
+      {"V--",
+       Level::kStopped,
+       "Appends do not work: 1 of 3 members votes, and 2 are needed.",
+       "Start members 2 and 3"},
+      {"VEE",
+       Level::kStopped,
+       "Appends do not work: 1 of 3 members votes, and 2 are needed.",
+       "rescue"},
+      {"EEE",
+       Level::kStopped,
+       "Appends do not work: 0 of 3 members vote, and 2 are needed.",
+       "init"},
+      {"---", Level::kStopped, "No member answers, so appends from here do not work.", "addresses"},
+  };
+
+  for (const auto& each : cases) {
+    const HealthSummary health_summary = health_summary_of(cluster(each.members));
+    EXPECT_EQ(health_summary.level, each.level) << each.members;
+    EXPECT_EQ(health_summary.answer, each.answer) << each.members;
+    EXPECT_THAT(health_summary.next_step, HasSubstr(each.step)) << each.members;
+    EXPECT_EQ(health_summary.next_step.empty(), each.level == Level::kWell) << each.members;
+  }
+}
+
+TEST(HealthSummary, AgreesWithTheExitCodesInEveryClusterOfFour) {
+  constexpr std::string_view kLetters = "CV-RELSF";
+  for (std::size_t number = 0; number < 8 * 8 * 8 * 8; ++number) {
+    std::string letters;
+    for (std::size_t rest = number; letters.size() < 4; rest /= 8)
+      letters += kLetters[rest % 8];
+    std::vector<ClientResult<MemberStatus>> answers;
+    for (const SeenMember& member : cluster(letters))
+      answers.push_back(member.status ? ClientResult<MemberStatus>(*member.status)
+                                      : tl::unexpected(Failed{}));
+    const Health health = health_of(answers);
+    const HealthSummary health_summary = health_summary_of(cluster(letters));
+    ASSERT_EQ(health_summary.level == Level::kStopped, !health.quorum_votes) << letters;
+    ASSERT_EQ(health_summary.level == Level::kRefused,
+              health.quorum_votes && health.appends_refused)
+        << letters;
+    ASSERT_EQ(health_summary.answer.starts_with("Appends work"), health.appends_work()) << letters;
+  }
+}
+
+TEST(HealthSummary, AMemberAloneClaimsNoMoreThanItKnows) {
+  MemberStatus own{.status = Status::kVoting, .coordinator = NodeId{2}, .connected = 2};
+  EXPECT_EQ(health_summary_alone(own, 3).answer, "Appends seem to work.");
+  own.disk = DiskStatus{.wanted_bytes = 1};
+  EXPECT_EQ(health_summary_alone(own, 3).level, Level::kAtRisk);
+  own.connected = 1;
+  EXPECT_THAT(health_summary_alone(own, 3).answer,
+              HasSubstr("but this member reaches 1 of the 2 others"));
+  EXPECT_EQ(health_summary_alone(own, 5).level, Level::kStopped);
+  own.coordinator.reset();
+  EXPECT_EQ(health_summary_alone(own, 3).level, Level::kStopped);
+  own.status = Status::kEmpty;
+  EXPECT_THAT(health_summary_alone(own, 3).answer, HasSubstr("cannot tell"));
+}
+
+class NoticesTest : public ::testing::Test {
+ protected:
+  static constexpr std::int64_t kNow = 1'800'000'000;
+  static constexpr std::int64_t kDay = 86'400;
+
+  NoticesTest() {
+    for (SeenMember& member : cluster("CVV")) {
+      member.status->version = "0.2.0";
+      member.status->certificate_expires = kNow + 31 * kDay;
+      member.status->clock_ms = kNow * 1000;
+      found_.rows.push_back({{member.id, {}}, *member.status, 0, ClockReading{5000, 1}});
+    }
+    found_.begin = Position{100'000};
+    found_.next = Position{200'000};
+  }
+
+  std::string said() const {
+    std::string all;
+    for (const Notice& notice : notices_of(found_)) {
+      EXPECT_NE(notice.next_step, "") << notice.text;
+      all += (all.empty() ? "" : " ") + notice.text;
+    }
+    return all;
+  }
+
+  Survey found_;
+};
+
+TEST_F(NoticesTest, AMemberThatDoesNotAnswerIsComparedWithNobody) {
+  EXPECT_EQ(said(), "");
+  found_.rows[0] = {found_.rows[0].member, tl::unexpected(Failed{})};
+  EXPECT_EQ(said(), "");
+}
+
+TEST_F(NoticesTest, VersionsThatDiffer) {
+  found_.rows[1].status->version = "";
+  EXPECT_EQ(said(), "The members run different versions: 0.1.0 on 2; 0.2.0 on 1, 3.");
+}
+
+TEST_F(NoticesTest, TheClockThatIsOffIsNamedUnlessASlowAnswerExplainsIt) {
+  found_.rows[0].clock = {.offset_ms = 5000 - 7000, .doubt_ms = 1};
+  EXPECT_EQ(said(), "The clock of member 1 is 7 s behind that of member 2.");
+  found_.rows[0].clock->doubt_ms = 6000;
+  EXPECT_EQ(said(), "");
+}
+
+TEST_F(NoticesTest, CertificatesThatExpire) {
+  found_.rows[0].status->certificate_expires = kNow + 29 * kDay;
+  found_.rows[2].status->certificate_expires = kNow - 600;
+  EXPECT_EQ(said(),
+            "The certificate of member 1 expires in 29 d. "
+            "The certificate of member 3 expired 10 min ago.");
+}
+
+TEST_F(NoticesTest, HowFarAMemberIs) {
+  found_.rows[1].lag = kFarBehind;
+  EXPECT_EQ(said(), "");
+  found_.rows[1].lag = 25'000;
+  EXPECT_EQ(said(), "Member 2 is 25000 positions behind (it has 75% of the log).");
+  found_.rows[1].status->status = Status::kRecovering;
+  found_.rows[1].lag = 1;
+  EXPECT_THAT(said(), HasSubstr("Member 2 recovers, and is 1 position behind (it has 99%"));
+  // It has not heard of the truncation yet.
+  found_.rows[1].lag = 200'000;
+  EXPECT_THAT(said(), HasSubstr("(it has 0%"));
+}
+
+TEST_F(NoticesTest, ListenersInTroubleAreNamedOrCounted) {
+  const Branch fed{.upstream = "a:1"};
+  found_.listeners = {{"b:1", "member 2", 1, fed, 5}};
+  EXPECT_EQ(said(), "");
+  found_.listeners[0].branch->age = Duration::seconds(40);
+  found_.listeners.push_back({"c:1", "b:1", 2, tl::unexpected(Failed{.text = "refused"})});
+  EXPECT_EQ(said(),
+            "Listener b:1 has had no news for 40 s. Listener c:1 does not answer: refused.");
+  found_.listeners.resize(9, {"d:1", "b:1", 2, fed, 50'000});
+  EXPECT_THAT(said(),
+              HasSubstr("d:1 is 50000 positions behind (it has 50% of the log). 9 listeners"));
+}
+
+}  // namespace
+}  // namespace holdfast::protocol_client

@@ -1,0 +1,150 @@
+#include "protocol/link/non_voter_port.h"
+
+#include <deque>
+#include <utility>
+
+#include "protocol/env/check.h"
+
+#include "protocol/link/mesh.h"
+
+namespace holdfast::protocol_link {
+
+// A line that this machine called.
+class NonVoterPort::Call {
+ public:
+  Call(NonVoterPort& port, ConnectionId line)
+      : port_(port),
+        line_(line),
+        late_(port.loop_, [this] { fail("no answer in time"); }) {}
+
+  ~Call() {
+    if (connection_) connection_->close();
+  }
+
+  void dial(const std::string& address) {
+    const auto to = Address::parse(address);
+    if (!to) {
+      // Not inside the call.
+      problem_ = to.error();
+      late_.set(port_.loop_.now());
+      return;
+    }
+    late_.set(port_.loop_.now() + port_.options_.call_deadline);
+    connection_ = port_.dial_(*to,
+                              {.frame_bytes_max = kHelloBytesMax,
+                               .queue_bytes_max = port_.options_.limits.queue_bytes_max},
+                              {.connected = [this] { greet(); },
+                               .frame = [this](const Frame& frame) { on_frame(frame); },
+                               .closed = [this](const std::string& why) { end(why); }});
+  }
+
+  void send(Frame frame) {
+    if (is_up_) {
+      connection_->send(std::move(frame));
+    } else {
+      waiting_.push_back(std::move(frame));
+    }
+  }
+
+  // What was sent still leaves.
+  void hang_up() {
+    if (is_up_) port_.lingering_connections_.say(std::exchange(connection_, nullptr));
+  }
+
+ private:
+  void greet() {
+    Hello hello = port_.options_.hello;
+    hello.party = Party::kGuest;
+    hello.version_min = kListsVersion;
+    connection_->send(std::make_shared<const std::string>(encode(hello)));
+  }
+
+  void on_frame(const Frame& frame) {
+    if (is_up_) return port_.callbacks_.deliver(line_, frame);
+    const auto welcome = decode_welcome(*frame);
+    if (!welcome) return fail("the server at this address is not a holdfast member");
+    if (welcome->verdict == Verdict::kGarbage) {
+      return fail("it runs release 0.1.0, which serves members only: upgrade it");
+    }
+    if (const auto why = refusal_in(*welcome, port_.options_.hello); !why.empty()) {
+      return fail(std::string(why));
+    }
+    is_up_ = true;
+    late_.cancel();
+    connection_->set_limits(port_.options_.limits);
+    for (Frame& each : waiting_)
+      connection_->send(std::move(each));
+    waiting_.clear();
+  }
+
+  void fail(const std::string& why) {
+    if (connection_) connection_->close();
+    end(problem_.empty() ? why : problem_);
+  }
+
+  // Ends this object.
+  void end(const std::string& why) {
+    NonVoterPort& port = port_;
+    const ConnectionId line = line_;
+    const std::string text = why;
+    port.calls_.erase(line);
+    port.callbacks_.ended(line, text);
+  }
+
+  NonVoterPort& port_;
+  ConnectionId line_;
+  ConnectionPtr connection_;
+  bool is_up_ = false;
+  std::deque<Frame> waiting_;
+  std::string problem_;
+  Timer late_;
+};
+
+NonVoterPort::NonVoterPort(Loop& loop,
+                           const Dial& dial,
+                           const NetworkOptions& options,
+                           Callbacks callbacks)
+    : loop_(loop),
+      dial_(dial),
+      options_(options),
+      callbacks_(std::move(callbacks)) {}
+
+NonVoterPort::~NonVoterPort() = default;
+
+void NonVoterPort::call(ConnectionId line, const std::string& address) {
+  HOLDFAST_REQUIRE(line.value % 2 == 1 && !calls_.contains(line), line.value);
+  calls_.emplace(line, std::make_unique<Call>(*this, line)).first->second->dial(address);
+}
+
+void NonVoterPort::send(ConnectionId line, Frame frame) {
+  if (const auto call = calls_.find(line); call != calls_.end()) {
+    call->second->send(std::move(frame));
+  } else if (const auto caller = callers_.find(line); caller != callers_.end()) {
+    caller->second->send(std::move(frame));
+  }
+}
+
+void NonVoterPort::hang_up(ConnectionId line) {
+  const auto call = calls_.find(line);
+  if (call == calls_.end()) return;
+  call->second->hang_up();
+  calls_.erase(call);
+}
+
+std::optional<ConnectionId> NonVoterPort::take(ConnectionPtr connection) {
+  if (callers_.size() >= kCallersMax) return std::nullopt;
+  const ConnectionId line{2 * ++answered_};
+  callers_.emplace(line, std::move(connection));
+  return line;
+}
+
+void NonVoterPort::lost(ConnectionId line, const std::string& why) {
+  if (callers_.erase(line) != 0) callbacks_.ended(line, why);
+}
+
+void NonVoterPort::close() {
+  calls_.clear();
+  callers_.clear();
+}
+
+}  // namespace holdfast::protocol_link

@@ -1,0 +1,229 @@
+#include "protocol/service/client_connections.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "protocol/client/codec.h"
+
+namespace holdfast::protocol_service {
+namespace {
+
+// Members that pass writes on name themselves in their hellos.  Their connections stand for long,
+// so this many of them take none of the places that are kept for writers.
+constexpr std::size_t kMembersLinesMax = 16;
+
+Frame frame_of(std::string bytes) {
+  return std::make_shared<const std::string>(std::move(bytes));
+}
+
+}  // namespace
+
+// One connection: a stranger until its hello was accepted.
+class ClientConnections::Caller {
+ public:
+  Caller(ClientConnections& port, std::uint64_t number, ConnectionPtr connection)
+      : port_(port),
+        number_(number),
+        connection_(std::move(connection)),
+        deadline_(port.loop_, [this] { send_away("silence", "it sent no hello in time"); }) {}
+
+  ~Caller() {
+    if (connection_) connection_->close();
+  }
+
+  void start() {
+    deadline_.set(port_.loop_.now() + port_.options_.hello_deadline);
+    connection_->start({.connected = nullptr,
+                        .frame = [this](const Frame& frame) { on_frame(frame); },
+                        .closed = [this](const std::string& why) { gone(why); }});
+  }
+
+  std::uint64_t number() const { return number_; }
+
+  // The connection cannot be understood any more, or not served.  Ends this object.
+  void send_away(const std::string& sort, std::string_view why) {
+    port_.refusals_.note(*connection_, sort, why);
+    port_.drop(number_);
+  }
+
+  // May end this object.
+  void answer(const Response& response) {
+    const bool was_full = --waiting_ + 1 == port_.options_.requests_max;
+    if (!connection_->send(frame_of(encode(response, version_)))) {
+      send_away("slow", "it does not read its replies");
+      return;
+    }
+    if (was_full) connection_->resume_reading();
+  }
+
+  // The answer is still sent.  Ends this object.
+  void dismiss(const Response& response, const std::string& why) {
+    connection_->send(frame_of(encode(response, version_)));
+    say_farewell(why);
+  }
+
+  const std::shared_ptr<const Peer>& peer() const { return peer_; }
+
+  bool says_it_is_member() const { return says_it_is_member_; }
+
+  bool has_written() const { return has_written_; }
+
+  void wrote() { has_written_ = true; }
+
+  void asked() {
+    if (++waiting_ == port_.options_.requests_max) connection_->pause_reading();
+  }
+
+ private:
+  void on_frame(const Frame& frame) {
+    if (!stranger_) return port_.take(*this, frame);
+    const auto hello = decode_hello(*frame);
+    says_it_is_member_ = hello && hello->sender != NodeId{};
+    const Verdict verdict = port_.admit(number_, hello);
+    const auto version = hello ? common_version(*hello, port_.options_.hello) : std::nullopt;
+    const Welcome welcome{verdict,
+                          static_cast<std::uint32_t>(port_.options_.limits.frame_bytes_max),
+                          version.value_or(port_.options_.hello.version_max)};
+    connection_->send(frame_of(encode(welcome)));
+    if (verdict == Verdict::kWelcome) {
+      stranger_ = false;
+      version_ = welcome.version;
+      peer_ = std::make_shared<const Peer>(connection_->peer());
+      deadline_.cancel();
+      connection_->set_limits(port_.options_.limits);
+      return;
+    }
+    say_farewell(std::string(verdict_text(verdict)));
+  }
+
+  void say_farewell(const std::string& why) {
+    port_.refusals_.note(*connection_, why, why);
+    port_.farewells_.say(std::exchange(connection_, nullptr));
+    port_.drop(number_);
+  }
+
+  void gone(const std::string& why) {
+    if (stranger_) port_.refusals_.note(*connection_, "silence", why);
+    port_.drop(number_);
+  }
+
+  ClientConnections& port_;
+  std::uint64_t number_;
+  ConnectionPtr connection_;
+  std::shared_ptr<const Peer> peer_;
+  bool stranger_ = true;
+  bool says_it_is_member_ = false;
+  bool has_written_ = false;
+  std::uint16_t version_ = kWireVersionMin;
+  std::size_t waiting_ = 0;
+  Timer deadline_;
+};
+
+ClientConnections::ClientConnections(Loop& loop,
+                                     Journal& journal,
+                                     ClientConnectionsOptions options,
+                                     Handle handle)
+    : loop_(loop),
+      options_(std::move(options)),
+      handle_(std::move(handle)),
+      refusals_(loop, journal, "clients"),
+      farewells_(options_.strangers_max),
+      owner_(std::make_shared<Owner>(Owner{this})) {}
+
+ClientConnections::~ClientConnections() {
+  close();
+}
+
+void ClientConnections::wind_down() {
+  winding_down_ = true;
+}
+
+void ClientConnections::close() {
+  owner_->port = nullptr;
+  callers_.clear();
+  strangers_.clear();
+  readers_.clear();
+}
+
+void ClientConnections::accept(ConnectionPtr connection) {
+  make_room_for_stranger();
+  const std::uint64_t number = ++last_caller_;
+  strangers_.insert(number);
+  auto caller = std::make_unique<Caller>(*this, number, std::move(connection));
+  callers_.emplace(number, std::move(caller)).first->second->start();
+}
+
+// Clients say their hello at once, so the caller that was silent for longest is the least likely
+// one.
+void ClientConnections::make_room_for_stranger() {
+  while (strangers_.size() >= options_.strangers_max)
+    callers_.at(*strangers_.begin())
+        ->send_away("crowd", "too many connections without a hello: the oldest was closed");
+}
+
+Verdict ClientConnections::admit(std::uint64_t number, const std::optional<Hello>& hello) {
+  if (!hello) return Verdict::kGarbage;
+  const Verdict verdict = judge(*hello, options_.hello);
+  if (verdict != Verdict::kWelcome) return verdict;
+  if (const std::size_t clients = callers_.size() - strangers_.size();
+      clients >= options_.connections_max) {
+    const auto lines = std::ranges::count_if(
+        callers_, [](const auto& caller) { return caller.second->says_it_is_member(); });
+    if (clients >= options_.connections_max + std::min<std::size_t>(lines, kMembersLinesMax))
+      return Verdict::kFull;
+  }
+  strangers_.erase(number);
+  return verdict;
+}
+
+bool ClientConnections::has_place_for(Caller& caller, const Request& request) {
+  if (caller.has_written()) return true;
+  if (std::holds_alternative<AppendRequest>(request.body)) {
+    caller.wrote();
+    readers_.erase(caller.number());
+    return true;
+  }
+  const bool reads = std::holds_alternative<ReadRequest>(request.body) ||
+                     std::holds_alternative<CatchupRequest>(request.body);
+  if (!reads || readers_.contains(caller.number())) return true;
+  if (readers_.size() >= options_.connections_max - options_.connections_max / 8) return false;
+  readers_.insert(caller.number());
+  return true;
+}
+
+void ClientConnections::take(Caller& caller, const Frame& frame) {
+  auto request = decode_request(*frame);
+  if (!request) return caller.send_away("request", request.error());
+  if (!has_place_for(caller, *request)) {
+    const std::string why =
+        "too many readers at this member: read from another one, or raise its limit of open files";
+    return caller.dismiss({request->id, Failed{.kind = ErrorKind::kOverloaded, .text = why}}, why);
+  }
+  request->peer = caller.peer();
+  caller.asked();
+  ++waiting_;
+  const std::uint64_t id = request->id;
+  Reply reply = [owner = owner_, number = caller.number()](const Response& response) {
+    if (owner->port != nullptr) owner->port->deliver(number, response);
+  };
+  if (winding_down_) {
+    return reply({id,
+                  Failed{.kind = ErrorKind::kStopping,
+                         .text = "this member is shutting down; ask another one"}});
+  }
+  handle_(std::move(*request), std::move(reply));
+}
+
+void ClientConnections::deliver(std::uint64_t number, const Response& response) {
+  --waiting_;
+  const auto caller = callers_.find(number);
+  if (caller != callers_.end()) caller->second->answer(response);
+}
+
+void ClientConnections::drop(std::uint64_t number) {
+  strangers_.erase(number);
+  readers_.erase(number);
+  callers_.erase(number);
+}
+
+}  // namespace holdfast::protocol_service

@@ -1,0 +1,249 @@
+#include "protocol/service/dispatcher.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "protocol/link/hello.h"
+
+namespace holdfast::protocol_service {
+namespace {
+
+// What is left of a client's patience when this member answers, so that it hears the answer.
+constexpr int kPatienceParts = 8;
+
+}  // namespace
+
+Dispatcher::Dispatcher(Node& node, Loop& loop, Host host, Limits limits)
+    : node_(node),
+      loop_(loop),
+      host_(std::move(host)),
+      limits_(std::move(limits)),
+      answers_(node, limits_.answers, world()),
+      reader_(node.log().reader()),
+      gathering_deadline_(loop, [this] { end_turn(); }),
+      awaiting_deadline_(loop, [this] { look_at_awaiting(); }),
+      owner_(std::make_shared<Owner>(Owner{this})) {}
+
+RequestHandler::World Dispatcher::world() {
+  return {.connected = [this] { return static_cast<std::uint32_t>(host_.connected().size()); },
+          .wanted_bytes = [this] { return wanted_bytes(); },
+          .disk =
+              [this] {
+                return limits_.disk == nullptr ? std::nullopt
+                                               : std::optional(limits_.disk->status());
+              },
+          .founders = limits_.founders,
+          .describe =
+              [this](MemberStatus& status) {
+                status.clock_ms = wall_ms();
+                if (limits_.describe) limits_.describe(status);
+              }};
+}
+
+// Why the members cannot change for the first time, which all of them have to understand; empty:
+// they can.
+std::string Dispatcher::unready_for_lists() const {
+  const auto connected = host_.connected();
+  for (const NodeId id : node_.members().now().members) {
+    if (id == node_.options().self) continue;
+    const std::string name = "member " + std::to_string(int{id.value});
+    if (!connected.contains(id)) {
+      return name + " is not connected, and every member takes part in the first change: start it";
+    }
+    if (connected.at(id) < kListsVersion) {
+      return name + " runs an older release, which knows no changes of members: upgrade it first";
+    }
+  }
+  return "";
+}
+
+std::optional<std::uint64_t> Dispatcher::wanted_bytes() const {
+  return limits_.disk == nullptr ? std::nullopt : limits_.disk->wanted_bytes();
+}
+
+Dispatcher::~Dispatcher() {
+  owner_->dispatcher = nullptr;
+}
+
+std::optional<bool> Dispatcher::news_of_space() {
+  const bool is_short = wanted_bytes().has_value();
+  if (is_short == is_short_of_space_ || !node_.is_ready()) return std::nullopt;
+  return is_short_of_space_ = is_short;
+}
+
+// Decided here, because it depends on connections, which a recording does not hold.
+std::optional<Failed> Dispatcher::refusal_of(const Request& request) const {
+  if (!node_.is_ready()) {
+    return Failed{.kind = ErrorKind::kNotReady,
+                  .text = node_.is_open()
+                              ? "this member is starting, and waits for the others; retry"
+                              : "this member is still opening its directory; retry"};
+  }
+  if (!node_.coordinating()) return std::nullopt;
+  if (std::holds_alternative<ChangeMembersRequest>(request.body) &&
+      node_.members().version() == 0) {
+    std::string why = unready_for_lists();
+    if (!why.empty()) return Failed{.kind = ErrorKind::kChangeRefused, .text = std::move(why)};
+  }
+  const auto* const hand_over = std::get_if<HandOverRequest>(&request.body);
+  const NodeOptions& options = node_.options();
+  if (hand_over == nullptr || hand_over->to == options.self ||
+      options.elections != Elections::kByElector || !node_.members().contains(hand_over->to)) {
+    return std::nullopt;
+  }
+  if (host_.connected().contains(hand_over->to) && node_.hears(hand_over->to)) return std::nullopt;
+  // Clients try again: it may be about to start.
+  return Failed{
+      .kind = ErrorKind::kNotVoting,
+      .text = "member " + std::to_string(int{hand_over->to.value}) +
+              " cannot take over: it is down, cut off or does not vote; name another member",
+      .coordinator = options.self};
+}
+
+void Dispatcher::handle(Request request, Reply reply) {
+  if (auto refusal = refusal_of(request)) return reply({request.id, std::move(*refusal)});
+  const auto* read = std::get_if<ReadRequest>(&request.body);
+  if (read != nullptr && read->await && !is_learned(*read->await)) {
+    return await(std::move(request), std::move(reply));
+  }
+  begin(std::move(request), std::move(reply));
+}
+
+void Dispatcher::begin(Request request, Reply reply) {
+  if (requests_ >= limits_.requests_max) {
+    reply({request.id,
+           Failed{.kind = ErrorKind::kOverloaded,
+                  .text = "too many requests in progress on this member; retry"}});
+    return;
+  }
+  ++requests_;
+  if (std::holds_alternative<AppendRequest>(request.body)) {
+    if (gathered_.empty()) gathered_since_ = loop_.now();
+    gathered_.push_back({std::move(request), std::move(reply)});
+  } else {
+    waiting_.push_back({std::move(request), std::move(reply)});
+  }
+  set_turn();
+}
+
+void Dispatcher::on_term() {
+  answers_.on_term();
+  on_time();
+}
+
+void Dispatcher::on_time() {
+  if (!gathered_.empty()) set_turn();
+}
+
+void Dispatcher::set_turn() {
+  if (std::exchange(turn_set_, true)) return;
+  loop_.defer([owner = owner_] {
+    if (owner->dispatcher != nullptr) owner->dispatcher->end_turn();
+  });
+}
+
+void Dispatcher::end_turn() {
+  turn_set_ = false;
+  std::vector<Waiting> all = std::exchange(waiting_, {});
+  const std::optional<std::uint64_t> time_ms = time_source_ ? time_source_() : wall_ms();
+  const bool waits_for_time = !time_ms && node_.coordinating() && has_times();
+  if (!waits_for_time && !gathers()) {
+    std::move(gathered_.begin(), gathered_.end(), std::back_inserter(all));
+    gathered_.clear();
+  }
+  if (!all.empty()) begin_all(std::move(all), time_ms);
+}
+
+bool Dispatcher::gathers() {
+  if (gathered_.empty()) return false;
+  gathering_.note(gathered_.size() + appends_);
+  const Instant end = gathered_since_ + gathering_.patience();
+  if (gathering_.is_enough(gathered_.size()) || end <= loop_.now()) {
+    gathering_.begin();
+    return false;
+  }
+  // One that was set for appends that have begun since may fire too early, and is set again.
+  if (!gathering_deadline_.is_set() || end < gathering_end_) {
+    gathering_deadline_.set(gathering_end_ = end);
+  }
+  return true;
+}
+
+bool Dispatcher::is_learned(Position p) const {
+  const auto learned = reader_.learned();
+  return p < reader_.beginning() || (learned && p <= *learned);
+}
+
+void Dispatcher::await(Request request, Reply reply) {
+  if (awaiting_.size() >= limits_.awaiting_max) {
+    reply({request.id,
+           Failed{.kind = ErrorKind::kOverloaded,
+                  .text = "too many reads are waiting for new entries; retry"}});
+    return;
+  }
+  const Instant deadline = loop_.now() + request.patience;
+  awaiting_.push_back({std::move(request), std::move(reply), deadline});
+  if (deadline < next_look_) awaiting_deadline_.set(next_look_ = deadline);
+}
+
+void Dispatcher::on_learned() {
+  if (awaiting_.empty() || std::exchange(look_posted_, true)) return;
+  // Not in the middle of a step; and what is learned together is looked at once.
+  loop_.post([owner = owner_] {
+    if (owner->dispatcher == nullptr) return;
+    owner->dispatcher->look_posted_ = false;
+    owner->dispatcher->look_at_awaiting();
+  });
+}
+
+void Dispatcher::look_at_awaiting() {
+  next_look_ = Instant::never();
+  std::vector<Waiting> all = std::exchange(awaiting_, {});
+  for (Waiting& one : all) {
+    const Position wanted = *std::get<ReadRequest>(one.request.body).await;
+    if (is_learned(wanted)) {
+      begin(std::move(one.request), std::move(one.reply));
+    } else if (one.deadline <= loop_.now()) {
+      one.reply(
+          {one.request.id,
+           Failed{.kind = ErrorKind::kNotCaughtUp,
+                  .text = "position " + std::to_string(wanted.value) + " was not learned in time",
+                  .position = wanted}});
+    } else {
+      next_look_ = std::min(next_look_, one.deadline);
+      awaiting_.push_back(std::move(one));
+    }
+  }
+  if (next_look_ != Instant::never()) awaiting_deadline_.set(next_look_);
+}
+
+void Dispatcher::begin_all(std::vector<Waiting> all, std::optional<std::uint64_t> time_ms) {
+  std::vector<Asked> asked;
+  const std::uint64_t now_ms = time_ms ? *time_ms : wall_ms();
+  for (Waiting& one : all) {
+    const bool append = std::holds_alternative<AppendRequest>(one.request.body);
+    if (append) ++appends_;
+    asked.push_back({.request = std::move(one.request),
+                     .deadline = {},
+                     // One that is cancelled takes the service with it.
+                     .reply =
+                         [this, append, reply = std::move(one.reply)](Response response) {
+                           --requests_;
+                           if (append) --appends_;
+                           reply(std::move(response));
+                         },
+                     .wall_ms = append ? time_ms.value_or(Asked::kTimeUnknown) : now_ms});
+  }
+  const auto begin = [&] { node_.act([&] { answers_.begin(std::move(asked)); }); };
+  host_.step([&] {
+    for (Asked& one : asked) {
+      const Duration patience = one.request.patience;
+      one.deadline = node_.scheduler().now() + (patience - patience / kPatienceParts);
+    }
+    if (!host_.record) return begin();
+    host_.record(asked, wanted_bytes(), begin);
+  });
+}
+
+}  // namespace holdfast::protocol_service

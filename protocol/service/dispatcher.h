@@ -1,0 +1,158 @@
+#pragma once
+
+// Takes the requests of clients to a member, whose answers come from fibers
+// (protocol/service/request_handler.h): how many are taken, which wait for what is to come, and
+// which begin together.
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "protocol/client/messages.h"
+#include "protocol/link/loop.h"
+#include "protocol/node.h"
+#include "protocol/service/disk_gauge.h"
+#include "protocol/service/gathering.h"
+#include "protocol/service/request_handler.h"
+
+namespace holdfast::protocol_service {
+
+class Dispatcher {
+ public:
+  // Called once, on the loop's thread, in a step or outside.
+  using Reply = std::function<void(Response)>;
+
+  struct Limits {
+    // Under way, each on a fiber with a stack of its own.
+    std::size_t requests_max = 8192;
+    RequestHandler::Limits answers = {};
+    // Reads that wait for what is not learned.
+    std::size_t awaiting_max = 4096;
+    // While it is low, and no other member can take over, no appends are taken; null: nobody
+    // watches.
+    const DiskGauge* disk = nullptr;
+    // As RequestHandler::World has them.
+    std::vector<ListedMember> founders = {};
+    std::function<void(MemberStatus&)> describe = {};
+  };
+
+  // The machine that the node runs on.
+  struct Host {
+    using Body = std::function<void()>;
+
+    // Runs `body` as one step of the node.
+    std::function<void(const Body& body)> step;
+    // The wire version of each member that there is a connection to.
+    std::function<std::map<NodeId, std::uint16_t>()> connected;
+    // In that step, in place of `begin`, which it calls; empty: nobody writes requests down.
+    std::function<void(
+        std::vector<Asked>&, std::optional<std::uint64_t> wanted_bytes, const Body& begin)>
+        record = {};
+    // The machine's clock in Unix milliseconds; empty: entries get no time.
+    std::function<std::uint64_t()> wall_ms = {};
+  };
+
+  // All outlive it; the node's fibers end before it.
+  Dispatcher(Node& node, Loop& loop, Host host, Limits limits);
+  ~Dispatcher();
+
+  Dispatcher(const Dispatcher&) = delete;
+  Dispatcher& operator=(const Dispatcher&) = delete;
+
+  // After each look of the disk's gauge: what Node::set_short_of_space() has to be told, if
+  // anything.
+  std::optional<bool> news_of_space();
+
+  // Requests under way, and reads that wait for what is not learned.
+  std::size_t requests() const { return requests_; }
+
+  std::size_t awaiting() const { return awaiting_.size(); }
+
+  // A term of the member began or ended.
+  void on_term();
+
+  // The member learned something, in a step.
+  void on_learned();
+
+  MemberStatus status() const { return answers_.status(); }
+
+  ListOfMembers members() const { return answers_.members(); }
+
+  Branch branch() const { return answers_.branch(); }
+
+  std::uint64_t wall_ms() const { return host_.wall_ms ? host_.wall_ms() : 0; }
+
+  bool has_times() const { return answers_.has_times(); }
+
+  // Entries get their time from `source`; without one, from the machine's clock.  While the source
+  // knows no time, a coordinator keeps appends waiting until on_time().
+  using TimeSource = std::function<std::optional<std::uint64_t>()>;
+
+  void take_time_from(TimeSource source) { time_source_ = std::move(source); }
+
+  void on_time();
+
+  // Not from inside a step.  All that come in one turn of the loop begin in one step, so that their
+  // writes are synced together; appends wait for a moment for others (gathering.h).
+  void handle(Request request, Reply reply);
+
+ private:
+  struct Waiting {
+    Request request;
+    Reply reply;
+    // Of the loop: when a read gives up that waits for what is not learned.
+    Instant deadline = Instant::never();
+  };
+
+  // Tells the turn that is to come that nobody waits for it any more.
+  struct Owner {
+    Dispatcher* dispatcher;
+  };
+
+  bool is_learned(Position p) const;
+  void await(Request request, Reply reply);
+  void look_at_awaiting();
+  void begin(Request request, Reply reply);
+  void set_turn();
+  void end_turn();
+  bool gathers();
+  void begin_all(std::vector<Waiting> all, std::optional<std::uint64_t> time_ms);
+  RequestHandler::World world();
+  std::optional<std::uint64_t> wanted_bytes() const;
+  std::string unready_for_lists() const;
+  std::optional<Failed> refusal_of(const Request& request) const;
+
+  Node& node_;
+  Loop& loop_;
+  Host host_;
+  Limits limits_;
+  TimeSource time_source_;
+  // What the node knows of its disk.
+  bool is_short_of_space_ = false;
+  RequestHandler answers_;
+  Log::Reader reader_;
+  // Begun, or about to begin.
+  std::size_t requests_ = 0;
+  std::vector<Waiting> waiting_;
+  bool turn_set_ = false;
+  // Appends that wait for more to begin with, the first of them since then; and those under way.
+  std::vector<Waiting> gathered_;
+  Instant gathered_since_;
+  Gathering gathering_;
+  Timer gathering_deadline_;
+  Instant gathering_end_;
+  std::size_t appends_ = 0;
+  // Reads of what is not learned yet.
+  std::vector<Waiting> awaiting_;
+  bool look_posted_ = false;
+  Instant next_look_ = Instant::never();
+  Timer awaiting_deadline_;
+  std::shared_ptr<Owner> owner_;
+};
+
+}  // namespace holdfast::protocol_service

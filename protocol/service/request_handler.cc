@@ -1,0 +1,486 @@
+#include "protocol/service/request_handler.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "protocol/client/change_progress.h"
+#include "protocol/link/address.h"
+#include "protocol/link/units.h"
+#include "protocol/service/wanted_members.h"
+#include "protocol/service/wanted_retention.h"
+
+namespace holdfast::protocol_service {
+namespace {
+
+ErrorKind kind_of(ReadError::Kind kind) {
+  switch (kind) {
+    case ReadError::Kind::kBadRange:
+      return ErrorKind::kBadRange;
+    case ReadError::Kind::kTruncated:
+      return ErrorKind::kTruncated;
+    case ReadError::Kind::kPastEnd:
+      return ErrorKind::kPastEnd;
+    case ReadError::Kind::kPending:
+      return ErrorKind::kPending;
+    case ReadError::Kind::kMissing:
+      return ErrorKind::kMissing;
+    case ReadError::Kind::kNotVoting:
+      return ErrorKind::kNotVoting;
+    case ReadError::Kind::kNoQuorum:
+      return ErrorKind::kNoQuorum;
+    case ReadError::Kind::kNotCaughtUp:
+      return ErrorKind::kNotCaughtUp;
+  }
+  HOLDFAST_UNREACHABLE("read error");
+}
+
+Failed failed_read(const ReadError& error, Position begin) {
+  std::string text = error.text();
+  if (error.kind == ReadError::Kind::kTruncated) {
+    text += "; the first position left is " + std::to_string(begin.value);
+  }
+  return {.kind = kind_of(error.kind), .text = std::move(text), .position = error.position};
+}
+
+Failed too_many_reads() {
+  return {.kind = ErrorKind::kOverloaded,
+          .text = "too many reads in progress on this member; retry"};
+}
+
+// None: the change has succeeded, or may have written a list.
+std::optional<Failed> refusal_in(const ChangeResult& result) {
+  if (result.why.empty()) {
+    const bool is_early =
+        result.failure == Failure::kNotElected || result.failure == Failure::kBusy;
+    return is_early ? std::optional(failed_write(result.failure)) : std::nullopt;
+  }
+  if (result.failure == Failure::kNewMembers) return std::nullopt;
+  const bool waits = result.failure == Failure::kDeadline;
+  return Failed{.kind = waits ? ErrorKind::kNewcomerWaits : ErrorKind::kChangeRefused,
+                .text = result.why};
+}
+
+// A search that a truncation overtakes begins again.
+template <typename Search>
+auto despite_truncation(const Search& search) {
+  constexpr int kAttempts = 8;
+  for (int attempt = 1;; ++attempt) {
+    auto found = search();
+    if (found || found.error().kind != ReadError::Kind::kTruncated || attempt == kAttempts)
+      return found;
+  }
+}
+
+// Counts one while it lives, also when a cancelled fiber unwinds through it.
+class Counted {
+ public:
+  explicit Counted(std::size_t& count) : count_(count) { ++count_; }
+
+  ~Counted() { --count_; }
+
+  Counted(const Counted&) = delete;
+  Counted& operator=(const Counted&) = delete;
+
+ private:
+  std::size_t& count_;
+};
+
+}  // namespace
+
+RequestHandler::RequestHandler(Node& node, const Limits& limits, World world)
+    : node_(node),
+      limits_(limits),
+      world_(std::move(world)),
+      started_(node.scheduler().now()),
+      leadership_(node),
+      reader_(node.log().reader()) {}
+
+void RequestHandler::begin(std::vector<Asked> asked) {
+  const auto all = std::make_shared<std::vector<Asked>>(std::move(asked));
+  for (std::size_t i = 0; i < all->size(); ++i) {
+    node_.scheduler().spawn([this, all, i] {
+      const Asked one = std::move((*all)[i]);
+      Answer answered =
+          std::visit([&](const auto& body) { return answer(body, one); }, one.request.body);
+      // Who asks the wrong member, or one that was left out, may have an old list.
+      auto* const failed = std::get_if<Failed>(&answered);
+      if (failed != nullptr && node_.members().list()) failed->members = members().members;
+      one.reply({one.request.id, std::move(answered)});
+    });
+  }
+}
+
+// --- writes
+
+template <typename Write>
+RequestHandler::Answer RequestHandler::write(Instant deadline, const Write& write) {
+  while (true) {
+    if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
+    Log::Writer writer = leadership_.writer();
+    const WriteResult result = write(writer);
+    switch (result.outcome) {
+      case Outcome::kOk:
+        return Written{result.position};
+      case Outcome::kUnknown:
+        return Failed{
+            .kind = ErrorKind::kUnknown,
+            .text =
+                "outcome unknown: the entry may already be in the log, or may still be added: " +
+                std::string(failure_text(result.failure))};
+      case Outcome::kFailed:
+        break;
+    }
+    // Deposed between lead() and the write; or the write itself was refused.
+    if (result.failure != Failure::kNotElected) return failed_write(result.failure);
+  }
+}
+
+RequestHandler::Answer RequestHandler::answer(const AppendRequest& request, const Asked& asked) {
+  const Instant deadline = asked.deadline;
+  // Refused before an election is run for it.
+  const std::size_t bytes_max = node_.options().entry_bytes_max;
+  if (request.entry->size() > bytes_max) {
+    Failed failed = failed_write(Failure::kTooLarge);
+    failed.text += ": it has " + std::to_string(request.entry->size()) + " bytes, and " +
+                   std::to_string(bytes_max) + " are allowed";
+    return failed;
+  }
+  // As it was when the request came: a recording holds no other.
+  const auto wanted = world_.wanted_bytes();
+  // Only the coordinator's disk counts; any other member says who that is.
+  if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
+  if (refuses_appends(wanted)) {
+    return Failed{.kind = ErrorKind::kDiskLow,
+                  .text = "nothing written: member " +
+                          std::to_string(int{node_.options().self.value}) +
+                          " coordinates, but less than " + size_text(*wanted) +
+                          " is free on its disk, and no other member can take over; free space "
+                          "there, or truncate the log"};
+  }
+  const bool knows_time = asked.wall_ms != Asked::kTimeUnknown;
+  if (!knows_time && has_times()) {
+    return Failed{.kind = ErrorKind::kNotReady,
+                  .text = "nothing written: this member has only just been elected; retry"};
+  }
+  return write(deadline, [&](Log::Writer& writer) {
+    return writer.append_at(knows_time ? asked.wall_ms : 0, request.entry, request.key);
+  });
+}
+
+// Until another member takes over, what is kept back on the disk is enough.
+bool RequestHandler::refuses_appends(std::optional<std::uint64_t> wanted_bytes) const {
+  return wanted_bytes && !node_.has_successor();
+}
+
+RequestHandler::Answer RequestHandler::answer(const TruncateRequest& request, Instant deadline) {
+  std::optional<Failed> refusal;
+  // With no wait between the look at the holds and the write.
+  Answer written = write(deadline, [&](Log::Writer& writer) {
+    refusal = refusal_of_truncation(request.to);
+    return refusal ? WriteResult{.failure = Failure::kBadTruncate, .position = {}}
+                   : writer.truncate(request.to);
+  });
+  if (refusal) return *refusal;
+  auto* const failed = std::get_if<Failed>(&written);
+  if (failed != nullptr && failed->kind == ErrorKind::kBadTruncate) {
+    failed->text += "; it is " + std::to_string(request.to.value) + ", and the log has positions " +
+                    std::to_string(reader_.beginning().value) + " to " +
+                    std::to_string(reader_.learned().value_or(Position{}).value);
+  }
+  return written;
+}
+
+std::optional<Failed> RequestHandler::refusal_of_truncation(Position to) const {
+  const auto refuse = [](const std::string& why) {
+    return Failed{.kind = ErrorKind::kBadTruncate, .text = "nothing written: " + why};
+  };
+  const Retention kept = retention();
+  if (const Retention::Hold* const hold = kept.lowest_hold(); hold != nullptr && hold->from < to) {
+    return refuse("the reader " + hold->name + " holds the positions from " +
+                  std::to_string(hold->from.value) +
+                  " on; truncate less, or run `holdfast retention release " + hold->name + "`");
+  }
+  return std::nullopt;
+}
+
+RequestHandler::Answer RequestHandler::answer(const HandOverRequest& request, Instant deadline) {
+  const NodeId self = node_.options().self;
+  if (!node_.members().contains(request.to)) {
+    return Failed{
+        .kind = ErrorKind::kBadRequest,
+        .text = "member " + std::to_string(int{request.to.value}) + " is not in this cluster"};
+  }
+  if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
+  if (request.to == self) return HandedOver{self};
+  if (!node_.hand_over(request.to)) {
+    return Failed{.kind = ErrorKind::kLostElection,
+                  .text = "this member stopped coordinating before it could hand over"};
+  }
+  if (!leadership_.await_coordinator(deadline)) {
+    return Failed{.kind = ErrorKind::kUnknown,
+                  .text = "this member stepped down, but has not heard of a new coordinator yet"};
+  }
+  return HandedOver{*node_.coordinator()};
+}
+
+// --- members
+
+// The list that `holdfast restore` writes has no addresses; the next change stores these.
+MemberList RequestHandler::present_list() const {
+  MemberList list = node_.members().describe();
+  for (ListedMember& member : list.members) {
+    const auto founder = std::ranges::find(world_.founders, member.id, &ListedMember::id);
+    const bool is_founder = founder != world_.founders.end() && member.directory == DirectoryId{};
+    if (is_founder && member.address.empty()) member = *founder;
+  }
+  return list;
+}
+
+ListOfMembers RequestHandler::members() const {
+  const MemberList now = present_list();
+  return {.version = now.members_version(),
+          .members = listed_clients(now.version == 0 ? world_.founders : now.members),
+          .goal = listed_clients(now.goal),
+          .waits_for = node_.change_waits_for(),
+          .founders = node_.options().membership.founders().members};
+}
+
+RequestHandler::Answer RequestHandler::answer(const MembersRequest&, Instant) {
+  return members();
+}
+
+RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& request,
+                                              Instant deadline) {
+  if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
+  const MemberList now = present_list();
+  if (progress_of(request, members()) == ChangeProgress::kUnderWay) return members();
+  auto goal = wanted_members(now, request, world_.founders);
+  if (!goal) return Failed{.kind = ErrorKind::kChangeRefused, .text = goal.error()};
+  const bool replaces =
+      request.instead || request.purpose == ChangeMembersRequest::Purpose::kCancel;
+  const ChangeResult result =
+      node_.change_members(std::move(*goal),
+                           now.version,
+                           deadline - node_.scheduler().now(),
+                           replaces ? OpenGoal::kReplaced : OpenGoal::kStays);
+  if (auto refusal = refusal_in(result)) return std::move(*refusal);
+  ListOfMembers after = members();
+  const ChangeProgress progress = progress_of(request, after);
+  // A coordinator that has stepped down cannot tell whether a quorum has the last list.
+  const bool coordinates = result.ok() || node_.coordinating();
+  if (progress == ChangeProgress::kUnderWay || (progress == ChangeProgress::kDone && coordinates)) {
+    return after;
+  }
+  if (coordinates && after.version != now.members_version()) return overruled(after);
+  return Failed{.kind = ErrorKind::kUnknown,
+                .text =
+                    "outcome unknown: the members may have changed, or may still change; see "
+                    "`holdfast member list`: " +
+                    std::string(failure_text(result.failure))};
+}
+
+// --- machines without a vote
+
+Branch RequestHandler::branch() const {
+  const Listener& listener = node_.listener();
+  const NodeOptions& options = node_.options();
+  Branch branch{.member = options.self,
+                .votes = node_.image().metadata().status == Status::kVoting,
+                .age = node_.feeds().age(),
+                .learned = reader_.learned(),
+                .upstreams = node_.image().metadata().upstreams,
+                .places = static_cast<std::uint32_t>(options.feeds_max)};
+  if (listener.listens()) {
+    branch.upstream = listener.upstream();
+    if (branch.upstream) branch.depth = static_cast<std::uint32_t>(listener.path().size() + 1);
+    if (!branch.upstream) branch.waits_for = listener.refused_for();
+  }
+  for (const Feeds::Fed& fed : node_.feeds().fed())
+    branch.listeners.push_back({fed.address, fed.client_address, fed.http_address});
+  return branch;
+}
+
+RequestHandler::Answer RequestHandler::answer(const ListenersRequest&, Instant) {
+  return branch();
+}
+
+RequestHandler::Answer RequestHandler::answer(const KickListenerRequest& request, Instant) {
+  if (node_.kick_listener(request.address)) return branch();
+  return Failed{.kind = ErrorKind::kBadRequest,
+                .text = request.address + " does not learn from this machine"};
+}
+
+RequestHandler::Answer RequestHandler::answer(const ResetUpstreamsRequest& request, Instant) {
+  if (!node_.listener().listens()) {
+    return Failed{.kind = ErrorKind::kBadRequest,
+                  .text = "this machine is a member; only those without a vote learn from others"};
+  }
+  for (const std::string& upstream : request.upstreams) {
+    if (upstream == node_.options().address) {
+      return Failed{.kind = ErrorKind::kBadRequest,
+                    .text = upstream + " is this machine itself: name another one"};
+    }
+    const auto address = Address::parse(upstream);
+    if (address) continue;
+    return Failed{.kind = ErrorKind::kBadRequest, .text = upstream + ": " + address.error()};
+  }
+  node_.reset_upstreams(request.upstreams);
+  return branch();
+}
+
+// --- reads
+
+RequestHandler::Answer RequestHandler::answer(const ReadRequest& request, Instant) {
+  if (reads_ >= limits_.reads_max) return too_many_reads();
+  const Counted counted(reads_);
+  const Position from = request.from.value_or(reader_.beginning());
+  const auto end = reader_.learned();
+  // Nothing is learned yet, and the client did not ask for anything in particular.
+  if (!request.to && (!end || from > *end)) return Entries{};
+  return read(from, request.to ? *request.to : *end);
+}
+
+RequestHandler::Answer RequestHandler::read(Position from, Position to) {
+  // The reader itself refuses a range that ends before it begins.
+  const Position last =
+      to < from ? to
+                : from + std::min<std::uint64_t>(to.value - from.value, limits_.page_positions - 1);
+  auto found = reader_.read_page(from, last, limits_.page_bytes);
+  if (!found) return failed_read(found.error(), node_.image().begin().position);
+  Entries page;
+  for (Entry& entry : found->entries)
+    page.entries.push_back(
+        {entry.position, std::move(entry.bytes), entry.key, entry.stamp.time_ms});
+  if (found->last < to) page.next = found->last.next();
+  return page;
+}
+
+RequestHandler::Answer RequestHandler::answer(const CatchupRequest&, Instant deadline) {
+  const auto upto = reader_.barrier(deadline - node_.scheduler().now());
+  if (!upto) return failed_read(upto.error(), node_.image().begin().position);
+  return CaughtUp{*upto};
+}
+
+RequestHandler::Answer RequestHandler::answer(const StatusRequest&, Instant) {
+  return status();
+}
+
+MemberStatus RequestHandler::status() const {
+  const LogImage& image = node_.image();
+  MemberStatus status{
+      .member = node_.options().self,
+      .status = image.metadata().status,
+      .role = node_.coordinating() ? MemberRole::kCoordinator : MemberRole::kFollower,
+      .begin = image.begin().position,
+      .end = image.end(),
+      .learned = reader_.learned(),
+      .coordinator = node_.coordinator(),
+      .incarnation = image.metadata().incarnation,
+      .connected = world_.connected(),
+      .uptime = node_.scheduler().now() - started_,
+      .waits_for = image.metadata().status == Status::kVoting ? "" : node_.recovery().text(),
+      .disk = world_.disk ? world_.disk() : std::nullopt,
+      .refuses_appends = node_.coordinating() && refuses_appends(world_.wanted_bytes())};
+  if (world_.describe) world_.describe(status);
+  return status;
+}
+
+// --- times and retention
+
+Retention RequestHandler::retention() const {
+  const MemberListPtr& list = node_.members().list();
+  return list ? list->retention : Retention();
+}
+
+LearnedLog RequestHandler::learned_log() {
+  return {.begin = reader_.beginning(),
+          .end = node_.image().first_missing(Position{}),
+          .last = node_.image().last_stamp(),
+          .read = [this](Position from, Position to) {
+            return reader_.read_page(from, to, 1).map(&Log::Reader::Page::entries);
+          }};
+}
+
+RequestHandler::Answer RequestHandler::answer(const FindRequest& request, Instant) {
+  if (reads_ >= limits_.reads_max) return too_many_reads();
+  const Counted counted(reads_);
+  const auto found =
+      despite_truncation([&] { return find_since(learned_log(), request.since_ms); });
+  if (!found) return failed_read(found.error(), reader_.beginning());
+  return Found{*found};
+}
+
+RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request, const Asked& asked) {
+  using Purpose = RetentionRequest::Purpose;
+  if (auto failed = leadership_.lead(asked.deadline)) return std::move(*failed);
+  const bool carries_out = request.purpose == Purpose::kCarryOut;
+  if (request.purpose != Purpose::kShow && !carries_out) {
+    if (auto failed = change_retention(request, asked.deadline)) return std::move(*failed);
+  }
+  Retention kept = retention();
+  if (request.purpose == Purpose::kShow) {
+    std::string why = apply(request, kept);
+    if (!why.empty()) return Failed{.kind = ErrorKind::kBadRequest, .text = std::move(why)};
+  }
+  const std::uint64_t now_ms = carries_out ? request.now_ms : asked.wall_ms;
+  auto report = despite_truncation([&] { return plan_retention(learned_log(), kept, now_ms); });
+  if (!report) {
+    Failed failed = failed_read(report.error(), reader_.beginning());
+    if (request.purpose == Purpose::kShow || carries_out) return failed;
+    return Failed{.kind = ErrorKind::kUnknown,
+                  .text = "the change is made, but its report failed; repeat it: " + failed.text};
+  }
+  report->has_times = has_times();
+  if (!carries_out || !report->is_due) return std::move(*report);
+  // The plan took time, in which a limit may have been raised.
+  if (const Retention now = retention(); now.age_ms != kept.age_ms || now.bytes != kept.bytes) {
+    return Failed{.kind = ErrorKind::kChangeRefused, .text = "the limits have just changed"};
+  }
+  Answer written = answer(TruncateRequest{report->keep_from}, asked.deadline);
+  return std::holds_alternative<Failed>(written) ? written : std::move(*report);
+}
+
+std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& request,
+                                                       Instant deadline) {
+  const auto refuse = [](ErrorKind kind, std::string why) {
+    return Failed{.kind = kind, .text = std::move(why)};
+  };
+  if (!node_.members().list()) {
+    return refuse(ErrorKind::kChangeRefused,
+                  "the members' directories still have the format of release 0.1.0, which knows "
+                  "no retention: run `holdfast upgrade --finish` once; after that 0.1.0 cannot "
+                  "open them");
+  }
+  const bool holds = request.purpose == RetentionRequest::Purpose::kHold;
+  const auto too_late = [&](const char* rest) {
+    Failed failed =
+        failed_read({ReadError::Kind::kTruncated, request.hold.from}, reader_.beginning());
+    failed.text += rest;
+    return failed;
+  };
+  if (holds && request.hold.from < reader_.beginning()) return too_late("; nothing was changed");
+  const ChangeResult changed =
+      node_.change_retention([&](Retention& kept) { return apply(request, kept); }, deadline);
+  if (changed.failure == Failure::kBadMembers) return refuse(ErrorKind::kBadRequest, changed.why);
+  if (!changed.ok()) {
+    const std::string why =
+        changed.why.empty() ? std::string(failure_text(changed.failure)) : changed.why;
+    // These come before the list is proposed.
+    if (changed.failure == Failure::kNotElected || changed.failure == Failure::kBusy ||
+        !changed.why.empty()) {
+      return refuse(ErrorKind::kDeadline, "nothing was changed; repeat it: " + why);
+    }
+    return refuse(ErrorKind::kUnknown, "the change is not confirmed; repeat it: " + why);
+  }
+  if (!holds) return std::nullopt;
+  // A truncation that was under way did not know of the hold.
+  if (const auto upto = reader_.barrier(deadline - node_.scheduler().now()); !upto) {
+    return refuse(ErrorKind::kUnknown,
+                  "the hold is not confirmed; repeat it: " + upto.error().text());
+  }
+  if (request.hold.from >= reader_.beginning()) return std::nullopt;
+  return refuse(ErrorKind::kUnknown, too_late("; the hold is set, and keeps the rest").text);
+}
+
+}  // namespace holdfast::protocol_service

@@ -1,0 +1,64 @@
+#include "protocol/service/shutdown.h"
+
+#include <utility>
+
+namespace holdfast::protocol_service {
+namespace {
+
+// How long another member may take to be elected, and then requests under way to end.
+constexpr Duration kHandOver = Duration::seconds(2);
+constexpr Duration kDrain = Duration::seconds(2);
+// For the last answers to leave.
+constexpr Duration kFarewell = Duration::milliseconds(20);
+constexpr Duration kLookEvery = Duration::milliseconds(2);
+
+}  // namespace
+
+Shutdown::Shutdown(Loop& loop, const Node& node, const Dispatcher& dispatcher, Endpoints endpoints)
+    : loop_(loop),
+      node_(node),
+      dispatcher_(dispatcher),
+      endpoints_(std::move(endpoints)),
+      timer_(loop, [this] { look(); }) {}
+
+void Shutdown::begin() {
+  HOLDFAST_REQUIRE(stage_ == Stage::kNotBegun, stage_);
+  enter(Stage::kHandingOver, kHandOver);
+  look();
+}
+
+void Shutdown::enter(Stage stage, Duration at_most) {
+  stage_ = stage;
+  deadline_ = loop_.now() + at_most;
+}
+
+void Shutdown::look() {
+  const auto is_late = [this] { return loop_.now() >= deadline_; };
+  if (stage_ == Stage::kHandingOver && (is_late() || !hands_over())) {
+    endpoints_.wind_down();
+    enter(Stage::kDraining, kDrain);
+  }
+  if (stage_ == Stage::kDraining && (is_late() || endpoints_.waiting() == 0)) {
+    enter(Stage::kFarewell, kFarewell);
+  }
+  if (stage_ == Stage::kFarewell && is_late()) return enter(Stage::kOver, Duration());
+  timer_.set(stage_ == Stage::kFarewell ? deadline_ : loop_.now() + kLookEvery);
+}
+
+// False: that is done, or it cannot be.
+bool Shutdown::hands_over() {
+  if (!is_asking_ && !node_.coordinating()) return false;
+  // When all end at once there is soon nobody left who could be elected.
+  const std::size_t connected = dispatcher_.status().connected;
+  if (connected == 0 || connected < node_.members().quorum().witnesses()) return false;
+  if (is_asking_) return true;
+  // Early in a term nobody has answered yet.
+  if (const auto to = node_.successor()) {
+    is_asking_ = true;
+    endpoints_.handle({.patience = kHandOver, .body = HandOverRequest{*to}},
+                      [this](const Response&) { is_asking_ = false; });
+  }
+  return true;
+}
+
+}  // namespace holdfast::protocol_service

@@ -1,0 +1,40 @@
+#pragma once
+
+// Looks at a member once a second, for its recent events and its lines of progress.  That needs
+// neither the disk nor the network, unless the member is behind.
+
+#include "protocol/service/dispatcher.h"
+
+#include "real/member/member.h"
+#include "real/server/http_pages.h"
+#include "real/server/progress_log.h"
+#include "real/server/recent_events.h"
+#include "real/server/surveyor.h"
+
+namespace holdfast::real {
+
+class StatusPoller {
+ public:
+  // All outlive it.  `pages` show its recent events.
+  StatusPoller(Member& member,
+               const Dispatcher& dispatcher,
+               Journal& journal,
+               Surveyor& surveyor,
+               HttpPages& pages);
+  ~StatusPoller();
+
+  StatusPoller(const StatusPoller&) = delete;
+  StatusPoller& operator=(const StatusPoller&) = delete;
+
+ private:
+  void look();
+
+  Member& member_;
+  const Dispatcher& dispatcher_;
+  HttpPages& pages_;
+  RecentEvents recent_events_;
+  ProgressLog progress_;
+  Timer timer_;
+};
+
+}  // namespace holdfast::real

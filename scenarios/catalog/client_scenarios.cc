@@ -1,0 +1,186 @@
+#include "scenarios/catalog/client_scenarios.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "sim/plan/keyed_random.h"
+#include "sim/plan/schedule.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+using sim::KeyedRandom;
+
+constexpr Duration ms(std::int64_t n) {
+  return Duration::milliseconds(n);
+}
+
+sim::WorldOptions draw_world(std::uint64_t seed, sim::Profile profile, const KeyedRandom& key) {
+  sim::WorldOptions world;
+  world.seed = seed;
+  world.profile = profile;
+  const std::int64_t members = sim::chance(key.at("five").draw(), 250'000) ? 5 : 3;
+  world.nodes = members + 1;
+  world.quorum = world.nodes / 2 + 1;
+  world.broken_disks_max = members;
+  world.length = sim::uniform(key.at("length").draw(), ms(4000), ms(8000));
+  world.restart_max = ms(300);
+  world.network.delay_base =
+      sim::log_uniform(key.at("delay").draw(), Duration::microseconds(20), ms(2));
+  world.network.delay_spread =
+      sim::log_uniform(key.at("spread").draw(), Duration::microseconds(20), ms(3));
+  if (sim::chance(key.at("lossy").draw(), 300'000)) {
+    world.network.loss_ppm = world.network.duplicate_ppm = world.network.corrupt_ppm = 3000;
+  }
+  const auto every = [&](std::string_view name, std::int64_t percent) {
+    if (!sim::chance(key.at(name).draw(0), percent * 10'000)) return Duration();
+    return sim::log_uniform(key.at(name).draw(1), world.length / 6, world.length);
+  };
+  sim::ScheduleOptions& schedule = world.schedule;
+  schedule.cuts_every = every("cuts", 25);
+  schedule.freezes_every = every("freezes", 10);
+  schedule.clogs_every = every("clogs", 5);
+  schedule.bursts_every = every("bursts", 5);
+  schedule.crashes_every = every("crashes", 25);
+  schedule.pauses_every = every("pauses", 10);
+  schedule.clocks_every = every("clocks", 5);
+  schedule.disks_every = every("disks", 15);
+  schedule.wipes_every = every("wipes", 10);
+  schedule.copies_every = every("copies", 10);
+  schedule.fault_length_min = ms(200);
+  schedule.fault_length_max = world.length * 4;
+  return world;
+}
+
+ClusterOptions draw_cluster(const KeyedRandom& key) {
+  const auto number = [&](std::string_view name, std::int64_t from, std::int64_t to) {
+    return sim::log_uniform(key.at(name).draw(), from, to);
+  };
+  ClusterOptions o;
+  o.store = sim::chance(key.at("store").draw(), 600'000) ? StoreKind::kMemory : StoreKind::kLevelDb;
+  o.elections = Elections::kByElector;
+  o.comparisons = Comparisons::kOn;
+  // Short against ClientSettings::bound, as the defaults are against a client's deadline.
+  o.election_timeout = o.witness_deadline = o.resend_max = ms(200);
+  o.heartbeat_interval = o.resend_min = ms(40);
+  o.election_deadline = o.write_deadline = o.recovery_deadline = ms(500);
+  o.window = number("window", 4, 64);
+  o.entry_bytes_max = number("entry_bytes_max", 32, 1 << 10);
+  if (sim::chance(key.at("preferred").draw(0), 200'000))
+    o.preferred = sim::uniform(key.at("preferred").draw(1), 1, 3);
+  ClientSettings& clients = o.clients;
+  clients.on = 1;
+  clients.connections_max = number("connections_max", 16, 64);
+  clients.requests_max = number("requests_max", 16, 256);
+  clients.awaiting_max = number("awaiting_max", 4, 256);
+  clients.queue_bytes_max = number("queue_bytes_max", 8 << 10, 64 << 10);
+  if (sim::chance(key.at("keys").draw(), 500'000))
+    clients.even_key_positions = number("even_key_positions", 1, 64);
+  return o;
+}
+
+// In half of the runs the wall clocks of a minority are wrong, from the start or from some moment.
+void draw_clocks(RunPlan& plan, const KeyedRandom& key) {
+  if (!sim::chance(key.draw(0), 500'000)) return;
+  ClientSettings& clients = plan.cluster.clients;
+  clients.wrong_clocks = sim::uniform(key.draw(1), 1, members_in(plan.world, plan.cluster) / 2);
+  clients.clocks_ahead = sim::chance(key.draw(2), 300'000) ? 1 : 0;
+  clients.clock_error = sim::log_uniform(key.draw(3), ms(200), Duration::seconds(3600));
+  if (sim::chance(key.draw(4), 400'000))
+    clients.clocks_wrong_from = sim::uniform(key.draw(5), ms(1), plan.world.length);
+}
+
+// Disks that have less than their reserve and still work, or that do not answer, for long.
+void add_poor_disks(std::vector<sim::Fault>& faults, const RunPlan& plan, const KeyedRandom& key) {
+  if (plan.world.length < ms(600)) return;
+  const std::int64_t members = members_in(plan.world, plan.cluster);
+  const std::int64_t count =
+      sim::chance(key.draw(0), 350'000) ? sim::log_uniform(key.draw(1), 1, members) : 0;
+  for (std::int64_t i = 0; i < count; ++i) {
+    const KeyedRandom one = key.at(static_cast<std::uint64_t>(i));
+    const bool is_low = sim::chance(one.draw(0), 700'000);
+    sim::Target target = sim::node_at(static_cast<unsigned>(sim::below(one.draw(1), members)));
+    if (sim::chance(one.draw(2), 500'000)) target = sim::Role::kCoordinator;
+    faults.push_back({.kind = is_low ? sim::FaultKind::kDiskFull : sim::FaultKind::kDiskStall,
+                      .at = sim::uniform(one.draw(3), ms(300), plan.world.length / 2),
+                      .duration = sim::uniform(one.draw(4), ms(500), plan.world.length * 2),
+                      .target = target,
+                      .arg = is_low ? 1'000'000 : 0});
+  }
+  std::ranges::stable_sort(faults, {}, &sim::Fault::at);
+}
+
+// A kind of operation, and how much there is of it in the runs that have any.
+struct Share {
+  OperationKind kind;
+  std::int64_t percent;
+  std::int64_t times_max;
+  std::int64_t arg_max;
+};
+
+constexpr Share kShares[] = {{OperationKind::kCall, 70, 12, 100},
+                             {OperationKind::kCallAgain, 50, 8, 8},
+                             {OperationKind::kStream, 50, 6, 100},
+                             {OperationKind::kCallTruncate, 40, 6, 50},
+                             {OperationKind::kTail, 40, 3, 100},
+                             {OperationKind::kTailAt, 30, 4, 80},
+                             {OperationKind::kLeave, 30, 3, 100},
+                             {OperationKind::kStall, 25, 4, 200},
+                             {OperationKind::kHandOver, 40, 4, 1},
+                             {OperationKind::kBlockName, 15, 2, 8000},
+                             {OperationKind::kBlockLog, 30, 3, 8000},
+                             {OperationKind::kStop, 25, 3, 1},
+                             {OperationKind::kRetain, 30, 8, 50}};
+
+KeyedRandom key_of(std::uint64_t seed) {
+  return KeyedRandom(seed).at("clients");
+}
+
+}  // namespace
+
+std::vector<sim::Fault> draw_client_faults(const RunPlan& plan) {
+  std::vector<sim::Fault> faults = sim::draw_faults(plan.world);
+  add_poor_disks(faults, plan, key_of(plan.world.seed).at("poor_disks"));
+  return faults;
+}
+
+std::vector<Operation> draw_client_operations(const RunPlan& plan) {
+  const KeyedRandom key = key_of(plan.world.seed).at("operations");
+  const std::int64_t members = members_in(plan.world, plan.cluster);
+  std::vector<Operation> operations;
+  if (plan.world.length < ms(2)) return operations;
+  for (const Share& share : kShares) {
+    const KeyedRandom kind = key.at(static_cast<std::uint64_t>(share.kind));
+    if (!sim::chance(kind.draw(0), share.percent * 10'000)) continue;
+    for (std::int64_t i = sim::uniform(kind.draw(1), 1, share.times_max); i > 0; --i) {
+      const KeyedRandom one = kind.at(static_cast<std::uint64_t>(i));
+      operations.push_back(
+          {.at = sim::uniform(one.draw(0), ms(1), plan.world.length - ms(1)),
+           .node = sim::node_at(static_cast<unsigned>(sim::below(one.draw(1), members))),
+           .kind = share.kind,
+           .arg = static_cast<std::uint32_t>(sim::log_uniform(one.draw(2), 1, share.arg_max))});
+    }
+  }
+  // More readers than a member has places, early enough to keep writers out for a whole bound.
+  if (const KeyedRandom rush = key.at("rush"); sim::chance(rush.draw(0), 50'000)) {
+    operations.push_back(
+        {.at = sim::uniform(rush.draw(1), ms(1), std::max(ms(1), plan.world.length / 8)),
+         .node = sim::node_at(static_cast<unsigned>(sim::below(rush.draw(2), members))),
+         .kind = OperationKind::kTailAt,
+         .arg = static_cast<std::uint32_t>(plan.cluster.clients.connections_max * 5 / 4)});
+  }
+  std::ranges::stable_sort(operations, {}, &Operation::at);
+  return operations;
+}
+
+RunPlan draw_clients(std::uint64_t seed, sim::Profile profile) {
+  const KeyedRandom key = key_of(seed);
+  RunPlan plan{
+      .scenario = "clients", .world = draw_world(seed, profile, key), .cluster = draw_cluster(key)};
+  draw_clocks(plan, key.at("clocks"));
+  plan.faults = draw_client_faults(plan);
+  plan.operations = draw_client_operations(plan);
+  return plan;
+}
+
+}  // namespace holdfast::scenarios

@@ -1,0 +1,69 @@
+#include "scenarios/catalog/member_scenarios.h"
+
+#include <algorithm>
+
+#include "sim/plan/keyed_random.h"
+
+#include "scenarios/catalog/wipes.h"
+
+namespace holdfast::scenarios {
+
+void let_members_change(RunPlan& plan, std::int64_t changes_max) {
+  const sim::KeyedRandom key = sim::KeyedRandom(plan.world.seed).at("members");
+  const std::int64_t nodes = plan.world.nodes;
+  HOLDFAST_REQUIRE(nodes >= 2, nodes);
+  plan.cluster.newcomers = sim::uniform(key.at("newcomers").draw(), 1, nodes - 1);
+  plan.cluster.auto_initialise = AutoInitialise::kOff;
+  plan.cluster.preferred = 0;
+  // With one place each, eight machines can be a branch that is too deep.
+  plan.cluster.feeds_max = static_cast<std::size_t>(sim::uniform(key.at("feeds").draw(), 2, 4));
+  const auto any_of = [&](std::uint64_t draw) {
+    return sim::NodeSet{
+        static_cast<std::uint64_t>(sim::uniform(draw, 1, (std::int64_t{1} << nodes) - 1))};
+  };
+  const auto at = [&](std::uint64_t draw) {
+    return sim::uniform(draw, Duration(), plan.world.length);
+  };
+  const std::int64_t changes = sim::uniform(key.at("changes").draw(), 1, changes_max);
+  for (std::int64_t i = 0; i < changes; ++i) {
+    const sim::KeyedRandom one = key.at("change").at(static_cast<std::uint64_t>(i));
+    plan.operations.push_back({.at = at(one.draw(0)),
+                               .node = sim::node_at(static_cast<unsigned>(
+                                   sim::below(one.draw(1), static_cast<std::uint64_t>(nodes)))),
+                               .kind = OperationKind::kChange,
+                               .members = any_of(one.draw(2))});
+    if (!sim::chance(one.draw(3), 300'000)) continue;
+    plan.operations.push_back({.at = at(one.draw(4)),
+                               .node = sim::node_at(0),
+                               .kind = OperationKind::kTruncate,
+                               .arg = static_cast<std::uint32_t>(sim::below(one.draw(5), 4))});
+  }
+  std::ranges::stable_sort(plan.operations, {}, &Operation::at);
+}
+
+RunPlan draw_change_members(std::uint64_t seed, sim::Profile profile) {
+  const sim::KeyedRandom key = sim::KeyedRandom(seed).at("change_members");
+  RunPlan plan = draw_wipes(seed, profile);
+  plan.scenario = "change_members";
+  ClusterOptions& cluster = plan.cluster;
+  const Duration turn = cluster.election_deadline / 40;
+  plan.world.length = plan.world.length * sim::uniform(key.at("length").draw(), 1, 4);
+  // So that a step is taken between two elections, and not only once in a run.
+  cluster.resend_min = std::min(cluster.resend_min, turn * 2);
+  cluster.recovery_pause = std::min(cluster.recovery_pause, turn);
+  const std::int64_t rivalry = sim::uniform(key.at("rivalry").draw(), 0, 100);
+  std::erase_if(plan.operations, [&](const Operation& operation) {
+    const auto one = key.at("rival").at(static_cast<std::uint64_t>(operation.at.ns()));
+    return operation.kind == OperationKind::kElect && operation.at > turn &&
+           !sim::chance(one.draw(), rivalry * 10'000);
+  });
+  // A member that is silent for four of these is considered dead.
+  if (cluster.elections == Elections::kByApplication) {
+    cluster.election_timeout = turn * sim::uniform(key.at("timeout").draw(), 1, 3);
+    cluster.heartbeat_interval = cluster.election_timeout / 4;
+  }
+  let_members_change(plan, 8);
+  return plan;
+}
+
+}  // namespace holdfast::scenarios

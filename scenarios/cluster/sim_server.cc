@@ -1,0 +1,291 @@
+#include "scenarios/cluster/sim_server.h"
+
+#include <utility>
+
+#include "protocol/client/codec.h"
+#include "protocol/client/health.h"
+#include "protocol/model/events.h"
+
+#include "scenarios/cluster/certificates.h"
+#include "scenarios/cluster/member_dial.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+// Of ClientSettings::bound: a disk that does not answer for so long is silent.
+constexpr std::int64_t kSilenceParts = 6;
+// And a member has so long to welcome another one as its client.
+constexpr std::int64_t kCallParts = 20;
+// What a member calls to be another one's client.
+constexpr std::uint8_t kClientPort = static_cast<std::uint8_t>(Certificate::kMember);
+// Callers that have not said hello yet, and requests of one connection.
+constexpr std::size_t kStrangersMax = 32;
+constexpr std::size_t kRequestsEach = 16;
+// What a member takes beyond its limit from other members.
+constexpr std::size_t kMembersLinesMax = 16;
+// What a frame has for each entry besides its bytes, at most.
+constexpr std::size_t kEntryOverheadBytes = 256;
+// To ClientSettings::reserve_bytes about as production's is to its reserve.
+constexpr protocol_service::BallastSizes kBallast{.bytes = 256 << 10};
+
+int allocate(Files& files, const std::string& path, std::uint64_t bytes) {
+  std::unique_ptr<OpenFile> file;
+  const int error = files.open(path, Opening::kKeep, &file);
+  return error != 0 ? error : file->write(0, std::string(bytes, '\0'));
+}
+
+std::vector<ListedMember> founders_of(const NodeOptions& options) {
+  std::vector<ListedMember> all;
+  for (const NodeId id : options.membership.founders().members) {
+    const std::string address = member_address_of(id).text();
+    all.push_back({.id = id,
+                   .first_life = {},
+                   .directory = {},
+                   .address = address,
+                   .client_address = address});
+  }
+  return all;
+}
+
+}  // namespace
+
+std::shared_ptr<ReplicaStore> store_with_ballast(
+    Files& files, const std::function<std::shared_ptr<ReplicaStore>(Files&)>& make) {
+  // Disk jobs may keep a store beyond the life of its process.
+  const auto ballasted =
+      std::make_shared<protocol_service::BallastedFiles>(files, [&files](const std::string& file) {
+        protocol_service::BallastKeeper::give_up(files, file, kBallast);
+      });
+  std::shared_ptr<ReplicaStore> store = make(*ballasted);
+  return {store.get(), [ballasted, store](ReplicaStore*) mutable { store.reset(); }};
+}
+
+void SimServerPorts::send(NodeId to, Frame frame) {
+  if (members_ != nullptr) members_->send(to, std::move(frame));
+}
+
+Duration SimServerPorts::commit_waits() const {
+  return commits_.empty() ? Duration() : loop_.now() - commits_.front();
+}
+
+void SimServerPorts::submit(Lane lane, Job job, Done done) {
+  if (lane != Lane::kCommit) return world_.disk.submit(lane, std::move(job), std::move(done));
+  commits_.push_back(loop_.now());
+  world_.disk.submit(lane, std::move(job), [this, done = std::move(done)] {
+    commits_.pop_front();
+    done();
+  });
+}
+
+void SimServerPorts::record(EventKind kind,
+                            std::initializer_list<std::uint64_t> words,
+                            std::string_view bytes) {
+  world_.tracer.record(kind, words, bytes);
+  if (kind == EventKind::kLearned && learned_) learned_();
+}
+
+SimServer::SimServer(SimServerPorts& ports, Node& node, const ClientSettings& settings, Host host)
+    : ports_(ports),
+      node_(node),
+      settings_(settings),
+      host_(std::move(host)),
+      streams_(ports.network(), ports.loop(), node.options().self, host_.life),
+      mesh_({.loop = ports.loop(),
+             .random = ports.random(),
+             .journal = *this,
+             .dial = member_dial(streams_, host_.finds_name_of)},
+            network_options(),
+            {.deliver = [this](const Frame& frame) { node_.on_frame(frame); },
+             .disconnected = [this](NodeId member) { node_.on_disconnect(member); }}),
+      ballast_(host_.files,
+               std::bind_front(allocate, std::ref(host_.files)),
+               "/ballast",
+               *this,
+               kBallast),
+      gauge_(ports.loop(),
+             *this,
+             static_cast<std::uint64_t>(settings.reserve_bytes),
+             [this] { return ballast_.balance(host_.free_bytes()); }),
+      dispatcher_(node,
+                  ports.loop(),
+                  dispatcher_host(),
+                  {.requests_max = static_cast<std::size_t>(settings.requests_max),
+                   .answers = {.page_bytes = 4 << 10, .page_positions = 64},
+                   .awaiting_max = static_cast<std::size_t>(settings.awaiting_max),
+                   .disk = &gauge_,
+                   .founders = founders_of(node.options())}),
+      client_connections_options_(client_connections_options()),
+      way_(way()),
+      forwarder_(node, dispatcher_, way_, static_cast<std::size_t>(settings.requests_max)),
+      keeper_(node, dispatcher_, way_, *this, settings.bound / kSilenceParts),
+      admission_(ports.loop(),
+                 *this,
+                 roles_of_certificates(),
+                 std::bind_front(&protocol_service::Forwarder::handle, &forwarder_)),
+      client_connections_(ports.loop(),
+                          *this,
+                          client_connections_options_,
+                          std::bind_front(&SimServer::handle, this)),
+      shutdown_(ports.loop(),
+                node,
+                dispatcher_,
+                {.handle = std::bind_front(&protocol_service::Dispatcher::handle, &dispatcher_),
+                 .wind_down =
+                     [this] {
+                       takes_clients_ = false;
+                       client_connections_.wind_down();
+                     },
+                 .waiting = [this] { return client_connections_.waiting(); }}) {
+  ports_.send_by(&mesh_);
+  ports_.tell_learned([this] { dispatcher_.on_learned(); });
+  gauge_.watch_silence([this] { return node_.is_ready() ? ports_.commit_waits() : Duration(); },
+                       settings.bound / kSilenceParts);
+  gauge_.tell([this] {
+    if (const auto is_short = dispatcher_.news_of_space()) node_.set_short_of_space(*is_short);
+  });
+}
+
+SimServer::~SimServer() {
+  node_.scheduler().shut_down();
+  ports_.tell_learned(nullptr);
+  ports_.send_by(nullptr);
+}
+
+// The times are to ClientSettings::bound as the defaults are to a client's deadline.
+protocol_link::NetworkOptions SimServer::network_options() const {
+  protocol_link::NetworkOptions options = mesh_options(node_.options());
+  options.limits.queue_bytes_max = static_cast<std::size_t>(settings_.queue_bytes_max);
+  options.reconnect_min = settings_.bound / 600;
+  options.reconnect_max = settings_.bound / 15;
+  options.call_deadline = options.hello_deadline = settings_.bound / kSilenceParts;
+  return options;
+}
+
+protocol_service::Dispatcher::Host SimServer::dispatcher_host() {
+  return {.step = [](const protocol_service::Dispatcher::Host::Body& body) { body(); },
+          .connected = [this] { return mesh_.versions(); },
+          .wall_ms = host_.wall_ms};
+}
+
+protocol_service::ClientConnection::Way SimServer::way() {
+  return {.loop = ports_.loop(),
+          .dial = member_dial(streams_, host_.finds_name_of, kClientPort),
+          .address_of = [](NodeId member) { return member_address_of(member).text(); },
+          .hello = client_connections_options_.hello,
+          .limits = client_connections_options_.limits,
+          .call_deadline = settings_.bound / kCallParts};
+}
+
+protocol_service::ClientConnectionsOptions SimServer::client_connections_options() const {
+  const NodeOptions& node = node_.options();
+  return {
+      .hello = {.party = protocol_link::Party::kClient,
+                .version_max = protocol_link::kClientVersion,
+                .cluster = node.cluster,
+                .log = node.log,
+                .sender = node.self},
+      .limits = {.frame_bytes_max = node.entry_bytes_max + protocol_client::kClientOverheadBytes,
+                 .queue_bytes_max = static_cast<std::size_t>(settings_.queue_bytes_max)},
+      .hello_deadline = settings_.bound / kSilenceParts,
+      .strangers_max = kStrangersMax,
+      .connections_max = static_cast<std::size_t>(settings_.connections_max),
+      .requests_max = kRequestsEach};
+}
+
+void SimServer::start() {
+  streams_.listen(protocol_link::Mesh::kStrangerLimits, std::bind_front(&SimServer::accept, this));
+  mesh_.begin();
+  gauge_.begin();
+}
+
+void SimServer::accept(protocol_link::ConnectionPtr connection) {
+  const std::uint8_t port = sim::Streams::port_of(*connection);
+  if (connection->remote_host() != member_address_of(host_.clients).host && port != kClientPort)
+    return mesh_.accept(std::move(connection));
+  sim::Streams::certify(*connection, peer_of(Certificate{port}));
+  takes_clients_ ? client_connections_.accept(std::move(connection)) : connection->close();
+}
+
+void SimServer::handle(protocol_client::Request request,
+                       protocol_service::Dispatcher::Reply reply) {
+  host_.asked(request);
+  admission_.handle(std::move(request),
+                    [this, reply = std::move(reply)](protocol_client::Response response) {
+                      host_.answered(response);
+                      reply(std::move(response));
+                    });
+}
+
+bool SimServer::on_frame(const Frame& frame) {
+  if (!sim::Streams::carries(frame)) return false;
+  streams_.hear(frame);
+  return true;
+}
+
+void SimServer::on_alarm() {
+  if (ports_.loop().take_alarm()) node_.on_alarm();
+}
+
+void SimServer::end_step() {
+  ports_.loop().run();
+  if (shutdown_.is_over()) host_.end_process();
+}
+
+void SimServer::stop() {
+  if (!std::exchange(is_stopping_, true)) shutdown_.begin();
+}
+
+void SimServer::block_log(Duration time) {
+  log_blocked_until_ = ports_.loop().now() + time;
+}
+
+void SimServer::say(protocol_link::Level, std::string_view event, const Fields&) {
+  lines_.write(*this, event, [](std::uint64_t) { return "lines_lost"; });
+}
+
+bool SimServer::is_ready() const {
+  return node_.is_ready() &&
+         protocol_client::why_unready(dispatcher_.status(), dispatcher_.branch()).empty();
+}
+
+bool SimServer::is_ready_but_for_silent_disk() const {
+  protocol_client::MemberStatus status = dispatcher_.status();
+  if (status.disk) status.disk->silent = Duration();
+  return node_.is_ready() && protocol_client::why_unready(status, dispatcher_.branch()).empty();
+}
+
+std::string SimServer::excess() const {
+  const auto over = [](std::size_t count, std::size_t max, const char* what) {
+    return std::to_string(count) + " " + what + "; the limit is " + std::to_string(max);
+  };
+  if (log_has_blocked_) return "it waits for the reader of its log";
+  const std::size_t connections =
+      client_connections_options_.connections_max + kStrangersMax + kMembersLinesMax;
+  if (client_connections_.connections() > connections) {
+    return over(client_connections_.connections(), connections, "clients are connected");
+  }
+  if (const auto max = static_cast<std::size_t>(settings_.requests_max);
+      dispatcher_.requests() > max) {
+    return over(dispatcher_.requests(), max, "requests are under way");
+  }
+  if (const auto max = static_cast<std::size_t>(settings_.requests_max);
+      forwarder_.writes() > max) {
+    return over(forwarder_.writes(), max, "writes are being passed on");
+  }
+  if (const auto max = static_cast<std::size_t>(settings_.awaiting_max);
+      dispatcher_.awaiting() > max) {
+    return over(dispatcher_.awaiting(), max, "reads wait");
+  }
+  // One frame may always wait.
+  const NodeOptions& node = node_.options();
+  const std::size_t queue_max = mesh_.options().limits.queue_bytes_max + node.fetch_bytes_max +
+                                node.window * (node.entry_bytes_max + kEntryOverheadBytes);
+  for (const auto& [member, link] : mesh_.links()) {
+    if (link.queued_bytes > queue_max) {
+      return over(link.queued_bytes, queue_max, "bytes wait for a member");
+    }
+  }
+  return "";
+}
+
+}  // namespace holdfast::scenarios

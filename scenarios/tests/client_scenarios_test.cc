@@ -1,0 +1,181 @@
+// Simulated clients against the service of production, and older copies in the default profile.
+
+#include "scenarios/catalog/client_scenarios.h"
+
+#include <cstdint>
+#include <map>
+
+#include <gtest/gtest.h>
+
+#include "scenarios/catalog/rare_scenarios.h"
+#include "scenarios/run.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+constexpr Duration ms(std::int64_t n) {
+  return Duration::milliseconds(n);
+}
+
+// What the clients were told, and how terms ended.
+class Tally final : public sim::Observer {
+ public:
+  void on_event(const sim::TraceEvent& event) override {
+    ++events[event.kind];
+    if (event.node != NodeId{4}) return;
+    if (event.kind == EventKind::kAppendCalled) called_[event.words.begin()[0]] = event.at;
+    if (event.kind != EventKind::kAppendReturned) return;
+    // A client without the role records its failure at once; all others need a round trip.
+    if (called_.at(event.words.begin()[0]) == event.at) return;
+    ++appends[static_cast<Outcome>(event.words.begin()[1])];
+  }
+
+  void on_point(NodeId, Point) override {}
+
+  void on_life(const sim::LifeNote&) override {}
+
+  void on_fault(const sim::FaultNote&) override {}
+
+  void on_heal(Instant, sim::NodeSet) override {}
+
+  std::map<EventKind, int> events;
+  std::map<Outcome, int> appends;
+
+ private:
+  std::map<std::uint64_t, Instant> called_;
+};
+
+class ClientScenarios : public testing::Test {
+ protected:
+  // Three members, of which 1 coordinates; nothing goes wrong.
+  ClientScenarios() {
+    plan.cluster = draw_clients(1, sim::Profile::kDefault).cluster;
+    plan.cluster.clients = {.on = 1, .connections_max = 16};
+    plan.cluster.store = StoreKind::kMemory;
+    plan.cluster.preferred = 1;
+    plan.world.nodes = 4;
+    plan.world.quorum = 3;
+    plan.world.broken_disks_max = 3;
+    plan.world.length = Duration::seconds(6);
+  }
+
+  void at(std::int64_t time, std::uint8_t node, OperationKind kind, std::uint32_t arg = 1) {
+    plan.operations.push_back({.at = ms(time), .node = NodeId{node}, .kind = kind, .arg = arg});
+  }
+
+  void suffer(sim::FaultKind kind, std::uint8_t node, std::int64_t arg = 0) {
+    plan.faults.push_back(
+        {.kind = kind, .at = ms(1000), .duration = ms(60'000), .target = NodeId{node}, .arg = arg});
+  }
+
+  void expect_pass() {
+    const RunResult result = run(plan, stacks, {.watcher = &tally});
+    EXPECT_EQ(result.outcome, RunOutcome::kPassed)
+        << (result.violations.empty() ? result.note : result.violations.front().text);
+  }
+
+  StackPool stacks;
+  RunPlan plan;
+  Tally tally;
+};
+
+TEST_F(ClientScenarios, WritersGetInWhileReadersClientPoolEveryMember) {
+  for (const std::uint8_t node : {1, 2, 3})
+    at(500, node, OperationKind::kTailAt, 30);
+  expect_pass();
+  EXPECT_EQ(tally.appends[Outcome::kFailed], 0);
+  EXPECT_GT(tally.events[EventKind::kReadEntry], 100);
+}
+
+TEST_F(ClientScenarios, ACoordinatorWithALowDiskHandsOver) {
+  suffer(sim::FaultKind::kDiskFull, 1, 1'000'000);
+  expect_pass();
+  EXPECT_EQ(tally.events[EventKind::kHandedOver], 1);
+  EXPECT_EQ(tally.appends[Outcome::kFailed], 0);
+}
+
+// Its next write finds no space before its gauge has looked.
+TEST_F(ClientScenarios, ACoordinatorWhoseDiskIsFilledLivesOnItsBallast) {
+  plan.cluster.store = StoreKind::kLevelDb;
+  suffer(sim::FaultKind::kDiskFull, 1, 0);
+  plan.faults.back().at = ms(1050);
+  for (std::int64_t time = 1040; time < 1080; ++time)
+    at(time, 1, OperationKind::kCall);
+  expect_pass();
+  EXPECT_EQ(tally.events[EventKind::kStopped], 0);
+  EXPECT_EQ(tally.events[EventKind::kHandedOver], 1);
+}
+
+// The judge `truthful` hears what the status says meanwhile.
+TEST_F(ClientScenarios, AppendsAreRefusedWhenEveryDiskIsLow) {
+  for (const std::uint8_t node : {1, 2, 3})
+    suffer(sim::FaultKind::kDiskFull, node, 1'000'000);
+  expect_pass();
+  EXPECT_GT(tally.appends[Outcome::kFailed], 10);
+}
+
+TEST_F(ClientScenarios, ACoordinatorThatEndsFailsNoAppend) {
+  for (std::int64_t time = 990; time < 1030; ++time)
+    at(time, 1, OperationKind::kCall);
+  at(1000, 1, OperationKind::kStop);
+  expect_pass();
+  EXPECT_GE(tally.events[EventKind::kHandedOver], 1);
+  EXPECT_EQ(tally.events[EventKind::kBooted], 4);
+  EXPECT_EQ(tally.appends[Outcome::kFailed] + tally.appends[Outcome::kUnknown], 0);
+}
+
+TEST_F(ClientScenarios, NothingIsHandedOverToADeadMember) {
+  suffer(sim::FaultKind::kRestart, 3);
+  at(1010, 3, OperationKind::kHandOver);
+  expect_pass();
+  EXPECT_EQ(tally.events[EventKind::kHandedOver], 0);
+}
+
+TEST_F(ClientScenarios, ANameThatHangsFailsNoAppend) {
+  at(500, 2, OperationKind::kBlockName, 60'000);
+  at(1000, 2, OperationKind::kCall, 5);
+  expect_pass();
+  EXPECT_EQ(tally.appends[Outcome::kFailed], 0);
+}
+
+TEST_F(ClientScenarios, ANameThatHangsKeepsNoOtherMembersApart) {
+  at(500, 2, OperationKind::kBlockName, 60'000);
+  suffer(sim::FaultKind::kRestart, 3);
+  plan.faults.back().duration = ms(100);
+  at(3000, 3, OperationKind::kHandOver);
+  expect_pass();
+  EXPECT_GE(tally.events[EventKind::kHandedOver], 1);
+  EXPECT_EQ(tally.appends[Outcome::kFailed], 0);
+}
+
+TEST_F(ClientScenarios, DrawnRunsPass) {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    const RunResult result = run(draw_clients(seed, sim::Profile::kDefault), stacks, {});
+    ASSERT_NE(result.outcome, RunOutcome::kViolated)
+        << "holdfast-sim replay " << seed
+        << " --scenario clients: " << result.violations.front().text;
+  }
+}
+
+TEST_F(ClientScenarios, AnOlderCopyRecoversWhileOthersRememberMore) {
+  plan.faults.push_back({.kind = sim::FaultKind::kStaleCopy,
+                         .at = ms(1000),
+                         .duration = ms(1000),
+                         .target = NodeId{2}});
+  expect_pass();
+  EXPECT_EQ(tally.events[EventKind::kOlderCopy], 1);
+  EXPECT_EQ(tally.events[EventKind::kRegistered], 1);
+}
+
+TEST_F(ClientScenarios, AnOlderCopyThatNobodyCouldTellEndsInAReportedConflict) {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    plan = draw_older_copy_unseen(seed, sim::Profile::kBeyond);
+    tally.events.clear();
+    expect_pass();
+    EXPECT_EQ(tally.events[EventKind::kOlderCopy], 0) << seed;
+    EXPECT_GE(tally.events[EventKind::kStopped], 1) << seed;
+  }
+}
+
+}  // namespace
+}  // namespace holdfast::scenarios

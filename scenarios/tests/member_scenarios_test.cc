@@ -1,0 +1,63 @@
+// Members change in every way while everything else goes wrong, too; a million seeds are run by
+// `holdfast-sim run change_members`.
+
+#include "scenarios/catalog/member_scenarios.h"
+
+#include <cstdint>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "scenarios/run.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+TEST(MemberScenarios, any_members_become_any_others) {
+  StackPool stacks;
+  std::uint64_t lists = 0;
+  std::uint64_t decided = 0;
+  constexpr std::uint64_t kSeeds = 1500;
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    RunHooks hooks;
+    hooks.at_end = [&](Cluster& cluster) {
+      lists += cluster.judge_set().facts().chosen().lists().rbegin()->first;
+    };
+    const RunResult result = run(draw_change_members(seed, sim::Profile::kDefault), stacks, hooks);
+    ASSERT_NE(result.outcome, RunOutcome::kViolated)
+        << "holdfast-sim replay " << seed
+        << " --scenario change_members: " << result.violations.front().text;
+    decided += result.outcome == RunOutcome::kPassed ? 1 : 0;
+  }
+  // Else the runs show nothing.
+  EXPECT_GT(lists, kSeeds);
+  EXPECT_GT(decided, kSeeds * 9 / 10);
+}
+
+// A run without newcomers has only the founders' list.
+TEST(MemberScenarios, seeds_without_newcomers_have_no_lists) {
+  StackPool stacks;
+  RunPlan plan = draw_change_members(3, sim::Profile::kDefault);
+  plan.cluster.newcomers = 0;
+  std::erase_if(plan.operations, [](const Operation& operation) {
+    return operation.kind == OperationKind::kChange;
+  });
+  RunHooks hooks;
+  std::size_t lists = 0;
+  hooks.at_end = [&](Cluster& cluster) {
+    lists = cluster.judge_set().facts().chosen().lists().size();
+  };
+  EXPECT_NE(run(plan, stacks, hooks).outcome, RunOutcome::kViolated);
+  EXPECT_EQ(lists, 1u);
+}
+
+// The shrinker only tries plans that are valid.
+TEST(MemberScenarios, a_change_needs_newcomers) {
+  RunPlan plan = draw_change_members(3, sim::Profile::kDefault);
+  ASSERT_EQ(validate(plan), "");
+  plan.cluster.newcomers = 0;
+  EXPECT_THAT(validate(plan), testing::HasSubstr("needs log.newcomers"));
+}
+
+}  // namespace
+}  // namespace holdfast::scenarios

@@ -1,0 +1,124 @@
+#include "sim/network/sim_non_voter_network.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cstring>
+#include <string_view>
+
+#include "protocol/env/check.h"
+#include "protocol/env/hash.h"
+
+namespace holdfast::sim {
+namespace {
+
+constexpr std::string_view kMagic = "on a line:";
+
+struct Head {
+  std::uint64_t sum;
+  std::uint64_t number;
+  std::uint8_t caller;
+  std::uint8_t sender;
+  // Of the sender: no two lives say the same, so that a frame tells which connection carried it.
+  std::uint16_t life;
+};
+
+constexpr std::size_t kHeadBytes = kMagic.size() + sizeof(Head);
+
+// Requires: it is long enough.
+Head head_of(std::string_view frame) {
+  Head head;
+  std::memcpy(&head, frame.data() + kMagic.size(), sizeof(head));
+  return head;
+}
+
+std::uint64_t sum_of(const Head& head, std::string_view payload) {
+  return mix(mix(head.number, std::uint64_t{head.caller} << 8 | head.sender), hash_bytes(payload));
+}
+
+}  // namespace
+
+void SimNonVoterNetwork::call(ConnectionId line, const std::string& address) {
+  HOLDFAST_REQUIRE(line.value % 2 == 1 && !ends_.contains(line), line.value);
+  NodeId to;
+  maybe(std::from_chars(address.data(), address.data() + address.size(), to.value).ptr);
+  if (to == self_) return;
+  ends_[line] = {.other = to, .caller = self_, .number = life_ << 32 | line.value};
+}
+
+void SimNonVoterNetwork::send(ConnectionId line, Frame frame) {
+  const auto at = ends_.find(line);
+  if (at == ends_.end()) return;
+  const End& end = at->second;
+  Head head;
+  // Also the bytes between its fields.
+  std::memset(&head, 0, sizeof(head));
+  head.number = end.number;
+  head.caller = end.caller.value;
+  head.sender = self_.value;
+  head.life = static_cast<std::uint16_t>(life_);
+  head.sum = sum_of(head, *frame);
+  std::string bytes(kMagic);
+  bytes.append(reinterpret_cast<const char*>(&head), sizeof(head)).append(*frame);
+  network_.send(end.other, std::make_shared<const std::string>(std::move(bytes)));
+}
+
+bool SimNonVoterNetwork::is_on_a_line(std::string_view frame) {
+  return frame.starts_with(kMagic);
+}
+
+std::optional<std::string_view> SimNonVoterNetwork::payload_of(std::string_view frame) {
+  if (frame.size() < kHeadBytes || !is_on_a_line(frame)) return std::nullopt;
+  const Head head = head_of(frame);
+  const std::string_view payload = frame.substr(kHeadBytes);
+  if (head.sum != sum_of(head, payload)) return std::nullopt;
+  return payload;
+}
+
+bool SimNonVoterNetwork::is_over(const Frame& frame) const {
+  HOLDFAST_REQUIRE(carries(frame), frame->size());
+  const Head head = head_of(*frame);
+  return head.caller == self_.value && find({head.caller}, head.number) == ends_.end();
+}
+
+std::map<ConnectionId, SimNonVoterNetwork::End>::const_iterator SimNonVoterNetwork::find(
+    NodeId caller, std::uint64_t number) const {
+  return std::ranges::find_if(ends_, [&](const auto& entry) {
+    return entry.second.caller == caller && entry.second.number == number;
+  });
+}
+
+std::optional<SimNonVoterNetwork::Heard> SimNonVoterNetwork::hear(const Frame& frame) {
+  if (is_over(frame)) return std::nullopt;
+  const Head head = head_of(*frame);
+  auto at = find({head.caller}, head.number);
+  if (at == ends_.end()) {
+    const ConnectionId line{2 * ++answered_};
+    at = ends_
+             .emplace(line,
+                      End{.other = {head.sender}, .caller = {head.caller}, .number = head.number})
+             .first;
+  }
+  return Heard{at->first, std::make_shared<const std::string>(frame->substr(kHeadBytes))};
+}
+
+std::vector<ConnectionId> SimNonVoterNetwork::cut(NodeId node) {
+  std::vector<ConnectionId> ended;
+  std::erase_if(ends_, [&](const auto& entry) {
+    if (entry.second.other != node) return false;
+    ended.push_back(entry.first);
+    return true;
+  });
+  return ended;
+}
+
+void SimNonVoterNetwork::add_state(StateHash& hash) const {
+  hash.add(life_);
+  hash.add(answered_);
+  for (const auto& [line, end] : ends_) {
+    hash.add(line);
+    hash.add(end.other);
+    hash.add(end.number);
+  }
+}
+
+}  // namespace holdfast::sim

@@ -1,0 +1,198 @@
+#include "tools/holdfast-sim/run/summary.h"
+
+#include <algorithm>
+#include <charconv>
+#include <set>
+
+#include "protocol/model/points.h"
+
+#include "tools/common/build.h"
+
+namespace holdfast::tools {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+// A failure with no violation of its own.
+constexpr std::string_view kDeterminism = "determinism";
+
+// What is written down, but the digest, once for all that is done with it.
+struct NumberField {
+  const char* name;
+  std::uint64_t Summary::*member;
+};
+
+constexpr NumberField kNumbers[] = {{"seeds", &Summary::seeds},
+                                    {"passed", &Summary::passed},
+                                    {"failed", &Summary::failed},
+                                    {"undecided", &Summary::undecided},
+                                    {"events", &Summary::events},
+                                    {"messages_sent", &Summary::messages_sent},
+                                    {"messages_delivered", &Summary::messages_delivered},
+                                    {"operations", &Summary::operations},
+                                    {"boots", &Summary::boots},
+                                    {"crashes", &Summary::crashes},
+                                    {"played_twice", &Summary::played_twice},
+                                    {"played_afresh", &Summary::played_afresh},
+                                    {"simulated_ns", &Summary::simulated_ns},
+                                    {"real_ns", &Summary::real_ns}};
+
+struct TableField {
+  const char* name;
+  Counts Summary::*member;
+};
+
+constexpr TableField kTables[] = {{"undecided_reasons", &Summary::undecided_reasons},
+                                  {"faults", &Summary::faults},
+                                  {"points", &Summary::points}};
+
+auto find_count(const Counts& counts, std::string_view name) {
+  return std::find_if(
+      counts.begin(), counts.end(), [&](const auto& row) { return row.first == name; });
+}
+
+}  // namespace
+
+std::uint64_t number_of(const Counts& counts, std::string_view name, std::uint64_t absent) {
+  const auto row = find_count(counts, name);
+  return row == counts.end() ? absent : row->second;
+}
+
+void add(Counts& sums, const Counts& more) {
+  for (const auto& [name, count] : more) {
+    const auto row = find_count(sums, name);
+    if (row == sums.end()) {
+      sums.emplace_back(name, count);
+    } else {
+      sums[static_cast<std::size_t>(row - sums.begin())].second += count;
+    }
+  }
+}
+
+FailureClass class_of(const SeedRecord& record) {
+  const auto name = name_of(record);
+  if (!name) {
+    return {.name = {.kind = std::string(exit_name(kExitNotDeterministic)),
+                     .property = std::string(kDeterminism),
+                     .check = ""},
+            .event_kind = ""};
+  }
+  FailureClass failure{.name = *name, .event_kind = ""};
+  if (!died_first(record)) failure.event_kind = record.found.front().event_kind;
+  // A process that died without a word differs from others by how it died: its first line.
+  if (failure.name.check.empty()) {
+    failure.name.check = record.crash.substr(0, record.crash.find('\n'));
+  }
+  return failure;
+}
+
+std::string to_string(const FailureClass& failure) {
+  std::string text = to_string(failure.name);
+  if (!failure.event_kind.empty()) text += ", on " + failure.event_kind;
+  return text;
+}
+
+std::vector<std::string> fault_set(const scenarios::RunPlan& plan) {
+  std::set<std::string> names;
+  for (const sim::Fault& fault : plan.faults)
+    names.emplace(sim::info(fault.kind).name);
+  return {names.begin(), names.end()};
+}
+
+Summary& Summary::operator+=(const Summary& other) {
+  for (const NumberField& field : kNumbers)
+    this->*field.member += other.*field.member;
+  quarantined += other.quarantined;
+  digest += other.digest;
+  for (const TableField& field : kTables)
+    tools::add(this->*field.member, other.*field.member);
+  tools::add(faults_over_budget, other.faults_over_budget);
+  tools::add(faults_without_target, other.faults_without_target);
+  for (const auto& [what, count] : other.classes) {
+    ClassCount& sum = classes[what];
+    sum.exit_code = heavier_exit(sum.exit_code, count.exit_code);
+    sum.seeds += count.seeds;
+  }
+  failures.insert(failures.end(), other.failures.begin(), other.failures.end());
+  return *this;
+}
+
+void Summary::add(const RunFigures& sums) {
+  const sim::WorldCounters& counters = sums.counters;
+  const sim::NetworkCounters& network = counters.network;
+  Summary more{.events = counters.events,
+               .messages_sent = network.sent,
+               .messages_delivered = network.delivered,
+               .operations = sums.operations,
+               .boots = counters.boots,
+               .crashes = counters.crashes,
+               .played_twice = sums.repeated,
+               .played_afresh = sums.repeated_afresh,
+               .simulated_ns = static_cast<std::uint64_t>(sums.simulated_ns)};
+  for (std::size_t i = 0; i < sim::kFaultKindCount; ++i) {
+    const std::string name(sim::kFaultCatalogue[i].name);
+    more.faults.emplace_back(name, counters.injected[i]);
+    more.faults_over_budget.emplace_back(name, counters.skipped_by_budget[i]);
+    more.faults_without_target.emplace_back(name, counters.skipped_for_target[i]);
+  }
+  // The trouble that networks and disks cause by themselves.
+  const Counts trouble{{"network: frame lost", network.lost},
+                       {"network: frame cut off", network.cut},
+                       {"network: frame over a full queue", network.overflowed},
+                       {"network: frame duplicated", network.duplicated},
+                       {"network: frame damaged", network.corrupted},
+                       {"network: frame very late", network.tails},
+                       {"network: frame clogged", network.clogged},
+                       {"network: frame held", network.held}};
+  more.faults.insert(more.faults.end(), trouble.begin(), trouble.end());
+  for (std::size_t i = 0; i < sim::kDiskFaultCount; ++i) {
+    more.faults.emplace_back("disk: " + std::string(name_of(static_cast<sim::DiskFault>(i))),
+                             counters.disk_faults[i]);
+  }
+  for (std::size_t i = 0; i < holdfast::points().size(); ++i)
+    more.points.emplace_back(holdfast::points()[i].name, sums.points[i]);
+  *this += more;
+}
+
+int Summary::exit_code() const {
+  int code = kExitPassed;
+  for (const auto& [what, count] : classes)
+    code = heavier_exit(code, count.exit_code);
+  return code;
+}
+
+Json counts_json(const Counts& counts) {
+  Json json = Json::object();
+  for (const auto& [name, count] : counts)
+    json[name] = count;
+  return json;
+}
+
+void to_json(Json& json, const Summary& account) {
+  json = Json::object();
+  for (const NumberField& field : kNumbers)
+    json[field.name] = account.*field.member;
+  json["digest"] = hex16(account.digest);
+  for (const TableField& field : kTables)
+    json[field.name] = counts_json(account.*field.member);
+}
+
+void from_json(const Json& json, Summary& account) {
+  for (const NumberField& field : kNumbers)
+    json.at(field.name).get_to(account.*field.member);
+  account.digest = number_from(json.at("digest"), 16);
+  for (const TableField& field : kTables)
+    for (const auto& [name, count] : json.at(field.name).items())
+      (account.*field.member).emplace_back(name, count.get<std::uint64_t>());
+}
+
+std::uint64_t number_from(const Json& json, int base) {
+  const auto& text = json.get_ref<const std::string&>();
+  std::uint64_t value = 0;
+  const char* end = text.data() + text.size();
+  const auto [rest, error] = std::from_chars(text.data(), end, value, base);
+  if (error == std::errc() && rest == end) return value;
+  throw Json::other_error::create(501, "'" + text + "' is not a number", nullptr);
+}
+
+}  // namespace holdfast::tools

@@ -1,0 +1,496 @@
+#include "tools/testing/machines/explore/node_factory.h"
+
+#include <algorithm>
+#include <exception>
+#include <list>
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "protocol/env/check.h"
+
+#include "protocol/fiber/stack_note.h"
+
+#include "sim/network/sim_non_voter_network.h"
+
+#include "scenarios/explore/disk_image.h"
+#include "tools/testing/machines/explore/folder_port.h"
+#include "tools/testing/machines/explore/outlet.h"
+#include "tools/testing/machines/explore/packing.h"
+#include "tools/testing/machines/explore/reports.h"
+#include "tools/testing/machines/explore/trails.h"
+
+namespace holdfast::scenarios::guest {
+namespace {
+
+using explore::Image;
+using explore::Operation;
+
+// A step with more does not end.
+constexpr std::size_t kJobsInStepMax = 1000;
+
+// What is on a member's disk.
+struct Contents {
+  Image log;
+  std::string folder;
+
+  Image image() const {
+    Image bytes;
+    if (log.empty() && folder.empty()) return bytes;
+    pack(bytes, log);
+    pack(bytes, folder);
+    return bytes;
+  }
+
+  static Contents of(const Image& image) {
+    if (image.empty()) return {};
+    Unpacker in(image);
+    return {.log = in.text(), .folder = in.text()};
+  }
+};
+
+NodeOptions options_of(const Setup& setup, explore::Node node) {
+  std::vector<NodeId> members;
+  NodeOptions options;
+  for (explore::Node each = 0; each < setup.members; ++each) {
+    members.push_back(explore::id_of(each));
+    options.contacts.push_back(sim::SimNonVoterNetwork::address_of(explore::id_of(each)));
+  }
+  options.self = explore::id_of(node);
+  options.address = sim::SimNonVoterNetwork::address_of(options.self);
+  options.membership = Membership(std::move(members));
+  options.window = 4;
+  // No time has to pass between what a member fetches.
+  options.fetch_pause = Duration{};
+  // Its table is the most expensive part of a boot.
+  options.key_positions = 64;
+  return options;
+}
+
+std::string contents_text(const Folder& folder) {
+  std::vector<std::string> files;
+  for (const auto& [name, file] : folder.names())
+    files.push_back(fmt::format("'{}' holds {}", name, shown(folder.contents(file))));
+  return files.empty() ? "it has no files" : fmt::format("{}", fmt::join(files, ", "));
+}
+
+}  // namespace
+
+class NodeFactory::Member final : public explore::Actor,
+                                  private Outlet::Owner,
+                                  private Host::Watcher {
+ public:
+  Member(const NodeFactory& node_factory,
+         explore::Node node,
+         std::uint32_t life,
+         const Ports& ports,
+         const Image& image)
+      : node_factory_(node_factory),
+        setup_(node_factory.setup_),
+        definition_(*setup_.definition),
+        life_(life),
+        image_(image),
+        outlet_(ports, *this),
+        lines_(outlet_, explore::id_of(node), life),
+        store_(std::make_shared<CheckedStore>(Contents::of(image).log)),
+        files_(Folder::of(Contents::of(image).folder), setup_.tears),
+        trails_(setup_.trusts_digest),
+        node_(options_of(setup_, node),
+              Ports{ports.clock, outlet_, outlet_, ports.random, outlet_, &lines_},
+              store_,
+              callbacks(),
+              &node_factory.stacks_),
+        host_(node_, files_, std::string(FolderPort::kPath), definition_.make, this) {
+    // A count of the calls would tell states apart that are equal.
+    node_.log().record_calls([] { return std::uint64_t{0}; });
+  }
+
+  ~Member() override { is_leaving_ = true; }
+
+  const StateMachine* machine() const { return host_.machine(); }
+
+  void start() override {
+    begin([](explore::Life& life) { life.start(); }, kNoCrashWithin);
+    const auto cut_short = node_factory_.cut_short_.find(image_);
+    const bool is_cut = cut_short != node_factory_.cut_short_.end() && !cut_short->second.empty();
+    report(Report::kFound,
+           contents_text(files_.folder()) +
+               (is_cut ? "; the crash came in a job that " + cut_short->second : ""));
+    trails_.start(node_.scheduler());
+    step([&] { node_.start(); });
+  }
+
+  void on_frame(const Frame& frame) override {
+    begin([frame](explore::Life& life) { life.deliver(frame); });
+    step([&] {
+      if (!sim::SimNonVoterNetwork::carries(frame)) {
+        node_.on_frame(frame);
+      } else if (const auto heard = lines_.hear(frame)) {
+        node_.on_line(heard->line, heard->frame);
+      }
+    });
+  }
+
+  void on_alarm() override {
+    begin([](explore::Life& life) { life.ring(); }, kNoCrashWithin);
+    step([&] { node_.on_alarm(); });
+  }
+
+  void perform(Operation operation) override {
+    begin([operation](explore::Life& life) { life.perform(operation); });
+    step([&] {
+      if (operation.kind == kJob) return outlet_.release();
+      node_.act([&] { operation.kind == kElect ? spawn_election() : spawn_call(operation); });
+    });
+  }
+
+  void break_disk(bool done) override {
+    begin([done](explore::Life& life) { life.break_disk(done); });
+    files_.fail_next(done);
+  }
+
+  void watch_states() override {
+    node_.watch_states([this](StateHash& hash) {
+      if (is_leaving_) return;
+      const StateName object = object_name();
+      hash.add(object);
+      store_->add_state(hash);
+      files_.add_state(hash);
+      lines_.add_state(hash);
+      hash.add(std::uint64_t{is_electing_});
+      // Without an elector the node's own name leaves it out, but a machine may ask for it.
+      hash.add(node_.coordinator());
+      trails_.on_surroundings([&] { return view(object); });
+    });
+  }
+
+  void begin_step(const StateName& input) override { node_.begin_watched_step(input); }
+
+  StateName state_name() const override {
+    StateHash hash;
+    hash.add(trails_.with_trails([&] { return node_.state_name(); }));
+    outlet_.add_state(hash);
+    hash.add(terms_);
+    return hash.name();
+  }
+
+  bool deaf_to(const Frame& frame, explore::Losses losses) const override {
+    if (sim::SimNonVoterNetwork::carries(frame)) return lines_.is_over(frame);
+    if (losses == explore::Losses::kNone) return node_.deaf_to(frame, Losses::kNone);
+    const bool disks = losses == explore::Losses::kDisks;
+    return node_.deaf_to(frame, disks ? Losses::kDisks : Losses::kMemories);
+  }
+
+  bool hears() const override { return node_.is_open(); }
+
+  // A client may take a member for the coordinator that has ceased to be.
+  explore::Kinds asks() const override {
+    unsigned kinds = outlet_.oldest() != nullptr ? explore::kinds_of(kJob) : 0;
+    if (!node_.is_ready()) return static_cast<explore::Kinds>(kinds);
+    const bool votes = node_.image().metadata().status == Status::kVoting;
+    if (votes && !is_electing_) kinds |= explore::kinds_of(kElect);
+    if (terms_ > 0) kinds |= explore::kinds_of(kRetry);
+    for (std::size_t place = 0; place < setup_.calls.size(); ++place) {
+      if (terms_ > 0 || setup_.kind_of(place).to == testing::To::kAnyMember)
+        kinds |= explore::kinds_of(static_cast<std::uint8_t>(kFirstCall + place));
+    }
+    return static_cast<explore::Kinds>(kinds);
+  }
+
+  bool ended() const override { return has_stopped_ && !outlet_.is_busy(); }
+
+  // The oldest bulk job may have come as far as to any of its changes.
+  std::vector<Image> survivors() const override {
+    std::vector<Image> all;
+    add_survivors(files_.folder(), {}, all);
+    if (outlet_.oldest() == nullptr || has_stopped_) return all;
+    const FolderPort::Done done = files_.run(*outlet_.oldest());
+    const std::string deeds = fmt::format("{}", fmt::join(done.deeds, ", "));
+    for (const Folder& stage : done.stages)
+      add_survivors(stage, deeds, all);
+    add_survivors(files_.folder(), deeds, all);
+    return all;
+  }
+
+ private:
+  // The checker has no crash within a boot or an alarm, so their bulk jobs are always held.
+  static constexpr bool kNoCrashWithin = true;
+
+  struct OpenCall {
+    testing::Call call;
+    // What the oracle takes for its input.
+    std::string told;
+  };
+
+  Node::Callbacks callbacks() {
+    return {.ready = [this] { trails_.adopt(origin("run"), [&] { host_.ready(); }); },
+            .stopped = [this](const StoreError& error) { on_stopped(error); },
+            .elected =
+                [this](std::uint64_t) {
+                  ++terms_;
+                  trails_.adopt(origin("lead"), [&] { host_.elected(); });
+                },
+            .lost = [this](std::uint64_t, Failure) { host_.lost(); }};
+  }
+
+  // A step of the checker begins.
+  template <typename Again>
+  void begin(Again again, bool holds = false) {
+    if (!definition_.invariants.empty()) steps_.emplace_back(std::move(again));
+    outlet_.hold(holds || setup_.slow_files);
+  }
+
+  void step(const std::function<void()>& code) override {
+    try {
+      code();
+    } catch (const std::exception& error) {
+      wrong(fmt::format("no_exception: {} throws: {}", subject(), error.what()));
+    }
+    tell_calls();
+    tell_applied();
+    if (!files_.unmodelled().empty()) unmodelled(files_.unmodelled());
+    if (outlet_.jobs_in_step() > kJobsInStepMax && !has_stopped_) {
+      unmodelled("passes moments or starts jobs of the disk without end");
+      node_.act([&] { node_.fail({.kind = StoreError::Kind::kIo, .text = "without end"}); });
+    }
+    if (!outlet_.is_busy()) tell_instance();
+    outlet_.end_step();
+  }
+
+  void on_stopped(const StoreError& error) {
+    has_stopped_ = true;
+    outlet_.drop_held();
+    if (!files_.unmodelled().empty()) return unmodelled(files_.unmodelled());
+    if (files_.has_failed()) return;
+    wrong(fmt::format("no_stop: member {} stops without a fault of its disk: {}",
+                      node_.options().self.value,
+                      error.text));
+  }
+
+  void spawn_election() {
+    node_.scheduler().spawn([this] {
+      const StackNote note(node_.scheduler(), "elect", [](StateHash&) {});
+      is_electing_ = true;
+      maybe(node_.log().writer().start().ok());
+      is_electing_ = false;
+    });
+  }
+
+  void spawn_call(Operation operation) {
+    const std::uint64_t number = setup_.number_of(operation);
+    const std::uint64_t attempt = operation.kind == kRetry ? 1 + operation.serial : 0;
+    outlet_.record(EventKind::kAsked, {number, attempt}, {});
+    trails_.adopt({.high = number, .low = attempt}, [&] {
+      node_.scheduler().spawn([this, number, attempt] { serve(number, attempt); });
+    });
+  }
+
+  void serve(std::uint64_t number, std::uint64_t attempt) {
+    const auto open = calls_.insert(calls_.end(), {setup_.call_of(number), {}});
+    testing::Call& call = open->call;
+    call.member = node_.options().self;
+    open->told = call.input;
+    setup_.kind_of(setup_.place_of(number)).body(*host_.machine(), call);
+    tell_calls();
+    const auto outcome = static_cast<std::uint64_t>(call.outcome);
+    outlet_.record(EventKind::kAnswered, {number, attempt, outcome}, call.output);
+    calls_.erase(open);
+  }
+
+  // What the bodies of calls have done to them.
+  void tell_calls() {
+    for (auto& [call, told] : calls_) {
+      if (call.draws > 0 && !setup_.seed) {
+        unmodelled(fmt::format(
+            "draws a number in the call '{}'; give --seed N to search with one sequence of draws",
+            call.name));
+      }
+      if (call.input == told) continue;
+      told = call.input;
+      outlet_.record(
+          EventKind::kNoted, {static_cast<std::uint64_t>(Report::kInput), call.number}, told);
+    }
+  }
+
+  void tell_applied() {
+    if (machine() == nullptr || has_stopped_ || !definition_.applied) return;
+    testing::Applied now = definition_.applied(*machine());
+    if (told_applied_ && told_applied_->next == now.next && told_applied_->state == now.state)
+      return;
+    outlet_.record(EventKind::kNoted,
+                   {static_cast<std::uint64_t>(Report::kApplied), now.next.value},
+                   now.state);
+    told_applied_ = std::move(now);
+  }
+
+  void tell_instance() {
+    if (machine() == nullptr || has_stopped_ || definition_.invariants.empty()) return;
+    const testing::Instance instance{node_.options().self, node_.coordinating(), nullptr};
+    const StateName name =
+        chained(object_name(), {.high = instance.member.value, .low = instance.coordinates});
+    if (std::exchange(told_instance_, name) == name) return;
+    if (!node_factory_.specimens_.contains(name))
+      node_factory_.specimens_.emplace(name, Specimen{life_, image_, steps_, instance});
+    outlet_.record(EventKind::kNoted,
+                   {static_cast<std::uint64_t>(Report::kInstance), name.high, name.low},
+                   {});
+  }
+
+  StateName object_name() const {
+    StateHash hash;
+    if (machine() != nullptr) hash.add(definition_.digest(*machine()));
+    return hash.name();
+  }
+
+  // What the user's code can see in a turn that begins now.
+  StateName view(const StateName& object) const {
+    const LogImage& log = node_.image();
+    StateHash hash;
+    hash.add(object);
+    hash.add(answers_);
+    hash.add(node_.ports().clock.now());
+    hash.add(log.begin().position);
+    hash.add(log.begin().made_at);
+    hash.add(log.first_missing(Position{}));
+    hash.add(log.end());
+    hash.add(log.metadata().status);
+    hash.add(terms_ << 1 | std::uint64_t{node_.coordinating()});
+    hash.add(node_.coordinator());
+    return hash.name();
+  }
+
+  StateName origin(std::string_view function) const {
+    StateHash hash;
+    hash.add(function);
+    if (!setup_.trusts_digest) hash.add(view({}));
+    return hash.name();
+  }
+
+  void on_record(EventKind kind, std::initializer_list<std::uint64_t> words) override {
+    const bool is_of_call = kind >= EventKind::kAppendCalled && kind <= EventKind::kAwaitReturned;
+    if (!is_of_call || !node_.scheduler().in_fiber()) return;
+    StateHash hash;
+    hash.add(kind);
+    for (const std::uint64_t word : words)
+      hash.add(word);
+    trails_.on_result(hash.name());
+  }
+
+  StateName name_job() override {
+    Scheduler& scheduler = node_.scheduler();
+    return chained(scheduler.moment(), scheduler.in_fiber() ? trails_.running() : StateName{});
+  }
+
+  void finish_bulk(const Disk::Job& job, const Disk::Done& end) override {
+    const FolderPort::Done done = files_.run(job);
+    if (!done.deeds.empty()) report(Report::kFiles, fmt::format("{}", fmt::join(done.deeds, ", ")));
+    for (const Folder& stage : done.stages) {
+      if (stage.survivors(kSurvivorsMax).size() <= kSurvivorsMax) continue;
+      unmodelled(fmt::format(
+          "has so many unsynced changes that a loss of power could leave more than {} different "
+          "folders; use a smaller budget or fewer --tears",
+          kSurvivorsMax));
+    }
+    answers_ = done.answers.name();
+    end();
+    answers_ = {};
+  }
+
+  void on_note(std::string_view text) override { report(Report::kNote, text); }
+
+  void on_moment(std::string_view name) override {
+    tell_calls();
+    outlet_.moment(name);
+  }
+
+  void add_survivors(const Folder& folder, const std::string& job, std::vector<Image>& all) const {
+    std::vector<std::string> folders = folder.survivors(kSurvivorsMax);
+    // A process that is killed or stops loses nothing, and a later loss of power still can.
+    const explore::Budget& budget = setup_.bounds.budget;
+    if (budget.crashes + budget.disk_errors > 1) folders.insert(folders.begin(), folder.bytes());
+    for (const Image& log : store_->survivors()) {
+      for (const std::string& each : folders) {
+        const Image image = Contents{log, each}.image();
+        if (std::ranges::find(all, image) != all.end()) continue;
+        all.push_back(image);
+        if (node_factory_.narrates_) node_factory_.cut_short_[image] = job;
+      }
+    }
+  }
+
+  std::string subject() const {
+    return fmt::format("the machine on member {}", node_.options().self.value);
+  }
+
+  void report(Report what, std::string_view text) {
+    outlet_.record(EventKind::kNoted, {static_cast<std::uint64_t>(what)}, text);
+  }
+
+  void wrong(const std::string& violation) { report(Report::kWrong, violation); }
+
+  void unmodelled(const std::string& what) {
+    wrong(fmt::format("{}{} {}", kUnmodelled, subject(), what));
+  }
+
+  const NodeFactory& node_factory_;
+  const Setup& setup_;
+  const testing::Definition& definition_;
+  const std::uint32_t life_;
+  const Image image_;
+  // Of this life, if there are invariants.
+  std::vector<std::function<void(explore::Life&)>> steps_;
+  bool is_leaving_ = false;
+  bool has_stopped_ = false;
+  bool is_electing_ = false;
+  // In which it has coordinated.
+  std::uint64_t terms_ = 0;
+  // While the end of a bulk job runs: what that job was told.
+  StateName answers_;
+  std::optional<testing::Applied> told_applied_;
+  StateName told_instance_;
+  std::list<OpenCall> calls_;
+  Outlet outlet_;
+  sim::SimNonVoterNetwork lines_;
+  std::shared_ptr<CheckedStore> store_;
+  // survivors() runs a job on it, and is the last thing that is asked of a life.
+  mutable FolderPort files_;
+  mutable Trails trails_;
+  Node node_;
+  Host host_;
+};
+
+explore::Terms terms_of(const Setup& setup) {
+  return {
+      .disks = explore::Disks::kEager, .identity = explore::Identity::kState, .audit = setup.audit};
+}
+
+Image NodeFactory::first_image(explore::Node node) const {
+  DiskImage disk;
+  disk.apply(initial_batch(options_of(setup_, node), Position{}));
+  return Contents{.log = disk.bytes(), .folder = {}}.image();
+}
+
+std::unique_ptr<explore::Actor> NodeFactory::boot(explore::Node node,
+                                                  std::uint32_t life,
+                                                  const Ports& ports,
+                                                  const Image& image) const {
+  auto member = std::make_unique<Member>(*this, node, life, ports, image);
+  last_booted_ = member.get();
+  return member;
+}
+
+const testing::Instance& NodeFactory::instance(const StateName& name) const {
+  Specimen& specimen = specimens_.at(name);
+  if (specimen.alive) return specimen.instance;
+  const explore::Node node = specimen.instance.member.value - 1u;
+  specimen.alive =
+      std::make_unique<explore::Life>(*this, node, specimen.life, specimen.image, terms_of(setup_));
+  const Member* const member = last_booted_;
+  for (const auto& step : specimen.steps)
+    step(*specimen.alive);
+  specimen.instance.machine = member->machine();
+  return specimen.instance;
+}
+
+}  // namespace holdfast::scenarios::guest

@@ -1,0 +1,148 @@
+#include "tools/testing/protocols/run_recorder.h"
+
+#include <exception>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "tools/testing/protocols/process_adapter.h"
+
+namespace holdfast::testing::own {
+namespace {
+
+constexpr std::size_t kBytesShown = 100;
+
+std::string printable(std::string_view bytes) {
+  std::string text;
+  for (const char c : bytes.substr(0, kBytesShown))
+    text += c >= ' ' && c <= '~' ? std::string(1, c)
+                                 : fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
+  return bytes.size() > kBytesShown ? fmt::format("{}... ({} bytes)", text, bytes.size()) : text;
+}
+
+std::string frame_text(const Protocol& protocol, std::string_view bytes) {
+  try {
+    if (protocol.frame_text) return protocol.frame_text(bytes);
+  } catch (const std::exception& error) {
+    return fmt::format("{} (frame_text threw: {})", printable(bytes), error.what());
+  }
+  return printable(bytes);
+}
+
+}  // namespace
+
+void RunRecorder::add(StoryLine line) {
+  if (!tells_ || breached()) return;
+  line.step = account_.world_events;
+  account_.story.push_back(std::move(line));
+}
+
+void RunRecorder::hear(Instant at, const Saying& saying) {
+  if (breached()) return;
+  ++events_;
+  if (tells_) {
+    const std::string text = to_text(saying);
+    add({.at = at,
+         .node = saying.node,
+         .what = saying.what,
+         .text = text.substr(std::min(saying.what.size() + 1, text.size())),
+         .detail = StoryLine::Event{events_}});
+  }
+  account_.violation = judge_set_.hear(saying, events_);
+  if (!breached()) return;
+  account_.violation->at = at;
+  account_.violation->at_end = saying.node == NodeId{} && saying.what == "ended";
+}
+
+void RunRecorder::on_event(const sim::TraceEvent& event) {
+  if (breached()) return;
+  if (event.kind == kSaid) return hear(event.at, saying_of(event.node, event.bytes));
+  if (event.kind == kThrown) {
+    const std::string text(event.bytes);
+    add({.at = event.at,
+         .node = event.node,
+         .what = "throws",
+         .text = text,
+         .detail = StoryLine::Event{++events_}});
+    account_.violation = Violation{.judge = std::string(kNoException),
+                                   .text = fmt::format("node {} threw: {}", event.node.value, text),
+                                   .event = events_,
+                                   .at = event.at};
+  } else if (tells_) {
+    const std::size_t blank = event.bytes.find(' ');
+    add({.at = event.at,
+         .node = event.node,
+         .what = std::string(event.bytes.substr(0, blank)),
+         .text = printable(event.bytes.substr(blank + 1)),
+         .detail = StoryLine::Event{}});
+  }
+}
+
+void RunRecorder::on_life(const sim::LifeNote& note) {
+  using Moment = sim::LifeMoment;
+  // The end of the process follows.
+  if (note.moment == Moment::kStopped) return;
+  if (tells_) {
+    add({.at = note.at,
+         .node = note.node,
+         .what = std::string(name_of(note.moment)),
+         .text = fmt::format("life {}", note.life),
+         .detail = note});
+  }
+  if (note.moment == Moment::kPowerLost || note.moment == Moment::kKilled)
+    hear(note.at, {note.node, "crashed", {}});
+  if (note.moment == Moment::kWiped) hear(note.at, {note.node, "wiped", {}});
+}
+
+void RunRecorder::on_fault(const sim::FaultNote& note) {
+  const bool begins = note.moment == sim::FaultMoment::kBegan;
+  if (!tells_ || (!begins && note.moment != sim::FaultMoment::kEnded)) return;
+  add({.at = note.at,
+       .node = note.node,
+       .what = begins ? "fault begins" : "fault ends",
+       .text = to_string(note.fault),
+       .detail = StoryLine::FaultAt{note.moment, note.fault}});
+}
+
+void RunRecorder::on_heal(Instant at, sim::NodeSet) {
+  hear(at, {NodeId{}, "healed", {}});
+}
+
+void RunRecorder::on_frame(const sim::FrameNote& note) {
+  add({.at = note.at,
+       .node = note.from,
+       .what = "frame " + std::string(name_of(note.moment)),
+       .text = frame_text(protocol_, *note.frame),
+       .detail = StoryLine::FrameAt{note.moment, note.to, note.frame}});
+}
+
+void RunRecorder::on_world_event(const sim::EventRecord& record) {
+  account_.world_events = record.index + 1;
+}
+
+std::vector<std::string> story_lines(const RunSummary& account, bool whole) {
+  constexpr std::int64_t kSecond = 1'000'000'000;
+  std::vector<std::string> lines;
+  for (const StoryLine& line : account.story) {
+    std::string who = line.node == NodeId{} ? "-" : std::to_string(line.node.value);
+    std::string text = line.text;
+    if (const auto* frame = std::get_if<StoryLine::FrameAt>(&line.detail)) {
+      if (!whole && frame->moment == sim::FrameMoment::kSent) continue;
+      who += fmt::format(">{}", frame->to.value);
+    }
+    if (const auto* event = std::get_if<StoryLine::Event>(&line.detail);
+        event != nullptr && event->number != 0) {
+      text = fmt::format("#{} {}", event->number, text);
+    }
+    lines.push_back(fmt::format("{:>6}.{:06}s {:>4}  {:<20} {}",
+                                line.at.ns() / kSecond,
+                                line.at.ns() % kSecond / 1000,
+                                who,
+                                line.what,
+                                text));
+    lines.back().erase(lines.back().find_last_not_of(' ') + 1);
+  }
+  return lines;
+}
+
+}  // namespace holdfast::testing::own
