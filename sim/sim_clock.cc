@@ -2,10 +2,10 @@
 
 #include "protocol/env/check.h"
 
+#include "sim/plan/keyed_random.h"
+
 namespace holdfast::sim {
 namespace {
-
-constexpr std::int64_t kWhole = 1'000'000;
 
 // Rounds towards minus infinity, for a positive divisor.
 constexpr std::int64_t floor_divide(std::int64_t a, std::int64_t by) {

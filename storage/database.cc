@@ -10,8 +10,6 @@
 
 namespace holdfast::storage {
 
-using leveldb::Status;
-
 namespace {
 
 constexpr std::size_t kOpenFiles = 74;  // the least LevelDB accepts
@@ -27,13 +25,13 @@ class ShortenedFile : public leveldb::SequentialFile {
       : file_(std::move(file)),
         left_(bytes) {}
 
-  Status Read(std::size_t n, leveldb::Slice* result, char* scratch) override {
-    const Status status = file_->Read(std::min<std::uint64_t>(n, left_), result, scratch);
+  leveldb::Status Read(std::size_t n, leveldb::Slice* result, char* scratch) override {
+    const leveldb::Status status = file_->Read(std::min<std::uint64_t>(n, left_), result, scratch);
     left_ -= std::min<std::uint64_t>(left_, result->size());
     return status;
   }
 
-  Status Skip(std::uint64_t n) override {
+  leveldb::Status Skip(std::uint64_t n) override {
     const std::uint64_t step = std::min(n, left_);
     left_ -= step;
     return file_->Skip(step);
@@ -51,13 +49,13 @@ class Table : public leveldb::RandomAccessFile {
       : file_(std::move(file)),
         name_(std::move(name)) {}
 
-  Status Read(std::uint64_t at,
-              std::size_t n,
-              leveldb::Slice* result,
-              char* scratch) const override {
-    const Status status = file_->Read(at, n, result, scratch);
+  leveldb::Status Read(std::uint64_t at,
+                       std::size_t n,
+                       leveldb::Slice* result,
+                       char* scratch) const override {
+    const leveldb::Status status = file_->Read(at, n, result, scratch);
     if (!status.ok() || result->size() == n) return status;
-    return Status::Corruption(name_, "the end of the table is missing");
+    return leveldb::Status::Corruption(name_, "the end of the table is missing");
   }
 
  private:
@@ -77,7 +75,7 @@ bool has(std::string_view text, std::string_view part) {
   return text.find(part) != std::string_view::npos;
 }
 
-StoreError::Kind kind_of(const Status& status, std::string_view text) {
+StoreError::Kind kind_of(const leveldb::Status& status, std::string_view text) {
   if (has(text, "No space left on device") || has(text, "Disk quota exceeded")) {
     return StoreError::Kind::kFull;
   }
@@ -111,7 +109,9 @@ std::string_view advice(StoreError::Kind kind) {
 
 }  // namespace
 
-StoreError store_error(const Status& status, const std::string& path, std::string_view doing) {
+StoreError store_error(const leveldb::Status& status,
+                       const std::string& path,
+                       std::string_view doing) {
   HOLDFAST_REQUIRE(!status.ok());
   const std::string what = status.ToString();
   const StoreError::Kind kind = kind_of(status, what);
@@ -141,9 +141,9 @@ std::optional<FileName> parse_file_name(std::string_view name) {
   return std::nullopt;
 }
 
-Status ShortenedFilesEnv::NewSequentialFile(const std::string& name,
-                                            leveldb::SequentialFile** file) {
-  const Status status = target()->NewSequentialFile(name, file);
+leveldb::Status ShortenedFilesEnv::NewSequentialFile(const std::string& name,
+                                                     leveldb::SequentialFile** file) {
+  const leveldb::Status status = target()->NewSequentialFile(name, file);
   const auto end = ends_.find(name);
   if (status.ok() && end != ends_.end()) {
     *file = new ShortenedFile(std::unique_ptr<leveldb::SequentialFile>(*file), end->second);
@@ -151,9 +151,9 @@ Status ShortenedFilesEnv::NewSequentialFile(const std::string& name,
   return status;
 }
 
-Status ShortenedFilesEnv::NewRandomAccessFile(const std::string& name,
-                                              leveldb::RandomAccessFile** file) {
-  const Status status = target()->NewRandomAccessFile(name, file);
+leveldb::Status ShortenedFilesEnv::NewRandomAccessFile(const std::string& name,
+                                                       leveldb::RandomAccessFile** file) {
+  const leveldb::Status status = target()->NewRandomAccessFile(name, file);
   const auto parsed = parse_file_name(std::string_view(name).substr(name.rfind('/') + 1));
   if (status.ok() && parsed && parsed->kind == FileKind::kTable) {
     *file = new Table(std::unique_ptr<leveldb::RandomAccessFile>(*file), name);
@@ -195,7 +195,7 @@ StoreResult<std::map<std::uint64_t, Database::WrittenLog>> Database::logs() {
   std::vector<std::string> names;
   std::map<std::uint64_t, WrittenLog> found;
   // A directory that does not exist yet has none.
-  const Status listed = view_.GetChildren(path_, &names);
+  const leveldb::Status listed = view_.GetChildren(path_, &names);
   if (listed.IsNotFound()) return found;
   if (!listed.ok()) return tl::unexpected(store_error(listed, path_, "listing its logs"));
   for (const std::string& name : names) {
@@ -212,7 +212,7 @@ StoreResult<std::map<std::uint64_t, Database::WrittenLog>> Database::logs() {
 StoreResult<std::optional<bool>> Database::end_adds_up(const std::string& name) {
   std::uint64_t size = 0;
   leveldb::RandomAccessFile* opened = nullptr;
-  Status status = view_.GetFileSize(name, &size);
+  leveldb::Status status = view_.GetFileSize(name, &size);
   if (status.ok()) status = view_.NewRandomAccessFile(name, &opened);
   const std::unique_ptr<leveldb::RandomAccessFile> file(opened);
   const std::unique_ptr<char[]> scratch(new char[kLogBlockBytes]);
@@ -232,7 +232,7 @@ StoreResult<std::optional<bool>> Database::end_adds_up(const std::string& name) 
 StoreResult<std::string> Database::manifest() {
   std::string current;
   if (!view_.FileExists(path_ + "/CURRENT")) return std::string();
-  const Status status = read_file(view_, path_ + "/CURRENT", current);
+  const leveldb::Status status = read_file(view_, path_ + "/CURRENT", current);
   if (!status.ok()) return tl::unexpected(store_error(status, path_, "reading CURRENT"));
   if (current.ends_with('\n')) current.pop_back();
   const auto file = parse_file_name(current);
@@ -263,7 +263,7 @@ StoreResult<void> Database::leave_out_unfinished(const std::string& name, std::s
 
 StoreResult<void> Database::leave_out_unfinished(const std::string& name) {
   std::string bytes;
-  const Status status = read_file(view_, name, bytes);
+  const leveldb::Status status = read_file(view_, name, bytes);
   if (!status.ok()) return tl::unexpected(store_error(status, path_, "reading " + name));
   return leave_out_unfinished(name, bytes);
 }
@@ -272,7 +272,7 @@ StoreResult<void> Database::leave_out_unfinished(const std::string& name) {
 // that stops using it is durable: if the log in use is missing, the last edits are.
 StoreResult<void> Database::check_manifest(const std::string& name) {
   std::string bytes;
-  const Status status = read_file(view_, name, bytes);
+  const leveldb::Status status = read_file(view_, name, bytes);
   if (!status.ok()) return tl::unexpected(store_error(status, path_, "reading " + name));
   if (auto done = leave_out_unfinished(name, bytes); !done) return done;
   oldest_log_ = oldest_log_in_use(bytes).value_or(0);
@@ -307,7 +307,7 @@ StoreResult<void> Database::check_tails() {
   return check_log_tails(*found);
 }
 
-Status Database::open_leveldb(const DatabaseOptions& options) {
+leveldb::Status Database::open_leveldb(const DatabaseOptions& options) {
   leveldb::Options chosen;
   chosen.create_if_missing = true;
   chosen.paranoid_checks = true;
@@ -327,7 +327,7 @@ Status Database::open_leveldb(const DatabaseOptions& options) {
       break;
   }
   leveldb::DB* db = nullptr;
-  const Status status = leveldb::DB::Open(chosen, path_, &db);
+  const leveldb::Status status = leveldb::DB::Open(chosen, path_, &db);
   HOLDFAST_CHECK(status.ok() == (db != nullptr), status.ToString());
   db_.reset(db);
   return status;
@@ -340,7 +340,7 @@ StoreResult<std::unique_ptr<Database>> Database::open(leveldb::Env& env,
   std::unique_ptr<Database> database(new Database(env, path));
   if (auto known = database->recognise(env); !known) return tl::unexpected(known.error());
   if (auto sound = database->check_tails(); !sound) return tl::unexpected(sound.error());
-  Status status = database->open_leveldb(options);
+  leveldb::Status status = database->open_leveldb(options);
   if (status.IsCorruption()) {
     // Lengths add up, content does not: still an unfinished write if nothing intact follows.
     const auto logs = database->logs();

@@ -21,6 +21,10 @@
 
 namespace holdfast::storage {
 
+inline std::string_view view(const leveldb::Slice& slice) {
+  return {slice.data(), slice.size()};
+}
+
 // How new tables are stored.  Tables of either kind can always be read.
 enum class Compression : std::uint8_t { kNone, kSnappy };
 

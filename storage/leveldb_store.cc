@@ -9,7 +9,6 @@
 namespace holdfast::storage {
 
 using leveldb::Slice;
-using leveldb::Status;
 
 namespace {
 
@@ -30,14 +29,10 @@ Slice slice(std::string_view text) {
   return {text.data(), text.size()};
 }
 
-std::string_view view(const Slice& text) {
-  return {text.data(), text.size()};
-}
-
 // LevelDB verifies the index of a table only when it opens the table.  One that is damaged later
 // may lead to a lower key than the one that was looked for.
-Status misled(const Slice& key) {
-  return Status::Corruption("the damaged index of a table leads to another record", key);
+leveldb::Status misled(const Slice& key) {
+  return leveldb::Status::Corruption("the damaged index of a table leads to another record", key);
 }
 
 }  // namespace
@@ -73,12 +68,13 @@ tl::unexpected<StoreError> LevelDbStore::die(StoreError error) {
   return tl::unexpected(std::move(error));
 }
 
-tl::unexpected<StoreError> LevelDbStore::die(const Status& status, std::string_view doing) {
+tl::unexpected<StoreError> LevelDbStore::die(const leveldb::Status& status,
+                                             std::string_view doing) {
   return die(store_error(status, path_, doing));
 }
 
-Status LevelDbStore::outcome(const Status& said) const {
-  const Status failure = env_.failure();
+leveldb::Status LevelDbStore::outcome(const leveldb::Status& said) const {
+  const leveldb::Status failure = env_.failure();
   return failure.ok() ? said : failure;
 }
 
@@ -89,7 +85,7 @@ StoreResult<Restored> LevelDbStore::open() {
   database_ = std::move(*database);
   auto restored = scan();
   if (!restored) return die(std::move(restored.error()));
-  if (const Status opened = outcome({}); !opened.ok()) return die(opened, "opening it");
+  if (const leveldb::Status opened = outcome({}); !opened.ok()) return die(opened, "opening it");
   return restored;
 }
 
@@ -125,7 +121,7 @@ StoreResult<void> LevelDbStore::read_whole(std::vector<Action>& outlines,
   for (Action& action : outlines) {
     if (!action.value || action.value->type != ValueType::kAppend) continue;
     const RecordKey key(action.position);
-    const Status status = database_->db().Get(read_options(), slice(key.view()), &value);
+    const leveldb::Status status = database_->db().Get(read_options(), slice(key.view()), &value);
     if (!status.ok()) return tl::unexpected(store_error(status, path_, "reading a vote"));
     auto record = check.whole(key.view(), value);
     if (!record) return tl::unexpected(std::move(record.error()));
@@ -139,7 +135,7 @@ StoreResult<void> LevelDbStore::read_whole(std::vector<Action>& outlines,
 
 // What LevelDB has in memory becomes a table, and what comes next goes into another.  Tables whose
 // keys do not overlap are never merged.  A write of nothing is how LevelDB asks this of itself.
-Status LevelDbStore::begin_table() {
+leveldb::Status LevelDbStore::begin_table() {
   return outcome(database_->db().Write(leveldb::WriteOptions(), nullptr));
 }
 
@@ -147,7 +143,8 @@ StoreResult<void> LevelDbStore::write(const WriteBatch& batch) {
   HOLDFAST_REQUIRE(database_ != nullptr && !batch.empty());
   if (auto ok = alive(); !ok) return ok;
   if (batch.apart != apart_ || status_changed_) {
-    if (const Status begun = begin_table(); !begun.ok()) return die(begun, "beginning a table");
+    if (const leveldb::Status begun = begin_table(); !begun.ok())
+      return die(begun, "beginning a table");
     apart_ = batch.apart;
     status_changed_ = false;
   }
@@ -160,7 +157,7 @@ StoreResult<void> LevelDbStore::write(const WriteBatch& batch) {
     write_codec_.encode_record(*action, value_, mark);
     write_batch_.Put(slice(RecordKey(action->position).view()), value_);
   }
-  const Status status = outcome(database_->db().Write(synced(), &write_batch_));
+  const leveldb::Status status = outcome(database_->db().Write(synced(), &write_batch_));
   if (!status.ok()) return die(status, "writing records");
   if (batch.metadata && batch.metadata->status != status_) {
     status_ = batch.metadata->status;
@@ -197,13 +194,13 @@ StoreResult<std::vector<Action>> LevelDbStore::read(Position from,
     bytes += action.value ? action.value->size() : 0;
     if (bytes >= bytes_max) break;
   }
-  if (const Status status = outcome(it->status()); !status.ok()) {
+  if (const leveldb::Status status = outcome(it->status()); !status.ok()) {
     return die(status, "reading records");
   }
   return found;
 }
 
-Status LevelDbStore::collect(Position from, Erasing& erasing) {
+leveldb::Status LevelDbStore::collect(Position from, Erasing& erasing) {
   const RecordKey first(from);
   const RecordKey bound(erasing.bound);
   const std::unique_ptr<leveldb::Iterator> it(database_->db().NewIterator(read_options()));
@@ -234,7 +231,7 @@ StoreResult<std::size_t> LevelDbStore::erase_below(Position bound, std::size_t r
   Erasing erasing;
   erasing.bound = bound;
   erasing.records_max = records_max;
-  Status status = collect({from}, erasing);
+  leveldb::Status status = collect({from}, erasing);
   if (!status.ok()) return die(status, "looking for records to delete");
   if (erasing.records > 0) {
     status = outcome(database_->db().Write(synced(), &erasing.batch));

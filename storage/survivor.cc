@@ -12,10 +12,6 @@
 namespace holdfast::storage {
 namespace {
 
-std::string_view view(const leveldb::Slice& slice) {
-  return {slice.data(), slice.size()};
-}
-
 std::unique_ptr<leveldb::Iterator> iterate(Database& database) {
   leveldb::ReadOptions options;
   options.verify_checksums = true;

@@ -5,7 +5,7 @@
 namespace holdfast::protocol_client {
 namespace {
 
-constexpr std::size_t kListenersMax = 100;
+constexpr std::size_t kListenersAskedMax = 100;
 constexpr Duration kListenersTime = Duration::seconds(2);
 constexpr Duration kListenerTime = Duration::seconds(1);
 constexpr std::int64_t kNsPerMs = 1'000'000;
@@ -76,7 +76,8 @@ class Descent {
 
  private:
   bool has_time() {
-    const bool has = client_.dialer().now() < deadline_ && found_.listeners.size() < kListenersMax;
+    const bool has =
+        client_.dialer().now() < deadline_ && found_.listeners.size() < kListenersAskedMax;
     found_.has_more_listeners |= !has && !found_.listeners.empty();
     return has;
   }

@@ -19,8 +19,6 @@ namespace {
 
 // Each check has connections of its own.
 constexpr std::size_t kChecksMax = 16;
-// What is left of a client's patience when it gets a refusal; the dispatcher leaves as much.
-constexpr int kPatienceParts = 8;
 
 std::string machine_text(NodeId id) {
   return id == NodeId{} ? "a machine that is no member" : "member " + std::to_string(int{id.value});

@@ -98,7 +98,7 @@ class ClientConnections::Caller {
 
   void say_farewell(const std::string& why) {
     port_.refusals_.note(*connection_, why, why);
-    port_.farewells_.say(std::exchange(connection_, nullptr));
+    port_.lingering_connections_.say(std::exchange(connection_, nullptr));
     port_.drop(number_);
   }
 
@@ -127,7 +127,7 @@ ClientConnections::ClientConnections(Loop& loop,
       options_(std::move(options)),
       handle_(std::move(handle)),
       refusals_(loop, journal, "clients"),
-      farewells_(options_.strangers_max),
+      lingering_connections_(options_.strangers_max),
       owner_(std::make_shared<Owner>(Owner{this})) {}
 
 ClientConnections::~ClientConnections() {

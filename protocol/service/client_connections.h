@@ -89,7 +89,7 @@ class ClientConnections {
   ClientConnectionsOptions options_;
   Handle handle_;
   RefusalLog refusals_;
-  Farewells farewells_;
+  LingeringConnections lingering_connections_;
   std::map<std::uint64_t, std::unique_ptr<Caller>> callers_;
   std::uint64_t last_caller_ = 0;
   // Of these, who was not let in yet.

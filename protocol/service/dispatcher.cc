@@ -7,12 +7,6 @@
 #include "protocol/link/hello.h"
 
 namespace holdfast::protocol_service {
-namespace {
-
-// What is left of a client's patience when this member answers, so that it hears the answer.
-constexpr int kPatienceParts = 8;
-
-}  // namespace
 
 Dispatcher::Dispatcher(Node& node, Loop& loop, Host host, Limits limits)
     : node_(node),

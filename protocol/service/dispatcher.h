@@ -22,6 +22,10 @@
 
 namespace holdfast::protocol_service {
 
+// A member answers when one of this many parts of a client's patience is left, so that the answer
+// arrives in time.
+inline constexpr int kPatienceParts = 8;
+
 class Dispatcher {
  public:
   // Called once, on the loop's thread, in a step or outside.

@@ -8,8 +8,6 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// What is left of a client's patience when it gets its answer; the dispatcher leaves as much.
-constexpr int kPatienceParts = 8;
 // Of a heartbeat interval: between two looks, and before refused writes are sent again.
 constexpr int kPauseParts = 8;
 // After so many election timeouts, in which a dead coordinator would have been replaced, clients

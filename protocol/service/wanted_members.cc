@@ -8,7 +8,7 @@
 namespace holdfast::protocol_service {
 namespace {
 
-using Purpose = ChangeMembersRequest::Purpose;
+using ChangePurpose = ChangeMembersRequest::Purpose;
 using Wanted = tl::expected<std::vector<ListedMember>, std::string>;
 
 tl::unexpected<std::string> refuse(std::string why) {
@@ -106,18 +106,20 @@ Wanted wanted_members(const MemberList& now,
         "the members have changed since you looked: run `holdfast member list`, and "
         "decide again");
   }
-  if (request.purpose == Purpose::kFinishUpgrade) return now.version == 0 ? founders : now.members;
+  if (request.purpose == ChangePurpose::kFinishUpgrade)
+    return now.version == 0 ? founders : now.members;
   if (now.version == 0) {
     return refuse(
         "the members' directories still have the format of release 0.1.0, which knows no changes "
         "of members: run `holdfast upgrade --finish` once; after that 0.1.0 cannot open them");
   }
-  if (!now.goal.empty() && !request.instead && request.purpose != Purpose::kCancel) {
+  if (!now.goal.empty() && !request.instead && request.purpose != ChangePurpose::kCancel) {
     return refuse("another change is under way: " + change_text(now) +
                   "; wait for it, cancel it, or repeat the command with --instead");
   }
   if (request.moved) return with_address(now, *request.moved);
-  Wanted goal = request.purpose == Purpose::kCancel ? now.members : with_changes(now, request);
+  Wanted goal =
+      request.purpose == ChangePurpose::kCancel ? now.members : with_changes(now, request);
   if (!goal) return goal;
   if (goal->empty()) return refuse("a log needs at least one member");
   if (goal->size() == 2 && !request.two) {

@@ -11,7 +11,7 @@ namespace holdfast::real {
 
 Duration drawn_pause(Duration at_most) {
   OsRandom random;
-  return drawn_pause(random, at_most);
+  return protocol_client::drawn_pause(random, at_most);
 }
 
 void sleep_until(Instant then) {

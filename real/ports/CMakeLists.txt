@@ -2,7 +2,7 @@
 set_source_files_properties(event_loop.cc http_port.cc screened_port.cc tcp.cc tcp_acceptor.cc PROPERTIES
   COMPILE_DEFINITIONS "BOOST_ASIO_NO_DEPRECATED;BOOST_ERROR_CODE_HEADER_ONLY")
 
-holdfast_layer(real_ports
+holdfast_layer(real_ports APART
   HEADERS
     connection.h event_loop.h http_port.h machine.h member_network.h real_clock.h screened_port.h silence.h
     storage_threads.h tcp_acceptor.h tls_session.h

@@ -16,7 +16,7 @@ add_custom_command(
 # Programs for release 0.1 find here all that was in real/server/ then, also those that name archives by hand.
 set(then real_config real_disk service real_record real_member real_service real_backup)
 list(TRANSFORM then REPLACE "(.+)" "$<TARGET_OBJECTS:holdfast_\\1>" OUTPUT_VARIABLE objects)
-holdfast_layer(real_server
+holdfast_layer(real_server APART
   HEADERS certificate_keeper.h recent_events.h daemon.h http_pages.h status_poller.h metrics.h preflight.h process_figures.h
           progress_log.h status_json.h surveyor.h watchdog.h
   SOURCES certificate_keeper.cc recent_events.cc daemon.cc http_pages.cc status_poller.cc metrics.cc preflight.cc

@@ -9,6 +9,7 @@
 #include "scenarios/catalog/client_scenarios.h"
 #include "scenarios/catalog/close_calls.h"
 #include "scenarios/catalog/disk_scenarios.h"
+#include "scenarios/catalog/durations.h"
 #include "scenarios/catalog/elector_scenarios.h"
 #include "scenarios/catalog/listener_scenarios.h"
 #include "scenarios/catalog/member_scenarios.h"
@@ -23,10 +24,6 @@ namespace {
 using sim::Fault;
 using sim::FaultKind;
 using sim::Role;
-
-constexpr Duration ms(std::int64_t n) {
-  return Duration::milliseconds(n);
-}
 
 // A quiet world of `nodes` members for a scenario with a story of its own: timing is still drawn.
 RunPlan quiet(std::string_view name, std::uint64_t seed, sim::Profile profile, int nodes) {

@@ -6,14 +6,12 @@
 #include "sim/plan/keyed_random.h"
 #include "sim/plan/schedule.h"
 
+#include "scenarios/catalog/durations.h"
+
 namespace holdfast::scenarios {
 namespace {
 
 using sim::KeyedRandom;
-
-constexpr Duration ms(std::int64_t n) {
-  return Duration::milliseconds(n);
-}
 
 sim::WorldOptions draw_world(std::uint64_t seed, sim::Profile profile, const KeyedRandom& key) {
   sim::WorldOptions world;
@@ -132,7 +130,7 @@ constexpr Share kShares[] = {{OperationKind::kCall, 70, 12, 100},
                              {OperationKind::kStop, 25, 3, 1},
                              {OperationKind::kRetain, 30, 8, 50}};
 
-KeyedRandom key_of(std::uint64_t seed) {
+KeyedRandom clients_key(std::uint64_t seed) {
   return KeyedRandom(seed).at("clients");
 }
 
@@ -140,12 +138,12 @@ KeyedRandom key_of(std::uint64_t seed) {
 
 std::vector<sim::Fault> draw_client_faults(const RunPlan& plan) {
   std::vector<sim::Fault> faults = sim::draw_faults(plan.world);
-  add_poor_disks(faults, plan, key_of(plan.world.seed).at("poor_disks"));
+  add_poor_disks(faults, plan, clients_key(plan.world.seed).at("poor_disks"));
   return faults;
 }
 
 std::vector<Operation> draw_client_operations(const RunPlan& plan) {
-  const KeyedRandom key = key_of(plan.world.seed).at("operations");
+  const KeyedRandom key = clients_key(plan.world.seed).at("operations");
   const std::int64_t members = members_in(plan.world, plan.cluster);
   std::vector<Operation> operations;
   if (plan.world.length < ms(2)) return operations;
@@ -174,7 +172,7 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
 }
 
 RunPlan draw_clients(std::uint64_t seed, sim::Profile profile) {
-  const KeyedRandom key = key_of(seed);
+  const KeyedRandom key = clients_key(seed);
   RunPlan plan{
       .scenario = "clients", .world = draw_world(seed, profile, key), .cluster = draw_cluster(key)};
   draw_clocks(plan, key.at("clocks"));

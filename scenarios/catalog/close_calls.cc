@@ -8,16 +8,14 @@
 #include "sim/plan/keyed_random.h"
 #include "sim/plan/topology.h"
 
+#include "scenarios/catalog/durations.h"
+
 namespace holdfast::scenarios {
 namespace {
 
 using sim::Direction;
 using sim::FaultKind;
 using sim::NodeSet;
-
-constexpr Duration us(std::int64_t n) {
-  return Duration::microseconds(n);
-}
 
 struct Period {
   Duration from;

@@ -5,6 +5,8 @@
 
 #include "sim/plan/keyed_random.h"
 
+#include "scenarios/catalog/durations.h"
+
 namespace holdfast::scenarios {
 namespace {
 
@@ -13,15 +15,11 @@ using sim::FaultKind;
 using sim::NodeSet;
 using sim::Role;
 
-constexpr Duration ms(std::int64_t n) {
-  return Duration::milliseconds(n);
-}
-
 constexpr Duration s(std::int64_t n) {
   return Duration::seconds(n);
 }
 
-sim::KeyedRandom key_of(std::uint64_t seed, std::string_view name) {
+sim::KeyedRandom elector_key(std::uint64_t seed, std::string_view name) {
   return sim::KeyedRandom(seed).at("elector").at(name);
 }
 
@@ -31,7 +29,7 @@ NodeId any_node(const RunPlan& plan, std::uint64_t draw) {
 
 // Members that elect by themselves, in a world that breaks nothing by itself but drifts; clients
 // ask any member, who sends them to the coordinator.
-RunPlan stage(std::string_view name, std::uint64_t seed, sim::Profile profile, int members) {
+RunPlan elector_plan(std::string_view name, std::uint64_t seed, sim::Profile profile, int members) {
   RunPlan plan;
   plan.scenario = std::string(name);
   const sim::WorldOptions drawn = sim::draw_world_options(seed, profile, members);
@@ -48,7 +46,7 @@ RunPlan stage(std::string_view name, std::uint64_t seed, sim::Profile profile, i
 }
 
 void append_anywhere(RunPlan& plan, Duration every) {
-  const auto key = key_of(plan.world.seed, "appends");
+  const auto key = elector_key(plan.world.seed, "appends");
   std::uint64_t i = 0;
   for (Duration at = every; at < plan.world.length; at = at + every) {
     plan.operations.push_back({.at = at,
@@ -104,8 +102,8 @@ Duration leaderless_bound(const ClusterOptions& options) {
 }
 
 RunPlan draw_elector_steady(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = stage("elector_steady", seed, profile, 5);
-  const auto key = key_of(seed, "steady");
+  RunPlan plan = elector_plan("elector_steady", seed, profile, 5);
+  const auto key = elector_key(seed, "steady");
   plan.world.length = s(100);
   plan.world.network.loss_ppm = 50'000;
   plan.world.network.duplicate_ppm = 50'000;
@@ -119,9 +117,9 @@ RunPlan draw_elector_steady(std::uint64_t seed, sim::Profile profile) {
 }
 
 RunPlan draw_elector_partial_partition(std::uint64_t seed, sim::Profile profile) {
-  const auto key = key_of(seed, "partition");
+  const auto key = elector_key(seed, "partition");
   const bool five = sim::chance(key.draw(), 500'000);
-  RunPlan plan = stage("elector_partial_partition", seed, profile, five ? 5 : 3);
+  RunPlan plan = elector_plan("elector_partial_partition", seed, profile, five ? 5 : 3);
   plan.world.length = s(40);
   plan.cluster.elections_max = 1;
   append_anywhere(plan, ms(200));
@@ -147,8 +145,8 @@ RunPlan draw_elector_partial_partition(std::uint64_t seed, sim::Profile profile)
 }
 
 RunPlan draw_elector_failover(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = stage("elector_failover", seed, profile, 5);
-  const auto key = key_of(seed, "failover");
+  RunPlan plan = elector_plan("elector_failover", seed, profile, 5);
+  const auto key = elector_key(seed, "failover");
   plan.cluster.election_timeout = sim::log_uniform(key.at("timeout").draw(), ms(200), s(2));
   plan.cluster.heartbeat_interval = plan.cluster.election_timeout / 10;
   plan.cluster.leaderless_max = leaderless_bound(plan.cluster);
@@ -167,8 +165,8 @@ RunPlan draw_elector_failover(std::uint64_t seed, sim::Profile profile) {
 }
 
 RunPlan draw_elector_preference(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = stage("elector_preference", seed, profile, 3);
-  const auto key = key_of(seed, "preference");
+  RunPlan plan = elector_plan("elector_preference", seed, profile, 3);
+  const auto key = elector_key(seed, "preference");
   plan.cluster.preferred = sim::uniform(key.draw(1), 1, 3);
   const NodeId preferred{static_cast<std::uint8_t>(plan.cluster.preferred)};
   constexpr std::int64_t kFailures = 3;

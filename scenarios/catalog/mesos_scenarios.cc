@@ -4,16 +4,14 @@
 
 #include "sim/plan/keyed_random.h"
 
+#include "scenarios/catalog/durations.h"
+
 namespace holdfast::scenarios {
 namespace {
 
 using sim::Fault;
 using sim::FaultKind;
 using sim::NodeSet;
-
-constexpr Duration ms(std::int64_t n) {
-  return Duration::milliseconds(n);
-}
 
 NodeSet nodes(std::initializer_list<std::uint8_t> ids) {
   NodeSet set;
@@ -23,7 +21,7 @@ NodeSet nodes(std::initializer_list<std::uint8_t> ids) {
 }
 
 // A world that breaks nothing by itself.  Delays are drawn, and short against the steps of a story.
-RunPlan stage(std::string_view name, std::uint64_t seed, sim::Profile profile, int members) {
+RunPlan mesos_plan(std::string_view name, std::uint64_t seed, sim::Profile profile, int members) {
   RunPlan plan;
   const ClusterOptions drawn = draw_cluster_options(seed);
   plan.scenario = std::string(name);
@@ -79,7 +77,7 @@ void during(RunPlan& plan, std::int64_t from_ms, std::int64_t to_ms, Fault fault
 // never.
 RunPlan draw_mesos_g1(std::uint64_t seed, sim::Profile profile) {
   using sim::Direction;
-  RunPlan plan = stage("mesos_g1", seed, profile, 5);
+  RunPlan plan = mesos_plan("mesos_g1", seed, profile, 5);
   plan.cluster.mesos_compat.d1 = true;
   constexpr std::int64_t kEnd = 3000;
 
@@ -109,7 +107,7 @@ RunPlan draw_mesos_g1(std::uint64_t seed, sim::Profile profile) {
 // (With three members the newcomer would ask n2 itself, hear that it coordinates, and tell n1.)
 RunPlan draw_mesos_g2a(std::uint64_t seed, sim::Profile profile) {
   using sim::Direction;
-  RunPlan plan = stage("mesos_g2a", seed, profile, 5);
+  RunPlan plan = mesos_plan("mesos_g2a", seed, profile, 5);
   plan.cluster.mesos_compat.d2 = true;
   constexpr std::int64_t kEnd = 3000;
 
@@ -133,7 +131,7 @@ RunPlan draw_mesos_g2a(std::uint64_t seed, sim::Profile profile) {
 // n4 and n5 go on without n1 and n2, and put y there.
 RunPlan draw_mesos_g2b(std::uint64_t seed, sim::Profile profile) {
   using sim::Direction;
-  RunPlan plan = stage("mesos_g2b", seed, profile, 5);
+  RunPlan plan = mesos_plan("mesos_g2b", seed, profile, 5);
   plan.cluster.mesos_compat.d2 = true;
   constexpr std::int64_t kEnd = 3000;
 
@@ -154,7 +152,7 @@ RunPlan draw_mesos_g2b(std::uint64_t seed, sim::Profile profile) {
 // y: at the same position and under the same ballot, which n1 has taken from the refusal.  n3 votes
 // for both, and so each of them has a quorum.
 RunPlan draw_mesos_g3(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = stage("mesos_g3", seed, profile, 3);
+  RunPlan plan = mesos_plan("mesos_g3", seed, profile, 3);
   plan.cluster.mesos_compat.d3 = true;
   plan.cluster.careless_clients = 1;
   plan.world.length = Duration::seconds(2);

@@ -4,20 +4,18 @@
 
 #include "sim/plan/keyed_random.h"
 
+#include "scenarios/catalog/durations.h"
+
 namespace holdfast::scenarios {
 namespace {
 
 using sim::FaultKind;
 
-constexpr Duration ms(std::int64_t n) {
-  return Duration::milliseconds(n);
-}
-
 sim::NodeSet node(std::uint8_t id) {
   return sim::NodeSet::of(NodeId{id});
 }
 
-RunPlan stage(const char* name, std::uint64_t seed, sim::Profile profile, int nodes) {
+RunPlan rare_plan(const char* name, std::uint64_t seed, sim::Profile profile, int nodes) {
   RunPlan plan;
   plan.scenario = name;
   const sim::WorldOptions drawn = sim::draw_world_options(seed, profile, nodes);
@@ -48,7 +46,7 @@ void suffer(RunPlan& plan, Duration from, Duration to, FaultKind kind, std::uint
 // had a memory, but where its log begins is on its disk.  Now n1 and n5 are alone, and n5 has
 // nothing to refuse n1 by but the beginning of its log.
 RunPlan draw_deposed_by_truncation(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = stage("deposed_by_truncation", seed, profile, 5);
+  RunPlan plan = rare_plan("deposed_by_truncation", seed, profile, 5);
   const sim::KeyedRandom key = sim::KeyedRandom(seed).at(plan.scenario);
   const auto later = [&](std::uint64_t i) { return sim::uniform(key.draw(i), ms(0), ms(60)); };
   plan.world.length = Duration::seconds(3);
@@ -75,7 +73,7 @@ RunPlan draw_deposed_by_truncation(std::uint64_t seed, sim::Profile profile) {
 // n3's files are copied, its disk is lost, it recovers under a new number and votes; then whoever
 // looks after it brings the copy back.
 RunPlan draw_restored_backup(std::uint64_t seed, sim::Profile) {
-  RunPlan plan = stage("restored_backup", seed, sim::Profile::kBeyond, 3);
+  RunPlan plan = rare_plan("restored_backup", seed, sim::Profile::kBeyond, 3);
   const sim::KeyedRandom key = sim::KeyedRandom(seed).at(plan.scenario);
   const auto later = [&](std::uint64_t i) { return sim::uniform(key.draw(i), ms(0), ms(200)); };
   plan.world.length = Duration::seconds(6);
@@ -93,7 +91,7 @@ RunPlan draw_restored_backup(std::uint64_t seed, sim::Profile) {
 // n1 and n2 decide entries while n3 is down.  n2 goes back to before them, and decides others with
 // n3 while n1 is down.  Then n1 returns.
 RunPlan draw_older_copy_unseen(std::uint64_t seed, sim::Profile) {
-  RunPlan plan = stage("older_copy_unseen", seed, sim::Profile::kBeyond, 3);
+  RunPlan plan = rare_plan("older_copy_unseen", seed, sim::Profile::kBeyond, 3);
   const sim::KeyedRandom key = sim::KeyedRandom(seed).at(plan.scenario);
   const auto later = [&](std::uint64_t i) { return sim::uniform(key.draw(i), ms(0), ms(100)); };
   const auto few = [&](std::uint64_t i) {

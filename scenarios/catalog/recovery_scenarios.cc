@@ -6,6 +6,8 @@
 
 #include "protocol/env/check.h"
 
+#include "scenarios/catalog/durations.h"
+
 namespace holdfast::scenarios {
 
 using sim::Fault;
@@ -15,13 +17,9 @@ using sim::Role;
 
 namespace {
 
-constexpr Duration ms(std::int64_t n) {
-  return Duration::milliseconds(n);
-}
-
 // A world that breaks nothing by itself.  Recovery takes many small steps, each of which a fault
 // can meet.
-RunPlan stage(std::string_view name, std::uint64_t seed, int members) {
+RunPlan recovery_plan(std::string_view name, std::uint64_t seed, int members) {
   RunPlan plan;
   plan.scenario = std::string(name);
   const sim::WorldOptions drawn = sim::draw_world_options(seed, sim::Profile::kDefault, members);
@@ -294,7 +292,7 @@ RunPlan draw_recovery_chain(std::span<const RecoveryScenario* const> stories,
   std::string name;
   for (const RecoveryScenario* story : stories)
     name += (name.empty() ? "" : "+") + std::string(story->name);
-  RunPlan plan = stage(name, seed, members);
+  RunPlan plan = recovery_plan(name, seed, members);
   const sim::KeyedRandom key = sim::KeyedRandom(seed).at("recovery");
   for (std::size_t i = 0; i < stories.size(); ++i) {
     HOLDFAST_REQUIRE(i == 0 || !stories[i]->from_nothing, stories[i]->name);
@@ -305,7 +303,7 @@ RunPlan draw_recovery_chain(std::span<const RecoveryScenario* const> stories,
 }
 
 RunPlan draw_recovery_all_disks(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = stage("recovery_all_disks", seed, 3);
+  RunPlan plan = recovery_plan("recovery_all_disks", seed, 3);
   // No budget pays for that, whatever profile is asked for.
   plan.world.profile = profile == sim::Profile::kDefault ? sim::Profile::kBeyond : profile;
   RecoveryTeller t(plan, sim::KeyedRandom(seed).at("recovery_all_disks"));
@@ -322,7 +320,7 @@ RunPlan draw_recovery_all_disks(std::uint64_t seed, sim::Profile profile) {
 }
 
 RunPlan draw_recovery_hour(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = stage("wipe_hour", seed, 5);
+  RunPlan plan = recovery_plan("wipe_hour", seed, 5);
   plan.world.profile = profile;
   // Few enough events that an hour is played in seconds.
   plan.cluster.chosen_interval = Duration::seconds(2);

@@ -9,6 +9,8 @@
 #include "sim/plan/keyed_random.h"
 #include "sim/plan/topology.h"
 
+#include "scenarios/catalog/durations.h"
+
 namespace holdfast::scenarios {
 namespace {
 
@@ -17,10 +19,6 @@ using sim::FaultKind;
 using sim::KeyedRandom;
 using sim::NodeSet;
 using sim::Role;
-
-constexpr Duration us(std::int64_t n) {
-  return Duration::microseconds(n);
-}
 
 constexpr auto kOut = static_cast<std::int64_t>(sim::Direction::kOut);
 constexpr auto kIn = static_cast<std::int64_t>(sim::Direction::kIn);

@@ -13,9 +13,9 @@ namespace holdfast::scenarios {
 namespace {
 
 // Of ClientSettings::bound: a disk that does not answer for so long is silent.
-constexpr std::int64_t kSilenceParts = 6;
+constexpr std::int64_t kDiskSilenceParts = 6;
 // And a member has so long to welcome another one as its client.
-constexpr std::int64_t kCallParts = 20;
+constexpr std::int64_t kWelcomeParts = 20;
 // What a member calls to be another one's client.
 constexpr std::uint8_t kClientPort = static_cast<std::uint8_t>(Certificate::kMember);
 // Callers that have not said hello yet, and requests of one connection.
@@ -114,18 +114,16 @@ SimServer::SimServer(SimServerPorts& ports, Node& node, const ClientSettings& se
                    .awaiting_max = static_cast<std::size_t>(settings.awaiting_max),
                    .disk = &gauge_,
                    .founders = founders_of(node.options())}),
-      client_connections_options_(client_connections_options()),
+      connection_options_(connection_options()),
       way_(way()),
       forwarder_(node, dispatcher_, way_, static_cast<std::size_t>(settings.requests_max)),
-      keeper_(node, dispatcher_, way_, *this, settings.bound / kSilenceParts),
+      keeper_(node, dispatcher_, way_, *this, settings.bound / kDiskSilenceParts),
       admission_(ports.loop(),
                  *this,
                  roles_of_certificates(),
                  std::bind_front(&protocol_service::Forwarder::handle, &forwarder_)),
-      client_connections_(ports.loop(),
-                          *this,
-                          client_connections_options_,
-                          std::bind_front(&SimServer::handle, this)),
+      client_connections_(
+          ports.loop(), *this, connection_options_, std::bind_front(&SimServer::handle, this)),
       shutdown_(ports.loop(),
                 node,
                 dispatcher_,
@@ -139,7 +137,7 @@ SimServer::SimServer(SimServerPorts& ports, Node& node, const ClientSettings& se
   ports_.send_by(&mesh_);
   ports_.tell_learned([this] { dispatcher_.on_learned(); });
   gauge_.watch_silence([this] { return node_.is_ready() ? ports_.commit_waits() : Duration(); },
-                       settings.bound / kSilenceParts);
+                       settings.bound / kDiskSilenceParts);
   gauge_.tell([this] {
     if (const auto is_short = dispatcher_.news_of_space()) node_.set_short_of_space(*is_short);
   });
@@ -157,7 +155,7 @@ protocol_link::NetworkOptions SimServer::network_options() const {
   options.limits.queue_bytes_max = static_cast<std::size_t>(settings_.queue_bytes_max);
   options.reconnect_min = settings_.bound / 600;
   options.reconnect_max = settings_.bound / 15;
-  options.call_deadline = options.hello_deadline = settings_.bound / kSilenceParts;
+  options.call_deadline = options.hello_deadline = settings_.bound / kDiskSilenceParts;
   return options;
 }
 
@@ -171,12 +169,12 @@ protocol_service::ClientConnection::Way SimServer::way() {
   return {.loop = ports_.loop(),
           .dial = member_dial(streams_, host_.finds_name_of, kClientPort),
           .address_of = [](NodeId member) { return member_address_of(member).text(); },
-          .hello = client_connections_options_.hello,
-          .limits = client_connections_options_.limits,
-          .call_deadline = settings_.bound / kCallParts};
+          .hello = connection_options_.hello,
+          .limits = connection_options_.limits,
+          .call_deadline = settings_.bound / kWelcomeParts};
 }
 
-protocol_service::ClientConnectionsOptions SimServer::client_connections_options() const {
+protocol_service::ClientConnectionsOptions SimServer::connection_options() const {
   const NodeOptions& node = node_.options();
   return {
       .hello = {.party = protocol_link::Party::kClient,
@@ -186,7 +184,7 @@ protocol_service::ClientConnectionsOptions SimServer::client_connections_options
                 .sender = node.self},
       .limits = {.frame_bytes_max = node.entry_bytes_max + protocol_client::kClientOverheadBytes,
                  .queue_bytes_max = static_cast<std::size_t>(settings_.queue_bytes_max)},
-      .hello_deadline = settings_.bound / kSilenceParts,
+      .hello_deadline = settings_.bound / kDiskSilenceParts,
       .strangers_max = kStrangersMax,
       .connections_max = static_cast<std::size_t>(settings_.connections_max),
       .requests_max = kRequestsEach};
@@ -260,7 +258,7 @@ std::string SimServer::excess() const {
   };
   if (log_has_blocked_) return "it waits for the reader of its log";
   const std::size_t connections =
-      client_connections_options_.connections_max + kStrangersMax + kMembersLinesMax;
+      connection_options_.connections_max + kStrangersMax + kMembersLinesMax;
   if (client_connections_.connections() > connections) {
     return over(client_connections_.connections(), connections, "clients are connected");
   }

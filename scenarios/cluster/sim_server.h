@@ -130,7 +130,7 @@ class SimServer final : private protocol_link::Journal, private protocol_link::L
   void handle(protocol_client::Request request, protocol_service::Dispatcher::Reply reply);
   protocol_link::NetworkOptions network_options() const;
   protocol_service::Dispatcher::Host dispatcher_host();
-  protocol_service::ClientConnectionsOptions client_connections_options() const;
+  protocol_service::ClientConnectionsOptions connection_options() const;
   protocol_service::ClientConnection::Way way();
 
   SimServerPorts& ports_;
@@ -147,7 +147,7 @@ class SimServer final : private protocol_link::Journal, private protocol_link::L
   protocol_service::BallastKeeper ballast_;
   protocol_service::DiskGauge gauge_;
   protocol_service::Dispatcher dispatcher_;
-  const protocol_service::ClientConnectionsOptions client_connections_options_;
+  const protocol_service::ClientConnectionsOptions connection_options_;
   const protocol_service::ClientConnection::Way way_;
   protocol_service::Forwarder forwarder_;
   protocol_service::RetentionKeeper keeper_;

@@ -26,12 +26,12 @@ using explore::Words;
 // What the script uses up comes on top.
 explore::Bounds with_script(const Configuration& configuration) {
   explore::Bounds bounds = configuration.bounds;
-  using What = explore::Command::What;
   for (const explore::Command& command : configuration.script) {
-    if (command.what == What::kPerform) ++bounds.budget.operations[command.operation];
-    if (command.what == What::kCrash) ++bounds.budget.crashes;
-    if (command.what == What::kWipe) ++bounds.budget.wipes;
-    if (command.what == What::kRing) ++bounds.budget.alarms;
+    if (command.what == explore::Command::What::kPerform)
+      ++bounds.budget.operations[command.operation];
+    if (command.what == explore::Command::What::kCrash) ++bounds.budget.crashes;
+    if (command.what == explore::Command::What::kWipe) ++bounds.budget.wipes;
+    if (command.what == explore::Command::What::kRing) ++bounds.budget.alarms;
   }
   return bounds;
 }

@@ -9,7 +9,7 @@ namespace holdfast::scenarios::script {
 namespace {
 
 // What was released is delivered, made durable and answered.
-constexpr Duration kAftermath = Duration::milliseconds(5);
+constexpr Duration kDeliveryTime = Duration::milliseconds(5);
 
 NodeId end_of(const Stage& stage, const std::string& word) {
   return word == "*" ? NodeId{0} : node_of(stage, word);
@@ -91,7 +91,7 @@ void run_release(ScriptContext& script_context, const Command& command) {
   const std::size_t count =
       command.number("count").value_or(std::numeric_limits<std::size_t>::max());
   if (stage.mail().release(route, count) == 0) throw ScriptError("release: no message is held");
-  stage.run(kAftermath);
+  stage.run(kDeliveryTime);
 }
 
 // Ends every hold; the messages kept are lost.
@@ -118,7 +118,7 @@ void run_duplicate(ScriptContext& script_context, const Command& command) {
   if (stage.mail().repeat(link_of(stage, command)) == 0) {
     throw ScriptError("duplicate: no such message was ever sent");
   }
-  stage.run(kAftermath);
+  stage.run(kDeliveryTime);
 }
 
 }  // namespace holdfast::scenarios::script

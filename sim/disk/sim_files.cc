@@ -27,7 +27,7 @@ enum Change : std::uint64_t {
 };
 
 // Streams of keyed draws.
-enum Stream : std::uint64_t { kErrorStream = 101, kPartStream };
+enum FileStream : std::uint64_t { kErrorStream = 101, kPartStream };
 
 }  // namespace
 

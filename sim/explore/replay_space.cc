@@ -11,7 +11,7 @@ namespace {
 constexpr std::size_t kWordsOfEvent = 4;
 constexpr std::size_t kWordsOfOrigin = 2;
 
-struct Step {
+struct PathStep {
   SystemEvent event;
   std::vector<Origin> died;
 };
@@ -31,16 +31,16 @@ void append(const SystemEvent& event,
 }
 
 // Of the path that begins there, which it shortens.
-Step take_step(Words& path) {
+PathStep take_step(Words& path) {
   const Words words = path.first(kWordsOfEvent);
-  Step step{.event = {.kind = static_cast<Kind>(words[0] >> 16),
-                      .frame = {.sender = words[0] & 0xff,
-                                .step = words[2] >> 8,
-                                .output = words[2] & 0xff},
-                      .node = words[0] >> 8 & 0xff,
-                      .argument = words[1] >> 8,
-                      .variant = words[1] & 0xff},
-            .died = {}};
+  PathStep step{.event = {.kind = static_cast<Kind>(words[0] >> 16),
+                          .frame = {.sender = words[0] & 0xff,
+                                    .step = words[2] >> 8,
+                                    .output = words[2] & 0xff},
+                          .node = words[0] >> 8 & 0xff,
+                          .argument = words[1] >> 8,
+                          .variant = words[1] & 0xff},
+                .died = {}};
   path = path.subspan(kWordsOfEvent);
   for (std::uint32_t left = words[3]; left > 0; --left) {
     step.died.push_back({.sender = path[0], .step = path[1] >> 8, .output = path[1] & 0xff});
@@ -69,7 +69,7 @@ System ReplaySpace::play(Words state) const {
   System system(node_factory_, oracle_, bounds_, terms_, reductions_);
   for (Words path : {Words(start_), state}) {
     while (!path.empty()) {
-      const Step step = take_step(path);
+      const PathStep step = take_step(path);
       system.repeat(step.event, step.died);
     }
   }

@@ -11,7 +11,7 @@
 namespace holdfast::sim {
 namespace {
 
-constexpr std::string_view kMagic = "on a line:";
+constexpr std::string_view kFramePrefix = "on a line:";
 
 struct Head {
   std::uint64_t sum;
@@ -22,12 +22,12 @@ struct Head {
   std::uint16_t life;
 };
 
-constexpr std::size_t kHeadBytes = kMagic.size() + sizeof(Head);
+constexpr std::size_t kHeadBytes = kFramePrefix.size() + sizeof(Head);
 
 // Requires: it is long enough.
 Head head_of(std::string_view frame) {
   Head head;
-  std::memcpy(&head, frame.data() + kMagic.size(), sizeof(head));
+  std::memcpy(&head, frame.data() + kFramePrefix.size(), sizeof(head));
   return head;
 }
 
@@ -57,13 +57,13 @@ void SimNonVoterNetwork::send(ConnectionId line, Frame frame) {
   head.sender = self_.value;
   head.life = static_cast<std::uint16_t>(life_);
   head.sum = sum_of(head, *frame);
-  std::string bytes(kMagic);
+  std::string bytes(kFramePrefix);
   bytes.append(reinterpret_cast<const char*>(&head), sizeof(head)).append(*frame);
   network_.send(end.other, std::make_shared<const std::string>(std::move(bytes)));
 }
 
 bool SimNonVoterNetwork::is_on_a_line(std::string_view frame) {
-  return frame.starts_with(kMagic);
+  return frame.starts_with(kFramePrefix);
 }
 
 std::optional<std::string_view> SimNonVoterNetwork::payload_of(std::string_view frame) {

@@ -24,15 +24,15 @@ constexpr Duration kProbeAfter = Duration::milliseconds(700);
 // Where the number of a stream has the port.
 constexpr int kPortShift = 24;
 
-enum class Kind : std::uint16_t { kOpen, kData, kFinish, kAck, kProbe, kReset };
-
 }  // namespace
+
+enum class SegmentKind : std::uint16_t { kOpen, kData, kFinish, kAck, kProbe, kReset };
 
 struct Streams::Head {
   // Of all that follows; first, where the world looks for one.
   std::uint64_t sum = 0;
   std::uint32_t magic = kMagic;
-  Kind kind = Kind::kAck;
+  SegmentKind kind = SegmentKind::kAck;
   std::uint16_t sender = 0;
   std::uint64_t stream = 0;
   // Of the process that was called; 0: not known yet.
@@ -84,7 +84,7 @@ class Streams::End final : public protocol_link::Connection,
 
   void close() override {
     if (is_over_) return;
-    say(Kind::kReset, 0);
+    say(SegmentKind::kReset, 0);
     end();
   }
 
@@ -107,28 +107,28 @@ class Streams::End final : public protocol_link::Connection,
 
   std::uint8_t port() const { return static_cast<std::uint8_t>(stream_ >> kPortShift); }
 
-  void call() { say(Kind::kOpen, 0); }
+  void call() { say(SegmentKind::kOpen, 0); }
 
   void hear(const Head& head, std::string_view payload) {
-    if (head.kind == Kind::kReset) {
+    if (head.kind == SegmentKind::kReset) {
       return lose(life_ == 0 ? "Connection refused" : "the other side closed the connection");
     }
-    if (life_ == 0 && head.kind == Kind::kAck) {
+    if (life_ == 0 && head.kind == SegmentKind::kAck) {
       life_ = head.life;
       if (events_.connected) events_.connected();
     }
     // A later life of the other side has taken a late copy of the call.
-    if (is_over_ || life_ == 0 || (head.kind != Kind::kOpen && head.life != life_)) return;
+    if (is_over_ || life_ == 0 || (head.kind != SegmentKind::kOpen && head.life != life_)) return;
     heard_ = streams_.loop_.now();
-    if (head.kind == Kind::kAck) return acknowledged(head.number);
-    const bool is_segment = head.kind == Kind::kData || head.kind == Kind::kFinish;
+    if (head.kind == SegmentKind::kAck) return acknowledged(head.number);
+    const bool is_segment = head.kind == SegmentKind::kData || head.kind == SegmentKind::kFinish;
     if (is_segment && head.number >= received_ && head.number < handed_over_ + kWindow) {
       in_[head.number] =
-          head.kind == Kind::kData ? std::make_shared<const std::string>(payload) : nullptr;
+          head.kind == SegmentKind::kData ? std::make_shared<const std::string>(payload) : nullptr;
       while (in_.contains(received_))
         ++received_;
     }
-    say(Kind::kAck, received_);
+    say(SegmentKind::kAck, received_);
     hand_over();
   }
 
@@ -147,7 +147,7 @@ class Streams::End final : public protocol_link::Connection,
     streams_.ends_.erase(stream_);
   }
 
-  void say(Kind kind, std::uint32_t number, std::string_view payload = {}) {
+  void say(SegmentKind kind, std::uint32_t number, std::string_view payload = {}) {
     streams_.transmit(
         other_, {.kind = kind, .stream = stream_, .life = life_, .number = number}, payload);
   }
@@ -164,7 +164,7 @@ class Streams::End final : public protocol_link::Connection,
     for (; life_ != 0 && sent_ < std::min<std::size_t>(out_.size(), kWindow); ++sent_) {
       const Frame& frame = out_[sent_];
       const auto number = static_cast<std::uint32_t>(first_ + sent_);
-      frame ? say(Kind::kData, number, *frame) : say(Kind::kFinish, number);
+      frame ? say(SegmentKind::kData, number, *frame) : say(SegmentKind::kFinish, number);
     }
   }
 
@@ -191,7 +191,7 @@ class Streams::End final : public protocol_link::Connection,
         events_.frame(frame);
         continue;
       }
-      say(Kind::kReset, 0);
+      say(SegmentKind::kReset, 0);
       lose("a frame is too long");
     }
   }
@@ -210,7 +210,7 @@ class Streams::End final : public protocol_link::Connection,
       sent_ = 0;
       send_new();
     } else if (silence >= kProbeAfter) {
-      say(Kind::kProbe, 0);
+      say(SegmentKind::kProbe, 0);
       return timer_.set(streams_.loop_.now() + kResendMax);
     }
     if (life_ == 0 || !out_.empty()) resend_ = std::min(resend_ * 2, kResendMax);
@@ -307,7 +307,7 @@ void Streams::hear(const Frame& frame) {
     const std::shared_ptr<End> end = known->second;
     return end->hear(head, payload);
   }
-  if (head.kind == Kind::kOpen && accepted_ && taken_.insert(head.stream).second) {
+  if (head.kind == SegmentKind::kOpen && accepted_ && taken_.insert(head.stream).second) {
     const auto end =
         std::make_shared<End>(*this, from, head.stream, static_cast<std::uint32_t>(life_));
     ends_.emplace(head.stream, end);
@@ -315,8 +315,8 @@ void Streams::hear(const Frame& frame) {
     end->hear(head, payload);
     return accepted_(end);
   }
-  if (head.kind != Kind::kReset && head.kind != Kind::kAck) {
-    transmit(from, {.kind = Kind::kReset, .stream = head.stream});
+  if (head.kind != SegmentKind::kReset && head.kind != SegmentKind::kAck) {
+    transmit(from, {.kind = SegmentKind::kReset, .stream = head.stream});
   }
 }
 

@@ -19,8 +19,8 @@ struct OverlayEnv::Data {
 
 namespace {
 
-struct Lock : leveldb::FileLock {
-  explicit Lock(std::string of) : name(std::move(of)) {}
+struct OverlayLock : leveldb::FileLock {
+  explicit OverlayLock(std::string of) : name(std::move(of)) {}
 
   std::string name;
 };
@@ -243,12 +243,12 @@ Status OverlayEnv::LockFile(const std::string& name, leveldb::FileLock** lock) {
   if (!locked_.insert(name).second) {
     return Status::IOError("lock " + name, "already held by process");
   }
-  *lock = new Lock(name);
+  *lock = new OverlayLock(name);
   return Status::OK();
 }
 
 Status OverlayEnv::UnlockFile(leveldb::FileLock* lock) {
-  const std::unique_ptr<Lock> held(static_cast<Lock*>(lock));
+  const std::unique_ptr<OverlayLock> held(static_cast<OverlayLock*>(lock));
   const std::lock_guard<std::mutex> guard(mutex_);
   locked_.erase(held->name);
   return Status::OK();

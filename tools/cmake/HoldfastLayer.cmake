@@ -25,23 +25,22 @@ endfunction()
 
 # Compiles the sources of a target as one file.  Most of their time goes into the templates of CLI11, JSON and
 # GoogleTest, which are then instantiated once.  The price: no two may give the same name to something of their own.
-# Not for the libraries of a member, of which a program should link only the files that it calls.
 function(holdfast_compile_together target)
   if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
   endif()
 endfunction()
 
-# holdfast_layer(<name> HEADERS <h>... [SOURCES <cc>...] [DEPS <layer>...] [LIBS <lib>...] [PARSED <headers>] [TOGETHER])
+# holdfast_layer(<name> HEADERS <h>... [SOURCES <cc>...] [DEPS <layer>...] [LIBS <lib>...] [PARSED <headers>] [APART])
 #
-# One static library holdfast::<name> per folder.  Its headers are checked to stand alone
+# One static library holdfast::<name> per folder, compiled as one file unless APART.  Its headers are checked to stand alone
 # (all_verify_interface_header_sets), and the link test link_<name> proves that the folder needs
 # nothing but what it declares: the whole archive is linked into an empty main.
 #
 # WITH_OBJECTS_OF <layer>...: the archive also holds the code of these layers, because it did so in a release, whose
 # programs may name archives by hand.
 function(holdfast_layer name)
-  cmake_parse_arguments(ARG "TOGETHER" "PARSED" "HEADERS;SOURCES;WITH_OBJECTS_OF;DEPS;LIBS" ${ARGN})
+  cmake_parse_arguments(ARG "APART" "PARSED" "HEADERS;SOURCES;WITH_OBJECTS_OF;DEPS;LIBS" ${ARGN})
   set(target holdfast_${name})
   list(TRANSFORM ARG_WITH_OBJECTS_OF REPLACE "(.+)" "$<TARGET_OBJECTS:holdfast_\\1>")
   add_library(${target} STATIC ${ARG_SOURCES} ${ARG_WITH_OBJECTS_OF})
@@ -56,7 +55,7 @@ function(holdfast_layer name)
     set(ARG_PARSED common)
   endif()
   holdfast_include_parsed(${target} ${ARG_PARSED})
-  if(ARG_TOGETHER)
+  if(NOT ARG_APART)
     holdfast_compile_together(${target})
   endif()
   # Ours to compile with, not those who link what was installed.

@@ -22,7 +22,7 @@ add_custom_command(
   COMMENT "Naming the commit")
 
 # What programs share.
-holdfast_layer(tool_common PARSED tool TOGETHER
+holdfast_layer(tool_common PARSED tool
   HEADERS build.h decimal.h files.h interrupt.h latency_histogram.h manual.h own_program.h progress_line.h
   SOURCES build.cc decimal.cc files.cc interrupt.cc manual.cc ${generated}/commit_name.h ${generated}/source_hash_value.h
   DEPS env link

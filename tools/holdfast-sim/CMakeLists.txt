@@ -12,7 +12,7 @@ add_subdirectory(run)
 add_subdirectory(farm)
 
 # The command line of the simulator.
-holdfast_layer(sim_cli PARSED tool TOGETHER
+holdfast_layer(sim_cli PARSED tool
   HEADERS cli.h cli_explore.h cli_farm.h commands.h commit.h flags.h list.h
   SOURCES cli.cc cli_explore.cc cli_farm.cc commands.cc commit.cc flags.cc list.cc list_json.cc
   DEPS sim_farm

@@ -1,5 +1,5 @@
 # The command line: a client of a cluster, and what an operator does to the directory of a member.
-holdfast_layer(commands PARSED tool TOGETHER
+holdfast_layer(commands PARSED tool
   HEADERS setup/authority.h backup.h call.h catchup.h client.h config.h directory.h doctor.h listeners.h load.h load_run.h
           examine/findings.h input/line_reader.h
           many_lines.h members.h mistyped.h new_cluster.h others.h output.h read.h rescue.h retention.h status.h times.h wrapped.h

@@ -1,5 +1,5 @@
 # One run and its record, for every command: how it is chosen, played in a worker, told and named.
-holdfast_layer(sim_base PARSED tool TOGETHER
+holdfast_layer(sim_base PARSED tool
   HEADERS
     capsule.h choice.h event_text.h failure.h fresh.h input.h load.h play.h pool.h print.h record.h state.h
     text.h trace.h trail.h

@@ -12,7 +12,7 @@ add_custom_command(
   COMMENT "Embedding the script for gdb")
 
 # What a failure is made of: runs played again, made smaller, told apart; and lives of real members.
-holdfast_layer(sim_explain PARSED tool TOGETHER
+holdfast_layer(sim_explain PARSED tool
   HEADERS break.h diff.h explain.h export.h plan_runner.h real_replay.h real_trace.h replay.h shrink.h story.h
   SOURCES
     break.cc diff.cc explain.cc export.cc plan_runner.cc real_replay.cc real_trace.cc replay.cc shrink.cc story.cc

@@ -1,5 +1,5 @@
 # Sweeps over many machines that see one folder.
-holdfast_layer(sim_farm PARSED tool TOGETHER
+holdfast_layer(sim_farm PARSED tool
   HEADERS merge.h shard.h sweep.h
   SOURCES merge.cc merge_report.cc shard.cc sweep.cc
   DEPS sim_run

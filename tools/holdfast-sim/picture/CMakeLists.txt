@@ -15,7 +15,7 @@ add_custom_command(
   COMMENT "Embedding the page of a run")
 
 # A run as something to look at: a page for browsers, and tracks for Perfetto.
-holdfast_layer(sim_picture PARSED tool TOGETHER
+holdfast_layer(sim_picture PARSED tool
   HEADERS picture.h recorder.h
   SOURCES page.cc perfetto.cc picture.cc recorder.cc ${generated}/picture_template.h
   DEPS sim_base

@@ -12,7 +12,7 @@ add_custom_command(
   COMMENT "Finding the points")
 
 # Many runs, and their account for people and for CI.
-holdfast_layer(sim_run PARSED tool TOGETHER
+holdfast_layer(sim_run PARSED tool
   HEADERS
     summary.h campaign.h date.h forecast.h guide.h ledger.h past.h points.h quarantine.h report.h run.h script.h seeds.h
     soak.h strikes.h targets.h

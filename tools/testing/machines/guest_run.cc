@@ -402,18 +402,18 @@ std::vector<PropertyInfo> properties_of(const Definition& definition) {
   all.push_back({.name = kStandbysAgree,
                  .statement = "instances that have applied the same positions hold the same state",
                  .reference = kPage,
-                 .stake = "what a client sees depends on the member, or changes with a takeover"});
+                 .impact = "what a client sees depends on the member, or changes with a takeover"});
   all.push_back(
       {.name = kKeepsRunning,
        .statement = "a state machine stops only after an error of its disk",
        .reference = kPage,
-       .stake = "the member is down until an operator steps in, and its state may be lost"});
+       .impact = "the member is down until an operator steps in, and its state may be lost"});
   all.push_back({.name = kRecovers,
                  .modality = properties::Modality::kEventually,
                  .failure = properties::FailureClass::kLiveness,
                  .statement = "when the faults have ended, calls succeed and all members catch up",
                  .reference = kPage,
-                 .stake = "clients get no answer until an operator steps in"});
+                 .impact = "clients get no answer until an operator steps in"});
   return all;
 }
 

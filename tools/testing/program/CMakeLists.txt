@@ -1,5 +1,5 @@
 # The simulator's commands and runs, for users' state machines and protocols.
-holdfast_layer(sim_own PARSED tool
+holdfast_layer(sim_own APART PARSED tool
   HEADERS explore.h explore_flags.h explore_report.h explore_schedule.h guard.h offer.h plays.h program.h
     protocol_page.h protocol_program.h stack.h
   SOURCES explore.cc explore_flags.cc explore_report.cc explore_schedule.cc guard.cc offer.cc plays.cc program.cc
