@@ -302,7 +302,7 @@ ElectResult Log::Writer::start() {
 }
 
 WriteResult Log::Writer::append(Payload bytes, IdempotencyKey key) {
-  return append_at(0, std::move(bytes), key);
+  return append_at(calls_->wall_ms ? calls_->wall_ms() : 0, std::move(bytes), key);
 }
 
 WriteResult Log::Writer::append_at(std::uint64_t time_ms, Payload bytes, IdempotencyKey key) {

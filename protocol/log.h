@@ -45,10 +45,11 @@ template <typename T>
 using ReadResult = tl::expected<T, ReadError>;
 
 class Log {
-  // Who records the calls of applications, if anybody does.
+  // What readers and writers share.  Either function may be empty.
   struct Calls {
     Tracer& tracer;
     std::function<std::uint64_t()> next_number;
+    std::function<std::uint64_t()> wall_ms;
   };
 
  public:
@@ -171,8 +172,9 @@ class Log {
     // entry is truncated, or lies more than NodeOptions::key_positions below the end.
     WriteResult append(Payload bytes, IdempotencyKey key = {});
 
-    // The same with the present Unix time in milliseconds, for the entry's Stamp.  Entries get
-    // stamps once the log has a list of members (`holdfast upgrade --finish`).
+    // The same, with the entry's Unix time in milliseconds given by the caller; append() reads it
+    // from the machine's clock.  Entries get times once the log has a list of members (`holdfast
+    // upgrade --finish`).
     WriteResult append_at(std::uint64_t time_ms, Payload bytes, IdempotencyKey key = {});
 
     // Removes every position below `to`.  For valid values of `to` see Failure::kBadTruncate.
@@ -202,7 +204,7 @@ class Log {
         catchup_(catchup),
         coordinator_(coordinator),
         member_barrier_(member_barrier),
-        calls_{wiring.ports.tracer, nullptr} {}
+        calls_{wiring.ports.tracer, nullptr, nullptr} {}
 
   Reader reader() { return Reader(*this); }
 
@@ -218,6 +220,12 @@ class Log {
   // their results (protocol/model/events.h); `next_number` names each call.
   void record_calls(std::function<std::uint64_t()> next_number) {
     calls_.next_number = std::move(next_number);
+  }
+
+  // Sets the clock by which Writer::append() gives entries their Unix time in milliseconds. Without
+  // a clock, an entry gets the time of the entry before it.
+  void take_time_from(std::function<std::uint64_t()> wall_ms) {
+    calls_.wall_ms = std::move(wall_ms);
   }
 
  private:

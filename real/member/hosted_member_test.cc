@@ -57,6 +57,7 @@ class HostedMemberTest : public ::testing::Test {
   template <typename Body>
   auto live_for(const Body& body) {
     const auto hosted = open();
+    node_ = &hosted->member().node();
     decltype(hosted->call(body)) result;
     bool is_done = false;
     std::thread caller([&] {
@@ -73,6 +74,7 @@ class HostedMemberTest : public ::testing::Test {
   TextJournal journal_{stderr, {.lowest = Level::kError}};
   Config config_;
   Diary diary_;
+  Node* node_ = nullptr;
 };
 
 TEST_F(HostedMemberTest, FilesAreThereInTheNextLife) {
@@ -80,6 +82,22 @@ TEST_F(HostedMemberTest, FilesAreThereInTheNextLife) {
             true);
   EXPECT_EQ(read_bytes(folder_.path("data/log/state/f")), "kept");
   EXPECT_EQ(live_for([](Scribe& s) { return s.host.files().read("f").value().value(); }), "kept");
+}
+
+TEST_F(HostedMemberTest, AnAppendGetsTheTimeOfTheMachine) {
+  const std::uint64_t before_ms = wall_clock_ms();
+  const auto time_ms = live_for([this](Scribe& s) {
+    Log::Writer writer = s.host.log().writer();
+    EXPECT_TRUE(writer.start().ok());
+    // Entries have times once the log has a list of members.
+    EXPECT_TRUE(
+        node_->change_members({{.id = NodeId{1}}}, std::nullopt, Duration::seconds(30)).ok());
+    writer = s.host.log().current_writer();
+    const Position at = writer.append(std::make_shared<const std::string>("entry")).position;
+    return s.host.log().reader().read(at, at).value().front().stamp.time_ms;
+  });
+  EXPECT_GE(time_ms, before_ms);
+  EXPECT_LE(time_ms, wall_clock_ms());
 }
 
 TEST_F(HostedMemberTest, EndsAfterARunningJobAndReleasesItsCallers) {

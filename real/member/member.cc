@@ -13,6 +13,7 @@
 #include "real/member/event_text.h"
 #include "real/member/frame_kind.h"
 #include "real/member/overflow_line.h"
+#include "real/wire/monotonic.h"
 #include "real/wire/tls_care.h"
 
 namespace holdfast::real {
@@ -117,7 +118,9 @@ Member::Member(const Config& config,
       flight_(directory_.path()),
       recording_(std::move(recording)),
       machine_(loop_, journal_, machine_options(clock_rate)),
-      node_(config.member_options(), ports(), store(), node_callbacks()) {}
+      node_(config.member_options(), ports(), store(), node_callbacks()) {
+  node_.log().take_time_from(wall_clock_ms);
+}
 
 Member::~Member() {
   end();

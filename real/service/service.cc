@@ -5,6 +5,8 @@
 #include <functional>
 #include <utility>
 
+#include "real/wire/monotonic.h"
+
 namespace holdfast::real {
 namespace {
 
@@ -12,11 +14,7 @@ Dispatcher::Host host_of(Machine& machine, Recording* recording) {
   Dispatcher::Host host{
       .step = [&machine](const Dispatcher::Host::Body& body) { machine.step(body); },
       .connected = [&machine] { return machine.network().versions(); }};
-  host.wall_ms = [] {
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    return std::max<std::int64_t>(
-        std::chrono::duration_cast<std::chrono::milliseconds>(now).count(), 0);
-  };
+  host.wall_ms = wall_clock_ms;
   if (recording != nullptr) host.record = std::bind_front(&Recording::requests, recording);
   return host;
 }

@@ -178,7 +178,8 @@ WriteResult Application::append_keyed(std::uint64_t op, IdempotencyKey key, Payl
   // Milliseconds from 1, since 0 is no time.
   const auto time_ms =
       static_cast<std::uint64_t>(std::max<std::int64_t>(ports_.clock.now().ns() / 1'000'000, 1));
-  const WriteResult result = writer_.append_at(settings_.gives_times ? time_ms : 0, bytes, key);
+  const WriteResult result =
+      settings_.gives_times ? writer_.append_at(time_ms, bytes, key) : writer_.append(bytes, key);
   notebook_.note(key, bytes, result.outcome);
   if (result.ok()) notebook_.acknowledged(result.position);
   ports_.tracer.record(EventKind::kAppendReturned,

@@ -117,6 +117,10 @@ std::unique_ptr<Process> Cluster::boot_client_pool(const Ports& ports) {
 
 std::unique_ptr<SimServer> Cluster::make_front(SimServerPorts& ports, Node& node) {
   const NodeId id = node.options().self;
+  // A program that appends inside a member goes by its own clock, which the manual requires to be
+  // right.
+  node.log().take_time_from(
+      [this] { return static_cast<std::uint64_t>(kWallAtZeroMs + world_->now().ns() / kNsPerMs); });
   const auto free_bytes = [this, id] {
     return world_->disk(id).files().free_bytes().value_or(std::numeric_limits<std::int64_t>::max());
   };
