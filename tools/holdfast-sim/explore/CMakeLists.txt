@@ -1,6 +1,6 @@
 # The model checker's commands, and its files.
 holdfast_layer(sim_explore PARSED tool
-  HEADERS abort.h bounds.h calibrate.h estimate.h log.h picture.h report.h resume.h schedule.h watch.h
+  HEADERS abort.h bounds.h calibrate.h command.h estimate.h log.h picture.h report.h resume.h schedule.h watch.h
   SOURCES abort.cc bounds.cc calibrate.cc estimate.cc log.cc picture.cc report.cc resume.cc schedule.cc watch.cc
   DEPS sim_picture calibration log_explore
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
