@@ -79,18 +79,19 @@ StoreResult<Entry> RecordCheck::judge(std::string_view key,
   }
   if (auto* action = std::get_if<Action>(&*record)) {
     if (key != RecordKey(action->position).view()) return misplaced(key, action->position);
-    return Entry(std::move(*action));
+    return StoreResult<Entry>(tl::in_place, std::move(*action));
   }
   if (!metadata_key) {
     return refuse(position_of(key) ? StoreError::Kind::kCorrupt : StoreError::Kind::kForeign,
                   key,
                   "holds metadata, which belongs under another key");
   }
-  if (auto* metadata = std::get_if<Metadata>(&*record)) return Entry(std::move(*metadata));
+  if (auto* metadata = std::get_if<Metadata>(&*record))
+    return StoreResult<Entry>(tl::in_place, std::move(*metadata));
   Metadata metadata;
   metadata.status = Status::kVoting;
   metadata.promised = std::get<LegacyPromise>(*record).promised;
-  return Entry(std::move(metadata));
+  return StoreResult<Entry>(tl::in_place, std::move(metadata));
 }
 
 StoreResult<Entry> RecordCheck::whole(std::string_view key, std::string_view value) {
