@@ -192,8 +192,9 @@ int show_status(const Call& call, bool json, Output& output) {
   real::Client client(call.client);
   const Survey found = survey(client, call.patience);
   const std::string& cluster = call.config.cluster_name;
-  output.print_unescaped(json ? json_for(output, real::json_text(survey_json(found, cluster), 2))
-                              : text_of(found, cluster, {}));
+  output.print_unescaped(
+      json ? json_for(output, real::json_text(real::survey_json(found, cluster), 2))
+           : text_of(found, cluster, {}));
   if (found.health_summary.level == Level::kStopped) return static_cast<int>(ExitCode::kNoAnswer);
   return static_cast<int>(found.health_summary.level == Level::kRefused ? ExitCode::kRefused
                                                                         : ExitCode::kDone);
@@ -209,11 +210,12 @@ int watch_status(const Call& call, bool json, Output& output) {
     for (const Row& row : found.rows)
       if (row.status) seen[row.member.id] = std::time(nullptr);
     // With the time, so that a screen that stands still does not pass for a healthy cluster.
-    const std::string text = json ? json_for(output, real::json_text(survey_json(found, cluster)))
-                                  : fmt::format("{}{}As of {:%T} UTC.\n\n",
-                                                fresh,
-                                                text_of(found, cluster, seen),
-                                                fmt::gmtime(std::time(nullptr)));
+    const std::string text =
+        json ? json_for(output, real::json_text(real::survey_json(found, cluster)))
+             : fmt::format("{}{}As of {:%T} UTC.\n\n",
+                           fresh,
+                           text_of(found, cluster, seen),
+                           fmt::gmtime(std::time(nullptr)));
     output.print_unescaped(text);
     if (!output.flush()) return static_cast<int>(ExitCode::kDone);
     ::sleep(1);
