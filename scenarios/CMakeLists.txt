@@ -1,7 +1,7 @@
-# One run from its plan to its verdict; plan files; shrinking.
+# One run from its plan to its verdict, and the log as a subject.
 holdfast_layer(scenarios
-  HEADERS plan_file.h run.h shrink.h
-  SOURCES plan_file.cc run.cc run_plan.cc shrink.cc
+  HEADERS log_subject.h run.h
+  SOURCES log_subject.cc run.cc
   DEPS cluster)
 
 holdfast_rest_is_for_developers()

@@ -10,6 +10,7 @@
 #include "properties/facts/progress_report.h"
 #include "scenarios/cluster/guest.h"
 #include "scenarios/cluster/rollout.h"
+#include "scenarios/log_subject.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -36,24 +37,14 @@ bool can_notice_conflicts(const RunPlan& plan) {
          });
 }
 
-std::unique_ptr<Guests> guests_of(const RunPlan& plan) {
-  const GuestKind* const kind = guest_of(plan);
-  return kind == nullptr ? nullptr : kind->guests(plan);
-}
-
-std::unique_ptr<Rollout> rollout_of(const RunPlan& plan) {
-  const EarlierRelease* const release = earlier_release_of(plan);
-  return release == nullptr ? nullptr : std::make_unique<Rollout>(*release, plan);
-}
-
 class Run {
  public:
-  Run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks)
+  Run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks, const ClusterExtras& extras)
       : plan_(plan),
         hooks_(hooks),
-        guests_(guests_of(plan)),
-        rollout_(rollout_of(plan)),
-        cluster_(plan.world, plan.cluster, stacks, hooks.watcher, {guests_.get(), rollout_.get()}),
+        guests_(extras.state_machines),
+        rollout_(extras.earlier ? std::make_unique<Rollout>(*extras.earlier, plan) : nullptr),
+        cluster_(plan.world, plan.cluster, stacks, hooks.watcher, {guests_, rollout_.get()}),
         world_(cluster_.world()) {
     world_.set_event_sink(hooks.events);
     if (guests_) guests_->begin(cluster_);
@@ -410,7 +401,7 @@ class Run {
 
   const RunPlan& plan_;
   const RunHooks& hooks_;
-  const std::unique_ptr<Guests> guests_;
+  Guests* const guests_;
   const std::unique_ptr<Rollout> rollout_;
   Cluster cluster_;
   sim::World& world_;
@@ -429,7 +420,14 @@ class Run {
 
 RunResult run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks) {
   HOLDFAST_REQUIRE(validate(plan).empty(), validate(plan));
-  return Run(plan, stacks, hooks).play();
+  return subject_of(plan).run(plan, stacks, hooks);
+}
+
+RunResult run_cluster(const RunPlan& plan,
+                      StackPool& stacks,
+                      const RunHooks& hooks,
+                      const ClusterExtras& extras) {
+  return Run(plan, stacks, hooks, extras).play();
 }
 
 }  // namespace holdfast::scenarios

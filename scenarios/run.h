@@ -67,4 +67,20 @@ struct RunHooks {
 // Requires: validate(plan) found nothing.
 RunResult run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks = {});
 
+class EarlierRelease;
+class Guests;
+
+// What runs on the members besides today's log.  Both may be null, and must outlive the run.
+struct ClusterExtras {
+  Guests* state_machines = nullptr;
+  const EarlierRelease* earlier = nullptr;
+};
+
+// Plays a valid plan on a cluster of the log.  This is Subject::run() for the subjects that have
+// such a cluster.
+RunResult run_cluster(const RunPlan& plan,
+                      StackPool& stacks,
+                      const RunHooks& hooks,
+                      const ClusterExtras& extras);
+
 }  // namespace holdfast::scenarios

@@ -34,6 +34,7 @@ if(NOT CMAKE_EXE_LINKER_FLAGS MATCHES "-fsanitize")
   find_library(HOLDFAST_JEMALLOC jemalloc REQUIRED)
   target_link_libraries(holdfastd PRIVATE ${HOLDFAST_JEMALLOC})
   target_link_libraries(holdfast-sim PRIVATE ${HOLDFAST_JEMALLOC})
+  target_link_libraries(holdfast-run PRIVATE ${HOLDFAST_JEMALLOC})
   target_link_libraries(holdfast-upgrades PRIVATE ${HOLDFAST_JEMALLOC})
 endif()
 

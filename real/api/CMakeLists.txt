@@ -12,7 +12,7 @@ set(rest_layers real_client real_service real_backup real_server)
 # What holdfast::testing links.  Of their headers, others get only those that <holdfast/testing/...> includes.
 set(testing_layers sim_disk sim_plan sim_network sim explore facts safety_judges client_judges liveness_judges properties
   run_plan catalog cluster scenarios script calibration log_explore guest_terms guests guest_explore protocols tool_common
-  sim_base sim_picture sim_explore sim_explain sim_run sim_farm sim_cli sim_own)
+  sim_base sim_picture sim_explore sim_explain sim_run sim_farm sim_recorded sim_cli sim_commands sim_own)
 foreach(component client member rest testing)
   string(TOUPPER ${component} name)
   set_property(GLOBAL PROPERTY HOLDFAST_${name}_LAYERS ${${component}_layers})

@@ -446,24 +446,10 @@ constexpr std::array<Scenario, 45> kScenarios{{
      true},
 }};
 
-using Scenarios = std::span<const Scenario>;
-
-// lint: allow(static) set before the first run of a user's program, and by nothing in a run
-Scenarios own_scenarios;
-
 }  // namespace
 
 std::span<const Scenario> scenarios() {
-  return own_scenarios.empty() ? Scenarios(kScenarios) : own_scenarios;
-}
-
-OwnScenarios::OwnScenarios(std::span<const Scenario> own) : before_(own_scenarios) {
-  HOLDFAST_REQUIRE(!own.empty());
-  own_scenarios = own;
-}
-
-OwnScenarios::~OwnScenarios() {
-  own_scenarios = before_;
+  return kScenarios;
 }
 
 const Scenario* find_scenario(std::string_view name) {

@@ -2,6 +2,6 @@
 holdfast_layer(cluster
   HEADERS application.h certificates.h client_events.h cluster.h conditions.h client_pool.h eager_disk.h sim_server.h guest.h
     member_dial.h older_copies.h rollout.h foreign_frames.h stream_dialer.h wanted_members.h
-  SOURCES application.cc cluster.cc cluster_clients.cc conditions.cc client_pool.cc sim_server.cc guest.cc member_dial.cc
+  SOURCES application.cc cluster.cc cluster_clients.cc conditions.cc client_pool.cc sim_server.cc member_dial.cc
     older_copies.cc rollout.cc foreign_frames.cc stream_dialer.cc
   DEPS catalog storage properties)

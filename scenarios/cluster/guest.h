@@ -5,15 +5,12 @@
 
 #include <cstdint>
 #include <memory>
-#include <span>
 #include <string>
-#include <vector>
 
 #include "protocol/host.h"
 
 #include "sim/observer.h"
 
-#include "properties/facts/judge.h"
 #include "scenarios/plan/run_plan.h"
 
 namespace holdfast::scenarios {
@@ -46,33 +43,5 @@ class Guests : public sim::Observer {
   // RunResult::story.  Requires: a judge has objected.
   virtual std::string story() const = 0;
 };
-
-// One simulation of a user.
-class GuestKind {
- public:
-  virtual ~GuestKind() = default;
-
-  virtual RunPlan draw(std::uint64_t seed, sim::Profile profile) const = 0;
-
-  // Draws the faults and operations of a plan again, for its present settings.
-  virtual void redraw(RunPlan& plan) const = 0;
-
-  // Empty, or why the guests cannot play this plan and what to do.
-  virtual std::string validate(const RunPlan& plan) const = 0;
-
-  virtual std::unique_ptr<Guests> guests(const RunPlan& plan) const = 0;
-
-  // What the user promises.
-  virtual std::span<const properties::PropertyInfo> properties() const = 0;
-};
-
-// Of the plan's scenario; null: it has none.
-const GuestKind* guest_of(const RunPlan& plan);
-
-// This program plays a user's simulations instead of our scenarios.
-bool plays_guests();
-
-// Those of the user's simulations, if any, and then ours; each name once.
-std::vector<const properties::PropertyInfo*> all_properties();
 
 }  // namespace holdfast::scenarios

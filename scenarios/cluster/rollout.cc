@@ -1,34 +1,8 @@
 #include "scenarios/cluster/rollout.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "scenarios/catalog/catalog.h"
-
 namespace holdfast::scenarios {
-
-const EarlierRelease* earlier_release_of(const RunPlan& plan) {
-  const Scenario* const scenario = find_scenario(plan.scenario);
-  return scenario == nullptr ? nullptr : scenario->earlier;
-}
-
-std::string validate_rollout(const RunPlan& plan) {
-  const EarlierRelease* const release = earlier_release_of(plan);
-  if (release == nullptr) {
-    if (std::ranges::none_of(plan.operations, changes_release)) return "";
-    return "this program has no earlier release for scenario '" + plan.scenario +
-           "'; use holdfast-upgrades, which wrote the file";
-  }
-  const ClusterOptions& cluster = plan.cluster;
-  if (cluster.store != StoreKind::kLevelDb) {
-    return "releases share their directories as files; set store to leveldb";
-  }
-  if (cluster.clients.on != 0) return "an earlier release plays no clients; set service.on to 0";
-  if (cluster.newcomers != 0 && !release->has_member_lists()) {
-    return "release " + plan.scenario + " cannot change its members; set log.newcomers to 0";
-  }
-  return "";
-}
 
 class Rollout::Life final : public Process {
  public:

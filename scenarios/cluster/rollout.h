@@ -80,15 +80,9 @@ class EarlierRelease {
                                               std::function<void()> stopped) const = 0;
 };
 
-// Of the plan's scenario; null: all members run today's code.
-const EarlierRelease* earlier_release_of(const RunPlan& plan);
-
 inline bool changes_release(const Operation& operation) {
   return operation.kind == OperationKind::kUpgrade || operation.kind == OperationKind::kDowngrade;
 }
-
-// Empty, or why the plan does not fit the releases of its scenario and what to do.
-std::string validate_rollout(const RunPlan& plan);
 
 // Which release is installed on each machine of one run, and which one runs there.
 class Rollout {

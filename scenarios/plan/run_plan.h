@@ -15,6 +15,8 @@
 
 namespace holdfast::scenarios {
 
+class Subject;
+
 struct RunPlan {
   // What drew it, for people.
   std::string scenario = "swarm";
@@ -26,10 +28,18 @@ struct RunPlan {
   std::uint64_t events_max = 3'000'000;
   std::uint64_t liveness_events_max = 400'000;
 
+  // The switches of a user's protocol that are turned on, in sorted order.
+  std::vector<std::string> switches = {};
+  // The system under test, which must outlive the plan.  Null stands for the log.
+  const Subject* subject = nullptr;
+
   bool operator==(const RunPlan&) const = default;
 };
 
 // Empty, or the first thing wrong and what to do.
 std::string validate(const RunPlan& plan);
+
+// The part of validate() that is specific to the log: it refuses operations of other subjects.
+std::string validate_for_log(const RunPlan& plan);
 
 }  // namespace holdfast::scenarios

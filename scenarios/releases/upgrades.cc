@@ -11,6 +11,7 @@
 
 #include "scenarios/catalog/catalog.h"
 #include "scenarios/cluster/rollout.h"
+#include "scenarios/run.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -51,11 +52,8 @@ void change_release(RunPlan& plan, Operation change, const KeyedRandom& key, Dur
   plan.operations.push_back(change);
 }
 
-}  // namespace
-
-RunPlan draw_upgrades(std::string scenario, std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = draw_members(*find_scenario(scenario)->earlier, seed, profile);
-  plan.scenario = std::move(scenario);
+RunPlan draw_upgrades(const EarlierRelease& release, std::uint64_t seed, sim::Profile profile) {
+  RunPlan plan = draw_members(release, seed, profile);
   plan.cluster.store = StoreKind::kLevelDb;
   const KeyedRandom key = KeyedRandom(seed).at("upgrades");
   const auto nodes = static_cast<std::uint64_t>(plan.world.nodes);
@@ -96,15 +94,42 @@ RunPlan draw_upgrades(std::string scenario, std::uint64_t seed, sim::Profile pro
   return plan;
 }
 
-std::string control_of(const std::string& scenario) {
-  return "without-" + scenario;
+}  // namespace
+
+ReleaseSubject::ReleaseSubject(std::string version, const EarlierRelease& release)
+    : version_(std::move(version)),
+      control_name_("without-" + version_),
+      release_(release),
+      scenarios_{{{version_, "the swarm, while members go from this release to today's and back"},
+                  {control_name_, "the same runs with today's code only, for comparison"}}} {}
+
+RunPlan ReleaseSubject::draw(const Scenario& scenario,
+                             std::uint64_t seed,
+                             sim::Profile profile) const {
+  RunPlan plan = draw_upgrades(release_, seed, profile);
+  plan.scenario = scenario.name;
+  if (plan.scenario == control_name_) std::erase_if(plan.operations, changes_release);
+  return plan;
 }
 
-RunPlan draw_without_upgrades(std::string scenario, std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = draw_upgrades(std::move(scenario), seed, profile);
-  plan.scenario = control_of(plan.scenario);
-  std::erase_if(plan.operations, changes_release);
-  return plan;
+std::string ReleaseSubject::validate(const RunPlan& plan) const {
+  if (plan.scenario == control_name_) return validate_for_log(plan);
+  const ClusterOptions& cluster = plan.cluster;
+  if (cluster.store != StoreKind::kLevelDb) {
+    return "releases share their directories as files; set store to leveldb";
+  }
+  if (cluster.clients.on != 0) return "an earlier release plays no clients; set service.on to 0";
+  if (cluster.newcomers != 0 && !release_.has_member_lists()) {
+    return "release " + plan.scenario + " cannot change its members; set log.newcomers to 0";
+  }
+  RunPlan rest = plan;
+  std::erase_if(rest.operations, changes_release);
+  return validate_for_log(rest);
+}
+
+RunResult ReleaseSubject::run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks) const {
+  const bool is_control = plan.scenario == control_name_;
+  return run_cluster(plan, stacks, hooks, {.earlier = is_control ? nullptr : &release_});
 }
 
 }  // namespace holdfast::scenarios

@@ -2,21 +2,42 @@
 
 // Runs in which members go from an earlier release to today's code and back.
 
+#include <array>
 #include <cstdint>
+#include <span>
 #include <string>
 
-#include "scenarios/plan/run_plan.h"
+#include "scenarios/cluster/rollout.h"
+#include "scenarios/log_subject.h"
 
 namespace holdfast::scenarios {
 
-// A run of the swarm, on LevelDB, in which an operator changes the releases of the members one at a
-// time.  Requires: `scenario` names one with an earlier release.
-RunPlan draw_upgrades(std::string scenario, std::uint64_t seed, sim::Profile profile);
+// The log beside one earlier release, as a subject of the simulator.  It has two scenarios:
+//
+//   VERSION           a run of the swarm on LevelDB, in which an operator changes the release of
+//                     one member at a time
+//   without-VERSION   the same run with today's code on every member; a failure here is not an
+//                     incompatibility
+class ReleaseSubject final : public LogSubject {
+ public:
+  // `release` must outlive this object.
+  ReleaseSubject(std::string version, const EarlierRelease& release);
+  ReleaseSubject(const ReleaseSubject&) = delete;
+  ReleaseSubject& operator=(const ReleaseSubject&) = delete;
 
-// The same run with today's code on every machine: what fails here is no incompatibility.
-RunPlan draw_without_upgrades(std::string scenario, std::uint64_t seed, sim::Profile profile);
+  Kind kind() const override { return Kind::kEarlierRelease; }
 
-// The name of the scenario that has those runs.
-std::string control_of(const std::string& scenario);
+  std::span<const Scenario> scenarios() const override { return scenarios_; }
+
+  RunPlan draw(const Scenario& scenario, std::uint64_t seed, sim::Profile profile) const override;
+  std::string validate(const RunPlan& plan) const override;
+  RunResult run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks) const override;
+
+ private:
+  const std::string version_;
+  const std::string control_name_;
+  const EarlierRelease& release_;
+  const std::array<Scenario, 2> scenarios_;
+};
 
 }  // namespace holdfast::scenarios

@@ -14,7 +14,7 @@
 #include <gtest/gtest.h>
 
 #include "scenarios/catalog/catalog.h"
-#include "scenarios/plan_file.h"
+#include "scenarios/plan/plan_file.h"
 #include "scenarios/run.h"
 
 namespace holdfast::scenarios {

@@ -1,4 +1,4 @@
-#include "scenarios/plan_file.h"
+#include "scenarios/plan/plan_file.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -10,7 +10,7 @@
 
 #include <gtest/gtest.h>
 
-#include "scenarios/plan_file.h"
+#include "scenarios/plan/plan_file.h"
 #include "scenarios/run.h"
 
 namespace holdfast::scenarios {

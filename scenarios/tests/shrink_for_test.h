@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
+#include "scenarios/plan/shrink.h"
 #include "scenarios/run.h"
-#include "scenarios/shrink.h"
 
 namespace holdfast::scenarios {
 

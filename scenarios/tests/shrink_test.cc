@@ -1,4 +1,4 @@
-#include "scenarios/shrink.h"
+#include "scenarios/plan/shrink.h"
 
 #include <algorithm>
 #include <set>

@@ -15,8 +15,8 @@
 #include "sim/plan/faults.h"
 
 #include "scenarios/catalog/catalog.h"
+#include "scenarios/plan/plan_file.h"
 #include "scenarios/plan/plan_items.h"
-#include "scenarios/plan_file.h"
 #include "scenarios/run.h"
 #include "scenarios/tests/shrink_for_test.h"
 
@@ -134,7 +134,7 @@ RC_GTEST_PROP(SwarmProperty, ARunIsAFunctionOfItsPlan, ()) {
 }
 
 // What the first plan that fails with the bug planted is shrunk to, by RapidCheck and then by the
-// passes of scenarios/shrink.h, which know what a plan means; none: it finds none.
+// passes of scenarios/plan/shrink.h, which know what a plan means; none: it finds none.
 std::optional<RunPlan> find_and_shrink(const std::function<void(RunPlan&)>& plant) {
   std::optional<RunPlan> smallest;
   rc::detail::TestParams params;

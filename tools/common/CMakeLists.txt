@@ -23,11 +23,13 @@ add_custom_command(
 
 # What programs share.
 holdfast_layer(tool_common PARSED tool
-  HEADERS build.h decimal.h files.h interrupt.h latency_histogram.h manual.h own_program.h progress_line.h
+  HEADERS build.h decimal.h files.h interrupt.h latency_histogram.h manual.h progress_line.h
   SOURCES build.cc decimal.cc files.cc interrupt.cc manual.cc ${generated}/commit_name.h ${generated}/source_hash_value.h
   DEPS env link
   LIBS fmt::fmt $<BUILD_INTERFACE:CLI11::CLI11> tl::expected)
 target_include_directories(holdfast_tool_common PRIVATE ${generated})
 set_source_files_properties(build.cc PROPERTIES COMPILE_DEFINITIONS HOLDFAST_VERSION="${PROJECT_VERSION}")
+
+holdfast_rest_is_for_developers()
 
 holdfast_test(tool_common_test SOURCES files_test.cc latency_histogram_test.cc DEPS tool_common)

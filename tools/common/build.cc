@@ -1,34 +1,24 @@
 #include "tools/common/build.h"
 
-#include <utility>
+#include <cerrno>
 
 #include <fmt/format.h>
 
+#include "protocol/env/hash.h"
+
 #include "commit_name.h"
 #include "source_hash_value.h"
-#include "tools/common/own_program.h"
+#include "tools/common/files.h"
 
 namespace holdfast::tools {
-namespace {
 
-struct Identity {
-  std::string name = "holdfast-sim";
-  std::uint64_t digest = 0;
-};
-
-Identity& identity() {
-  static Identity own;
-  return own;
+std::string simulator_name() {
+  return ::program_invocation_short_name;
 }
 
-}  // namespace
-
-void become_own_program(std::string name, std::uint64_t digest) {
-  identity() = {std::move(name), digest};
-}
-
-const std::string& simulator_name() {
-  return identity().name;
+std::uint64_t program_digest() {
+  const auto bytes = read_file("/proc/self/exe", UINT64_MAX);
+  return (bytes ? hash_bytes(*bytes) : 0) | 1;
 }
 
 const char* version() {
@@ -39,23 +29,23 @@ const char* commit() {
   return HOLDFAST_COMMIT;
 }
 
-std::uint64_t source_hash() {
-  return HOLDFAST_SOURCE_HASH ^ identity().digest;
+std::uint64_t source_hash(std::uint64_t code_digest) {
+  return HOLDFAST_SOURCE_HASH ^ code_digest;
 }
 
 std::string hex16(std::uint64_t value) {
   return fmt::format("{:016x}", value);
 }
 
-std::string program_line() {
+std::string program_line(std::uint64_t code_digest) {
   const std::string name =
-      identity().digest == 0 ? simulator_name() : simulator_name() + " with holdfast";
-  return fmt::format("{} {}, core {}", name, version(), hex16(source_hash()));
+      code_digest == 0 ? simulator_name() : simulator_name() + " with holdfast";
+  return fmt::format("{} {}, core {}", name, version(), hex16(source_hash(code_digest)));
 }
 
-std::string version_line(std::string_view program) {
+std::string version_line(std::string_view program, std::uint64_t code_digest) {
   return fmt::format(
-      "{} {} (commit {}, core {})", program, version(), commit(), hex16(source_hash()));
+      "{} {} (commit {}, core {})", program, version(), commit(), hex16(source_hash(code_digest)));
 }
 
 }  // namespace holdfast::tools

@@ -17,15 +17,26 @@ const char* commit();
 
 // Names the build of the core by its sources (tools/source_hash/main.cc): two programs of one hash
 // play the same runs.
-std::uint64_t source_hash();
+//
+// In a user's program, `code_digest` is program_digest().  It makes the hash change with the user's
+// code, too.
+std::uint64_t source_hash(std::uint64_t code_digest = 0);
+
+// A hash of the running executable; never 0.  If the executable cannot be read, the result is the
+// same in every build.
+std::uint64_t program_digest();
+
+// The file name that this process was started with.  The simulator's messages use it, because its
+// commands also run inside users' programs.
+std::string simulator_name();
 
 // 16 digits, as hashes and fingerprints are printed.
 std::string hex16(std::uint64_t value);
 
 // "holdfast-sim 0.2.0, core 5d0e0c1a2b3c4d5e": what decides how a run goes, and no more.
-std::string program_line();
+std::string program_line(std::uint64_t code_digest = 0);
 
 // What `program` says to --version: "holdfast 0.2.0 (commit 0123abcd, core 5d0e0c1a2b3c4d5e)".
-std::string version_line(std::string_view program);
+std::string version_line(std::string_view program, std::uint64_t code_digest = 0);
 
 }  // namespace holdfast::tools

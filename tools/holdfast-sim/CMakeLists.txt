@@ -10,17 +10,30 @@ add_subdirectory(explore)
 add_subdirectory(explain)
 add_subdirectory(run)
 add_subdirectory(farm)
+add_subdirectory(recorded)
 
-# The command line of the simulator.
+# The command line, with the commands run, replay, shrink and list.
 holdfast_layer(sim_cli PARSED tool
-  HEADERS cli.h cli_explore.h cli_farm.h commands.h commit.h flags.h list.h
-  SOURCES cli.cc cli_explore.cc cli_farm.cc commands.cc commit.cc flags.cc list.cc list_json.cc
-  DEPS sim_farm
+  HEADERS cli.h cli_replay.h cli_run.h commit.h flags.h list.h
+  SOURCES cli.cc cli_replay.cc cli_run.cc commit.cc flags.cc list.cc list_json.cc
+  DEPS sim_run
   LIBS fmt::fmt $<BUILD_INTERFACE:CLI11::CLI11> nlohmann_json::nlohmann_json)
 
-add_subdirectory(upgrades)
+# All other commands.
+holdfast_layer(sim_commands PARSED tool
+  HEADERS cli_explore.h cli_farm.h commands.h
+  SOURCES cli_explore.cc cli_farm.cc commands.cc
+  DEPS sim_cli sim_explore sim_farm sim_recorded)
 
 add_executable(holdfast-sim main.cc)
-target_link_libraries(holdfast-sim PRIVATE holdfast::sim_cli holdfast_warnings)
+target_link_libraries(holdfast-sim PRIVATE holdfast::sim_commands holdfast_warnings)
+
+holdfast_rest_is_for_developers()
+
+# What `./dev sim` builds, because it compiles much faster than holdfast-sim; not installed.
+add_executable(holdfast-run run_main.cc)
+target_link_libraries(holdfast-run PRIVATE holdfast::sim_cli holdfast_warnings)
+
+add_subdirectory(upgrades)
 
 holdfast_test(sim_cli_test SOURCES commit_test.cc DEPS sim_cli)

@@ -1,57 +1,62 @@
 #pragma once
 
-// The command line of holdfast-sim.
+// The main function of every simulator program: holdfast-sim, holdfast-run, holdfast-upgrades and
+// users' programs.  They differ only in their subjects and in their table of commands.
 
+#include <functional>
+#include <memory>
+#include <optional>
 #include <string>
-#include <variant>
+#include <utility>
+#include <vector>
 
-#include "tools/holdfast-sim/explain/diff.h"
-#include "tools/holdfast-sim/explain/export.h"
-#include "tools/holdfast-sim/explain/real_trace.h"
-#include "tools/holdfast-sim/explain/replay.h"
-#include "tools/holdfast-sim/explain/shrink.h"
-#include "tools/holdfast-sim/explore/calibrate.h"
-#include "tools/holdfast-sim/explore/log.h"
-#include "tools/holdfast-sim/farm/merge.h"
-#include "tools/holdfast-sim/farm/sweep.h"
-#include "tools/holdfast-sim/run/run.h"
-#include "tools/holdfast-sim/run/script.h"
-#include "tools/holdfast-sim/run/soak.h"
+#include "scenarios/plan/subject.h"
 
 namespace holdfast::tools {
 
-struct ListCommand {
-  bool json = false;
+// Defined in flags.h and explain/replay.h.
+struct CommandLine;
+struct ReplayCommand;
+
+// One row of the table of commands.
+struct CommandInfo {
+  // Executes a command whose flags have been parsed, and returns the exit code.
+  using Action = std::function<int()>;
+
+  std::string name;
+  // Adds the subcommand to the parser.  Null: the row only serves `replay_file`.
+  std::function<Action(CommandLine&)> add = nullptr;
+  // Lets `replay` play a format other than plan files.  It gets the program's name for the shell,
+  // and returns the exit code, or no value if the file has another format.  May be null.
+  std::function<std::optional<int>(const ReplayCommand&, const std::string&)> replay_file = nullptr;
 };
 
-// Prints what a seed draws, without playing it.
-struct DescribeCommand {
-  Choice choice;
-  std::uint64_t seed = 1;
-};
+using CommandTable = std::vector<CommandInfo>;
 
-// Nothing to do any more: help was printed, or what is wrong; the exit code.
-struct Finished {
-  int exit_code = 0;
-};
+// Makes the row of a command whose flags `add` stores in a `Command`, which `execute` then gets.
+template <typename Command>
+CommandInfo command_row(std::string name,
+                        void (*add)(CommandLine&, Command&),
+                        int (*execute)(const Command&)) {
+  return {std::move(name), [add, execute](CommandLine& line) -> CommandInfo::Action {
+            const auto command = std::make_shared<Command>();
+            add(line, *command);
+            return [command, execute] { return execute(*command); };
+          }};
+}
 
-using Command = std::variant<Finished,
-                             RunCommand,
-                             ReplayCommand,
-                             ShrinkCommand,
-                             ExportCommand,
-                             DiffCommand,
-                             ScriptCommand,
-                             SoakCommand,
-                             SweepCommand,
-                             MergeCommand,
-                             CalibrateCommand,
-                             ExploreCommand,
-                             FlightCommand,
-                             JudgeCommand,
-                             ListCommand,
-                             DescribeCommand>;
+// Returns a table with run, replay, shrink and list, followed by `others`.
+CommandTable basic_commands_and(CommandTable others);
 
-Command parse_command_line(int argc, char** argv);
+// Returns rows for the other commands of holdfast-sim, each of which only says how to get that
+// program.
+CommandTable missing_commands();
+
+// Parses the command line, executes the command and returns its exit code.  Requires: there is at
+// least one subject, and all subjects are of one kind.
+int simulator_main(int argc,
+                   char** argv,
+                   scenarios::Subjects subjects,
+                   const CommandTable& commands);
 
 }  // namespace holdfast::tools

@@ -1,93 +1,173 @@
 #include "tools/holdfast-sim/commands.h"
 
-#include <fmt/format.h>
+#include "real/record/recording_file.h"
 
-#include "tools/common/build.h"
-#include "tools/common/files.h"
-#include "tools/common/interrupt.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
-#include "tools/holdfast-sim/cli.h"
-#include "tools/holdfast-sim/list.h"
+#include "tools/holdfast-sim/cli_explore.h"
+#include "tools/holdfast-sim/cli_farm.h"
+#include "tools/holdfast-sim/explain/diff.h"
+#include "tools/holdfast-sim/explain/export.h"
+#include "tools/holdfast-sim/explain/replay.h"
+#include "tools/holdfast-sim/flags.h"
+#include "tools/holdfast-sim/recorded/real_replay.h"
+#include "tools/holdfast-sim/recorded/real_trace.h"
+#include "tools/holdfast-sim/recorded/script.h"
 
 namespace holdfast::tools {
 namespace {
 
-int execute(const Finished& finished) {
-  return finished.exit_code;
+// Prints what a seed draws, without playing it.
+struct DescribeCommand {
+  Choice choice;
+  std::uint64_t seed = 1;
+};
+
+void add_diff(CommandLine& line, DiffCommand& command) {
+  CLI::App& diff =
+      *line.app.add_subcommand("diff", "name the first event in which two runs differ");
+  diff.footer("exit codes: 0 the runs are the same, 1 they differ, 2 bad usage");
+  diff.add_option("A", command.first, "a seed, or a decision file")->required();
+  diff.add_option("B", command.second, "another")->required();
+  add_scenario(diff, "--scenario", command.choice, line);
+  add_profile(diff, command.choice);
+  add_settings(diff, command.choice);
+  add_jobs(diff, command.jobs);
+  diff.add_flag("--ignore-times",
+                command.ignore_times,
+                "events that differ in nothing but their time are the same");
 }
 
-int execute(const RunCommand& command) {
-  return run_command(command);
+void add_export(CommandLine& line, ExportCommand& command) {
+  CLI::App& out = *line.app.add_subcommand(
+      "export", "make a decision file a regression test that is always run");
+  command.subjects = line.subjects;
+  if (line.subjects.front()->has_user_code()) command.folder = "regress";
+  out.add_option("FILE", command.file, "a decision file, best a small one")->required();
+  out.add_option("--name", command.name, "its name, such as lost_vote (default: the property)")
+      ->type_name("NAME");
+  out.add_option("--folder", command.folder, "where tests look for such files")
+      ->type_name("DIR")
+      ->capture_default_str();
 }
 
-int execute(const ReplayCommand& command) {
-  return replay_command(command);
+void add_script(CommandLine& line, ScriptCommand& command) {
+  CLI::App& script = *line.app.add_subcommand(
+      "script", "compare golden traces with what happens (docs/test/simulator.md)");
+  script.footer(
+      "exit codes: 0 every trace matches its file, 2 a file cannot be read or understood,\n"
+      "12 a trace differs, or a judge found a violation");
+  script.add_option("FILE", command.files, "golden traces")->required();
+  script.add_flag_callback(
+      "--rewrite",
+      [&command] { command.what = ScriptCommand::Do::kRewrite; },
+      "update the files with what happens");
 }
 
-int execute(const ShrinkCommand& command) {
-  return shrink_command(command);
+void add_describe(CommandLine& line, DescribeCommand& command) {
+  CLI::App& describe =
+      *line.app.add_subcommand("describe", "what a seed draws, without playing it");
+  add_scenario(describe, "SCENARIO", command.choice, line);
+  add(
+      describe,
+      "--seed",
+      [&command](const auto& flag, const auto& text) { command.seed = seed_of(flag, text); },
+      "default 1")
+      ->type_name("S");
+  add_profile(describe, command.choice);
+  add_settings(describe, command.choice);
 }
 
-int execute(const DiffCommand& command) {
-  return diff_command(command);
+void add_flight(CommandLine& line, FlightCommand& command) {
+  CLI::App& flight =
+      *line.app.add_subcommand("flight", "print the last events that holdfastd wrote of a life");
+  flight.footer("exit codes: 0 printed, 2 the file cannot be read");
+  flight.add_option("FILE", command.file, "flight, flight.crashed/first, or what --trace named")
+      ->required();
+  flight.add_option("--last", command.last, "how many events to print; 0: all")
+      ->capture_default_str();
 }
 
-int execute(const ExportCommand& command) {
-  return export_command(command);
+void add_judge(CommandLine& line, JudgeCommand& command) {
+  CLI::App& judge = *line.app.add_subcommand(
+      "judge", "judge the behaviour of a real cluster from files that holdfastd --trace wrote");
+  judge.footer("exit codes: 0 no violation, 2 a file cannot be read, 10 to 12 as for run");
+  judge.add_option("TRACE", command.traces, "of one life each")->required();
+  judge.add_option("--notes",
+                   command.notes,
+                   "what clients saw and what was done to members (docs/test/simulator.md)");
+  judge.add_option("--members", command.members, "number of members")
+      ->check(CLI::Range(1, 63))
+      ->capture_default_str();
+  judge.add_flag("--json", command.json, "for programs");
 }
 
-int execute(const ScriptCommand& command) {
-  return script_command(command);
-}
-
-int execute(const SoakCommand& command) {
-  return soak_command(command);
-}
-
-int execute(const SweepCommand& command) {
-  return sweep_command(command);
-}
-
-int execute(const MergeCommand& command) {
-  return merge_command(command);
-}
-
-int execute(const CalibrateCommand& command) {
-  return calibrate_command(command);
-}
-
-int execute(const ExploreCommand& command) {
-  return explore_command(command);
-}
-
-int execute(const FlightCommand& command) {
-  return flight_command(command);
-}
-
-int execute(const JudgeCommand& command) {
-  return judge_command(command);
-}
-
-int execute(const ListCommand& command) {
-  fmt::print("{}", command.json ? list_json() : list_text());
-  return kExitPassed;
-}
-
-int execute(const DescribeCommand& command) {
+int describe_command(const DescribeCommand& command) {
   const auto plan = plan_of(command.choice, command.seed);
   if (!plan) return complain("describe", plan.error());
   print_text("{}", describe_plan(*plan));
   return kExitPassed;
 }
 
+void add_calibration(CommandLine& line, CalibrateCommand& command) {
+  add_calibrate(line.app, command);
+}
+
+std::optional<int> replay_recording(const ReplayCommand& command, const std::string&) {
+  if (!real::is_recording(command.what)) return std::nullopt;
+  return replay_recording_command(command);
+}
+
+int replay_explored(const Explorables& explorables,
+                    const ReplayCommand& command,
+                    const std::string& program) {
+  if (command.until || command.break_at || !command.perfetto.empty() ||
+      !command.save_events.empty() || !command.compare_events.empty() ||
+      command.verbosity == Verbosity::kQuiet) {
+    return complain("replay",
+                    command.what +
+                        " is a schedule of the model checker, which is shown whole; the only flags "
+                        "that it supports are --html FILE and --trace");
+  }
+  return replay_schedule_file(explorables,
+                              {.program = program,
+                               .path = command.what,
+                               .html = command.html,
+                               .trace = command.verbosity == Verbosity::kTrace});
+}
+
+CommandInfo explore_row(const Explorables& explorables) {
+  return {
+      "explore",
+      [explorables](CommandLine& line) { return add_explore(line.app, explorables, line.program); },
+      [explorables](const ReplayCommand& command,
+                    const std::string& program) -> std::optional<int> {
+        if (!is_schedule(command.what)) return std::nullopt;
+        return replay_explored(explorables, command, program);
+      }};
+}
+
 }  // namespace
 
-int run_command_line(int argc, char** argv) {
-  open_standard_files();
-  const Command command = parse_command_line(argc, argv);
-  note_interrupts();
-  return std::visit([](const auto& each) { return execute(each); }, command);
+CommandTable subject_commands(const Explorables& explorables) {
+  return basic_commands_and({command_row("describe", add_describe, describe_command),
+                             command_row("diff", add_diff, diff_command),
+                             command_row("export", add_export, export_command),
+                             command_row("soak", add_soak, soak_command),
+                             command_row("sweep", add_sweep, sweep_command),
+                             command_row("merge", add_merge, merge_command),
+                             {.replay_file = replay_recording},
+                             explore_row(explorables)});
+}
+
+CommandTable log_commands(const Explorables& explorables) {
+  CommandTable table = subject_commands(explorables);
+  table.insert(table.end(),
+               {command_row("calibrate", add_calibration, calibrate_command),
+                command_row("script", add_script, script_command),
+                command_row("flight", add_flight, flight_command),
+                command_row("judge", add_judge, judge_command)});
+  return table;
 }
 
 }  // namespace holdfast::tools

@@ -9,10 +9,39 @@
 #include "sim/plan/knobs.h"
 #include "sim/plan/text.h"
 
+#include "tools/common/build.h"
+
 namespace holdfast::tools {
 namespace {
 
 constexpr unsigned kJobsMax = 256;
+
+void choose_scenario(Choice& choice, const std::string& flag, const std::string& text) {
+  if (const scenarios::Subject* const subject = find_subject(choice.subjects, text)) {
+    choice.subject = subject;
+    choice.scenario = find_scenario(*subject, text);
+    return;
+  }
+  std::string all;
+  for (const scenarios::Subject* const subject : choice.subjects)
+    for (const scenarios::Scenario& each : subject->scenarios())
+      all += (all.empty() ? "" : ", ") + std::string(each.name);
+  refuse(flag, text, "is not a scenario; use one of " + all);
+}
+
+void add_switches(CLI::App& app, Choice& choice) {
+  const std::span<const std::string> known = choice.subject->switches();
+  app.add_option_function<std::vector<std::string>>(
+         "--with",
+         [&choice](const std::vector<std::string>& names) {
+           choice.switches.insert(names.begin(), names.end());
+         },
+         known.empty()
+             ? std::string("turn on a switch; this protocol has none")
+             : fmt::format("turn on a switch of the protocol: {}", fmt::join(known, ", ")))
+      ->type_name("SWITCH")
+      ->allow_extra_args(false);
+}
 
 }  // namespace
 
@@ -46,15 +75,6 @@ Duration duration_of(const std::string& flag, const std::string& text) {
   return *duration;
 }
 
-const scenarios::Scenario* scenario_of(const std::string& flag, const std::string& text) {
-  const scenarios::Scenario* scenario = scenarios::find_scenario(text);
-  if (scenario != nullptr) return scenario;
-  std::string all;
-  for (const scenarios::Scenario& each : scenarios::scenarios())
-    all += (all.empty() ? "" : ", ") + std::string(each.name);
-  refuse(flag, text, "is not a scenario; use one of " + all);
-}
-
 sim::Profile profile_of(const std::string& flag, const std::string& text) {
   for (std::size_t i = 0; i < sim::kProfileNames.size(); ++i)
     if (text == sim::kProfileNames[i]) return static_cast<sim::Profile>(i);
@@ -65,20 +85,24 @@ sim::Profile profile_of(const std::string& flag, const std::string& text) {
 std::pair<std::string, std::string> setting_of(const std::string& flag, const std::string& text) {
   const std::size_t equals = text.find('=');
   if (equals == 0 || equals == std::string::npos) {
-    refuse(flag, text, "is not a setting; use NAME=VALUE, such as nodes=5 (see holdfast-sim list)");
+    refuse(flag,
+           text,
+           "is not a setting; use NAME=VALUE, such as nodes=5 (see " + simulator_name() + " list)");
   }
   return {text.substr(0, equals), text.substr(equals + 1)};
 }
 
-void add_scenario(CLI::App& app, const std::string& name, Choice& choice, Later& later) {
-  choice.scenario = &scenarios::scenarios().front();
+void add_scenario(CLI::App& app, const std::string& name, Choice& choice, CommandLine& line) {
+  choice = default_choice(line.subjects);
+  if (!choice.subject->runs_log()) add_switches(app, choice);
   add(
       app,
       name,
-      [&choice, &later](const std::string& flag, const std::string& text) {
-        later.push_back([&choice, flag, text] { choice.scenario = scenario_of(flag, text); });
+      [&choice, &line](const std::string& flag, const std::string& text) {
+        line.later.push_back([&choice, flag, text] { choose_scenario(choice, flag, text); });
       },
-      fmt::format("the story (default {}; holdfast-sim list shows all)", choice.scenario->name))
+      fmt::format(
+          "the story (default {}; {} list shows all)", choice.scenario->name, simulator_name()))
       ->type_name("NAME");
 }
 

@@ -25,7 +25,6 @@ namespace holdfast::tools {
 std::uint64_t seed_of(const std::string& flag, const std::string& text);
 std::uint64_t count_of(const std::string& flag, const std::string& text);
 Duration duration_of(const std::string& flag, const std::string& text);
-const scenarios::Scenario* scenario_of(const std::string& flag, const std::string& text);
 sim::Profile profile_of(const std::string& flag, const std::string& text);
 std::pair<std::string, std::string> setting_of(const std::string& flag, const std::string& text);
 
@@ -48,7 +47,18 @@ CLI::Option* add(CLI::App& app, const std::string& name, Take take, const std::s
 // was mistyped.
 using Later = std::vector<std::function<void()>>;
 
-void add_scenario(CLI::App& app, const std::string& name, Choice& choice, Later& later);
+// What a command needs to know when it adds its flags to the parser.
+struct CommandLine {
+  CLI::App& app;
+  // The systems that this program tests; not empty.
+  scenarios::Subjects subjects;
+  // The program as it was called, quoted for the shell.
+  std::string program;
+  Later later = {};
+};
+
+// Adds the flag or argument `name`, which chooses the scenario, and `--with` for a user's protocol.
+void add_scenario(CLI::App& app, const std::string& name, Choice& choice, CommandLine& line);
 void add_profile(CLI::App& app, Choice& choice);
 void add_settings(CLI::App& app, Choice& choice);
 void add_jobs(CLI::App& app, unsigned& jobs);

@@ -8,7 +8,7 @@
 
 #include "sim/plan/faults.h"
 
-#include "scenarios/cluster/guest.h"
+#include "scenarios/log_subject.h"
 #include "tools/common/build.h"
 
 namespace holdfast::tools {
@@ -53,8 +53,9 @@ std::string_view name_of(properties::Modality modality) {
   return "unknown";
 }
 
-std::vector<SettingLine> settings() {
-  std::istringstream lines(describe(sim::WorldOptions{}) + describe(scenarios::ClusterOptions{}));
+std::vector<SettingLine> settings(const scenarios::Subject& subject) {
+  std::istringstream lines(describe(sim::WorldOptions{}) +
+                           (subject.runs_log() ? describe(scenarios::ClusterOptions{}) : ""));
   std::vector<SettingLine> all;
   for (std::string line; std::getline(lines, line);) {
     std::istringstream words(line);
@@ -67,12 +68,21 @@ std::vector<SettingLine> settings() {
   return all;
 }
 
-std::string list_text() {
+std::string list_names(scenarios::Subjects subjects) {
+  std::string text;
+  for (const scenarios::Subject* const subject : subjects)
+    for (const scenarios::Scenario& scenario : subject->scenarios())
+      text += std::string(scenario.name) + "\n";
+  return text;
+}
+
+std::string list_text(scenarios::Subjects subjects) {
   std::string text = "scenarios (the first is the default)\n";
-  for (const scenarios::Scenario& scenario : scenarios::scenarios())
-    text += entry(scenario.name, scenario.summary);
+  for (const scenarios::Subject* const subject : subjects)
+    for (const scenarios::Scenario& scenario : subject->scenarios())
+      text += entry(scenario.name, scenario.summary);
   text += "\nproperties\n";
-  for (const properties::PropertyInfo* const property : scenarios::all_properties()) {
+  for (const properties::PropertyInfo* const property : scenarios::all_properties(subjects)) {
     const properties::PropertyInfo& info = *property;
     const bool holds = info.beyond == properties::Beyond::kHolds;
     text += entry(info.name,
@@ -87,11 +97,13 @@ std::string list_text() {
   text += "\nfaults\n";
   for (const sim::FaultInfo& fault : sim::kFaultCatalogue)
     text += entry(fault.name, fault_text(fault));
-  text += "\npoints (paths that a good test takes at least sometimes)\n";
-  for (const PointInfo& point : points())
-    text += entry(point.name, std::string(point.text) + (point.rare ? " (rare)" : ""));
+  if (subjects.front()->runs_log()) {
+    text += "\npoints (paths that a good test takes at least sometimes)\n";
+    for (const PointInfo& point : points())
+      text += entry(point.name, std::string(point.text) + (point.rare ? " (rare)" : ""));
+  }
   text += "\nsettings, for --set NAME=VALUE, with defaults (a scenario draws most of them)\n";
-  for (const SettingLine& setting : settings())
+  for (const SettingLine& setting : settings(*subjects.front()))
     text += fmt::format("  {:<34} {:<10} {}\n", setting.name, setting.value, setting.help);
   return text;
 }

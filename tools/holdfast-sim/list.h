@@ -10,10 +10,12 @@
 namespace holdfast::tools {
 
 // What there is: scenarios, properties, fault kinds, points, settings.
-std::string list_text();
+std::string list_text(scenarios::Subjects subjects);
+// The names of the scenarios, one on each line.
+std::string list_names(scenarios::Subjects subjects);
 
 // The same for programs: schema "holdfast-sim/list/1" (docs/test/simulator.md).
-std::string list_json();
+std::string list_json(scenarios::Subjects subjects);
 
 // One setting, taken from a line of describe().
 struct SettingLine {
@@ -24,7 +26,7 @@ struct SettingLine {
 
 std::string_view name_of(properties::Modality modality);
 
-// Every setting of world and cluster with its default.
-std::vector<SettingLine> settings();
+// Every setting that applies to the subject, with its default.
+std::vector<SettingLine> settings(const scenarios::Subject& subject);
 
 }  // namespace holdfast::tools

@@ -4,7 +4,7 @@
 
 #include "sim/plan/faults.h"
 
-#include "scenarios/cluster/guest.h"
+#include "scenarios/log_subject.h"
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/list.h"
 
@@ -13,18 +13,20 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-Json scenarios_json() {
+Json scenarios_json(scenarios::Subjects subjects) {
   Json rows = Json::array();
-  for (const scenarios::Scenario& scenario : scenarios::scenarios()) {
-    rows.push_back(
-        {{"name", scenario.name}, {"summary", scenario.summary}, {"planted", scenario.planted}});
+  for (const scenarios::Subject* const subject : subjects) {
+    for (const scenarios::Scenario& scenario : subject->scenarios()) {
+      rows.push_back(
+          {{"name", scenario.name}, {"summary", scenario.summary}, {"planted", scenario.planted}});
+    }
   }
   return rows;
 }
 
-Json properties_json() {
+Json properties_json(scenarios::Subjects subjects) {
   Json rows = Json::array();
-  for (const properties::PropertyInfo* const property : scenarios::all_properties()) {
+  for (const properties::PropertyInfo* const property : scenarios::all_properties(subjects)) {
     const properties::PropertyInfo& info = *property;
     rows.push_back({{"name", info.name},
                     {"modality", name_of(info.modality)},
@@ -54,9 +56,9 @@ Json points_json() {
   return rows;
 }
 
-Json settings_json() {
+Json settings_json(const scenarios::Subject& subject) {
   Json rows = Json::array();
-  for (const SettingLine& setting : settings()) {
+  for (const SettingLine& setting : settings(subject)) {
     rows.push_back(
         {{"name", setting.name}, {"default", setting.value}, {"description", setting.help}});
   }
@@ -65,15 +67,16 @@ Json settings_json() {
 
 }  // namespace
 
-std::string list_json() {
+std::string list_json(scenarios::Subjects subjects) {
+  const scenarios::Subject& first = *subjects.front();
   const Json json = {{"schema", "holdfast-sim/list/1"},
                      {"version", version()},
-                     {"core", hex16(source_hash())},
-                     {"scenarios", scenarios_json()},
-                     {"properties", properties_json()},
+                     {"core", hex16(source_hash(first.code_digest()))},
+                     {"scenarios", scenarios_json(subjects)},
+                     {"properties", properties_json(subjects)},
                      {"faults", faults_json()},
-                     {"points", points_json()},
-                     {"settings", settings_json()}};
+                     {"points", first.runs_log() ? points_json() : Json::array()},
+                     {"settings", settings_json(first)}};
   return json.dump(2) + "\n";
 }
 

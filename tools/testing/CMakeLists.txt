@@ -11,4 +11,6 @@ add_subdirectory(machines/explore)
 add_subdirectory(protocols)
 add_subdirectory(program)
 
+holdfast_rest_is_for_developers()
+
 holdfast_test(simulation_test SOURCES simulation_test.cc DEPS sim_own LIBS rapidcheck rapidcheck_gtest)

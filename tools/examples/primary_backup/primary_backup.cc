@@ -21,8 +21,8 @@ using holdfast::Duration;
 using holdfast::Frame;
 using holdfast::NodeId;
 using holdfast::testing::JudgeMemory;
-using holdfast::testing::Saying;
-using holdfast::testing::Station;
+using holdfast::testing::NodeContext;
+using holdfast::testing::Observation;
 
 constexpr NodeId kPrimary{1};
 constexpr NodeId kBackup{2};
@@ -43,41 +43,41 @@ struct Record {
 
 class Replica final : public holdfast::testing::ProtocolProcess {
  public:
-  explicit Replica(Station& station)
-      : station_(station),
-        record_(Record::parse(station.saved())),
+  explicit Replica(NodeContext& context)
+      : context_(context),
+        record_(Record::parse(context.saved())),
         newest_(record_.version) {}
 
   void start() override { copy(); }
 
   void on_request(std::string_view name, std::int64_t number) override {
     if (name == "write") {
-      station_.save(Record{++newest_, number}.bytes());
+      context_.save(Record{++newest_, number}.bytes());
     } else {
-      station_.say("returned", {record_.version, record_.value});
+      context_.emit("returned", {record_.version, record_.value});
     }
   }
 
   void on_saved(const std::string& bytes) override {
     if (Record::parse(bytes).version <= record_.version) return;
     record_ = Record::parse(bytes);
-    station_.self() == kPrimary ? copy() : station_.send(kPrimary, bytes);
+    context_.self() == kPrimary ? copy() : context_.send(kPrimary, bytes);
   }
 
   // The backup gets copies, and the primary gets them back as answers.
   void on_frame(const Frame& frame) override {
     const Record record = Record::parse(*frame);
-    if (station_.self() == kPrimary) {
+    if (context_.self() == kPrimary) {
       if (record.version <= acknowledged_) return;
       acknowledged_ = record.version;
-      station_.say("acknowledged", {record.version, record.value});
+      context_.emit("acknowledged", {record.version, record.value});
     } else if (record.version > newest_) {
       newest_ = record.version;
-      station_.save(*frame);
+      context_.save(*frame);
       // The planted bug: the copy is in use before the disk has it.
-      if (station_.has("early_answer")) on_saved(*frame);
+      if (context_.has("early_answer")) on_saved(*frame);
     } else if (record.version <= record_.version) {
-      station_.send(kPrimary, record_.bytes());
+      context_.send(kPrimary, record_.bytes());
     }
   }
 
@@ -90,36 +90,36 @@ class Replica final : public holdfast::testing::ProtocolProcess {
  private:
   // Again and again, until the backup has answered.
   void copy() {
-    if (station_.self() != kPrimary || record_.version <= acknowledged_) return;
-    station_.send(kBackup, record_.bytes());
-    holdfast::Clock& clock = station_.ports().clock;
+    if (context_.self() != kPrimary || record_.version <= acknowledged_) return;
+    context_.send(kBackup, record_.bytes());
+    holdfast::Clock& clock = context_.ports().clock;
     clock.set_alarm(clock.now() + Duration::milliseconds(200));
   }
 
-  Station& station_;
+  NodeContext& context_;
   // The last one that was saved, and the highest version that was given to the disk.
   Record record_;
   std::int64_t newest_;
   std::int64_t acknowledged_ = 0;
 };
 
-std::string nothing_lost(JudgeMemory& memory, const Saying& said) {
-  if (said.what != "acknowledged" && said.what != "returned") return "";
-  const std::int64_t version = said.values[0];
+std::string nothing_lost(JudgeMemory& memory, const Observation& seen) {
+  if (seen.what != "acknowledged" && seen.what != "returned") return "";
+  const std::int64_t version = seen.values[0];
   const std::int64_t highest = memory.get("acknowledged");
-  if (said.what == "acknowledged" && version > highest) memory.set("acknowledged", version);
-  if (said.what == "acknowledged" || version >= highest) return "";
+  if (seen.what == "acknowledged" && version > highest) memory.set("acknowledged", version);
+  if (seen.what == "acknowledged" || version >= highest) return "";
   return "a read returns version " + std::to_string(version) + " after version " +
          std::to_string(highest) + " was acknowledged";
 }
 
-std::string progress(JudgeMemory& memory, const Saying& said) {
-  if (said.what == "healed") memory.set("healed", 1);
+std::string progress(JudgeMemory& memory, const Observation& seen) {
+  if (seen.what == "healed") memory.set("healed", 1);
   if (memory.get("healed") == 0) return "";
-  if (said.what == "write") memory.set("waiting", said.values[0]);
-  if (said.what == "acknowledged" && said.values[1] == memory.get("waiting"))
+  if (seen.what == "write") memory.set("waiting", seen.values[0]);
+  if (seen.what == "acknowledged" && seen.values[1] == memory.get("waiting"))
     memory.set("waiting", 0);
-  const bool stuck = said.what == "ended" && memory.get("waiting") != 0;
+  const bool stuck = seen.what == "ended" && memory.get("waiting") != 0;
   return stuck ? "the last write was never acknowledged" : "";
 }
 
@@ -129,10 +129,14 @@ int main(int argc, char** argv) {
   const holdfast::testing::Protocol protocol{
       .name = "primary_backup",
       .nodes = 2,
-      .make = [](Station& station) { return std::make_unique<Replica>(station); },
+      .make = [](NodeContext& context) { return std::make_unique<Replica>(context); },
       .requests = {{.name = "write", .nodes = {1}, .explored = 2}, {.name = "read"}},
-      .judges = {{"nothing_lost", "a write that was acknowledged is gone", nothing_lost},
-                 {"progress", "clients wait forever although all is well", progress}},
+      .judges = {{.name = "nothing_lost",
+                  .impact = "a write that was acknowledged is gone",
+                  .check = nothing_lost},
+                 {.name = "progress",
+                  .impact = "clients wait forever although all is well",
+                  .check = progress}},
       .switches = {"early_answer"},
       .bounds = {.crashes = 2, .alarms = 1, .duplicates = 1},
   };

@@ -6,7 +6,9 @@ holdfast_layer(sim_base PARSED tool
   SOURCES
     capsule.cc choice.cc event_text.cc failure.cc fresh.cc input.cc load.cc play.cc pool.cc print.cc record.cc
     state.cc text.cc trace.cc trail.cc
-  DEPS tool_common scenarios codec real_trace
+  DEPS tool_common scenarios codec
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
+
+holdfast_rest_is_for_developers()
 
 holdfast_test(sim_base_test SOURCES event_text_test.cc play_test.cc pool_test.cc print_test.cc record_test.cc DEPS sim_base)

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "scenarios/log_subject.h"
 #include "scenarios/run.h"
 #include "tools/common/build.h"
 #include "tools/common/files.h"
@@ -24,7 +25,8 @@ std::string write_capsule(const std::string& path,
                           const scenarios::RunPlan& plan,
                           const SeedRecord& record,
                           std::string_view about) {
-  scenarios::Recording recording{.core = source_hash(), .trail = record.trail};
+  const std::uint64_t digest = subject_of(plan).code_digest();
+  scenarios::Recording recording{.core = source_hash(digest), .trail = record.trail};
   if (record.crash.empty()) recording.fingerprint = record.figures.fingerprint;
   std::string comment = fmt::format("{}: ", exit_name(record.exit_code()));
   if (!died_first(record) && !record.found.empty()) {
@@ -41,7 +43,7 @@ std::string write_capsule(const std::string& path,
     const auto name = name_of(record);
     comment += (name ? to_string(*name) : "the run was not the same twice") + "\n";
   }
-  comment += "written by " + program_line() + "\n" + std::string(about);
+  comment += "written by " + program_line(digest) + "\n" + std::string(about);
   return write_file(path, scenarios::save_plan_file(plan, recording, comment));
 }
 

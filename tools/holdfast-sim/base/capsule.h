@@ -8,7 +8,7 @@
 
 #include "protocol/fiber/stack_pool.h"
 
-#include "scenarios/plan_file.h"
+#include "scenarios/plan/plan_file.h"
 #include "tools/holdfast-sim/base/record.h"
 
 namespace holdfast::tools {

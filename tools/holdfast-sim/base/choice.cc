@@ -3,11 +3,8 @@
 #include <algorithm>
 
 #include "sim/plan/knobs.h"
-#include "sim/plan/schedule.h"
 #include "sim/plan/text.h"
 
-#include "scenarios/catalog/client_scenarios.h"
-#include "scenarios/cluster/guest.h"
 #include "tools/holdfast-sim/base/text.h"
 
 namespace holdfast::tools {
@@ -15,20 +12,6 @@ namespace {
 
 using scenarios::RunPlan;
 using Error = tl::unexpected<std::string>;
-
-bool has_clients(const RunPlan& plan) {
-  return plan.cluster.clients.on != 0 && plan.world.nodes > 1;
-}
-
-std::vector<sim::Fault> drawn_faults(const RunPlan& plan) {
-  return has_clients(plan) ? scenarios::draw_client_faults(plan) : sim::draw_faults(plan.world);
-}
-
-std::vector<scenarios::Operation> drawn_operations(const RunPlan& plan) {
-  if (has_clients(plan)) return scenarios::draw_client_operations(plan);
-  const sim::WorldOptions& world = plan.world;
-  return scenarios::draw_operations(world, scenarios::draw_workload(world.seed, world.length));
-}
 
 bool is_set(const Choice& choice, std::string_view name) {
   return std::any_of(choice.settings.begin(), choice.settings.end(), [&](const auto& setting) {
@@ -46,19 +29,24 @@ std::string apply(RunPlan& plan, const std::string& name, const std::string& val
 // In a run with clients one node is no member, and the judges in their seat rely on the timeouts
 // and delays that were drawn.  Settings that were written for the swarm know of neither.
 RunPlan draw(const Choice& choice, std::uint64_t seed) {
-  if (choice.scenario->guest != nullptr) return choice.scenario->guest->draw(seed, choice.profile);
   if (choice.scenario->draw == scenarios::draw_swarm && !choice.settings.empty()) {
     return scenarios::draw_members_only(seed, choice.profile);
   }
-  return choice.scenario->draw(seed, choice.profile);
+  return choice.subject->draw(*choice.scenario, seed, choice.profile);
 }
 
 }  // namespace
 
+Choice default_choice(scenarios::Subjects subjects) {
+  const scenarios::Subject* const first = subjects.front();
+  return {.scenario = &first->scenarios().front(), .subject = first, .subjects = subjects};
+}
+
 tl::expected<RunPlan, std::string> plan_of(const Choice& choice, std::uint64_t seed) {
   RunPlan plan = draw(choice, seed);
-  const scenarios::GuestKind* const guest = choice.scenario->guest;
-  if (guest == nullptr && choice.settings.empty() && !choice.sim_time) return plan;
+  plan.subject = choice.subject;
+  plan.switches.assign(choice.switches.begin(), choice.switches.end());
+  if (!choice.subject->has_user_code() && choice.settings.empty() && !choice.sim_time) return plan;
   const RunPlan drawn = plan;
   for (const auto& [name, value] : choice.settings) {
     const std::string problem = apply(plan, name, value);
@@ -71,13 +59,7 @@ tl::expected<RunPlan, std::string> plan_of(const Choice& choice, std::uint64_t s
   if (const std::string problem = sim::validate(plan.world); !problem.empty()) {
     return Error("the settings are not valid: " + problem);
   }
-  if (guest != nullptr) {
-    if (!(plan.world == drawn.world)) guest->redraw(plan);
-  } else if (!(plan.world == drawn.world)) {
-    // A scenario with a story of its own keeps it.
-    if (plan.faults == drawn_faults(drawn)) plan.faults = drawn_faults(plan);
-    if (plan.operations == drawn_operations(drawn)) plan.operations = drawn_operations(plan);
-  }
+  if (!(plan.world == drawn.world)) choice.subject->redraw(drawn, plan);
   if (const std::string problem = validate(plan); !problem.empty()) {
     return Error("seed " + std::to_string(seed) + " of " + plan.scenario +
                  " does not go with these settings: " + problem);
@@ -95,6 +77,8 @@ std::vector<std::string> arguments_of(const Choice& choice) {
   }
   for (const auto& [name, value] : choice.settings)
     arguments.insert(arguments.end(), {"--set", name + "=" + value});
+  for (const std::string& name : choice.switches)
+    arguments.insert(arguments.end(), {"--with", name});
   return arguments;
 }
 

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -14,6 +15,7 @@
 #include "protocol/env/time.h"
 
 #include "scenarios/catalog/catalog.h"
+#include "scenarios/log_subject.h"
 #include "scenarios/plan/run_plan.h"
 
 namespace holdfast::tools {
@@ -26,7 +28,16 @@ struct Choice {
   std::optional<Duration> sim_time;
   // Settings by name, after the draw.
   std::vector<std::pair<std::string, std::string>> settings;
+  // The switches of a user's protocol that are turned on.
+  std::set<std::string> switches = {};
+  // The subject that has `scenario`; never null.
+  const scenarios::Subject* subject = &scenarios::log_subject();
+  // All subjects of the program.  A plan file may belong to any of them.
+  scenarios::Subjects subjects = {};
 };
+
+// Returns the default scenario of a program with these subjects.
+Choice default_choice(scenarios::Subjects subjects);
 
 // The plan of a seed.  What a scenario drew from settings of the world (faults and operations of
 // the swarm) is drawn again when such settings are overridden.  An error names the setting and

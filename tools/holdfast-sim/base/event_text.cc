@@ -333,69 +333,69 @@ std::string list_text(const MemberListPtr& list) {
 
 // --- what they are about
 
-Subject about(const std::optional<Position>& position, std::optional<Ballot> ballot = {}) {
-  Subject subject{.ballot = ballot};
+Topic about(const std::optional<Position>& position, std::optional<Ballot> ballot = {}) {
+  Topic subject{.ballot = ballot};
   if (position) subject.positions = Interval{*position, *position};
   return subject;
 }
 
 // Of a range that may be empty.
-Subject about(Position from, Position to) {
-  Subject subject;
+Topic about(Position from, Position to) {
+  Topic subject;
   if (from <= to) subject.positions = Interval{from, to};
   return subject;
 }
 
-Subject subject_of_body(const PromiseRequest& body) {
+Topic subject_of_body(const PromiseRequest& body) {
   return about(body.position, body.ballot);
 }
 
-Subject subject_of_body(const PromiseReply& body) {
+Topic subject_of_body(const PromiseReply& body) {
   return about(body.position, body.ballot);
 }
 
 template <typename Writes>
-Subject about_writes(const Writes& body) {
-  Subject subject = about(body.position, body.ballot);
+Topic about_writes(const Writes& body) {
+  Topic subject = about(body.position, body.ballot);
   subject.positions = Interval{body.position, body.last()};
   return subject;
 }
 
-Subject subject_of_body(const WriteRequest& body) {
+Topic subject_of_body(const WriteRequest& body) {
   return about_writes(body);
 }
 
-Subject subject_of_body(const WriteReply& body) {
+Topic subject_of_body(const WriteReply& body) {
   return about_writes(body);
 }
 
-Subject subject_of_body(const Learned& body) {
+Topic subject_of_body(const Learned& body) {
   return about(body.action.position, body.action.performed);
 }
 
-Subject subject_of_body(const FetchRequest& body) {
+Topic subject_of_body(const FetchRequest& body) {
   return about(body.from, body.to);
 }
 
-Subject subject_of_body(const FetchReply& body) {
+Topic subject_of_body(const FetchReply& body) {
   return about(body.from, body.upto);
 }
 
-Subject subject_of_body(const CloseRequest& body) {
+Topic subject_of_body(const CloseRequest& body) {
   return about(body.upto);
 }
 
-Subject subject_of_body(const RecoverReply& body) {
+Topic subject_of_body(const RecoverReply& body) {
   return {.ballot = body.promised};
 }
 
-Subject subject_of_body(const HeartbeatReply& body) {
+Topic subject_of_body(const HeartbeatReply& body) {
   return {.ballot = body.promised};
 }
 
 // Of those that are about a ballot, or about nothing.
 template <typename Body>
-Subject subject_of_body(const Body& body) {
+Topic subject_of_body(const Body& body) {
   if constexpr (requires { body.ballot; }) return {.ballot = body.ballot};
   return {};
 }
@@ -455,8 +455,8 @@ std::string frame_text(Codec& codec, std::string_view frame) {
   return text + known_text(envelope->chosen) + list_text(envelope->list);
 }
 
-Subject subject_of(EventKind kind, std::span<const std::uint64_t> words) {
-  Subject subject;
+Topic topic_of(EventKind kind, std::span<const std::uint64_t> words) {
+  Topic subject;
   std::optional<Position> from;
   const std::span<const EventWord> known = known_words(kind, words);
   for (std::size_t i = 0; i < known.size(); ++i) {
@@ -473,10 +473,10 @@ Subject subject_of(EventKind kind, std::span<const std::uint64_t> words) {
   return subject;
 }
 
-Subject subject_of(Codec& codec, std::string_view frame) {
+Topic topic_of(Codec& codec, std::string_view frame) {
   const auto envelope = codec.decode(sim::Streams::payload_of(frame).value_or(frame));
   if (!envelope) return {};
-  Subject subject =
+  Topic subject =
       std::visit([](const auto& body) { return subject_of_body(body); }, envelope->body);
   if (subject.ballot == Ballot{}) subject.ballot.reset();
   return subject;

@@ -29,18 +29,18 @@ std::string event_line(std::string_view time,
 std::string frame_text(Codec& codec, std::string_view frame);
 
 // What an event or a frame is about, for filters.
-struct Subject {
+struct Topic {
   // None: of no position, or of the whole log.
   std::optional<Interval> positions;
   std::optional<Ballot> ballot;
 
-  bool operator==(const Subject&) const = default;
+  bool operator==(const Topic&) const = default;
 };
 
-Subject subject_of(EventKind kind, std::span<const std::uint64_t> words);
+Topic topic_of(EventKind kind, std::span<const std::uint64_t> words);
 
 // Of a frame that cannot be read: nothing.
-Subject subject_of(Codec& codec, std::string_view frame);
+Topic topic_of(Codec& codec, std::string_view frame);
 
 // Reads what ballot_text() writes.
 std::optional<Ballot> parse_ballot(std::string_view text);

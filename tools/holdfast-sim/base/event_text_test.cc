@@ -64,17 +64,17 @@ TEST(EventText, has_what_is_said_on_lines) {
 
 TEST(EventText, KnowsWhatAnEventIsAbout) {
   const std::uint64_t vote[] = {17, 5, 0, 0};
-  EXPECT_EQ(subject_of(EventKind::kAccepted, vote),
-            (Subject{.positions = Interval{{17}, {17}}, .ballot = Ballot{5}}));
+  EXPECT_EQ(topic_of(EventKind::kAccepted, vote),
+            (Topic{.positions = Interval{{17}, {17}}, .ballot = Ballot{5}}));
   const std::uint64_t promise[] = {kNoPosition, 5};
-  EXPECT_EQ(subject_of(EventKind::kPromised, promise), (Subject{.ballot = Ballot{5}}));
+  EXPECT_EQ(topic_of(EventKind::kPromised, promise), (Topic{.ballot = Ballot{5}}));
   const std::uint64_t range[] = {3, 9};
-  EXPECT_EQ(subject_of(EventKind::kCatchingUp, range), (Subject{.positions = Interval{{3}, {9}}}));
+  EXPECT_EQ(topic_of(EventKind::kCatchingUp, range), (Topic{.positions = Interval{{3}, {9}}}));
   const std::uint64_t empty[] = {9, 3};
-  EXPECT_EQ(subject_of(EventKind::kCatchingUp, empty), Subject{});
+  EXPECT_EQ(topic_of(EventKind::kCatchingUp, empty), Topic{});
   // The position that a truncation keeps is not what the call is about.
   const std::uint64_t truncate[] = {1, 9};
-  EXPECT_EQ(subject_of(EventKind::kTruncateCalled, truncate), Subject{});
+  EXPECT_EQ(topic_of(EventKind::kTruncateCalled, truncate), Topic{});
 }
 
 TEST(EventText, KnowsWhatAFrameIsAbout) {
@@ -83,16 +83,16 @@ TEST(EventText, KnowsWhatAFrameIsAbout) {
     Envelope envelope;
     envelope.sender = NodeId{2};
     envelope.body = std::move(body);
-    return subject_of(codec, *codec.encode(envelope));
+    return topic_of(codec, *codec.encode(envelope));
   };
   const Ballot ballot = Ballot::of(3, 0, NodeId{2});
   EXPECT_EQ(subject(WriteRequest{.ballot = ballot, .position = {17}, .value = Value::nop()}),
-            (Subject{.positions = Interval{{17}, {17}}, .ballot = ballot}));
-  EXPECT_EQ(subject(PromiseRequest{.ballot = ballot}), (Subject{.ballot = ballot}));
+            (Topic{.positions = Interval{{17}, {17}}, .ballot = ballot}));
+  EXPECT_EQ(subject(PromiseRequest{.ballot = ballot}), (Topic{.ballot = ballot}));
   EXPECT_EQ(subject(FetchRequest{.from = {3}, .to = {9}}),
-            (Subject{.positions = Interval{{3}, {9}}}));
-  EXPECT_EQ(subject(RecoverRequest{}), Subject{});
-  EXPECT_EQ(subject_of(codec, "damaged frame"), Subject{});
+            (Topic{.positions = Interval{{3}, {9}}}));
+  EXPECT_EQ(subject(RecoverRequest{}), Topic{});
+  EXPECT_EQ(topic_of(codec, "damaged frame"), Topic{});
 }
 
 TEST(EventText, ReadsTheBallotsItWrites) {

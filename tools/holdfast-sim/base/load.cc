@@ -26,15 +26,18 @@ tl::expected<scenarios::PlanFile, std::string> load_run(const std::string& what,
   if (!std::filesystem::exists(what, ignored)) {
     return Error("'" + what + "' is neither a seed (a number) nor a file");
   }
-  return load_decision_file(what);
+  return load_decision_file(what, choice.subjects);
 }
 
-tl::expected<scenarios::PlanFile, std::string> load_decision_file(const std::string& path) {
+tl::expected<scenarios::PlanFile, std::string> load_decision_file(const std::string& path,
+                                                                  scenarios::Subjects subjects) {
   const auto text = read_text(path, kPlanBytesMax);
   if (!text) return Error(text.error());
-  auto file = scenarios::parse_plan_file(*text);
+  auto file = scenarios::parse_plan_file(*text, subjects);
   const auto core = scenarios::recorded_core(*text);
-  if (!file && core && *core != source_hash()) file = scenarios::parse_foreign_plan_file(*text);
+  const std::uint64_t digest = subjects.empty() ? 0 : subjects.front()->code_digest();
+  if (!file && core && *core != source_hash(digest))
+    file = scenarios::parse_foreign_plan_file(*text, subjects);
   if (!file) return Error(path + ": " + file.error());
   return file;
 }
@@ -59,7 +62,7 @@ tl::expected<std::vector<std::string>, std::string> list_files(const std::string
 
 bool binds(const scenarios::PlanFile& file) {
   return file.recording && file.recording->fingerprint && !file.edited &&
-         file.recording->core == source_hash();
+         file.recording->core == source_hash(subject_of(file.plan).code_digest());
 }
 
 }  // namespace holdfast::tools

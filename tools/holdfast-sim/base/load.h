@@ -8,7 +8,7 @@
 
 #include <tl/expected.hpp>
 
-#include "scenarios/plan_file.h"
+#include "scenarios/plan/plan_file.h"
 #include "tools/holdfast-sim/base/choice.h"
 
 namespace holdfast::tools {
@@ -20,7 +20,8 @@ tl::expected<scenarios::PlanFile, std::string> load_run(const std::string& what,
 
 // A decision file.  One that another build recorded is read without the lines that this one does
 // not know (PlanFile::skipped).
-tl::expected<scenarios::PlanFile, std::string> load_decision_file(const std::string& path);
+tl::expected<scenarios::PlanFile, std::string> load_decision_file(const std::string& path,
+                                                                  scenarios::Subjects subjects);
 
 // The paths of a folder's files with names that begin and end so, sorted.
 tl::expected<std::vector<std::string>, std::string> list_files(const std::string& folder,

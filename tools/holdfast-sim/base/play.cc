@@ -4,7 +4,7 @@
 
 #include "protocol/env/hash.h"
 
-#include "scenarios/cluster/guest.h"
+#include "scenarios/log_subject.h"
 #include "scenarios/run.h"
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/base/capsule.h"
@@ -24,8 +24,8 @@ constexpr std::uint64_t kAfreshOfHundred = 1;
 // A difference that is rare may need more than one look.
 constexpr int kLooks = 3;
 
-constexpr const char* kOwnCauses =
-    "\nThe same seed must give the same run.  Look in the state machine for an order by address (a "
+constexpr const char* kUserCauses =
+    "\nThe same seed must give the same run.  Look in your code for an order by address (a "
     "map with pointers as keys),\nan uninitialised value, or a static variable that outlives a "
     "run.";
 
@@ -48,14 +48,17 @@ SeedRecord Player::play(std::uint64_t seed, const Hooks& hooks) {
   SeedRecord record = record_of(0, seed, result);
   if (record.failed() && !is_interrupted()) add_trail(record, *plan, stacks_);
   if (repeats_ != Repeats::kNone && !is_interrupted()) repeat(*plan, hooks, record);
-  if (!record.divergence.empty() && scenarios::plays_guests()) record.divergence += kOwnCauses;
+  if (!record.divergence.empty() && choice_.subject->has_user_code())
+    record.divergence += kUserCauses;
   record.interrupted = is_interrupted();
   return record;
 }
 
 void Player::repeat(const RunPlan& plan, const Hooks& hooks, SeedRecord& record) {
   const std::uint64_t lot = mix(kRepeats, record.seed) % 100;
-  if (lot >= kTwiceOfHundred) return;
+  // A violation by a user's protocol counts only if it happens again.
+  const bool must_repeat = record.failed() && !choice_.subject->runs_log();
+  if (lot >= kTwiceOfHundred && !must_repeat) return;
   RunHooks run_hooks;
   run_hooks.interrupted = hooks.interrupted;
   const RunResult again = run_(plan, stacks_, run_hooks);
@@ -67,6 +70,7 @@ void Player::repeat(const RunPlan& plan, const Hooks& hooks, SeedRecord& record)
                     hex16(again.fingerprint),
                     hex16(record.figures.fingerprint),
                     explain(plan));
+    if (must_repeat) record.figures.exit_code = kExitPassed;
     return;
   }
   if (lot >= kAfreshOfHundred || repeats_ == Repeats::kSomeHere) return;

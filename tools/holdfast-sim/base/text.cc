@@ -6,7 +6,8 @@
 
 #include <fmt/format.h>
 
-#include "tools/common/own_program.h"
+#include "scenarios/log_subject.h"
+#include "tools/common/build.h"
 #include "tools/holdfast-sim/base/print.h"
 
 namespace holdfast::tools {
@@ -109,9 +110,10 @@ std::string describe_plan(const scenarios::RunPlan& plan) {
   std::map<std::string, std::uint64_t> operations;
   for (const scenarios::Operation& operation : plan.operations)
     ++operations[kind_of(to_string(operation))];
-  return "world\n" + indented(describe(plan.world), "  ") + "cluster\n" +
-         indented(describe(plan.cluster), "  ") + counted("faults drawn:", faults) +
-         counted("operations drawn:", operations);
+  const std::string cluster =
+      subject_of(plan).runs_log() ? "cluster\n" + indented(describe(plan.cluster), "  ") : "";
+  return "world\n" + indented(describe(plan.world), "  ") + cluster +
+         counted("faults drawn:", faults) + counted("operations drawn:", operations);
 }
 
 std::vector<std::string> split_lines(const std::string& text) {

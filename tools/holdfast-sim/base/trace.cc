@@ -30,7 +30,7 @@ void Trace::line(Instant at,
       out_, "{:>14} {:>4}  {:<20} {}\n", seconds_text(at.ns()), who, what, printable_line(text));
 }
 
-bool Trace::shows(NodeId node, const Subject& subject) const {
+bool Trace::shows(NodeId node, const Topic& subject) const {
   if (filter_.node && *filter_.node != node) return false;
   if (filter_.position) {
     const auto& about = subject.positions;
@@ -41,10 +41,14 @@ bool Trace::shows(NodeId node, const Subject& subject) const {
 
 void Trace::on_event(const sim::TraceEvent& event) {
   const std::span<const std::uint64_t> words(event.words.begin(), event.words.end());
-  if (shows(event.node, subject_of(event.kind, words))) {
-    std::string text = fmt::format("#{} {}", event.sequence, words_text(event.kind, words));
-    if (!event.bytes.empty()) text += fmt::format(": {}", event.bytes);
-    line(event.at, node_text(event.node), std::string(event_name(event.kind)), text);
+  if (const auto text = tested_.event_text(event)) {
+    const std::string number = text->is_numbered ? fmt::format("#{} ", event.sequence) : "";
+    if (shows(event.node, {}))
+      line(event.at, node_text(event.node), text->name, number + text->details);
+  } else if (shows(event.node, topic_of(event.kind, words))) {
+    std::string details = fmt::format("#{} {}", event.sequence, words_text(event.kind, words));
+    if (!event.bytes.empty()) details += fmt::format(": {}", event.bytes);
+    line(event.at, node_text(event.node), std::string(event_name(event.kind)), details);
   }
   latest_ = event.at;
   over_ = over_ || (filter_.until && event.sequence >= *filter_.until);
@@ -76,12 +80,13 @@ void Trace::on_heal(Instant at, sim::NodeSet core) {
 
 void Trace::on_frame(const sim::FrameNote& note) {
   if (over_) return;
-  const Subject subject = subject_of(codec_, *note.frame);
+  const auto text = tested_.frame_text(*note.frame);
+  const Topic subject = text ? Topic() : topic_of(codec_, *note.frame);
   if (!shows(note.from, subject) && !shows(note.to, subject)) return;
   line(note.at,
        fmt::format("{}>{}", note.from.value, note.to.value),
        "frame " + std::string(name_of(note.moment)),
-       frame_text(codec_, *note.frame));
+       text ? *text : frame_text(codec_, *note.frame));
 }
 
 std::string_view moment_text(sim::FaultMoment moment) {

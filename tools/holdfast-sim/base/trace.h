@@ -13,6 +13,7 @@
 #include "sim/observer.h"
 
 #include "scenarios/cluster/cluster.h"
+#include "scenarios/log_subject.h"
 #include "tools/holdfast-sim/base/event_text.h"
 
 namespace holdfast::tools {
@@ -33,7 +34,12 @@ struct TraceFilter {
 class Trace final : public sim::Observer {
  public:
   // Writes to `out`, which outlives it.
-  Trace(std::FILE* out, const TraceFilter& filter) : out_(out), filter_(filter) {}
+  Trace(std::FILE* out,
+        const TraceFilter& filter,
+        const scenarios::Subject& tested = scenarios::log_subject())
+      : out_(out),
+        filter_(filter),
+        tested_(tested) {}
 
   void on_event(const sim::TraceEvent& event) override;
   void on_point(NodeId node, Point point) override;
@@ -46,11 +52,12 @@ class Trace final : public sim::Observer {
   void on_frame(const sim::FrameNote& note) override;
 
  private:
-  bool shows(NodeId node, const Subject& subject) const;
+  bool shows(NodeId node, const Topic& subject) const;
   void line(Instant at, const std::string& who, const std::string& what, const std::string& text);
 
   std::FILE* out_;
   TraceFilter filter_;
+  const scenarios::Subject& tested_;
   bool over_ = false;
   // Points have no time of their own.
   Instant latest_;

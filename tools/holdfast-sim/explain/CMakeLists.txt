@@ -11,12 +11,12 @@ add_custom_command(
   VERBATIM
   COMMENT "Embedding the script for gdb")
 
-# What a failure is made of: runs played again, made smaller, told apart; and lives of real members.
+# What a failure is made of: runs played again, made smaller, told apart.
 holdfast_layer(sim_explain PARSED tool
-  HEADERS break.h diff.h explain.h export.h plan_runner.h real_replay.h real_trace.h replay.h shrink.h story.h
+  HEADERS break.h diff.h explain.h export.h plan_runner.h replay.h shrink.h story.h
   SOURCES
-    break.cc diff.cc explain.cc export.cc plan_runner.cc real_replay.cc real_trace.cc replay.cc shrink.cc story.cc
+    break.cc diff.cc explain.cc export.cc plan_runner.cc replay.cc shrink.cc story.cc
     ${generated}/gdb_script.h
-  DEPS sim_explore real_record
+  DEPS sim_picture
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
 target_include_directories(holdfast_sim_explain PRIVATE ${generated})

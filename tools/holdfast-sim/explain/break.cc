@@ -1,5 +1,6 @@
 #include "tools/holdfast-sim/explain/break.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -120,7 +121,7 @@ void BreakPoint::attach(scenarios::Cluster& cluster) {
 }
 
 void BreakPoint::on_event(const sim::TraceEvent& event) {
-  last_ = event.sequence;
+  last_ = std::max(last_, event.sequence);
   if (event.sequence != event_) return;
   debugged.event = event_line(event);
   holdfast_sim_break();

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-#include "scenarios/cluster/guest.h"
+#include "scenarios/log_subject.h"
 #include "scenarios/plan/plan_items.h"
 #include "tools/holdfast-sim/base/text.h"
 
@@ -87,7 +87,7 @@ class Explanation {
       without(less, "without " + items[i]);
     }
     // A user has not chosen the log's timeouts, and would look for the bug in elections.
-    if (scenarios::plays_guests()) return;
+    if (subject_of(plan_).kind() == scenarios::Subject::Kind::kStateMachine) return;
     for (const auto& [name, value] : scenarios::list_unusual_settings(plan_)) {
       RunPlan usual = plan_;
       scenarios::reset_setting(usual, name);

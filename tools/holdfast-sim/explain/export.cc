@@ -8,10 +8,10 @@
 
 #include "sim/plan/text.h"
 
-#include "scenarios/cluster/guest.h"
-#include "scenarios/plan_file.h"
+#include "scenarios/log_subject.h"
+#include "scenarios/plan/plan_file.h"
+#include "tools/common/build.h"
 #include "tools/common/files.h"
-#include "tools/common/own_program.h"
 #include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/load.h"
 #include "tools/holdfast-sim/base/print.h"
@@ -46,6 +46,11 @@ std::uint64_t next_number(const std::filesystem::path& folder) {
   return highest + 1;
 }
 
+std::string player_of_regressions(const scenarios::Subject& subject, const std::string& folder) {
+  if (!subject.runs_log()) return shell_line({simulator_name(), "run", "--first", folder});
+  return subject.has_user_code() ? "CTest" : "regress_test";
+}
+
 // The comments at the top of a file.
 std::string comments_of(const std::string& text) {
   std::string comments;
@@ -64,7 +69,7 @@ std::string comments_of(const std::string& text) {
 int export_command(const ExportCommand& command) {
   const auto text = read_text(command.file, kPlanBytesMax);
   if (!text) return complain("export", text.error());
-  const auto file = scenarios::parse_plan_file(*text);
+  const auto file = scenarios::parse_plan_file(*text, command.subjects);
   if (!file) return complain("export", command.file + ": " + file.error());
   std::string name = command.name;
   if (name.empty() && file->recording) name = name_from(file->recording->property);
@@ -75,9 +80,10 @@ int export_command(const ExportCommand& command) {
                     "lower-case letters, digits and _, such as lost_vote",
                     name));
   }
+  const scenarios::Subject& subject = subject_of(file->plan);
   std::error_code error;
   // A user's first kept file.
-  if (scenarios::plays_guests()) std::filesystem::create_directory(command.folder, error);
+  if (subject.has_user_code()) std::filesystem::create_directory(command.folder, error);
   if (!std::filesystem::is_directory(command.folder, error)) {
     return complain(
         "export",
@@ -99,7 +105,7 @@ int export_command(const ExportCommand& command) {
   print_text(
       "{} plays it from now on, and passes once the bug is fixed;\n"
       "describe the bug in comments (#) at the top of that file: what went wrong, and the fix\n",
-      scenarios::plays_guests() ? "CTest" : "regress_test");
+      player_of_regressions(subject, command.folder));
   return kExitPassed;
 }
 

@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "scenarios/plan/subject.h"
+
 namespace holdfast::tools {
 
 struct ExportCommand {
@@ -13,6 +15,8 @@ struct ExportCommand {
   std::string name;
   // Where the tests look (scenarios/tests/regress_test.cc).
   std::string folder = "scenarios/regress";
+  // The subjects of the program.
+  scenarios::Subjects subjects = {};
 };
 
 // Writes NN_NAME.plan, with the next free number, and says what is to be done by hand.  Returns the

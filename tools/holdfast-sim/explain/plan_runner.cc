@@ -43,7 +43,7 @@ void tell_run(SeedRecord& record, const RunPlan& plan, StackPool& stacks, const 
   std::FILE* out = ::open_memstream(&text, &size);
   if (out == nullptr) return;
   {
-    Trace trace(out, {.until = extent.until, .frames = false, .points = false});
+    Trace trace(out, {.until = extent.until, .frames = false, .points = false}, subject_of(plan));
     scenarios::RunHooks hooks;
     hooks.watcher = &trace;
     hooks.until_violation = extent.until_violation;
@@ -72,7 +72,7 @@ SeedRecord play_here(std::uint64_t index,
   if (until != Until::kEnd || !record.failed()) return record;
   add_trail(record, plan, stacks);
   const auto point = failure_point(record);
-  if (point && point->event <= kToldEvents) {
+  if (point && point->event <= kToldEvents && subject_of(plan).runs_log()) {
     record.telling = tell_story(plan, record.found.front(), stacks);
   }
   return record;

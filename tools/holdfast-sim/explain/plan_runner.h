@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "scenarios/shrink.h"
+#include "scenarios/plan/shrink.h"
 #include "tools/holdfast-sim/base/failure.h"
 #include "tools/holdfast-sim/base/record.h"
 

@@ -1,21 +1,20 @@
 #include "tools/holdfast-sim/explain/replay.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 
 #include <fmt/format.h>
 
-#include "real/record/recording_file.h"
 #include "sim/determinism.h"
 #include "sim/plan/text.h"
 
-#include "scenarios/cluster/guest.h"
-#include "scenarios/plan_file.h"
+#include "scenarios/log_subject.h"
+#include "scenarios/plan/plan_file.h"
 #include "scenarios/run.h"
 #include "tools/common/build.h"
 #include "tools/common/files.h"
 #include "tools/common/interrupt.h"
-#include "tools/common/own_program.h"
 #include "tools/holdfast-sim/base/capsule.h"
 #include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/load.h"
@@ -26,11 +25,8 @@
 #include "tools/holdfast-sim/base/trace.h"
 #include "tools/holdfast-sim/base/trail.h"
 #include "tools/holdfast-sim/explain/break.h"
-#include "tools/holdfast-sim/explain/real_replay.h"
 #include "tools/holdfast-sim/explain/shrink.h"
 #include "tools/holdfast-sim/explain/story.h"
-#include "tools/holdfast-sim/explore/log.h"
-#include "tools/holdfast-sim/explore/schedule.h"
 #include "tools/holdfast-sim/picture/recorder.h"
 
 namespace holdfast::tools {
@@ -50,7 +46,7 @@ class EventFinder final : public sim::Observer, public sim::EventSink {
   void on_world_event(const sim::EventRecord& record) override { passed_ = record.index + 1; }
 
   void on_event(const sim::TraceEvent& event) override {
-    last_ = event.sequence;
+    last_ = std::max(last_, event.sequence);
     if (event.sequence == wanted_) found_ = passed_ + 1;
   }
 
@@ -99,7 +95,7 @@ class Replayer {
     if (command_.verbosity == Verbosity::kTrace) {
       TraceFilter filter = command_.filter;
       filter.until = command_.until;
-      watchers_.add(trace.emplace(stdout, filter));
+      watchers_.add(trace.emplace(stdout, filter, subject_of(plan_)));
     }
     std::optional<TrailFollower> trail;
     if (file_.recording && !file_.recording->trail.empty() && !command_.until) {
@@ -165,7 +161,7 @@ class Replayer {
   }
 
   void attach_recorder(RunHooks& hooks) {
-    recorder_.emplace(static_cast<int>(plan_.world.nodes), command_.window);
+    recorder_.emplace(static_cast<int>(plan_.world.nodes), command_.window, subject_of(plan_));
     watchers_.add(*recorder_);
     hooks.events = &*recorder_;
     hooks.at_start = [this](scenarios::Cluster& cluster) { recorder_->attach(cluster); };
@@ -241,8 +237,9 @@ std::string unusual_text(const RunPlan& plan) {
 }
 
 void print_provenance(const ReplayCommand& command, const scenarios::PlanFile& file) {
+  const std::uint64_t digest = subject_of(file.plan).code_digest();
   print_text("{}\nscenario {}, profile {}, seed {}\n",
-             program_line(),
+             program_line(digest),
              file.plan.scenario,
              name_of(file.plan.world.profile),
              file.plan.world.seed);
@@ -251,7 +248,7 @@ void print_provenance(const ReplayCommand& command, const scenarios::PlanFile& f
   for (const std::string& line : file.skipped)
     print_text("left out, as this build cannot read it: {}\n", line);
   if (file.edited) print_text("{} was edited: its fingerprint is not compared\n", command.what);
-  if (file.recording && file.recording->core != source_hash()) {
+  if (file.recording && file.recording->core != source_hash(digest)) {
     print_text("{} was recorded by core {}: its fingerprint is not compared\n",
                command.what,
                hex16(file.recording->core));
@@ -259,33 +256,18 @@ void print_provenance(const ReplayCommand& command, const scenarios::PlanFile& f
   std::fflush(stdout);
 }
 
-void print_result(const SeedRecord& record, int code) {
-  if (code == kExitPassed) {
+void print_result(const SeedRecord& record, const scenarios::Subject& subject) {
+  if (!record.failed()) {
     const bool undecided = record.figures.outcome == scenarios::RunOutcome::kUndecided;
     print_text("{}\n", undecided ? "undecided: " + record.note : "passed");
     return;
   }
-  print_text("{}", account_with_stake(record, code));
-}
-
-// Of the model checker.
-int replay_schedule(const ReplayCommand& command) {
-  if (command.until || command.break_at || !command.perfetto.empty() ||
-      !command.save_events.empty() || !command.compare_events.empty() ||
-      command.verbosity != Verbosity::kResult) {
-    return complain("replay",
-                    command.what +
-                        " is a schedule of the model checker, which is shown whole; the only flag "
-                        "that it supports is --html FILE");
-  }
-  return explore_command({.html = command.html, .replay = command.what});
+  print_text("{}", account_with_impact(record, subject));
 }
 
 }  // namespace
 
 int replay_command(const ReplayCommand& command) {
-  if (real::is_recording(command.what)) return replay_recording_command(command);
-  if (is_schedule(command.what)) return replay_schedule(command);
   const auto file = load_run(command.what, command.choice);
   if (!file) return complain("replay", file.error());
   if (command.break_at && !is_debugged()) {
@@ -301,12 +283,12 @@ int replay_command(const ReplayCommand& command) {
   if (!record->invalid.empty()) return complain("replay", record->invalid);
   print_error("{}", record->output);
   if (command.draws() && !record->crash.empty()) {
-    print_error("holdfast-sim replay: {}\n", kNoPicture);
+    print_error("{} replay: {}\n", simulator_name(), kNoPicture);
   }
   const std::uint64_t fingerprint = record->figures.fingerprint;
   const bool whole = record->crash.empty() && !command.until;
   // One program of a user may have a switch for its bug: a kept file must pass when that is off.
-  const bool must_match = record->failed() || !scenarios::plays_guests();
+  const bool must_match = record->failed() || !subject_of(file->plan).has_user_code();
   if (whole && must_match && binds(*file) && *file->recording->fingerprint != fingerprint) {
     record->divergence += fmt::format("{} says fingerprint {}, this run has {}\n",
                                       command.what,
@@ -314,7 +296,7 @@ int replay_command(const ReplayCommand& command) {
                                       hex16(fingerprint));
   }
   const int code = record->exit_code();
-  if (!quiet) print_result(*record, code);
+  if (!quiet) print_result(*record, subject_of(file->plan));
   if (!quiet && whole && file->recording) {
     print_text("{}{}", compared_with(*file->recording, *record), record->telling);
   }

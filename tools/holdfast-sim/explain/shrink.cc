@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "properties/impacts.h"
-#include "scenarios/shrink.h"
+#include "scenarios/plan/shrink.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/progress_line.h"
 #include "tools/holdfast-sim/base/capsule.h"
@@ -132,7 +132,7 @@ std::string small_run_text(const Shrunk& shrunk) {
   for (const std::string& line : split_lines(calls))
     text += "  " + line + "\n";
   if (!shrunk.record.found.empty()) text += "  " + shrunk.record.found.front().text + "\n";
-  return text + impact_text(shrunk.name.property) + shrunk.explanation;
+  return text + impact_text(shrunk.name.property, subject_of(shrunk.plan)) + shrunk.explanation;
 }
 
 std::string where_text(const std::string& program, const std::string& path) {

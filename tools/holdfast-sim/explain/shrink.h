@@ -1,6 +1,6 @@
 #pragma once
 
-// From a failing run to the smallest one that fails in the same way (scenarios/shrink.h).
+// From a failing run to the smallest one that fails in the same way (scenarios/plan/shrink.h).
 
 #include <cstdint>
 #include <functional>

@@ -14,7 +14,6 @@
 #include "protocol/model/messages.h"
 #include "protocol/model/text.h"
 
-#include "properties/impacts.h"
 #include "scenarios/run.h"
 #include "tools/holdfast-sim/base/state.h"
 #include "tools/holdfast-sim/base/text.h"
@@ -318,14 +317,15 @@ std::string tell_story(const scenarios::RunPlan& plan,
   return text;
 }
 
-std::string impact_text(std::string_view property) {
-  const std::string_view stake = properties::impact_of(property);
-  return stake.empty() ? "" : fmt::format("  at stake: {}\n", stake);
+std::string impact_text(std::string_view property, const scenarios::Subject& subject) {
+  const std::string_view impact = subject.impact_of(property);
+  return impact.empty() ? "" : fmt::format("  at stake: {}\n", impact);
 }
 
-std::string account_with_stake(const SeedRecord& record, int exit_code) {
+std::string account_with_impact(const SeedRecord& record, const scenarios::Subject& subject) {
   const ViolationRecord* worst = worst_of(record);
-  return account_of(record, exit_code) + (worst == nullptr ? "" : impact_text(worst->property));
+  return account_of(record, record.exit_code()) +
+         (worst == nullptr ? "" : impact_text(worst->property, subject));
 }
 
 }  // namespace holdfast::tools

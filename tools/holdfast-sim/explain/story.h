@@ -17,7 +17,7 @@
 
 #include "protocol/fiber/stack_pool.h"
 
-#include "scenarios/plan/run_plan.h"
+#include "scenarios/plan/subject.h"
 #include "tools/holdfast-sim/base/record.h"
 
 namespace holdfast::tools {
@@ -29,9 +29,9 @@ std::string tell_story(const scenarios::RunPlan& plan,
                        StackPool& stacks);
 
 // What a client could lose, as an indented line; empty if the catalog does not know the property.
-std::string impact_text(std::string_view property);
+std::string impact_text(std::string_view property, const scenarios::Subject& subject);
 
 // account_of(), and what is at stake.
-std::string account_with_stake(const SeedRecord& record, int exit_code);
+std::string account_with_impact(const SeedRecord& record, const scenarios::Subject& subject);
 
 }  // namespace holdfast::tools

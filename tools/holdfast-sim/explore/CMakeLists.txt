@@ -2,7 +2,7 @@
 holdfast_layer(sim_explore PARSED tool
   HEADERS abort.h bounds.h calibrate.h command.h estimate.h log.h picture.h report.h resume.h schedule.h watch.h
   SOURCES abort.cc bounds.cc calibrate.cc estimate.cc log.cc picture.cc report.cc resume.cc schedule.cc watch.cc
-  DEPS sim_picture calibration log_explore
+  DEPS sim_picture calibration log_explore real_trace
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
 
 holdfast_test(sim_explore_test SOURCES abort_test.cc estimate_test.cc gaps_test.cc DEPS sim_explore)

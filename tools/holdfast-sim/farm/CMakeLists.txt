@@ -5,4 +5,6 @@ holdfast_layer(sim_farm PARSED tool
   DEPS sim_run
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
 
+holdfast_rest_is_for_developers()
+
 holdfast_test(sim_farm_test SOURCES merge_test.cc shard_test.cc DEPS sim_farm LIBS rapidcheck rapidcheck_gtest)

@@ -208,8 +208,10 @@ int exit_code_of(const Merged& merged) {
 }
 
 int merge_command(const MergeCommand& command) {
-  const auto merged = merge(command.folders);
+  auto merged = merge(command.folders);
   if (!merged) return complain("merge", merged.error());
+  const auto* const named = find_subject(command.subjects, merged->sweep.scenario);
+  merged->subject = named != nullptr ? named : command.subjects.front();
   print_text("{}", summary_text(*merged, command.program));
   const Report report = report_of(*merged, command.program);
   return complain("merge", publish(report, command.files), report.exit_code);

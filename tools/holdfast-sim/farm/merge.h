@@ -18,6 +18,8 @@ struct Merged {
   // What was swept, and by which core.  Of several sweeps: the first; they differ in seeds and
   // shards only.
   Sweep sweep;
+  // The subject of the sweep's scenario; never null.
+  const scenarios::Subject* subject = &scenarios::log_subject();
   // Seeds of all sweeps, each once.
   std::uint64_t asked = 0;
   std::uint64_t shards = 0;
@@ -53,6 +55,8 @@ Report report_of(const Merged& merged, std::string_view program);
 struct MergeCommand {
   std::vector<std::string> folders;
   ReportFiles files;
+  // The subjects of the program; not empty.
+  scenarios::Subjects subjects = {};
   // As this program was called, quoted for the shell.
   std::string program = "holdfast-sim";
 };

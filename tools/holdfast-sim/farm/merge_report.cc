@@ -2,9 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "properties/impacts.h"
 #include "tools/common/build.h"
-#include "tools/common/own_program.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explain/story.h"
@@ -47,7 +45,7 @@ std::string class_text(const Merged& merged,
                        std::uint64_t seeds,
                        std::string_view program) {
   std::string text = fmt::format("FAILED: {}: {} seeds\n", to_string(what), grouped(seeds)) +
-                     impact_text(what.name.property);
+                     impact_text(what.name.property, *merged.subject);
   for (const FailedSeed& story : stories_of(merged.account, what)) {
     text += fmt::format("  {}: seed {}, event {}: {}\n    replay: {}\n",
                         needs_text(story),
@@ -111,7 +109,7 @@ std::vector<FailedSeed> stories_of(const Summary& account, const FailureClass& f
 }
 
 std::string summary_text(const Merged& merged, std::string_view program) {
-  std::string text = program_line() + "\n";
+  std::string text = program_line(merged.subject->code_digest()) + "\n";
   for (const auto& [what, count] : merged.account.classes)
     text += class_text(merged, what, count.seeds, program);
   for (const Notes& notes : notes_of(merged))
@@ -121,6 +119,7 @@ std::string summary_text(const Merged& merged, std::string_view program) {
 
 Report report_of(const Merged& merged, std::string_view program) {
   Report report{.name = simulator_name() + " sweep " + merged.sweep.scenario,
+                .subject = merged.subject,
                 .scenario = merged.sweep.scenario,
                 .profile = merged.sweep.profile,
                 .exit_code = exit_code_of(merged),
@@ -156,7 +155,7 @@ Report report_of(const Merged& merged, std::string_view program) {
                       .event = story.event,
                       .text = story.text,
                       .check = what.name.check}},
-           .stake = std::string(properties::impact_of(what.name.property)),
+           .impact = std::string(merged.subject->impact_of(what.name.property)),
            .story = story.story});
     }
     report.json["failures"].push_back({{"property", what.name.property},

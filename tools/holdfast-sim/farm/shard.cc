@@ -170,7 +170,7 @@ std::string joined(const std::vector<std::string>& words) {
 }
 
 Sweep make_sweep(const Choice& choice, const Seeds& seeds) {
-  return {.core = hex16(source_hash()),
+  return {.core = hex16(source_hash(choice.subject->code_digest())),
           .scenario = std::string(choice.scenario->name),
           .profile = std::string(name_of(choice.profile)),
           .arguments = arguments_of(choice),

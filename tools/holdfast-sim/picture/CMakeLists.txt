@@ -22,4 +22,6 @@ holdfast_layer(sim_picture PARSED tool
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
 target_include_directories(holdfast_sim_picture PRIVATE ${generated})
 
+holdfast_rest_is_for_developers()
+
 holdfast_test(sim_picture_test SOURCES picture_test.cc DEPS sim_picture)

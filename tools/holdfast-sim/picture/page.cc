@@ -10,7 +10,8 @@
 #include "protocol/model/text.h"
 
 #include "picture_template.h"
-#include "scenarios/cluster/guest.h"
+#include "properties/facts/judge.h"
+#include "scenarios/log_subject.h"
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/picture/picture.h"
@@ -19,6 +20,11 @@ namespace holdfast::tools {
 namespace {
 
 using Json = nlohmann::ordered_json;
+
+// Style for a subject whose nodes have no positions and no ballots.
+constexpr std::string_view kHideLogPanels =
+    "#states, #position, #facts, #failure .sentence, label:has(#filter-position), "
+    "label:has(#filter-ballot) { display: none; }\n";
 
 template <typename Index>
 Json or_none(const std::optional<Index>& index) {
@@ -174,7 +180,7 @@ Json records_json(const Picture& picture) {
   return rows;
 }
 
-Json found_json(const ViolationRecord& found) {
+Json found_json(const ViolationRecord& found, const scenarios::Subject& tested) {
   Json json = {{"property", found.property},
                {"kind", found.kind},
                {"event", found.event},
@@ -182,7 +188,7 @@ Json found_json(const ViolationRecord& found) {
                {"node", found.node},
                {"text", found.text},
                {"check", found.check}};
-  for (const properties::PropertyInfo* const info : scenarios::all_properties()) {
+  for (const properties::PropertyInfo* const info : tested.properties()) {
     if (info->name != found.property) continue;
     json["statement"] = info->statement;
     json["reference"] = info->reference;
@@ -197,7 +203,7 @@ Json failures_json(const Picture& picture) {
   const std::string_view heaviest = exit_name(picture.result.exit_code());
   for (const bool first : {true, false})
     for (const ViolationRecord& found : picture.result.found)
-      if ((found.kind == heaviest) == first) rows.push_back(found_json(found));
+      if ((found.kind == heaviest) == first) rows.push_back(found_json(found, *picture.tested));
   return rows;
 }
 
@@ -214,8 +220,8 @@ Json run_json(const Picture& picture) {
           {"title", picture.title()},
           {"nodes", picture.nodes},
           {"quorum", picture.quorum},
-          {"program", program_line()},
-          {"core", hex16(source_hash())},
+          {"program", program_line(picture.tested->code_digest())},
+          {"core", hex16(source_hash(picture.tested->code_digest()))},
           {"fingerprint", hex16(result.figures.fingerprint)},
           {"replay", picture.replay},
           {"outcome", outcome_name(result)},
@@ -307,6 +313,7 @@ std::string page_of(const Picture& picture) {
   };
   fill("{{title}}", html_safe(title_of(picture)));
   fill("{{css}}", kPageCss);
+  if (!picture.tested->runs_log()) page += kHideLogPanels;
   fill("{{data}}", script_safe(picture_json(picture)));
   fill("{{js}}", kPageJs);
   page += rest;

@@ -260,7 +260,7 @@ class Trace {
 std::string perfetto_of(const Picture& picture) {
   const Json json = {{"displayTimeUnit", "ns"},
                      {"otherData",
-                      {{"program", program_line()},
+                      {{"program", program_line(picture.tested->code_digest())},
                        {"scenario", picture.scenario},
                        {"profile", picture.profile},
                        {"seed", std::to_string(picture.seed)},

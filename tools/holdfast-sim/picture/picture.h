@@ -14,6 +14,7 @@
 
 #include "protocol/env/node_id.h"
 
+#include "scenarios/log_subject.h"
 #include "tools/holdfast-sim/base/event_text.h"
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/holdfast-sim/base/state.h"
@@ -64,7 +65,7 @@ struct PictureRow {
   std::uint32_t text = 0;
   // The number after # in the trace; none: the row is no event of the protocol.
   std::optional<std::uint64_t> sequence;
-  Subject subject;
+  Topic subject;
   // Of Picture::messages.
   std::optional<std::uint32_t> message;
   // Of an event of a client: which operation it belongs to.
@@ -151,6 +152,8 @@ struct Picture {
   // What it is a picture of, if that is no seed of a scenario.
   std::string subject;
 
+  // The system under test; never null.
+  const scenarios::Subject* tested = &scenarios::log_subject();
   std::string title() const;
   int nodes = 0;
   int quorum = 0;

@@ -11,7 +11,7 @@
 #include "protocol/model/text.h"
 
 #include "properties/facts/event.h"
-#include "scenarios/cluster/guest.h"
+#include "scenarios/log_subject.h"
 #include "tools/holdfast-sim/base/trace.h"
 
 namespace holdfast::tools {
@@ -53,13 +53,13 @@ constexpr std::pair<PictureGroup, properties::KindSet> kGroups[] = {
     {PictureGroup::kChoose, {K::kChosen}},
 };
 
-PictureGroup group_of(EventKind kind) {
+PictureGroup group_of(EventKind kind, const scenarios::Subject& tested) {
   const EventInfo* const event = find_event(kind);
   if (event == nullptr) return PictureGroup::kPoint;
   // Where a user's state machine runs, the clients' lanes have its calls instead of the log's.
   if (kind == K::kAsked || kind == K::kAnswered) return PictureGroup::kClient;
   if (event->words[0].type == WordType::kOperation)
-    return scenarios::plays_guests() ? PictureGroup::kPoint : PictureGroup::kClient;
+    return tested.has_user_code() ? PictureGroup::kPoint : PictureGroup::kClient;
   for (const auto& [group, kinds] : kGroups)
     if (kinds.contains(static_cast<std::size_t>(kind))) return group;
   return PictureGroup::kPoint;
@@ -111,15 +111,28 @@ bool ends_by_itself(const sim::FaultInfo& info) {
          info.fault_class != sim::FaultClass::kWipes;
 }
 
+// Of a node that is no member of the log, the page shows only whether it is up or paused.
+MemberState state_after(sim::LifeMoment moment) {
+  using Moment = sim::LifeMoment;
+  MemberState state{.paused = moment == Moment::kPaused};
+  if (state.paused || moment == Moment::kBooted || moment == Moment::kResumed) {
+    state.life = MemberState::Life::kUp;
+    // This status has the plain band.
+    state.status = Status::kVoting;
+  }
+  return state;
+}
+
 bool is_return(std::string_view name) {
   return name.ends_with("_returned");
 }
 
 }  // namespace
 
-PictureRecorder::PictureRecorder(int nodes, PictureWindow window)
+PictureRecorder::PictureRecorder(int nodes, PictureWindow window, const scenarios::Subject& tested)
     : window_(window),
       states_(static_cast<std::size_t>(nodes)) {
+  picture_.tested = &tested;
   picture_.nodes = nodes;
   picture_.window = window;
 }
@@ -180,14 +193,26 @@ void PictureRecorder::open_window() {
   before_.clear();
 }
 
+void PictureRecorder::add_event(const sim::TraceEvent& event, scenarios::EventText text) {
+  if (text.is_numbered) sequence_ = event.sequence;
+  add({.time_ns = event.at.ns(),
+       .node = event.node,
+       .kind = kind_of(text.name, text.is_numbered ? PictureGroup::kChoose : PictureGroup::kLife),
+       .text = in_window() ? text_of(std::move(text.details)) : 0,
+       .sequence = text.is_numbered ? sequence_ : std::nullopt});
+  window_ends_ = window_ends_ || (window_.to && sequence_ >= window_.to);
+}
+
 void PictureRecorder::on_event(const sim::TraceEvent& event) {
+  if (auto own_text = picture_.tested->event_text(event))
+    return add_event(event, std::move(*own_text));
   const std::span<const std::uint64_t> words(event.words.begin(), event.words.end());
   const std::string_view name = event_name(event.kind);
-  const PictureGroup group = group_of(event.kind);
+  const PictureGroup group = group_of(event.kind, *picture_.tested);
   std::string text = words_text(event.kind, words);
   if (!event.bytes.empty()) text += fmt::format(": {}", event.bytes);
   sequence_ = event.sequence;
-  const Subject subject = subject_of(event.kind, words);
+  const Topic subject = topic_of(event.kind, words);
   const bool is_client = group == PictureGroup::kClient && !words.empty();
   const std::string_view content(text);
   add({.time_ns = event.at.ns(),
@@ -219,6 +244,8 @@ void PictureRecorder::on_life(const sim::LifeNote& note) {
        .node = note.node,
        .kind = kind_of(name_of(note.moment), PictureGroup::kLife),
        .text = text_of(fmt::format("life {}", note.life))});
+  // A state holds from the end of the current step.
+  if (!picture_.tested->runs_log()) changed_lives_.push_back(note);
   switch (note.moment) {
     case sim::LifeMoment::kPowerLost:
     case sim::LifeMoment::kKilled:
@@ -373,12 +400,13 @@ std::optional<std::uint32_t> PictureRecorder::add_message(PictureMessage message
 void PictureRecorder::on_frame(const sim::FrameNote& note) {
   const bool leaves = at_sender(note);
   const bool shown = in_window();
+  const auto text = shown ? picture_.tested->frame_text(*note.frame) : std::nullopt;
   add({.time_ns = note.at.ns(),
        .node = leaves ? note.from : note.to,
        .peer = leaves ? note.to : note.from,
        .kind = kind_of("frame " + std::string(name_of(note.moment)), PictureGroup::kFrame),
-       .text = shown ? text_of(frame_text(codec_, *note.frame)) : 0,
-       .subject = shown ? subject_of(codec_, *note.frame) : Subject()});
+       .text = shown ? text_of(text ? *text : frame_text(codec_, *note.frame)) : 0,
+       .subject = shown && !text ? topic_of(codec_, *note.frame) : Topic()});
   using Moment = sim::FrameMoment;
   switch (note.moment) {
     case Moment::kSent:
@@ -481,6 +509,8 @@ void PictureRecorder::note_fate(const sim::FrameNote& note) {
 void PictureRecorder::on_world_event(const sim::EventRecord& record) {
   passed_ = record.index + 1;
   departing_.reset();
+  for (const sim::LifeNote& note : std::exchange(changed_lives_, {}))
+    if (!window_ends_) show(note.node, state_after(note.moment));
   if (cluster_ == nullptr || window_over_) return;
   for (int i = 0; i < picture_.nodes; ++i)
     note_state(sim::node_at(static_cast<unsigned>(i)));

@@ -24,7 +24,9 @@ namespace holdfast::tools {
 class PictureRecorder final : public sim::Observer, public sim::EventSink {
  public:
   // Of a run of so many nodes.
-  PictureRecorder(int nodes, PictureWindow window);
+  PictureRecorder(int nodes,
+                  PictureWindow window,
+                  const scenarios::Subject& tested = scenarios::log_subject());
 
   // The cluster that is watched; outlives the last call of what follows.
   void attach(scenarios::Cluster& cluster) { cluster_ = &cluster; }
@@ -83,6 +85,8 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
   std::uint32_t text_of(std::string text);
   // Sets here_.
   void add(PictureRow row);
+  // Adds an event of a subject that is not the log.
+  void add_event(const sim::TraceEvent& event, scenarios::EventText text);
   void open_window();
 
   void open_span(OpenSpan span);
@@ -129,6 +133,8 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
   std::optional<Departure> departing_;
   std::vector<OpenSpan> open_;
   std::vector<MemberState> states_;
+  // Boots, crashes and pauses in the current event of the world, if the nodes do not run the log.
+  std::vector<sim::LifeNote> changed_lives_;
   // Positions that members named in the event of the world that happens.
   std::vector<std::pair<NodeId, Position>> named_;
   // What was known of positions when the window began.

@@ -14,13 +14,15 @@ add_custom_command(
 # Many runs, and their account for people and for CI.
 holdfast_layer(sim_run PARSED tool
   HEADERS
-    summary.h campaign.h date.h forecast.h guide.h ledger.h past.h points.h quarantine.h report.h run.h script.h seeds.h
+    summary.h campaign.h date.h forecast.h guide.h ledger.h past.h points.h quarantine.h report.h run.h seeds.h
     soak.h strikes.h targets.h
   SOURCES
     summary.cc campaign.cc date.cc forecast.cc guide.cc ledger.cc past.cc points.cc quarantine.cc report.cc
-    report_text.cc run.cc run_report.cc script.cc seeds.cc soak.cc strikes.cc targets.cc ${generated}/point_places.h
-  DEPS sim_explain script
+    report_text.cc run.cc run_report.cc seeds.cc soak.cc strikes.cc targets.cc ${generated}/point_places.h
+  DEPS sim_explain
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
 target_include_directories(holdfast_sim_run PRIVATE ${generated})
+
+holdfast_rest_is_for_developers()
 
 holdfast_test(sim_run_test SOURCES guide_test.cc ledger_test.cc points_test.cc quarantine_test.cc DEPS sim_run)

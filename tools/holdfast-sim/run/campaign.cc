@@ -14,7 +14,6 @@
 
 #include "tools/common/build.h"
 #include "tools/common/interrupt.h"
-#include "tools/common/own_program.h"
 #include "tools/common/progress_line.h"
 #include "tools/holdfast-sim/base/capsule.h"
 #include "tools/holdfast-sim/base/pool.h"
@@ -153,6 +152,7 @@ class Loop {
   CampaignResult so_far() const {
     CampaignResult result{.end = end_, .account = account_, .problem = problem_};
     result.account.add(figures_);
+    if (!campaign_.choice.subject->runs_log()) result.account.points.clear();
     result.account.real_ns += static_cast<std::uint64_t>(real_ns());
     return result;
   }
@@ -212,7 +212,7 @@ class Loop {
     if (!count(failed)) return;
     write_decisions(failed);
     line_.emplace();
-    print_text("{}", failure_text(failed, campaign_.program, line_of(campaign_.choice)));
+    print_text("{}", failure_text(failed, campaign_.program, campaign_.choice));
     std::fflush(stdout);
     account_.failures.push_back(std::move(failed));
   }
@@ -236,7 +236,7 @@ class Loop {
       return;
     }
     if (problem_.empty()) problem_ = problem;
-    print_error("holdfast-sim: {}\n", problem);
+    print_error("{}: {}\n", simulator_name(), problem);
   }
 
   const Campaign& campaign_;
@@ -273,7 +273,7 @@ CampaignResult play(const Campaign& campaign, Summary before) {
 
 void print_banner(const Campaign& campaign, std::string_view seeds) {
   print_text("{}\nscenario {}, profile {}, {}, {} job{}\n",
-             program_line(),
+             program_line(campaign.choice.subject->code_digest()),
              campaign.choice.scenario->name,
              name_of(campaign.choice.profile),
              seeds,

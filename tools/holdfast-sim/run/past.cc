@@ -40,12 +40,13 @@ SeedRecord play_capsule(const PastCapsule& capsule,
 
 }  // namespace
 
-tl::expected<std::vector<PastCapsule>, std::string> load_past(const std::string& folder) {
+tl::expected<std::vector<PastCapsule>, std::string> load_past(const std::string& folder,
+                                                              scenarios::Subjects subjects) {
   const auto paths = list_files(folder, "", ".plan");
   if (!paths) return Error(paths.error());
   std::vector<PastCapsule> capsules;
   for (const std::string& path : *paths) {
-    auto file = load_decision_file(path);
+    auto file = load_decision_file(path, subjects);
     if (!file) return Error(file.error() + "; fix the file, or remove it from the folder");
     capsules.push_back(
         {.name = std::filesystem::path(path).filename(), .path = path, .file = std::move(*file)});

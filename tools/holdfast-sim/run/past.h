@@ -11,7 +11,7 @@
 
 #include <tl/expected.hpp>
 
-#include "scenarios/plan_file.h"
+#include "scenarios/plan/plan_file.h"
 #include "tools/holdfast-sim/base/record.h"
 
 namespace holdfast::tools {
@@ -32,7 +32,8 @@ struct PastRun {
 };
 
 // Every *.plan of a folder, by name.  An error names the file, the line and what to do.
-tl::expected<std::vector<PastCapsule>, std::string> load_past(const std::string& folder);
+tl::expected<std::vector<PastCapsule>, std::string> load_past(const std::string& folder,
+                                                              scenarios::Subjects subjects);
 
 // Plays all of them in workers; `told` hears of each, in order.  None: somebody interrupted.
 std::optional<std::vector<PastRun>> play_past(std::vector<PastCapsule> capsules,

@@ -14,7 +14,7 @@ namespace holdfast::tools {
 namespace {
 
 bool is_default(const scenarios::Scenario& scenario) {
-  return scenario.guest == nullptr && scenario.name == scenarios::scenarios().front().name;
+  return &scenario == &scenarios::scenarios().front();
 }
 
 bool contains(std::span<const Point> points, Point point) {

@@ -4,9 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "properties/facts/judge.h"
 #include "scenarios/catalog/catalog.h"
-#include "scenarios/cluster/guest.h"
-#include "tools/common/own_program.h"
+#include "scenarios/log_subject.h"
+#include "tools/common/build.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/run/date.h"
 
@@ -25,8 +26,9 @@ std::string take_word(std::string_view& line) {
   return word;
 }
 
-bool is_property(std::string_view name) {
-  return std::ranges::count(scenarios::all_properties(), name, &properties::PropertyInfo::name) > 0;
+bool is_property(std::string_view name, scenarios::Subjects subjects) {
+  return std::ranges::count(
+             scenarios::all_properties(subjects), name, &properties::PropertyInfo::name) > 0;
 }
 
 // What the entry names, is until when, and why.
@@ -38,7 +40,9 @@ std::string text_of(const QuarantineEntry& entry) {
 }
 
 // What is wrong with what an entry names, or nothing.
-std::string read_subject(std::string_view& line, QuarantineEntry& entry) {
+std::string read_target(std::string_view& line,
+                        QuarantineEntry& entry,
+                        scenarios::Subjects subjects) {
   const std::string what = take_word(line);
   if (what == "capsule") {
     entry.capsule = take_word(line);
@@ -52,11 +56,11 @@ std::string read_subject(std::string_view& line, QuarantineEntry& entry) {
   }
   entry.scenario = take_word(line);
   entry.property = take_word(line);
-  if (scenarios::find_scenario(entry.scenario) == nullptr) {
+  if (scenarios::find_subject(subjects, entry.scenario) == nullptr) {
     return fmt::format(
         "'{}' is not a scenario; {} list shows all", entry.scenario, simulator_name());
   }
-  if (is_property(entry.property)) return "";
+  if (is_property(entry.property, subjects)) return "";
   return fmt::format("'{}' is not a property; {} list shows all", entry.property, simulator_name());
 }
 
@@ -87,9 +91,10 @@ std::string read_terms(std::string_view line, QuarantineEntry& entry) {
 
 }  // namespace
 
-tl::expected<QuarantineEntry, std::string> Quarantine::parse_entry(std::string_view line) {
+tl::expected<QuarantineEntry, std::string> Quarantine::parse_entry(std::string_view line,
+                                                                   scenarios::Subjects subjects) {
   QuarantineEntry entry;
-  std::string problem = read_subject(line, entry);
+  std::string problem = read_target(line, entry, subjects);
   if (problem.empty()) problem = read_terms(line, entry);
   if (!problem.empty()) return Error(problem);
   return entry;
@@ -97,7 +102,8 @@ tl::expected<QuarantineEntry, std::string> Quarantine::parse_entry(std::string_v
 
 tl::expected<Quarantine, std::string> Quarantine::parse(std::string_view text,
                                                         const std::string& path,
-                                                        std::string_view today) {
+                                                        std::string_view today,
+                                                        scenarios::Subjects subjects) {
   Quarantine quarantine;
   quarantine.path_ = path;
   for (std::size_t number = 1; !text.empty(); ++number) {
@@ -106,7 +112,7 @@ tl::expected<Quarantine, std::string> Quarantine::parse(std::string_view text,
     std::string_view line = whole;
     line.remove_prefix(std::min(line.find_first_not_of(kSpace), line.size()));
     if (line.empty() || line.front() == '#') continue;
-    auto entry = parse_entry(line);
+    auto entry = parse_entry(line, subjects);
     if (!entry) return Error(fmt::format("{}, line {}: {}", path, number, entry.error()));
     entry->line = number;
     const bool expired = !entry->until.empty() && entry->until < today;

@@ -20,6 +20,7 @@
 
 #include <tl/expected.hpp>
 
+#include "scenarios/plan/subject.h"
 #include "tools/holdfast-sim/base/record.h"
 
 namespace holdfast::tools {
@@ -62,7 +63,8 @@ class Quarantine {
   // do.
   static tl::expected<Quarantine, std::string> parse(std::string_view text,
                                                      const std::string& path,
-                                                     std::string_view today);
+                                                     std::string_view today,
+                                                     scenarios::Subjects subjects);
 
   // Why the failure does not count; empty: it does.  Entries that were of use are remembered.
   std::string excuse(const Suspect& suspect);
@@ -78,7 +80,8 @@ class Quarantine {
     bool used = false;
   };
 
-  static tl::expected<QuarantineEntry, std::string> parse_entry(std::string_view line);
+  static tl::expected<QuarantineEntry, std::string> parse_entry(std::string_view line,
+                                                                scenarios::Subjects subjects);
 
   // The first that has not expired and names what is asked for.
   Row* find(const std::function<bool(const QuarantineEntry&)>& names);

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "scenarios/log_subject.h"
+
 namespace holdfast::tools {
 namespace {
 
@@ -11,7 +13,8 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 
 Quarantine quarantine_of(const std::string& text) {
-  auto parsed = Quarantine::parse(text, "known.txt", "2026-11-26");
+  const scenarios::Subject* const subjects[] = {&scenarios::log_subject()};
+  auto parsed = Quarantine::parse(text, "known.txt", "2026-11-26", subjects);
   EXPECT_TRUE(parsed.has_value()) << parsed.error();
   return *parsed;
 }

@@ -11,7 +11,7 @@
 #include "protocol/link/terminal_text.h"
 
 #include "properties/catalog.h"
-#include "scenarios/cluster/guest.h"
+#include "scenarios/log_subject.h"
 #include "tools/common/files.h"
 #include "tools/holdfast-sim/base/choice.h"
 
@@ -185,12 +185,13 @@ std::string list_section(std::string_view title, const std::vector<std::string>&
 
 // Why the failures that count matter, and how they came about.
 std::string stories_section(const Report& report) {
-  std::vector<std::string> stakes;
+  std::vector<std::string> impacts;
   std::string stories;
   for (const Incident& incident : report.incidents) {
     if (!incident.quarantined.empty()) continue;
-    const std::string stake = incident.broke + ": " + incident.stake;
-    if (!incident.stake.empty() && std::ranges::count(stakes, stake) == 0) stakes.push_back(stake);
+    const std::string impact = incident.broke + ": " + incident.impact;
+    if (!incident.impact.empty() && std::ranges::count(impacts, impact) == 0)
+      impacts.push_back(impact);
     if (incident.story.empty()) continue;
     stories += fmt::format(
         "\n**The story of {}**\n\nIf it was shrunk, its members, calls and positions are not those "
@@ -198,7 +199,7 @@ std::string stories_section(const Report& report) {
         markdown_cell(incident.who),
         fenced(incident.story));
   }
-  return list_section("At stake", stakes) + stories +
+  return list_section("At stake", impacts) + stories +
          list_section("Not reached by any run, in code that the failure involves",
                       report.unreached);
 }
@@ -262,7 +263,7 @@ std::string to_junit(const Report& report) {
   const auto profile = report.profile == name_of(sim::Profile::kDefault)
                            ? properties::Profile::kBudget
                            : properties::Profile::kBeyond;
-  for (const properties::PropertyInfo* info : scenarios::all_properties())
+  for (const properties::PropertyInfo* info : report.subject->properties())
     if (sits(*info, profile)) suite.add_property(info->name);
   for (const std::string& name : report.passed)
     suite.add(name, "", {});

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "tools/holdfast-sim/base/choice.h"
 #include "tools/holdfast-sim/run/summary.h"
 
 namespace holdfast::tools {
@@ -27,9 +28,7 @@ std::string replay_line(const FailedSeed& failed,
                         std::string_view choice);
 
 // What failed where, and the lines that replay it.
-std::string failure_text(const FailedSeed& failed,
-                         std::string_view program,
-                         std::string_view choice);
+std::string failure_text(const FailedSeed& failed, std::string_view program, const Choice& choice);
 
 std::string summary_text(const Summary& account, Detail detail);
 
@@ -69,7 +68,7 @@ struct Incident {
   // For the test cases of the properties.
   std::vector<ViolationRecord> found;
   // What a client could lose, and FailedSeed::story; either may be empty.
-  std::string stake;
+  std::string impact;
   std::string story;
 };
 
@@ -89,6 +88,8 @@ struct Notes {
 struct Report {
   // "holdfast-sim sweep wipes"
   std::string name;
+  // Each property of this subject is a test case; never null.
+  const scenarios::Subject* subject = &scenarios::log_subject();
   std::string scenario;
   std::string profile;
   int exit_code = 0;

@@ -68,6 +68,7 @@ std::string faults_text(const Summary& account) {
 }
 
 std::string points_text(const Summary& account) {
+  if (account.points.empty()) return "";
   std::string text = to_text({{"points reached", points_reached(account)}});
   for (const auto& [point, related] : unreached_points(account)) {
     text += fmt::format("    not reached{}{}: {} ({})\n",
@@ -86,7 +87,7 @@ Rows short_figures_of(const Summary& account) {
     injected += count;
     kinds += count != 0;
   }
-  return {
+  Rows rows{
       {"simulated time",
        fmt::format("{} in {}, {} times as fast",
                    seconds_text(account.simulated_ns),
@@ -97,8 +98,12 @@ Rows short_figures_of(const Summary& account) {
            "{}, {} messages among them", grouped(account.events), grouped(account.messages_sent))},
       {"faults",
        fmt::format(
-           "{} of {} kinds, {} crashes", grouped(injected), kinds, grouped(account.crashes))},
-      {"points reached", points_reached(account) + " (--verbose lists faults and points)"}};
+           "{} of {} kinds, {} crashes", grouped(injected), kinds, grouped(account.crashes))}};
+  if (!account.points.empty()) {
+    rows.emplace_back("points reached",
+                      points_reached(account) + " (--verbose lists faults and points)");
+  }
+  return rows;
 }
 
 }  // namespace
@@ -120,11 +125,10 @@ std::string replay_line(const FailedSeed& failed,
   return fmt::format("{} replay {} {}", program, failed.seed, choice);
 }
 
-std::string failure_text(const FailedSeed& failed,
-                         std::string_view program,
-                         std::string_view choice) {
-  std::string text = fmt::format(
-      "seed {} {}", failed.seed, account_with_stake(failed.record, failed.record.exit_code()));
+std::string failure_text(const FailedSeed& failed, std::string_view program, const Choice& chosen) {
+  const std::string choice = line_of(chosen);
+  std::string text =
+      fmt::format("seed {} {}", failed.seed, account_with_impact(failed.record, *chosen.subject));
   if (!failed.file.empty()) text += "  decisions: " + failed.file + "\n";
   if (!failed.quarantined.empty()) text += "  quarantined: " + failed.quarantined + "\n";
   text += "  replay:    " + replay_line(failed, program, choice) + "\n";

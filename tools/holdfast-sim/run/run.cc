@@ -140,12 +140,13 @@ class Session {
     if (!command_.quarantine.empty()) {
       const auto text = read_text(command_.quarantine, kListBytesMax);
       if (!text) return "--quarantine: " + text.error();
-      auto quarantine = Quarantine::parse(*text, command_.quarantine, today());
+      auto quarantine =
+          Quarantine::parse(*text, command_.quarantine, today(), campaign_.choice.subjects);
       if (!quarantine) return "--quarantine: " + quarantine.error();
       quarantine_ = std::move(*quarantine);
     }
     if (command_.first.empty()) return "";
-    auto capsules = load_past(command_.first);
+    auto capsules = load_past(command_.first, campaign_.choice.subjects);
     if (!capsules) return "--first: " + capsules.error();
     capsules_ = std::move(*capsules);
     return "";
@@ -165,6 +166,7 @@ class Session {
     CampaignResult result = play(campaign_);
     if (result.end == End::kInvalid) return complain("run", result.problem);
     if (wants_shrinking(command_)) shrink_failures(command_, result.account.failures);
+    if (command_.trace) trace_first(result.account.failures);
     return conclude(result);
   }
 
@@ -218,7 +220,7 @@ class Session {
         {.scenario = scenario, .capsule = run.capsule.name, .record = run.record});
     print_text("past capsule {} {}",
                run.capsule.name,
-               account_with_stake(run.record, run.record.exit_code()));
+               account_with_impact(run.record, subject_of(run.capsule.file.plan)));
     if (!run.quarantined.empty()) print_text("  quarantined: {}\n", run.quarantined);
     print_text("  replay:    {} replay {}\n", campaign_.program, shell_word(run.capsule.path));
   }
@@ -239,6 +241,9 @@ class Session {
     const std::string idle =
         command_.gate_faults ? strikes_.missed(*choice.scenario, choice.profile) : std::string();
     if (code == kExitPassed && !(missed.empty() && idle.empty())) code = kExitPoints;
+    // A user's protocol that never comes to the end of a run has not been tested.
+    const bool none_decided = account.seeds != 0 && account.undecided == account.seeds;
+    if (code == kExitPassed && none_decided && !choice.subject->runs_log()) code = kExitUnfinished;
     print_text("{}", end_text(result.end, campaign_));
     if (campaign_.seeds.count == 1) {
       if (account.passed == 1) print_text("seed {} passed\n", campaign_.seeds.first);
@@ -250,7 +255,7 @@ class Session {
     if (!missed.empty()) print_text("points missed, which is a failure:\n{}", missed);
     if (!idle.empty()) print_text("faults missed, which is a failure:\n{}", idle);
     if (code == kExitPassed && campaign_.seeds.count > 1 &&
-        campaign_.choice.scenario->guest == nullptr && ::isatty(STDOUT_FILENO) == 1) {
+        choice.subject->kind() == scenarios::Subject::Kind::kLog && ::isatty(STDOUT_FILENO) == 1) {
       print_text("to see how a failure is found and replayed: {} run canary --seed 1 --seeds 40\n",
                  campaign_.program);
     }
@@ -267,11 +272,21 @@ class Session {
     return complain("run", problem, code);
   }
 
+  static std::string replay_argument(const FailedSeed& failed) {
+    return failed.smallest_file().empty() ? std::to_string(failed.seed) : failed.smallest_file();
+  }
+
+  void trace_first(const std::vector<FailedSeed>& failures) const {
+    if (failures.empty()) return;
+    replay_command({.what = replay_argument(failures.front()),
+                    .choice = campaign_.choice,
+                    .verbosity = Verbosity::kTrace});
+  }
+
   // What is wrong, or nothing; nothing also when no seed failed.
   std::string draw_first(const std::vector<FailedSeed>& failures) const {
     if (failures.empty()) return "";
-    std::string what = failures.front().smallest_file();
-    if (what.empty()) what = std::to_string(failures.front().seed);
+    const std::string what = replay_argument(failures.front());
     const std::string problem =
         draw_run({.what = what, .choice = campaign_.choice, .html = command_.html});
     if (problem.empty()) print_text("picture of {}: {}\n", what, command_.html);

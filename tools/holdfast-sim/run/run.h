@@ -35,6 +35,8 @@ struct RunCommand {
   ReportFiles files;
   // The picture of the first failure (tools/holdfast-sim/picture/picture.h); empty: none.
   std::string html;
+  // Prints every event of the first failure.
+  bool trace = false;
 };
 
 // Plays the seeds and prints the account.  Returns the exit code.

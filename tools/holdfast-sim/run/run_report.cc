@@ -2,9 +2,7 @@
 
 #include "protocol/model/points.h"
 
-#include "properties/impacts.h"
 #include "tools/common/build.h"
-#include "tools/common/own_program.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/run/guide.h"
 #include "tools/holdfast-sim/run/points.h"
@@ -82,6 +80,7 @@ Json faults_json(const Summary& account) {
 
 Json points_json(const Summary& account) {
   Json rows = Json::array();
+  if (account.points.empty()) return rows;
   for (const PointInfo& point : points()) {
     rows.push_back({{"name", point.name},
                     {"text", point.text},
@@ -105,7 +104,7 @@ Json json_of(const RunResult& result) {
   const Summary& account = result.seeds.account;
   return {{"schema", "holdfast-sim/run/1"},
           {"version", version()},
-          {"core", hex16(source_hash())},
+          {"core", hex16(source_hash(campaign.choice.subject->code_digest()))},
           {"scenario", campaign.choice.scenario->name},
           {"planted", campaign.choice.scenario->planted},
           {"profile", name_of(campaign.choice.profile)},
@@ -126,7 +125,10 @@ Json json_of(const RunResult& result) {
           {"quarantine_stale", result.stale}};
 }
 
-Incident incident_of(const SeedRecord& record, std::string who, const std::string& quarantined) {
+Incident incident_of(const SeedRecord& record,
+                     std::string who,
+                     const std::string& quarantined,
+                     const scenarios::Subject& subject) {
   const ViolationRecord* worst = worst_of(record);
   const std::string_view kind = exit_name(record.exit_code());
   Incident incident{.who = who,
@@ -140,7 +142,7 @@ Incident incident_of(const SeedRecord& record, std::string who, const std::strin
     incident.broke = fmt::format("{} ({})", worst->property, kind);
     incident.what = fmt::format("event {}: {}", worst->event, worst->text);
     incident.check = worst->check;
-    incident.stake = properties::impact_of(worst->property);
+    incident.impact = subject.impact_of(worst->property);
   }
   // The place of the check is in what the process said when it died.
   if (died_first(record)) incident.check = name_of(record)->check;
@@ -156,7 +158,7 @@ Rows rows_of(const RunResult& result) {
                                   campaign.seeds.first);
   if (!campaign.seeds.commit.empty()) seeds += ", drawn from commit " + campaign.seeds.commit;
   if (result.seeds.end == CampaignResult::End::kInterrupted) seeds += "; interrupted";
-  Rows rows{{"program", program_line()},
+  Rows rows{{"program", program_line(campaign.choice.subject->code_digest())},
             {"arguments", line_of(campaign.choice)},
             {"seeds", std::move(seeds)},
             {"came out",
@@ -178,6 +180,7 @@ Rows rows_of(const RunResult& result) {
 Report report_of(const RunResult& result) {
   const Campaign& campaign = result.command.campaign;
   Report report{.name = fmt::format("{} {}", simulator_name(), campaign.choice.scenario->name),
+                .subject = campaign.choice.subject,
                 .scenario = std::string(campaign.choice.scenario->name),
                 .profile = std::string(name_of(campaign.choice.profile)),
                 .exit_code = result.exit_code,
@@ -197,7 +200,8 @@ Report report_of(const RunResult& result) {
                  {"scenario", run.capsule.file.plan.scenario}});
     report.json["past"].push_back(std::move(json));
     if (run.record.failed()) {
-      report.incidents.push_back(incident_of(run.record, who, run.quarantined));
+      report.incidents.push_back(
+          incident_of(run.record, who, run.quarantined, subject_of(run.capsule.file.plan)));
       report.incidents.back().replay = replay;
       report.incidents.back().story = run.record.story;
     } else {
@@ -213,9 +217,12 @@ Report report_of(const RunResult& result) {
                  {"small_file", failed.small_file},
                  {"small", small_json(failed.small)}});
     report.json["failures"].push_back(std::move(json));
-    Incident& incident = report.incidents.emplace_back(
-        incident_of(failed.record, fmt::format("seed {}", failed.seed), failed.quarantined));
-    incident.text = failure_text(failed, campaign.program, choice);
+    Incident& incident =
+        report.incidents.emplace_back(incident_of(failed.record,
+                                                  fmt::format("seed {}", failed.seed),
+                                                  failed.quarantined,
+                                                  *campaign.choice.subject));
+    incident.text = failure_text(failed, campaign.program, campaign.choice);
     incident.replay = replay;
     incident.found = failed.record.found;
     incident.story = failed.story;

@@ -76,7 +76,7 @@ class Soak {
         campaign_(command.campaign),
         guide_(campaign_.choice) {
     range_.date = today();
-    range_.core = source_hash();
+    range_.core = source_hash(campaign_.choice.subject->code_digest());
     range_.scenario = std::string(campaign_.choice.scenario->name);
     range_.profile = std::string(name_of(campaign_.choice.profile));
     range_.first = before_.next_seed(range_);

@@ -1,7 +1,7 @@
 # The simulator and the model checker with earlier releases (scenarios/releases); not installed.
 add_executable(holdfast-upgrades explore.cc explore.h main.cc)
 target_link_libraries(holdfast-upgrades
-  PRIVATE holdfast::releases holdfast::real_member holdfast::sim_cli holdfast_warnings)
+  PRIVATE holdfast::releases holdfast::real_member holdfast::sim_commands holdfast_warnings)
 add_dependencies(holdfast-upgrades release_plug_ins)
 get_property(rows GLOBAL PROPERTY HOLDFAST_RELEASE_ROWS)
 set_source_files_properties(main.cc PROPERTIES COMPILE_DEFINITIONS "HOLDFAST_RELEASE_ROWS=${rows}")

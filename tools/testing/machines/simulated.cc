@@ -9,6 +9,7 @@
 #include "sim/plan/keyed_random.h"
 #include "sim/plan/schedule.h"
 
+#include "scenarios/run.h"
 #include "tools/testing/machines/story.h"
 
 namespace holdfast::testing {
@@ -86,17 +87,26 @@ std::string validate(const Definition& definition) {
   return problem.empty() ? "" : "simulation " + in_quotes(definition.name) + ": " + problem;
 }
 
-Simulated::Simulated(const Definition& definition, MakeDeterminismGuard make_determinism_guard)
+Simulated::Simulated(const Definition& definition,
+                     MakeDeterminismGuard make_determinism_guard,
+                     std::uint64_t code_digest)
     : definition_(definition),
       properties_(properties_of(definition)),
       make_determinism_guard_(std::move(make_determinism_guard)),
+      code_digest_(code_digest),
       summary_("calls:") {
   for (const CallKind& call : definition.calls)
     summary_ += " " + call.name;
+  scenario_ = {.name = definition.name, .summary = summary_};
 }
 
-scenarios::Scenario Simulated::scenario() const {
-  return {.name = definition_.name, .summary = summary_, .draw = nullptr, .guest = this};
+std::vector<const properties::PropertyInfo*> Simulated::properties() const {
+  std::vector<const properties::PropertyInfo*> all;
+  for (const properties::PropertyInfo& info : properties_)
+    all.push_back(&info);
+  for (const properties::PropertyInfo* const info : LogSubject::properties())
+    all.push_back(info);
+  return all;
 }
 
 bool Simulated::survives(Faults faults) const {
@@ -106,6 +116,7 @@ bool Simulated::survives(Faults faults) const {
 RunPlan Simulated::quiet_plan() const {
   RunPlan plan;
   plan.scenario = definition_.name;
+  plan.subject = this;
   plan.cluster = usual_cluster();
   plan.world.length = ms(1000);
   plan.world.restart_max = ms(300);
@@ -134,7 +145,9 @@ void Simulated::draw_schedule(sim::WorldOptions& world) const {
   schedule.fault_length_max = ms(800);
 }
 
-RunPlan Simulated::draw(std::uint64_t seed, sim::Profile profile) const {
+RunPlan Simulated::draw(const scenarios::Scenario&,
+                        std::uint64_t seed,
+                        sim::Profile profile) const {
   const KeyedRandom key = KeyedRandom(seed).at("guest");
   const auto sometimes = [&](std::string_view name, std::int64_t percent) {
     return sim::chance(key.at(name).draw(), percent * 10'000);
@@ -159,11 +172,15 @@ RunPlan Simulated::draw(std::uint64_t seed, sim::Profile profile) const {
   if (sometimes("fetch", 30))
     plan.cluster.fetch_positions_max = 1 + sim::below(key.at("fetched").draw(), 4);
   draw_schedule(world);
-  redraw(plan);
+  draw_items(plan);
   return plan;
 }
 
-void Simulated::redraw(RunPlan& plan) const {
+void Simulated::redraw(const RunPlan&, RunPlan& plan) const {
+  draw_items(plan);
+}
+
+void Simulated::draw_items(RunPlan& plan) const {
   plan.faults = sim::draw_faults(plan.world);
   plan.operations.clear();
   draw_calls(plan);
@@ -241,10 +258,12 @@ std::string Simulated::validate(const RunPlan& plan) const {
   return "";
 }
 
-std::unique_ptr<scenarios::Guests> Simulated::guests(const RunPlan&) const {
-  return make_guests(definition_,
-                     properties_,
-                     make_determinism_guard_ ? make_determinism_guard_(definition_) : nullptr);
+scenarios::RunResult Simulated::run(const RunPlan& plan,
+                                    StackPool& stacks,
+                                    const scenarios::RunHooks& hooks) const {
+  const auto state_machines =
+      make_guests(definition_, properties_, make_determinism_guard_(definition_));
+  return run_cluster(plan, stacks, hooks, {.state_machines = state_machines.get()});
 }
 
 }  // namespace holdfast::testing

@@ -1,14 +1,14 @@
 #pragma once
 
-// A user's simulation as a scenario: draws its runs from seeds.
+// A user's simulation as a subject of the simulator: draws its runs from seeds.
 
 #include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "scenarios/catalog/catalog.h"
 #include "scenarios/cluster/guest.h"
+#include "scenarios/log_subject.h"
 #include "tools/testing/definition/definition.h"
 #include "tools/testing/machines/guest_run.h"
 
@@ -17,30 +17,42 @@ namespace holdfast::testing {
 // Empty, or the first thing wrong and what to do.
 std::string validate(const Definition& definition);
 
-class Simulated final : public scenarios::GuestKind {
+class Simulated final : public scenarios::LogSubject {
  public:
   using MakeDeterminismGuard = std::function<std::unique_ptr<DeterminismGuard>(const Definition&)>;
 
   // Requires: validate(definition) found nothing; it outlives this.
-  explicit Simulated(const Definition& definition,
-                     MakeDeterminismGuard make_determinism_guard = nullptr);
-
-  scenarios::Scenario scenario() const;
+  Simulated(const Definition& definition,
+            MakeDeterminismGuard make_determinism_guard,
+            std::uint64_t code_digest);
+  Simulated(const Simulated&) = delete;
+  Simulated& operator=(const Simulated&) = delete;
 
   // Three members that have time to elect one of them; no faults, and no calls.
   scenarios::RunPlan quiet_plan() const;
 
-  scenarios::RunPlan draw(std::uint64_t seed, sim::Profile profile) const override;
-  void redraw(scenarios::RunPlan& plan) const override;
-  std::string validate(const scenarios::RunPlan& plan) const override;
-  std::unique_ptr<scenarios::Guests> guests(const scenarios::RunPlan& plan) const override;
+  Kind kind() const override { return Kind::kStateMachine; }
 
-  std::span<const properties::PropertyInfo> properties() const override { return properties_; }
+  std::span<const scenarios::Scenario> scenarios() const override { return {&scenario_, 1}; }
+
+  std::vector<const properties::PropertyInfo*> properties() const override;
+
+  std::uint64_t code_digest() const override { return code_digest_; }
+
+  scenarios::RunPlan draw(const scenarios::Scenario& scenario,
+                          std::uint64_t seed,
+                          sim::Profile profile) const override;
+  void redraw(const scenarios::RunPlan& drawn, scenarios::RunPlan& plan) const override;
+  std::string validate(const scenarios::RunPlan& plan) const override;
+  scenarios::RunResult run(const scenarios::RunPlan& plan,
+                           StackPool& stacks,
+                           const scenarios::RunHooks& hooks) const override;
 
   const Definition& definition() const { return definition_; }
 
  private:
   bool survives(Faults faults) const;
+  void draw_items(scenarios::RunPlan& plan) const;
   void draw_schedule(sim::WorldOptions& world) const;
   void draw_calls(scenarios::RunPlan& plan) const;
   void draw_strikes(scenarios::RunPlan& plan) const;
@@ -49,7 +61,9 @@ class Simulated final : public scenarios::GuestKind {
   const Definition& definition_;
   const std::vector<properties::PropertyInfo> properties_;
   const MakeDeterminismGuard make_determinism_guard_;
+  const std::uint64_t code_digest_;
   std::string summary_;
+  scenarios::Scenario scenario_;
 };
 
 }  // namespace holdfast::testing

@@ -24,7 +24,7 @@ constexpr int kStepSecondsMax = 4;
 
 struct Watch {
   bool is_on = false;
-  bool allows_clock = false;
+  GuardOptions options;
   volatile std::sig_atomic_t seconds_in_step = 0;
 };
 
@@ -45,6 +45,11 @@ void on_second(int /*signal*/, siginfo_t* /*info*/, void* /*context*/) {
   if (!watch.is_on) return;
   watch.seconds_in_step = watch.seconds_in_step + 1;
   if (watch.seconds_in_step < kStepSecondsMax) return;
+  if (watch.options.is_protocol) {
+    refuse(
+        "A step does not end: a process or a judge has run for seconds, and nothing else can "
+        "happen until it\nreturns.  To wait, set an alarm and return.\n");
+  }
   refuse(
       "A step does not end: a fiber or a check has run for seconds without waiting, and nothing "
       "else can happen\nuntil it waits.  Every loop needs a wait that really waits, such as "
@@ -55,7 +60,7 @@ void on_fault(int signal, siginfo_t* info, void* context) {
   if (real::is_stack_overflow(*info, context)) {
     tell(real::kStackOverflowText);
   } else {
-    tell(signal == SIGSEGV ? "The state machine has used a bad address.\n"
+    tell(signal == SIGSEGV ? "The code under test has used a bad address.\n"
                            : "The process has aborted.\n");
   }
   ::signal(signal, SIG_DFL);
@@ -64,7 +69,7 @@ void on_fault(int signal, siginfo_t* info, void* context) {
 
 class Guard final : public testing::DeterminismGuard {
  public:
-  explicit Guard(bool allows_clock) {
+  explicit Guard(const GuardOptions& options) {
     prepare_stack();
     real::use_signal_stack();
     for (Handled& each : handled_) {
@@ -80,7 +85,7 @@ class Guard final : public testing::DeterminismGuard {
     const itimerval each_second{.it_interval = {1, 0}, .it_value = {1, 0}};
     ::setitimer(ITIMER_VIRTUAL, &each_second, &timer_before_);
     watch.seconds_in_step = 0;
-    watch.allows_clock = allows_clock;
+    watch.options = options;
     watch.is_on = true;
   }
 
@@ -120,7 +125,12 @@ bool is_allocator(void* caller) {
 }
 
 void before_clock(void* caller) {
-  if (!watch.is_on || watch.allows_clock || is_allocator(caller)) return;
+  if (!watch.is_on || watch.options.allows_clock || is_allocator(caller)) return;
+  if (watch.options.is_protocol) {
+    refuse(
+        "The protocol reads the real clock, so this run could not be replayed.  Use "
+        "ports().clock,\nor set Protocol::may_read_real_clock if nothing depends on the time.\n");
+  }
   refuse(
       "The state machine reads the real clock, so this run could not be replayed.  Use "
       "host.scheduler().now(),\nor Simulation::allow_real_clock() if nothing depends on the "
@@ -128,7 +138,7 @@ void before_clock(void* caller) {
 }
 
 void before_sleep() {
-  if (!watch.is_on) return;
+  if (!watch.is_on || watch.options.is_protocol) return;
   refuse(
       "The state machine sleeps in real time, which stops its member.  Use "
       "host.scheduler().sleep_for().\n");
@@ -136,6 +146,11 @@ void before_sleep() {
 
 void before_thread() {
   if (!watch.is_on) return;
+  if (watch.options.is_protocol) {
+    refuse(
+        "The protocol starts a thread, whose order no seed decides.  Use ports().disk for work "
+        "that blocks.\n");
+  }
   refuse(
       "The state machine starts a thread, whose order no seed decides.  Use "
       "host.scheduler().spawn(),\nor host.files().run() for work that blocks.\n");
@@ -143,20 +158,23 @@ void before_thread() {
 
 void before_chance() {
   if (!watch.is_on) return;
+  if (watch.options.is_protocol) {
+    refuse("The protocol draws a number that no seed decides.  Use ports().random.\n");
+  }
   refuse(
       "The state machine draws a number that no seed decides.  Use "
       "host.node().ports().random, or Call::draw().\n");
 }
 
 void before_socket() {
-  if (!watch.is_on) return;
+  if (!watch.is_on || watch.options.is_protocol) return;
   refuse(
       "The state machine opens a socket, which the simulated world does not have.  Keep sockets "
       "outside\nthe class, and give it their requests as calls.\n");
 }
 
 void before_file(bool writes) {
-  if (!watch.is_on || !writes) return;
+  if (!watch.is_on || !writes || watch.options.is_protocol) return;
   refuse(
       "The state machine writes a real file, which no simulated crash can damage.  Use "
       "host.files().\n");
@@ -164,8 +182,8 @@ void before_file(bool writes) {
 
 }  // namespace
 
-std::unique_ptr<testing::DeterminismGuard> make_guard(const testing::Definition& definition) {
-  return std::make_unique<Guard>(definition.may_read_real_clock);
+std::unique_ptr<testing::DeterminismGuard> make_guard(const GuardOptions& options) {
+  return std::make_unique<Guard>(options);
 }
 
 // Defines the function that the linker knows as `symbol`, under another name, since headers declare

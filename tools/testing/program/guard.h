@@ -12,6 +12,14 @@
 
 namespace holdfast::tools {
 
-std::unique_ptr<testing::DeterminismGuard> make_guard(const testing::Definition& definition);
+struct GuardOptions {
+  // The user's code may read the real clock.
+  bool allows_clock = false;
+  // The user's code is a protocol.  It may sleep and use real files and sockets, and the messages
+  // name the functions that a protocol has.
+  bool is_protocol = false;
+};
+
+std::unique_ptr<testing::DeterminismGuard> make_guard(const GuardOptions& options);
 
 }  // namespace holdfast::tools

@@ -21,7 +21,7 @@
 #include "tools/holdfast-sim/explain/plan_runner.h"
 #include "tools/holdfast-sim/explain/replay.h"
 #include "tools/holdfast-sim/explain/shrink.h"
-#include "tools/testing/program/offer.h"
+#include "tools/testing/program/simulations.h"
 
 namespace holdfast::testing {
 namespace {
@@ -40,12 +40,14 @@ unsigned cores() {
   return std::max(1u, std::thread::hardware_concurrency());
 }
 
-// Calls `body` while the simulation is the only scenario.
+// Calls `body` with the simulation as a subject, and as a list of one subject.
 template <typename Body>
 Result with(const Definition& simulation, const Body& body) {
   const Definition* const all[] = {&simulation};
-  const auto offer = tools::Offer::of(all);
-  return offer ? body((*offer)->simulations().front()) : failure(offer.error());
+  const auto made = tools::subjects_of(all);
+  if (!made) return failure(made.error());
+  const scenarios::Subject* const subjects[] = {made->front().get()};
+  return body(*made->front(), subjects);
 }
 
 // Changes `number` if the variable is set; returns what is wrong with it, or nothing.
@@ -153,8 +155,8 @@ Result play_seeds(const Definition& simulation, std::uint64_t seeds) {
       read_variable("HOLDFAST_SEED", &first) + read_variable("HOLDFAST_SEEDS", &seeds);
   if (!problem.empty()) return failure(problem);
   if (seeds == 0) return failure("0 seeds test nothing; ask for at least 1");
-  return with(simulation, [&](const Simulated&) -> Result {
-    const tools::Choice choice{.scenario = &scenarios::scenarios().front()};
+  return with(simulation, [&](const Simulated&, scenarios::Subjects subjects) -> Result {
+    const tools::Choice choice = tools::default_choice(subjects);
     const Tally tally = play_until_failure(choice, first, seeds);
     if (tally.failed) return explain(choice, *tally.failed);
     if (tally.undecided == 0)
@@ -166,8 +168,8 @@ Result play_seeds(const Definition& simulation, std::uint64_t seeds) {
 }
 
 Result play_file(const Definition& simulation, const std::string& path) {
-  return with(simulation, [&](const Simulated&) {
-    const auto file = tools::load_decision_file(path);
+  return with(simulation, [&](const Simulated&, scenarios::Subjects subjects) {
+    const auto file = tools::load_decision_file(path, subjects);
     if (!file) return failure(file.error());
     if (!file->skipped.empty())
       return failure(path + " has a line that this build cannot read: " + file->skipped.front());
@@ -176,11 +178,11 @@ Result play_file(const Definition& simulation, const std::string& path) {
 }
 
 Result play_lines(const Definition& simulation, const std::vector<std::string>& lines) {
-  return with(simulation, [&](const Simulated& simulated) {
+  return with(simulation, [&](const Simulated& simulated, scenarios::Subjects subjects) {
     RunPlan plan = simulated.quiet_plan();
     for (const std::string& line : lines) {
       const auto file = scenarios::parse_plan_file(
-          scenarios::save_plan_file(simulated.quiet_plan(), std::nullopt) + line + "\n");
+          scenarios::save_plan_file(simulated.quiet_plan(), std::nullopt) + line + "\n", subjects);
       if (!file) return failure("'" + line + "': " + file.error());
       const RunPlan& one = file->plan;
       if (one.faults.size() + one.operations.size() != 1)

@@ -4,8 +4,8 @@
 
 namespace holdfast::testing {
 
-// A whole program for one protocol, with the commands `run`, `explore` and `replay`; `--help` tells
-// of them.  Returns the exit code, as holdfast-sim would.
+// The main function of a program that tests one protocol.  It has the commands of holdfast-sim,
+// such as run, replay, shrink, explore and sweep, and returns the same exit codes.
 int protocol_main(int argc, char** argv, const Protocol& protocol);
 
 }  // namespace holdfast::testing

@@ -1,7 +1,7 @@
 # Protocols of users in the simulated world and in the model checker (docs/test/protocols.md).
 holdfast_layer(protocols
-  HEADERS case_file.h run_recorder.h judge_set.h protocol.h process_adapter.h schedules.h seeds.h
-  SOURCES case_file.cc run_recorder.cc judge_set.cc protocol.cc process_adapter.cc schedules.cc seeds.cc
+  HEADERS run_recorder.h judge_set.h protocol.h process_adapter.h schedules.h seeds.h
+  SOURCES run_recorder.cc judge_set.cc protocol.cc process_adapter.cc schedules.cc seeds.cc
   DEPS scenarios explore
   LIBS fmt::fmt)
 

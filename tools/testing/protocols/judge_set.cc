@@ -31,21 +31,21 @@ bool is_word(std::string_view text) {
   });
 }
 
-std::string to_text(const Saying& saying) {
-  std::string text = saying.what;
-  for (const std::int64_t value : saying.values)
+std::string to_text(const Observation& observation) {
+  std::string text = observation.what;
+  for (const std::int64_t value : observation.values)
     text += " " + std::to_string(value);
   return text;
 }
 
-Saying saying_of(NodeId node, std::string_view text) {
-  Saying saying{.node = node, .what = std::string(take_word(text)), .values = {}};
+Observation saying_of(NodeId node, std::string_view text) {
+  Observation observation{.node = node, .what = std::string(take_word(text)), .values = {}};
   while (!text.empty())
-    saying.values.push_back(take_number(text));
-  return saying;
+    observation.values.push_back(take_number(text));
+  return observation;
 }
 
-// One judge's part, while it hears one saying.
+// One judge's part, while it hears one observation.
 class JudgeSet::Memory final : public JudgeMemory {
  public:
   Memory(JudgeSet& judge_set, const ProtocolJudge& judge, std::uint64_t event)
@@ -98,11 +98,11 @@ std::string JudgeSet::memory() const {
   return bytes;
 }
 
-std::optional<Violation> JudgeSet::hear(const Saying& saying, std::uint64_t event) {
+std::optional<Violation> JudgeSet::hear(const Observation& observation, std::uint64_t event) {
   for (const ProtocolJudge& judge : protocol_.judges) {
     Memory memory(*this, judge, event);
     try {
-      const std::string wrong = judge.hear(memory, saying);
+      const std::string wrong = (judge.check ? judge.check : judge.hear)(memory, observation);
       if (!wrong.empty())
         return Violation{.judge = judge.name, .text = wrong + memory.claims(), .event = event};
     } catch (const std::exception& error) {

@@ -19,8 +19,8 @@ inline constexpr std::string_view kNoException = "no_exception";
 bool is_word(std::string_view text);
 
 // "acknowledged 3 7", and back.  Requires: the text was written by the first.
-std::string to_text(const Saying& saying);
-Saying saying_of(NodeId node, std::string_view text);
+std::string to_text(const Observation& observation);
+Observation saying_of(NodeId node, std::string_view text);
 
 struct Violation {
   // The name of a judge, or kNoException.
@@ -29,6 +29,8 @@ struct Violation {
   // The number of the event that shows it, and its time.
   std::uint64_t event = 0;
   Instant at = {};
+  // The node of that event; 0 if it has none.
+  NodeId node = {};
   // It was the end of the run that a judge objected to.
   bool at_end = false;
 };
@@ -39,7 +41,7 @@ class JudgeSet {
   explicit JudgeSet(const Protocol& protocol, std::string_view memory = {});
 
   // The first objection, if any.  Events count from 1; 0: they are not numbered.
-  std::optional<Violation> hear(const Saying& saying, std::uint64_t event);
+  std::optional<Violation> hear(const Observation& observation, std::uint64_t event);
 
   // Equal bytes: the judges remember the same.
   std::string memory() const;

@@ -17,6 +17,18 @@ constexpr const char* kNotModelled =
 
 }  // namespace
 
+std::string turn_on(Variant& variant, const std::string& name) {
+  const std::vector<std::string>& all = variant.protocol.switches;
+  if (std::ranges::count(all, name) == 0) {
+    return fmt::format("'{}' is not a switch of {}; {}",
+                       name,
+                       variant.protocol.name,
+                       all.empty() ? "it has none" : fmt::format("use {}", fmt::join(all, ", ")));
+  }
+  variant.switches.insert(name);
+  return "";
+}
+
 ProcessAdapter::ProcessAdapter(const Variant& variant,
                                NodeId self,
                                const Ports& ports,
@@ -27,7 +39,7 @@ ProcessAdapter::ProcessAdapter(const Variant& variant,
       own_{*this, *this, *this, ports.random, *this},
       durable_state_(durable_state) {}
 
-// The destructor of the process may still use its station.
+// The destructor of the process may still use its context.
 ProcessAdapter::~ProcessAdapter() {
   process_.reset();
 }
@@ -120,7 +132,7 @@ Files& ProcessAdapter::files() {
 void ProcessAdapter::say(std::string_view what, const std::vector<std::int64_t>& values) {
   if (!is_word(what)) {
     throw std::invalid_argument(
-        fmt::format("say(\"{}\"): that is not a word; use letters, digits, - and _", what));
+        fmt::format("emit(\"{}\"): that is not a word; use letters, digits, - and _", what));
   }
   outer_.tracer.record(
       kSaid, {}, to_text({.node = self_, .what = std::string(what), .values = values}));

@@ -19,7 +19,7 @@
 
 namespace holdfast::testing::own {
 
-// A saying for the judges; a word and a text for the story alone; what was thrown.
+// An observation for the judges; a word and a text for the story alone; what was thrown.
 inline constexpr EventKind kSaid = EventKind::kNoted;
 inline constexpr EventKind kRemarked = EventKind::kMoment;
 inline constexpr EventKind kThrown = EventKind::kStopped;
@@ -29,6 +29,9 @@ struct Variant {
   const Protocol& protocol;
   std::set<std::string, std::less<>> switches = {};
 };
+
+// Turns a switch on.  Returns what is wrong with the name, or an empty string.
+std::string turn_on(Variant& variant, const std::string& name);
 
 // Where durable state goes.
 class DurableState {
@@ -45,7 +48,7 @@ class DurableState {
   virtual Files* files() = 0;
 };
 
-class ProcessAdapter final : private Station,
+class ProcessAdapter final : private NodeContext,
                              private Clock,
                              private Network,
                              private Disk,

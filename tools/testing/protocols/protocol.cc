@@ -54,7 +54,8 @@ std::string check_judges(const Protocol& protocol) {
   if (protocol.judges.empty()) return "judges: there is none, so no run could fail; add one";
   std::vector<std::string> names;
   for (const ProtocolJudge& judge : protocol.judges) {
-    if (!judge.hear) return fmt::format("judges: '{}' has no function; set `hear`", judge.name);
+    if (!judge.check && !judge.hear)
+      return fmt::format("judges: '{}' has no function; set `check`", judge.name);
     names.push_back(judge.name);
   }
   return check_names("judges", names);

@@ -22,9 +22,9 @@
 namespace holdfast::testing {
 
 // What one life of a node has.  It outlives the process.
-class Station {
+class NodeContext {
  public:
-  virtual ~Station() = default;
+  virtual ~NodeContext() = default;
 
   // Ids are 1 to Protocol::nodes.
   virtual NodeId self() const = 0;
@@ -45,7 +45,10 @@ class Station {
   // For disk jobs of the process.  Seeds only: the model checker refuses files and jobs.
   virtual Files& files() = 0;
 
-  // Tells the judges and the story.  `what` is one word.
+  // Reports an observation to the judges, and adds it to the timeline.  `what` is one word.
+  void emit(std::string_view what, const std::vector<std::int64_t>& values) { say(what, values); }
+
+  // The earlier name of emit().
   virtual void say(std::string_view what, const std::vector<std::int64_t>& values) = 0;
 
   void send(NodeId to, std::string bytes) {
@@ -67,18 +70,22 @@ class ProtocolProcess : public Process {
   virtual std::optional<std::string> digest() const { return std::nullopt; }
 };
 
-// What a judge hears.  Besides what processes say:
+// What a judge checks.  Besides what processes emit, there are these observations:
 //
 //   a request's name   it is made; its number is the value
 //   crashed, wiped     a process is gone; a disk is
 //   healed             from now on nothing fails; seeds only
 //   ended              Protocol::settle has passed since; seeds only
-struct Saying {
+struct Observation {
   // 0 for `healed` and `ended`.
   NodeId node;
   std::string what;
   std::vector<std::int64_t> values;
 };
+
+// The earlier names of these two types.
+using Station = NodeContext;
+using Saying = Observation;
 
 // All that a judge remembers: numbers by name, each 0 at first.  The model checker keeps it in
 // every state.  A failure names the events that set what the judge read last.
@@ -93,10 +100,14 @@ class JudgeMemory {
 struct ProtocolJudge {
   // One word.
   std::string name;
-  // What a client could lose if it objects.
-  std::string stake;
-  // Says what is wrong, or returns an empty text.  A function of its arguments.
-  std::function<std::string(JudgeMemory&, const Saying&)> hear;
+  // The earlier names of `impact` and `check`.  Each is used if the field below is empty.  They
+  // come first, so that {"name", "impact", check} works.
+  std::string stake = {};
+  std::function<std::string(JudgeMemory&, const Observation&)> hear = {};
+  // What a client could lose if the judge objects.
+  std::string impact = {};
+  // Returns what is wrong, or an empty string.  The result must depend only on the arguments.
+  std::function<std::string(JudgeMemory&, const Observation&)> check = {};
 };
 
 struct ProtocolRequest {
@@ -122,7 +133,7 @@ struct Protocol {
   std::string name;
   // 1 to 7.
   int nodes = 3;
-  std::function<std::unique_ptr<ProtocolProcess>(Station&)> make;
+  std::function<std::unique_ptr<ProtocolProcess>(NodeContext&)> make;
   // 1 to 10.
   std::vector<ProtocolRequest> requests = {};
   std::vector<ProtocolJudge> judges = {};
@@ -138,6 +149,9 @@ struct Protocol {
   ProtocolBounds bounds = {};
   // A frame for people; without it, its bytes are shown.
   std::function<std::string(std::string_view)> frame_text = {};
+  // Lets the processes read the real clock, which otherwise fails the run.  Nothing that they do
+  // may depend on that time.
+  bool may_read_real_clock = false;
 };
 
 // Empty, or the first thing wrong and what to do.

@@ -17,26 +17,26 @@ using End = Exploration::End;
 // Counts requests on its disk.  `deed` is what else it does at each.
 class Counter final : public ProtocolProcess {
  public:
-  using Deed = std::function<void(Station&, std::int64_t count)>;
+  using Deed = std::function<void(NodeContext&, std::int64_t count)>;
 
-  Counter(Station& station, Deed deed, bool honest)
-      : station_(station),
+  Counter(NodeContext& context, Deed deed, bool honest)
+      : context_(context),
         deed_(std::move(deed)),
         honest_(honest) {}
 
   void start() override {
-    count_ = station_.saved().empty() ? 0 : std::stoll(station_.saved());
-    station_.say("found", {count_});
+    count_ = context_.saved().empty() ? 0 : std::stoll(context_.saved());
+    context_.emit("found", {count_});
   }
 
   void on_request(std::string_view, std::int64_t) override {
-    station_.save(std::to_string(++count_));
-    deed_(station_, count_);
+    context_.save(std::to_string(++count_));
+    deed_(context_, count_);
   }
 
-  void on_saved(const std::string& bytes) override { station_.say("kept", {std::stoll(bytes)}); }
+  void on_saved(const std::string& bytes) override { context_.emit("kept", {std::stoll(bytes)}); }
 
-  void on_frame(const Frame&) override { station_.say("heard", {++heard_}); }
+  void on_frame(const Frame&) override { context_.emit("heard", {++heard_}); }
 
   void on_alarm() override {}
 
@@ -45,26 +45,27 @@ class Counter final : public ProtocolProcess {
   }
 
  private:
-  Station& station_;
+  NodeContext& context_;
   Deed deed_;
   bool honest_;
   std::int64_t count_ = 0;
   std::int64_t heard_ = 0;
 };
 
-std::string durable(JudgeMemory& memory, const Saying& said) {
-  const std::string node = std::to_string(said.node.value);
-  if (said.what == "kept") memory.set(node, said.values[0]);
-  return said.what == "found" && said.values[0] < memory.get(node) ? "a count is lost" : "";
+std::string durable(JudgeMemory& memory, const Observation& seen) {
+  const std::string node = std::to_string(seen.node.value);
+  if (seen.what == "kept") memory.set(node, seen.values[0]);
+  return seen.what == "found" && seen.values[0] < memory.get(node) ? "a count is lost" : "";
 }
 
-void idle(Station&, std::int64_t) {}
+void idle(NodeContext&, std::int64_t) {}
 
 Protocol counter(const Counter::Deed& deed = idle, bool honest = true) {
   return {
       .name = "counter",
       .nodes = 2,
-      .make = [=](Station& station) { return std::make_unique<Counter>(station, deed, honest); },
+      .make =
+          [=](NodeContext& context) { return std::make_unique<Counter>(context, deed, honest); },
       .requests = {{.name = "add", .nodes = {1}, .explored = 2}},
       .judges = {{"durable", "", durable}},
       .bounds = {.disk_errors = 1}};
@@ -103,8 +104,8 @@ TEST(OwnProtocol, WhatIsSavedSurvivesAllButALostDisk) {
 
 TEST(OwnProtocol, SavesFailInBoth) {
   Protocol protocol = counter();
-  protocol.judges[0].hear = [](JudgeMemory&, const Saying& said) {
-    return said.what == "crashed" ? "gone" : "";
+  protocol.judges[0].check = [](JudgeMemory&, const Observation& seen) {
+    return seen.what == "crashed" ? "gone" : "";
   };
   protocol.bounds.crashes = 0;
   for (const sim::FaultInfo& kind : sim::kFaultCatalogue)
@@ -120,13 +121,13 @@ TEST(OwnProtocol, SavesFailInBoth) {
 
 TEST(OwnProtocol, MistakesOfAProcessAreToldInWords) {
   const std::pair<Counter::Deed, std::string> cases[] = {
-      {[](Station&, std::int64_t) { throw std::runtime_error("oops"); }, "node 1 threw: oops"},
-      {[](Station& station, std::int64_t) { station.send(NodeId{1}, "x"); },
+      {[](NodeContext&, std::int64_t) { throw std::runtime_error("oops"); }, "node 1 threw: oops"},
+      {[](NodeContext& context, std::int64_t) { context.send(NodeId{1}, "x"); },
        "another node of 1 to 2"},
-      {[](Station& station, std::int64_t) { station.send(NodeId{3}, "x"); },
+      {[](NodeContext& context, std::int64_t) { context.send(NodeId{3}, "x"); },
        "another node of 1 to 2"},
-      {[](Station& station, std::int64_t) { station.say("two words", {}); }, "not a word"},
-      {[](Station& station, std::int64_t) { station.has("bug"); }, "no such switch"}};
+      {[](NodeContext& context, std::int64_t) { context.emit("two words", {}); }, "not a word"},
+      {[](NodeContext& context, std::int64_t) { context.has("bug"); }, "no such switch"}};
   for (const auto& [deed, words] : cases) {
     EXPECT_THAT(first_violation(counter(deed), 1).value().text, HasSubstr(words));
     EXPECT_THAT(explored_violation(counter(deed)).value().text, HasSubstr(words));
@@ -134,16 +135,16 @@ TEST(OwnProtocol, MistakesOfAProcessAreToldInWords) {
 }
 
 TEST(OwnProtocol, TheCheckerRefusesWhatItDoesNotModel) {
-  const Protocol protocol = counter([](Station& station, std::int64_t) {
-    station.ports().disk.submit(
-        Lane::kBulk, [&station] { station.files().exists("/x"); }, [] {});
+  const Protocol protocol = counter([](NodeContext& context, std::int64_t) {
+    context.ports().disk.submit(
+        Lane::kBulk, [&context] { context.files().exists("/x"); }, [] {});
   });
   EXPECT_FALSE(first_violation(protocol, 10));
   EXPECT_THAT(explored_violation(protocol).value().text, HasSubstr("neither files nor disk jobs"));
 }
 
 TEST(OwnProtocol, ADigestThatLeavesSomethingOutIsNoticed) {
-  const auto tell = [](Station& station, std::int64_t) { station.send(NodeId{2}, "x"); };
+  const auto tell = [](NodeContext& context, std::int64_t) { context.send(NodeId{2}, "x"); };
   EXPECT_FALSE(explored_violation(counter(tell)));
   const Protocol careless = counter(tell, false);
   EXPECT_EQ(explore_all({careless}, 100'000).end, End::kNotDeterministic);
@@ -151,8 +152,8 @@ TEST(OwnProtocol, ADigestThatLeavesSomethingOutIsNoticed) {
 
 TEST(OwnProtocol, AJudgeMayObjectToTheEnd) {
   Protocol protocol = counter();
-  protocol.judges[0].hear = [](JudgeMemory&, const Saying& said) {
-    return said.what == "ended" ? "stuck" : "";
+  protocol.judges[0].check = [](JudgeMemory&, const Observation& seen) {
+    return seen.what == "ended" ? "stuck" : "";
   };
   EXPECT_TRUE(first_violation(protocol, 1).value().at_end);
 }

@@ -1,5 +1,6 @@
 #include "tools/testing/protocols/run_recorder.h"
 
+#include <algorithm>
 #include <exception>
 #include <utility>
 
@@ -20,6 +21,8 @@ std::string printable(std::string_view bytes) {
   return bytes.size() > kBytesShown ? fmt::format("{}... ({} bytes)", text, bytes.size()) : text;
 }
 
+}  // namespace
+
 std::string frame_text(const Protocol& protocol, std::string_view bytes) {
   try {
     if (protocol.frame_text) return protocol.frame_text(bytes);
@@ -29,7 +32,23 @@ std::string frame_text(const Protocol& protocol, std::string_view bytes) {
   return printable(bytes);
 }
 
-}  // namespace
+scenarios::EventText event_text(const sim::TraceEvent& event) {
+  if (event.kind == kThrown) return {"throws", std::string(event.bytes)};
+  const std::string name(event.bytes.substr(0, event.bytes.find(' ')));
+  const std::string_view rest = event.bytes.substr(std::min(name.size() + 1, event.bytes.size()));
+  return {name, event.kind == kSaid ? std::string(rest) : printable(rest), event.kind == kSaid};
+}
+
+void RunRecorder::show(const sim::TraceEvent& event) {
+  if (is_watched()) watcher_->on_event(event);
+  if (!tells_) return;
+  scenarios::EventText text = event_text(event);
+  add({.at = event.at,
+       .node = event.node,
+       .what = std::move(text.name),
+       .text = std::move(text.details),
+       .detail = StoryLine::Event{event.sequence}});
+}
 
 void RunRecorder::add(StoryLine line) {
   if (!tells_ || breached()) return;
@@ -37,51 +56,36 @@ void RunRecorder::add(StoryLine line) {
   account_.story.push_back(std::move(line));
 }
 
-void RunRecorder::hear(Instant at, const Saying& saying) {
+void RunRecorder::hear(Instant at, const Observation& observation) {
   if (breached()) return;
   ++events_;
-  if (tells_) {
-    const std::string text = to_text(saying);
-    add({.at = at,
-         .node = saying.node,
-         .what = saying.what,
-         .text = text.substr(std::min(saying.what.size() + 1, text.size())),
-         .detail = StoryLine::Event{events_}});
-  }
-  account_.violation = judge_set_.hear(saying, events_);
+  if (tells_ || is_watched())
+    show({events_, at, observation.node, kSaid, {}, to_text(observation)});
+  account_.violation = judge_set_.hear(observation, events_);
   if (!breached()) return;
   account_.violation->at = at;
-  account_.violation->at_end = saying.node == NodeId{} && saying.what == "ended";
+  account_.violation->node = observation.node;
+  account_.violation->at_end = observation.node == NodeId{} && observation.what == "ended";
 }
 
 void RunRecorder::on_event(const sim::TraceEvent& event) {
   if (breached()) return;
   if (event.kind == kSaid) return hear(event.at, saying_of(event.node, event.bytes));
-  if (event.kind == kThrown) {
-    const std::string text(event.bytes);
-    add({.at = event.at,
-         .node = event.node,
-         .what = "throws",
-         .text = text,
-         .detail = StoryLine::Event{++events_}});
-    account_.violation = Violation{.judge = std::string(kNoException),
-                                   .text = fmt::format("node {} threw: {}", event.node.value, text),
-                                   .event = events_,
-                                   .at = event.at};
-  } else if (tells_) {
-    const std::size_t blank = event.bytes.find(' ');
-    add({.at = event.at,
-         .node = event.node,
-         .what = std::string(event.bytes.substr(0, blank)),
-         .text = printable(event.bytes.substr(blank + 1)),
-         .detail = StoryLine::Event{}});
-  }
+  show({event.kind == kThrown ? ++events_ : 0, event.at, event.node, event.kind, {}, event.bytes});
+  if (event.kind != kThrown) return;
+  account_.violation =
+      Violation{.judge = std::string(kNoException),
+                .text = fmt::format("node {} threw: {}", event.node.value, event.bytes),
+                .event = events_,
+                .at = event.at,
+                .node = event.node};
 }
 
 void RunRecorder::on_life(const sim::LifeNote& note) {
   using Moment = sim::LifeMoment;
   // The end of the process follows.
   if (note.moment == Moment::kStopped) return;
+  if (is_watched()) watcher_->on_life(note);
   if (tells_) {
     add({.at = note.at,
          .node = note.node,
@@ -95,6 +99,7 @@ void RunRecorder::on_life(const sim::LifeNote& note) {
 }
 
 void RunRecorder::on_fault(const sim::FaultNote& note) {
+  if (is_watched()) watcher_->on_fault(note);
   const bool begins = note.moment == sim::FaultMoment::kBegan;
   if (!tells_ || (!begins && note.moment != sim::FaultMoment::kEnded)) return;
   add({.at = note.at,
@@ -104,11 +109,14 @@ void RunRecorder::on_fault(const sim::FaultNote& note) {
        .detail = StoryLine::FaultAt{note.moment, note.fault}});
 }
 
-void RunRecorder::on_heal(Instant at, sim::NodeSet) {
+void RunRecorder::on_heal(Instant at, sim::NodeSet core) {
+  if (is_watched()) watcher_->on_heal(at, core);
   hear(at, {NodeId{}, "healed", {}});
 }
 
 void RunRecorder::on_frame(const sim::FrameNote& note) {
+  if (is_watched() && watcher_->wants_frames()) watcher_->on_frame(note);
+  if (!tells_) return;
   add({.at = note.at,
        .node = note.from,
        .what = "frame " + std::string(name_of(note.moment)),
@@ -118,6 +126,7 @@ void RunRecorder::on_frame(const sim::FrameNote& note) {
 
 void RunRecorder::on_world_event(const sim::EventRecord& record) {
   account_.world_events = record.index + 1;
+  if (event_sink_ != nullptr) event_sink_->on_world_event(record);
 }
 
 std::vector<std::string> story_lines(const RunSummary& account, bool whole) {

@@ -11,7 +11,9 @@
 
 #include "sim/event_record.h"
 #include "sim/observer.h"
+#include "sim/world.h"
 
+#include "scenarios/plan/subject.h"
 #include "tools/testing/protocols/judge_set.h"
 
 namespace holdfast::testing::own {
@@ -52,20 +54,31 @@ struct RunSummary {
   std::uint64_t world_events = 0;
   // The events ran out before the end.
   bool undecided = false;
+  // Only a run in the simulated world has these figures.
+  Duration simulated;
+  sim::WorldCounters counters;
+  std::uint64_t requests = 0;
 };
 
 enum class Telling : std::uint8_t { kNothing, kStory };
 
 class RunRecorder final : public sim::Observer, public sim::EventSink {
  public:
-  // The protocol outlives it.
-  RunRecorder(const Protocol& protocol, Telling telling)
+  // `watcher` is shown everything up to the first violation, with the events numbered as the judges
+  // see them.  `events` gets every event of the world.  Both may be null.  All arguments must
+  // outlive the recorder.
+  RunRecorder(const Protocol& protocol,
+              Telling telling,
+              sim::Observer* watcher = nullptr,
+              sim::EventSink* events = nullptr)
       : protocol_(protocol),
         judge_set_(protocol),
-        tells_(telling == Telling::kStory) {}
+        tells_(telling == Telling::kStory),
+        watcher_(watcher),
+        event_sink_(events) {}
 
   // What the world says.
-  void hear(Instant at, const Saying& saying);
+  void hear(Instant at, const Observation& observation);
 
   bool breached() const { return account_.violation.has_value(); }
 
@@ -79,20 +92,34 @@ class RunRecorder final : public sim::Observer, public sim::EventSink {
   void on_fault(const sim::FaultNote& note) override;
   void on_heal(Instant at, sim::NodeSet core) override;
 
-  bool wants_frames() const override { return tells_; }
+  bool wants_frames() const override {
+    return tells_ || (watcher_ != nullptr && watcher_->wants_frames());
+  }
 
   void on_frame(const sim::FrameNote& note) override;
   void on_world_event(const sim::EventRecord& record) override;
 
  private:
   void add(StoryLine line);
+  // Shows an event whose `sequence` is its number, or 0 for a remark.
+  void show(const sim::TraceEvent& event);
+
+  bool is_watched() const { return watcher_ != nullptr && !breached(); }
 
   const Protocol& protocol_;
   JudgeSet judge_set_;
   const bool tells_;
+  sim::Observer* const watcher_;
+  sim::EventSink* const event_sink_;
   RunSummary account_;
   std::uint64_t events_ = 0;
 };
+
+// The text of an event that a RunRecorder has shown to its watcher.
+scenarios::EventText event_text(const sim::TraceEvent& event);
+
+// The text of a frame: Protocol::frame_text if there is one, else the bytes.
+std::string frame_text(const Protocol& protocol, std::string_view bytes);
 
 // A line each, in the columns of traces.  `whole`: also every frame as it is sent.
 std::vector<std::string> story_lines(const RunSummary& account, bool whole);

@@ -10,16 +10,14 @@
 #include "sim/plan/schedule.h"
 #include "sim/world.h"
 
-#include "scenarios/shrink.h"
-
 namespace holdfast::testing::own {
 namespace {
 
 using scenarios::RunPlan;
 
 constexpr std::uint64_t kEventsMax = 2'000'000;
-// A shrinker that has played so many events of the world keeps what it has.
-constexpr std::uint64_t kShrinkEventsMax = 100'000'000;
+// After this many events, a run asks whether it has been interrupted.
+constexpr std::uint64_t kEventsPerLook = 20'000;
 
 constexpr const char* kFolder = "/station";
 constexpr const char* kFile = "/station/saved";
@@ -106,10 +104,14 @@ std::vector<int> nodes_of(const ProtocolRequest& request, int nodes) {
 
 class Run final : private sim::NodeFactory {
  public:
-  Run(const Variant& variant, const RunPlan& plan, Telling telling)
+  Run(const Variant& variant,
+      const RunPlan& plan,
+      Telling telling,
+      const scenarios::RunHooks& hooks)
       : variant_(variant),
         plan_(plan),
-        run_recorder_(variant.protocol, telling),
+        hooks_(hooks),
+        run_recorder_(variant.protocol, telling, hooks.watcher, hooks.events),
         world_(plan.world, *this, run_recorder_) {}
 
   RunSummary play() {
@@ -133,14 +135,24 @@ class Run final : private sim::NodeFactory {
       over = true;
     });
     world_.boot_all();
-    world_.run_until([&] { return over || run_recorder_.breached(); }, kEventsMax);
+    run_until([&] { return over || run_recorder_.breached(); });
     RunSummary account = run_recorder_.take();
     account.fingerprint = world_.fingerprint();
+    account.simulated = world_.now() - Instant();
+    account.counters = world_.counters();
+    for (const auto& [name, count] : requests_)
+      account.requests += static_cast<std::uint64_t>(count);
     account.undecided = !over && !account.violation;
     return account;
   }
 
  private:
+  void run_until(const std::function<bool()>& done) {
+    const std::uint64_t last = hooks_.until_event != 0 ? hooks_.until_event : kEventsMax;
+    while (!done() && world_.events() < last && !(hooks_.interrupted && hooks_.interrupted()))
+      world_.run_until(done, std::min(kEventsPerLook, last - world_.events()));
+  }
+
   void request(Instant at, NodeId id, const std::string& name) {
     world_.at(at, id, [this, id, name] {
       ProcessAdapter& process_adapter = lives_.at(id)->process_adapter();
@@ -164,6 +176,7 @@ class Run final : private sim::NodeFactory {
 
   const Variant& variant_;
   const RunPlan& plan_;
+  const scenarios::RunHooks& hooks_;
   RunRecorder run_recorder_;
   // Of each node the last; valid while the node is up.
   std::map<NodeId, Life*> lives_;
@@ -187,6 +200,7 @@ std::vector<scenarios::Operation> draw_requests(const Protocol& protocol,
         {.at = sim::uniform(key.draw(1), Duration(), world.length),
          .node = {static_cast<std::uint8_t>(nodes[sim::below(key.draw(2), nodes.size())])},
 
+         .kind = scenarios::OperationKind::kAsk,
          .call = request.name});
   }
   std::ranges::stable_sort(operations, {}, &scenarios::Operation::at);
@@ -211,47 +225,24 @@ RunPlan draw_plan(const Protocol& protocol, std::uint64_t seed) {
   if (without(sim::FaultKind::kCorrupt)) world.network.corrupt_ppm = 0;
   if (without(sim::FaultKind::kDuplicate)) world.network.duplicate_ppm = 0;
   if (without(sim::FaultKind::kLoss)) world.network.loss_ppm = 0;
-  plan.faults = sim::draw_faults(world);
-  std::erase_if(plan.faults, [&](const sim::Fault& fault) {
-    return without(fault.kind) || std::holds_alternative<sim::Role>(fault.target);
-  });
-  plan.operations = draw_requests(protocol, world);
+  draw_items(protocol, plan);
   return plan;
 }
 
-RunSummary play(const Variant& variant, const RunPlan& plan, Telling telling) {
-  return Run(variant, plan, telling).play();
+void draw_items(const Protocol& protocol, RunPlan& plan) {
+  plan.faults = sim::draw_faults(plan.world);
+  std::erase_if(plan.faults, [&](const sim::Fault& fault) {
+    return std::ranges::count(protocol.without, fault.kind) > 0 ||
+           std::holds_alternative<sim::Role>(fault.target);
+  });
+  plan.operations = draw_requests(protocol, plan.world);
 }
 
-RunPlan shrink(const Variant& variant, const RunPlan& plan, const Violation& violation) {
-  const auto is_ours = [&](const RunPlan& candidate) {
-    return candidate.world.nodes == variant.protocol.nodes &&
-           std::ranges::all_of(candidate.operations, [](const scenarios::Operation& operation) {
-             return !operation.call.empty();
-           });
-  };
-  const auto point_of = [](const Violation& each) {
-    return scenarios::FailurePoint{.at = each.at - Instant(), .event = each.event};
-  };
-  std::uint64_t played = 0;
-  scenarios::ShrinkHooks hooks;
-  hooks.stopped = [&] { return played > kShrinkEventsMax; };
-  hooks.first_failing =
-      [&](const scenarios::ShrinkCandidates& candidates) -> std::optional<scenarios::ShrinkHit> {
-    for (std::size_t i = 0; i < candidates.count && !hooks.stopped(); ++i) {
-      const RunPlan candidate = candidates.make(i);
-      if (!is_ours(candidate)) continue;
-      const RunSummary account = play(variant, candidate, Telling::kNothing);
-      played += account.world_events;
-      if (!account.violation || account.violation->judge != violation.judge) continue;
-      if (candidates.events_max && account.violation->event > *candidates.events_max) continue;
-      return scenarios::ShrinkHit{.index = i, .point = point_of(*account.violation)};
-    }
-    return std::nullopt;
-  };
-  RunPlan small = scenarios::shrink(plan, point_of(violation), hooks);
-  small.cluster = {};
-  return small;
+RunSummary play(const Variant& variant,
+                const RunPlan& plan,
+                Telling telling,
+                const scenarios::RunHooks& hooks) {
+  return Run(variant, plan, telling, hooks).play();
 }
 
 }  // namespace holdfast::testing::own

@@ -1,12 +1,13 @@
 #pragma once
 
 // A user's protocol in the simulated world.  Its plans are those of our own scenarios, so that one
-// shrinker serves both: a request is an operation with its name in `call`.  Kinds of operations and
-// the cluster's settings mean nothing.
+// shrinker serves both: a request is the operation `ask` with its name in `call`.  The cluster's
+// settings mean nothing.
 
 #include <cstdint>
 
 #include "scenarios/plan/run_plan.h"
+#include "scenarios/run.h"
 #include "tools/testing/protocols/process_adapter.h"
 #include "tools/testing/protocols/run_recorder.h"
 
@@ -16,13 +17,14 @@ namespace holdfast::testing::own {
 
 scenarios::RunPlan draw_plan(const Protocol& protocol, std::uint64_t seed);
 
+// Draws the faults and requests of a plan for its settings of the world.
+void draw_items(const Protocol& protocol, scenarios::RunPlan& plan);
+
 // Ends with the first violation.  Requires: the plan is valid, and has the protocol's nodes and
 // requests.
-RunSummary play(const Variant& variant, const scenarios::RunPlan& plan, Telling telling);
-
-// The smallest plan to which the same judge objects.  `violation` is that of `plan`.
-scenarios::RunPlan shrink(const Variant& variant,
-                          const scenarios::RunPlan& plan,
-                          const Violation& violation);
+RunSummary play(const Variant& variant,
+                const scenarios::RunPlan& plan,
+                Telling telling,
+                const scenarios::RunHooks& hooks = {});
 
 }  // namespace holdfast::testing::own

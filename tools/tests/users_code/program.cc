@@ -1,4 +1,4 @@
-// A user's program whose code needs much stack, or prints awkward text.
+// A user's program whose code needs much stack, hangs, reads the clock or prints awkward text.
 //
 // $RUNS_AS is `simulation`, `protocol` or `member`; the last takes a configuration file.  $DEED
 // names what the user's code does; see do_deed().
@@ -7,6 +7,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <ctime>
 #include <memory>
 #include <regex>
 #include <string>
@@ -51,6 +52,9 @@ void do_deed() {
   if (deed == "recursion" || deed == "job") result = recurse(100'000'000);
   // Its lowest byte lies beyond the guard, where the stack of another fiber may be.
   if (deed == "array") result = static_cast<std::size_t>(use_array<12 << 20>());
+  while (deed == "loop")
+    result = result + 1;
+  if (deed == "clock") result = static_cast<std::size_t>(std::time(nullptr));
   if (deed == "bad_address") {
     volatile std::size_t* volatile nowhere = nullptr;
     *nowhere = result;  // NOLINT(*NullDereference): the fault that is tested
@@ -114,14 +118,15 @@ class Process final : public holdfast::testing::ProtocolProcess {
 
 int run_protocol(int argc, char** argv) {
   using namespace holdfast::testing;
-  const auto judge = [](JudgeMemory& /*memory*/, const Saying& said) -> std::string {
+  const auto judge = [](JudgeMemory& /*memory*/, const Observation& said) -> std::string {
     return variable("DEED") == "text" && said.what == "act" ? kAwkward : "";
   };
-  const Protocol protocol{.name = "deeds",
-                          .nodes = 1,
-                          .make = [](Station& /*station*/) { return std::make_unique<Process>(); },
-                          .requests = {{.name = "act"}},
-                          .judges = {{"plain", "the text is awkward", judge}}};
+  const Protocol protocol{
+      .name = "deeds",
+      .nodes = 1,
+      .make = [](NodeContext& /*context*/) { return std::make_unique<Process>(); },
+      .requests = {{.name = "act"}},
+      .judges = {{.name = "plain", .impact = "the text is awkward", .check = judge}}};
   return protocol_main(argc, argv, protocol);
 }
 

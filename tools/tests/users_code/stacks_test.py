@@ -80,12 +80,12 @@ def protocol(folder):
     resource.setrlimit(resource.RLIMIT_STACK, (8 << 20, most))
     expect_exit(run("protocol", "fits", "run", "--seeds", 2, folder=folder), 0)
     for deed in ("recursion", "array"):
-        expect_exit(found := run("protocol", deed, "run", folder=folder), 10)
-        seed = re.search(r" replay (\d+)", found.stderr)[1]
+        expect_exit(found := run("protocol", deed, "run", "--no-shrink", folder=folder), 10)
+        seed = re.search(r" replay (\d+)", found.stdout)[1]
         for result in (found, run("protocol", deed, "replay", seed, folder=folder),
                        run("protocol", deed, "explore", folder=folder)):
             expect_exit(result, 10)
-            check(SAID in result.stderr, f"{deed} is named", result)
+            check(SAID in result.stdout + result.stderr, f"{deed} is named", result)
 
 
 if __name__ == "__main__":

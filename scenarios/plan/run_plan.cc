@@ -1,24 +1,38 @@
 #include "scenarios/plan/run_plan.h"
 
-#include <algorithm>
-
-#include "scenarios/cluster/guest.h"
-#include "scenarios/cluster/rollout.h"
+#include "scenarios/plan/subject.h"
 
 namespace holdfast::scenarios {
+
 namespace {
 
-std::string validate_guest(const RunPlan& plan) {
-  if (const GuestKind* const guest = guest_of(plan)) return guest->validate(plan);
-  const bool asks = std::ranges::any_of(plan.operations, [](const Operation& operation) {
-    return operation.kind == OperationKind::kAsk || operation.kind == OperationKind::kStrike;
-  });
-  if (!asks && !plays_guests()) return "";
-  return "this program has no simulation '" + plan.scenario +
-         "'; use the program that wrote the file";
+std::string validate_switch(const RunPlan& plan, const std::string& name) {
+  std::string known;
+  if (plan.subject != nullptr) {
+    for (const std::string& each : plan.subject->switches()) {
+      if (each == name) return "";
+      known += (known.empty() ? "use " : ", ") + each;
+    }
+  }
+  return "'" + name + "' is not a switch of " + plan.scenario + "; " +
+         (known.empty() ? "it has none" : known);
 }
 
 }  // namespace
+
+std::string validate_for_log(const RunPlan& plan) {
+  for (const Operation& operation : plan.operations) {
+    if (operation.kind == OperationKind::kUpgrade || operation.kind == OperationKind::kDowngrade) {
+      return "this program has no earlier release for scenario '" + plan.scenario +
+             "'; use holdfast-upgrades, which wrote the file";
+    }
+    if (operation.kind == OperationKind::kAsk || operation.kind == OperationKind::kStrike) {
+      return "this program has no simulation '" + plan.scenario +
+             "'; use the program that wrote the file";
+    }
+  }
+  return "";
+}
 
 std::string validate(const RunPlan& plan) {
   if (std::string wrong = sim::validate(plan.world); !wrong.empty()) return wrong;
@@ -45,8 +59,10 @@ std::string validate(const RunPlan& plan) {
   }
   if (plan.events_max == 0) return "events_max must be positive";
   if (plan.liveness_events_max == 0) return "liveness_events_max must be positive";
-  if (std::string wrong = validate_rollout(plan); !wrong.empty()) return wrong;
-  return validate_guest(plan);
+  for (const std::string& name : plan.switches) {
+    if (std::string wrong = validate_switch(plan, name); !wrong.empty()) return wrong;
+  }
+  return plan.subject == nullptr ? validate_for_log(plan) : plan.subject->validate(plan);
 }
 
 }  // namespace holdfast::scenarios

@@ -1,4 +1,4 @@
-#include "tools/holdfast-sim/explain/real_replay.h"
+#include "tools/holdfast-sim/recorded/real_replay.h"
 
 #include <cstdio>
 #include <span>

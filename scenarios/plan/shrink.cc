@@ -1,4 +1,4 @@
-#include "scenarios/shrink.h"
+#include "scenarios/plan/shrink.h"
 
 #include <algorithm>
 #include <array>
@@ -29,16 +29,17 @@ constexpr std::array kGrids{
     Duration::milliseconds(100), Duration::milliseconds(10), Duration::milliseconds(1)};
 
 // A setting of the world or the cluster.
-struct Setting {
+struct SettingText {
   std::string name;
   std::string value;
 };
 
 // All but what the run is keyed by, how large and long it is, and where members store: memory is
 // simpler than the default.
-std::vector<Setting> settings_of(const sim::WorldOptions& world, const ClusterOptions& cluster) {
+std::vector<SettingText> settings_of(const sim::WorldOptions& world,
+                                     const ClusterOptions& cluster) {
   constexpr std::array<std::string_view, 5> kFixed{"seed", "nodes", "quorum", "profile", "length"};
-  std::vector<Setting> all;
+  std::vector<SettingText> all;
   sim::visit_knobs(world, [&](const sim::Knob& knob, const auto& field) {
     if (std::ranges::find(kFixed, knob.name) != kFixed.end()) return;
     all.push_back({std::string(knob.name), sim::format_knob(knob, sim::load_knob(field))});
@@ -48,14 +49,14 @@ std::vector<Setting> settings_of(const sim::WorldOptions& world, const ClusterOp
   return all;
 }
 
-void set(RunPlan& plan, const Setting& setting) {
+void set(RunPlan& plan, const SettingText& setting) {
   const std::string problem = set_option(plan.world, plan.cluster, setting.name, setting.value);
   HOLDFAST_CHECK(problem.empty(), problem);
 }
 
-Edit reset(std::vector<Setting> settings) {
+Edit reset(std::vector<SettingText> settings) {
   return [settings = std::move(settings)](RunPlan& plan) {
-    for (const Setting& setting : settings)
+    for (const SettingText& setting : settings)
       set(plan, setting);
   };
 }
@@ -100,7 +101,7 @@ void take_out(Set& set, const Set& some) {
   if (!rest.empty()) set = std::move(rest);
 }
 
-std::string group_of(const Setting& setting) {
+std::string group_of(const SettingText& setting) {
   return setting.name.substr(0, setting.name.find('.'));
 }
 
@@ -164,7 +165,7 @@ class Shrinker {
 
   // Settings that only a draw reads say nothing about a plan.
   void forget_the_draw() {
-    for (const Setting& setting : settings_of({}, {}))
+    for (const SettingText& setting : settings_of({}, {}))
       if (group_of(setting) == "schedule") set(plan_, setting);
   }
 
@@ -255,19 +256,19 @@ class Shrinker {
   }
 
   void settings() {
-    const std::vector<Setting> all = settings_of({}, {});
+    const std::vector<SettingText> all = settings_of({}, {});
     Edits edits;
     edits.push_back(reset(all));
     std::set<std::string> groups;
-    for (const Setting& setting : all)
+    for (const SettingText& setting : all)
       groups.insert(group_of(setting));
     for (const std::string& group : groups) {
-      std::vector<Setting> some;
-      for (const Setting& setting : all)
+      std::vector<SettingText> some;
+      for (const SettingText& setting : all)
         if (group_of(setting) == group) some.push_back(setting);
       edits.push_back(reset(std::move(some)));
     }
-    for (const Setting& setting : all)
+    for (const SettingText& setting : all)
       edits.push_back(reset({setting}));
     try_each("settings", edits, Story::kNoLonger);
   }
@@ -413,8 +414,8 @@ RunPlan shrink(RunPlan plan, std::optional<FailurePoint> point, const ShrinkHook
 
 std::vector<std::pair<std::string, std::string>> list_unusual_settings(const RunPlan& plan) {
   std::vector<std::pair<std::string, std::string>> unusual;
-  const std::vector<Setting> usual = settings_of({}, {});
-  const std::vector<Setting> here = settings_of(plan.world, plan.cluster);
+  const std::vector<SettingText> usual = settings_of({}, {});
+  const std::vector<SettingText> here = settings_of(plan.world, plan.cluster);
   for (std::size_t i = 0; i < here.size(); ++i) {
     if (here[i].value == usual[i].value || group_of(here[i]) == "schedule") continue;
     unusual.emplace_back(here[i].name, here[i].value);
@@ -423,7 +424,7 @@ std::vector<std::pair<std::string, std::string>> list_unusual_settings(const Run
 }
 
 void reset_setting(RunPlan& plan, std::string_view name) {
-  for (const Setting& setting : settings_of({}, {}))
+  for (const SettingText& setting : settings_of({}, {}))
     if (setting.name == name) set(plan, setting);
 }
 

@@ -1,5 +1,6 @@
-#include "scenarios/plan_file.h"
+#include "scenarios/plan/plan_file.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -14,6 +15,9 @@ namespace {
 using Error = tl::unexpected<std::string>;
 
 constexpr std::string_view kName = "name";
+// Release 0.2.0 wrote this key instead of kName for a user's protocol.
+constexpr std::string_view kProtocol = "protocol";
+constexpr std::string_view kWith = "with";
 constexpr std::string_view kEventsMax = "events_max";
 constexpr std::string_view kLivenessEventsMax = "liveness_events_max";
 constexpr std::string_view kCore = "recorded.core";
@@ -66,10 +70,17 @@ sim::Plan to_sim_plan(const RunPlan& plan) {
   out.world = plan.world;
   out.faults = plan.faults;
   out.scenario.emplace_back(kName, plan.scenario);
-  out.scenario.emplace_back(kEventsMax, std::to_string(plan.events_max));
-  out.scenario.emplace_back(kLivenessEventsMax, std::to_string(plan.liveness_events_max));
-  for (auto& setting : list_options(plan.cluster))
-    out.scenario.push_back(std::move(setting));
+  if (plan.subject == nullptr || plan.subject->runs_log()) {
+    out.scenario.emplace_back(kEventsMax, std::to_string(plan.events_max));
+    out.scenario.emplace_back(kLivenessEventsMax, std::to_string(plan.liveness_events_max));
+    for (auto& setting : list_options(plan.cluster))
+      out.scenario.push_back(std::move(setting));
+  } else {
+    std::string switches;
+    for (const std::string& name : plan.switches)
+      switches += (switches.empty() ? "" : " ") + name;
+    out.scenario.emplace_back(kWith, switches);
+  }
   for (const Operation& operation : plan.operations)
     out.operations.push_back(to_string(operation));
   return out;
@@ -115,6 +126,22 @@ std::optional<std::size_t> line_named_in(std::string_view error) {
   return sim::parse_unsigned(error.substr(0, error.find(':')));
 }
 
+// Finds the subject of the scenario that the file names.  Null stands for the log.
+tl::expected<const Subject*, std::string> subject_in(const sim::Plan& file, Subjects subjects) {
+  std::string name = RunPlan().scenario;
+  for (const auto& [key, value] : file.scenario)
+    if (key == kName || key == kProtocol) name = value;
+  const Subject* const subject = find_subject(subjects, name);
+  if (subject != nullptr || subjects.empty() || !subjects.front()->has_user_code()) return subject;
+  return Error("this program has no simulation '" + name +
+               "'; use the program that wrote the file");
+}
+
+// Release 0.2.0 wrote a request to a user's protocol as "NAME at=1s node=1".
+std::string as_call(const std::string& operation) {
+  return operation.find("call=") == std::string::npos ? "ask call=" + operation : operation;
+}
+
 // What the scenario lines say, as they come.
 class ScenarioLines {
  public:
@@ -122,7 +149,8 @@ class ScenarioLines {
 
   // What is wrong with the line, or nothing.
   std::string take(const std::string& key, const std::string& value) {
-    if (key == kName) {
+    if (key == kWith) return take_switches(value);
+    if (key == kName || key == kProtocol) {
       plan_.scenario = value;
       return value.empty() ? "scenario name has no value; say what drew the plan" : "";
     }
@@ -157,6 +185,16 @@ class ScenarioLines {
   }
 
  private:
+  std::string take_switches(std::string_view names) {
+    while (!names.empty()) {
+      const std::string_view name = names.substr(0, names.find_first_of(" \t"));
+      if (!name.empty()) plan_.switches.emplace_back(name);
+      names.remove_prefix(std::min(name.size() + 1, names.size()));
+    }
+    std::ranges::sort(plan_.switches);
+    return "";
+  }
+
   // NonVoterNetwork come in order: one that is missing would shift all that follow.
   std::string take_trail(const std::string& key, const std::string& value) {
     const std::string expected = std::string(kTrail) + std::to_string(trail_lines_);
@@ -229,7 +267,7 @@ std::string save_plan_file(const RunPlan& plan,
   return text + saved.append(kEnd.substr(1)).append("\n");
 }
 
-tl::expected<PlanFile, std::string> parse_plan_file(std::string_view text) {
+tl::expected<PlanFile, std::string> parse_plan_file(std::string_view text, Subjects subjects) {
   constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
   if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
   const auto has = [text](std::string_view line) {
@@ -240,14 +278,20 @@ tl::expected<PlanFile, std::string> parse_plan_file(std::string_view text) {
   }
   tl::expected<sim::Plan, std::string> in = sim::parse_plan(text);
   if (!in) return Error(in.error());
+  const auto subject = subject_in(*in, subjects);
+  if (!subject) return Error(subject.error());
+  const bool has_requests = *subject != nullptr && !(*subject)->runs_log();
+
   PlanFile file;
   RunPlan& plan = file.plan;
+  plan.subject = *subject;
   plan.world = in->world;
   plan.faults = std::move(in->faults);
   const std::vector<std::size_t> operation_lines = lines_of(text, "operation");
   for (std::size_t i = 0; i < in->operations.size(); ++i) {
     std::string problem;
-    const auto operation = parse_operation(in->operations[i], problem);
+    const std::string& line = in->operations[i];
+    const auto operation = parse_operation(has_requests ? as_call(line) : line, problem);
     if (!operation) return Error(at_line(operation_lines.at(i), "operation: " + problem));
     plan.operations.push_back(*operation);
   }
@@ -263,14 +307,15 @@ tl::expected<PlanFile, std::string> parse_plan_file(std::string_view text) {
   return file;
 }
 
-tl::expected<PlanFile, std::string> parse_foreign_plan_file(std::string_view text) {
+tl::expected<PlanFile, std::string> parse_foreign_plan_file(std::string_view text,
+                                                            Subjects subjects) {
   std::vector<std::string> lines = split_lines(text);
   std::vector<std::string> skipped;
   while (true) {
     std::string readable;
     for (const std::string& line : lines)
       readable += line + "\n";
-    auto file = parse_plan_file(readable);
+    auto file = parse_plan_file(readable, subjects);
     if (file) {
       file->skipped = std::move(skipped);
       return file;

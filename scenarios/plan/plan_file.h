@@ -6,6 +6,7 @@
 // lines hold the rest:
 //
 //   scenario name swarm              what drew it, for people
+//   scenario with SWITCH...          the switches of a user's protocol that are on
 //   scenario events_max 3000000
 //   scenario liveness_events_max 400000
 //   scenario log.window 16           any setting of the cluster (cluster_options.h)
@@ -27,6 +28,7 @@
 #include <tl/expected.hpp>
 
 #include "scenarios/plan/run_plan.h"
+#include "scenarios/plan/subject.h"
 
 namespace holdfast::scenarios {
 
@@ -62,12 +64,16 @@ std::string save_plan_file(const RunPlan& plan,
                            const std::optional<Recording>& recording,
                            std::string_view comment = {});
 
+// The plan belongs to the one of `subjects` that has the scenario which the file names.  If none
+// has it, the plan belongs to the log, except in a user's program, where that is an error.
+//
 // The plan is complete and valid.  An error names the line, the item, and what to do.
-tl::expected<PlanFile, std::string> parse_plan_file(std::string_view text);
+tl::expected<PlanFile, std::string> parse_plan_file(std::string_view text, Subjects subjects = {});
 
 // The same for a file that another build recorded: a line that this one cannot read, say because a
 // setting or a kind of fault is no more, is left out and named.
-tl::expected<PlanFile, std::string> parse_foreign_plan_file(std::string_view text);
+tl::expected<PlanFile, std::string> parse_foreign_plan_file(std::string_view text,
+                                                            Subjects subjects = {});
 
 // The core that recorded the file, if it says so, whatever else is in it.
 std::optional<std::uint64_t> recorded_core(std::string_view text);

@@ -1,4 +1,4 @@
-#include "tools/holdfast-sim/explain/real_trace.h"
+#include "tools/holdfast-sim/recorded/real_trace.h"
 
 #include <algorithm>
 #include <charconv>

@@ -1,4 +1,4 @@
-#include "tools/holdfast-sim/run/script.h"
+#include "tools/holdfast-sim/recorded/script.h"
 
 #include <algorithm>
 

@@ -1,0 +1,87 @@
+#include "scenarios/log_subject.h"
+
+#include <algorithm>
+
+#include "sim/plan/schedule.h"
+
+#include "properties/catalog.h"
+#include "properties/impacts.h"
+#include "scenarios/catalog/catalog.h"
+#include "scenarios/catalog/client_scenarios.h"
+#include "scenarios/run.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+bool has_clients(const RunPlan& plan) {
+  return plan.cluster.clients.on != 0 && plan.world.nodes > 1;
+}
+
+std::vector<sim::Fault> drawn_faults(const RunPlan& plan) {
+  return has_clients(plan) ? draw_client_faults(plan) : sim::draw_faults(plan.world);
+}
+
+std::vector<Operation> drawn_operations(const RunPlan& plan) {
+  if (has_clients(plan)) return draw_client_operations(plan);
+  const sim::WorldOptions& world = plan.world;
+  return draw_operations(world, draw_workload(world.seed, world.length));
+}
+
+}  // namespace
+
+std::span<const Scenario> LogSubject::scenarios() const {
+  return holdfast::scenarios::scenarios();
+}
+
+std::vector<const properties::PropertyInfo*> LogSubject::properties() const {
+  std::vector<const properties::PropertyInfo*> all;
+  for (const properties::CatalogEntry& entry : properties::catalog())
+    all.push_back(entry.info);
+  return all;
+}
+
+std::string_view LogSubject::impact_of(std::string_view property) const {
+  return properties::impact_of(property);
+}
+
+RunPlan LogSubject::draw(const Scenario& scenario, std::uint64_t seed, sim::Profile profile) const {
+  return scenario.draw(seed, profile);
+}
+
+// A scenario that lists its faults or operations by hand keeps them.
+void LogSubject::redraw(const RunPlan& drawn, RunPlan& plan) const {
+  if (plan.faults == drawn_faults(drawn)) plan.faults = drawn_faults(plan);
+  if (plan.operations == drawn_operations(drawn)) plan.operations = drawn_operations(plan);
+}
+
+std::string LogSubject::validate(const RunPlan& plan) const {
+  return validate_for_log(plan);
+}
+
+RunResult LogSubject::run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks) const {
+  return run_cluster(plan, stacks, hooks, {});
+}
+
+const Subject& log_subject() {
+  static const LogSubject log;
+  return log;
+}
+
+const Subject& subject_of(const RunPlan& plan) {
+  return plan.subject == nullptr ? log_subject() : *plan.subject;
+}
+
+std::vector<const properties::PropertyInfo*> all_properties(Subjects subjects) {
+  std::vector<const properties::PropertyInfo*> all;
+  for (const Subject* const subject : subjects) {
+    for (const properties::PropertyInfo* const info : subject->properties())
+      if (std::ranges::count(all, info->name, &properties::PropertyInfo::name) == 0)
+        all.push_back(info);
+  }
+  const auto of_log = log_subject().properties();
+  std::ranges::stable_partition(all,
+                                [&](auto* info) { return std::ranges::count(of_log, info) == 0; });
+  return all;
+}
+
+}  // namespace holdfast::scenarios

@@ -1,0 +1,37 @@
+#pragma once
+
+// The log as a subject of the simulator.  An earlier release and a user's state machine also run on
+// a cluster of the log, so their subjects derive from this one.
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "scenarios/plan/subject.h"
+
+namespace holdfast::scenarios {
+
+class LogSubject : public Subject {
+ public:
+  Kind kind() const override { return Kind::kLog; }
+
+  std::span<const Scenario> scenarios() const override;
+  std::vector<const properties::PropertyInfo*> properties() const override;
+  std::string_view impact_of(std::string_view property) const override;
+  RunPlan draw(const Scenario& scenario, std::uint64_t seed, sim::Profile profile) const override;
+  void redraw(const RunPlan& drawn, RunPlan& plan) const override;
+  std::string validate(const RunPlan& plan) const override;
+  RunResult run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks) const override;
+};
+
+const Subject& log_subject();
+
+// Returns the subject that plays the plan, which is the log if the plan names none.
+const Subject& subject_of(const RunPlan& plan);
+
+// Returns the properties of all these subjects, each name once.  Users' properties come first.
+std::vector<const properties::PropertyInfo*> all_properties(Subjects subjects);
+
+}  // namespace holdfast::scenarios

@@ -1,0 +1,178 @@
+#include "tools/holdfast-sim/cli_replay.h"
+
+#include "sim/plan/text.h"
+
+namespace holdfast::tools {
+namespace {
+
+CLI::Option* add_event(CLI::App& app,
+                       const std::string& name,
+                       const std::function<void(std::uint64_t)>& take,
+                       const std::string& help) {
+  return add(
+             app,
+             name,
+             [take](const auto& flag, const auto& text) {
+               const auto event = sim::parse_unsigned(text);
+               if (!event)
+                 refuse(flag, text, "is not an event; use the number after # in the trace");
+               take(*event);
+             },
+             help)
+      ->type_name("EVENT");
+}
+
+// They exclude what also looks at all events of the world: one does at a time.
+void add_picture(CLI::App& replay, ReplayCommand& command, CommandLine& line) {
+  std::vector<CLI::Option*> drawings{
+      replay.add_option("--html", command.html, "draw the run as a page for a browser")
+          ->type_name("FILE"),
+      replay.add_option("--perfetto", command.perfetto, "draw the run for ui.perfetto.dev")
+          ->type_name("FILE")};
+  for (CLI::Option* drawing : drawings)
+    for (const char* other : {"--save-events", "--compare-events", "--break-at"})
+      drawing->excludes(other);
+  add_event(
+      replay,
+      "--from",
+      [&command](std::uint64_t event) { command.window.from = event; },
+      "the picture begins with this event");
+  add_event(
+      replay,
+      "--to",
+      [&command](std::uint64_t event) { command.window.to = event; },
+      "the picture ends with this event; the run goes on");
+  line.later.push_back([&command] {
+    const PictureWindow& window = command.window;
+    if (!command.draws() && (window.from > 0 || window.to)) {
+      throw CLI::ValidationError("--from, --to", "need --html or --perfetto");
+    }
+    if (window.to && *window.to < window.from) {
+      refuse("--to", std::to_string(*window.to), "is before --from; use a later event");
+    }
+  });
+}
+
+void add_trace_filter(CLI::App& replay, TraceFilter& filter, CLI::Option* trace) {
+  add(
+      replay,
+      "--node",
+      [&filter](const auto& flag, const auto& text) {
+        const auto node = sim::parse_unsigned(text);
+        if (!node || *node == 0 || *node > 255) refuse(flag, text, "is not a node; use 1, 2, ...");
+        filter.node = NodeId{static_cast<std::uint8_t>(*node)};
+      },
+      "limit the trace to this node, and frames to and from it")
+      ->type_name("N")
+      ->needs(trace);
+  add(
+      replay,
+      "--position",
+      [&filter](const auto& flag, const auto& text) {
+        const auto position = sim::parse_unsigned(text);
+        if (!position) refuse(flag, text, "is not a position; use a number as in the trace");
+        filter.position = Position{*position};
+      },
+      "limit the trace to this position; crashes, restarts and faults are always shown")
+      ->type_name("P")
+      ->needs(trace);
+  add(
+      replay,
+      "--ballot",
+      [&filter](const auto& flag, const auto& text) {
+        filter.ballot = parse_ballot(text);
+        if (!filter.ballot) refuse(flag, text, "is not a ballot; use 3.0.1 as in the trace");
+      },
+      "limit the trace to this ballot")
+      ->type_name("B")
+      ->needs(trace);
+  replay
+      .add_flag_callback(
+          "--no-frames", [&filter] { filter.frames = false; }, "omit frames from the trace")
+      ->needs(trace);
+}
+
+}  // namespace
+
+void add_replay(CommandLine& line, ReplayCommand& command) {
+  CLI::App& replay = *line.app.add_subcommand("replay", "play one run again");
+  replay.footer(kExitCodes);
+  replay
+      .add_option("SEED|FILE",
+                  command.what,
+                  "a seed, a decision file of a failed run, or a file that holdfastd --record or "
+                  "explore --save wrote")
+      ->required();
+  add_scenario(replay, "--scenario", command.choice, line);
+  add_profile(replay, command.choice);
+  add_settings(replay, command.choice);
+  CLI::Option* trace = replay.add_flag_callback(
+      "--trace",
+      [&command] { command.verbosity = Verbosity::kTrace; },
+      "one line for every event, frame and fault");
+  add_trace_filter(replay, command.filter, trace);
+  replay
+      .add_flag_callback(
+          "--quiet", [&command] { command.verbosity = Verbosity::kQuiet; }, "the fingerprint only")
+      ->excludes(trace);
+  add_event(
+      replay,
+      "--until",
+      [&command](std::uint64_t event) { command.until = event; },
+      "stop after this event (its number in the trace and in failures) and show every node");
+  CLI::Option* stop = add_event(
+      replay,
+      "--break-at",
+      [&command](std::uint64_t event) { command.break_at = event; },
+      "stop in gdb where a node records this event, and show where every fiber waits");
+  for (const char* other : {"--until", "--quiet"})
+    stop->excludes(other);
+  CLI::Option* save =
+      replay
+          .add_option(
+              "--save-events", command.save_events, "write all events of the world to this file")
+          ->type_name("FILE");
+  replay
+      .add_option("--compare-events",
+                  command.compare_events,
+                  "compare with events saved by another run or build; exit 13 if they differ")
+      ->type_name("FILE")
+      ->excludes(save);
+  add_picture(replay, command, line);
+  line.later.push_back([&command] {
+    if (command.choice.switches.empty() || sim::parse_unsigned(command.what)) return;
+    throw CLI::ValidationError("--with", "is for seeds; edit the line 'scenario with' of the file");
+  });
+}
+
+void add_shrink(CommandLine& line, ShrinkCommand& command) {
+  CLI::App& shrink = *line.app.add_subcommand(
+      "shrink", "reduce a failing run to the smallest one that still fails");
+  shrink.footer(kExitCodes);
+  command.program = line.program;
+  shrink.add_option("SEED|FILE", command.what, "a seed, or a decision file of a failed run")
+      ->required();
+  add_scenario(shrink, "--scenario", command.choice, line);
+  add_profile(shrink, command.choice);
+  add_settings(shrink, command.choice);
+  add_jobs(shrink, command.options.jobs);
+  add(
+      shrink,
+      "--budget",
+      [&command](const auto& flag, const auto& text) {
+        command.options.budget = duration_of(flag, text);
+      },
+      "real time after which the smallest run found so far is the result (default: none)")
+      ->type_name("T");
+  shrink.add_flag_callback(
+      "--no-explain",
+      [&command] { command.options.explain.reset(); },
+      "skip the analysis of what the failure needs and when it was decided");
+  shrink
+      .add_option("--out",
+                  command.out,
+                  "where to write the small run (default: NAME.small.plan beside NAME.plan)")
+      ->type_name("FILE");
+}
+
+}  // namespace holdfast::tools

@@ -1,0 +1,206 @@
+#include "tools/holdfast-sim/cli_run.h"
+
+#include <limits>
+#include <random>
+
+#include "tools/holdfast-sim/commit.h"
+
+namespace holdfast::tools {
+namespace {
+
+constexpr std::uint64_t kSeedsOfRun = 1000;
+
+// Short enough to be typed.
+std::uint64_t random_seed() {
+  std::random_device device;
+  const std::uint64_t high = device() & 0xff;
+  return high << 32 | device();
+}
+
+void add_shrink_wish(CLI::App& run, RunCommand& command) {
+  CLI::Option* yes = run.add_flag_callback(
+      "--shrink",
+      [&command] { command.shrink = ShrinkWish::kYes; },
+      "make the first failure of each kind small (default: on a terminal only)");
+  run.add_flag_callback(
+         "--no-shrink", [&command] { command.shrink = ShrinkWish::kNo; }, "leave failures as large")
+      ->excludes(yes);
+  add(
+      run,
+      "--shrink-budget",
+      [&command](const auto& flag, const auto& text) {
+        command.shrink_budget = duration_of(flag, text);
+      },
+      "real time for that (default 60s)")
+      ->type_name("T");
+}
+
+void add_steering(CLI::App& run, RunCommand& command) {
+  CLI::Option* toward =
+      run.add_option("--toward",
+                     command.toward,
+                     "after the first seeds, play of each 16 only the one whose settings have most "
+                     "often led to this point, or to those of this source file; may be repeated")
+          ->type_name("FILE|POINT")
+          ->allow_extra_args(false);
+  run.add_option("--changed",
+                 command.changed,
+                 "steer a fifth of the seeds to the files that this file lists, one on a line, as "
+                 "git diff --name-only does")
+      ->type_name("FILE")
+      ->excludes(toward);
+}
+
+// The options that only make sense with the coverage points of the log.
+void add_coverage(CLI::App& run, RunCommand& command) {
+  add_steering(run, command);
+  run.add_flag("--gate-points",
+               command.gate_points,
+               "fail with 15 if a point that is not tagged rare is not reached");
+}
+
+// A user's program stops at the first failure and shrinks it at once.
+void set_user_defaults(RunCommand& command) {
+  command.shrink = ShrinkWish::kYes;
+  command.shrink_budget = Duration::seconds(40);
+  command.campaign.failures_max = 1;
+}
+
+}  // namespace
+
+void add_campaign(CLI::App& app, const std::string& name, Campaign& campaign, CommandLine& line) {
+  add_scenario(app, name, campaign.choice, line);
+  campaign.program = line.program;
+  // protocol_main() may get arguments other than those of the process, which then cannot be
+  // started again for a replay.
+  if (!campaign.choice.subject->runs_log()) campaign.repeats = Repeats::kSomeHere;
+  add_jobs(app, campaign.jobs);
+  add(
+      app,
+      "--budget",
+      [&campaign](const auto& flag, const auto& text) {
+        campaign.seeds.budget = duration_of(flag, text);
+      },
+      "start no further seed after this much real time")
+      ->type_name("T");
+  add_profile(app, campaign.choice);
+  app.add_flag_callback(
+      "--no-double-runs",
+      [&campaign] { campaign.repeats = Repeats::kNone; },
+      "do not play 5 % of the seeds twice");
+}
+
+void add_failures(CLI::App& app, Campaign& campaign) {
+  add(
+      app,
+      "--failures",
+      [&campaign](const auto& flag, const auto& text) {
+        campaign.failures_max = count_of(flag, text);
+      },
+      "stop after this many failed seeds (default 10)")
+      ->type_name("K");
+  app.add_option("--out", campaign.out, "folder for the decision files of failures")
+      ->type_name("DIR")
+      ->capture_default_str();
+}
+
+void add_reports(CLI::App& app, ReportFiles& files) {
+  app.add_option("--json", files.json, "write the report to this file, as JSON")->type_name("FILE");
+  app.add_option("--junit", files.junit, "write the report to this file, as JUnit XML")
+      ->type_name("FILE");
+  app.add_option("--summary-markdown",
+                 files.markdown,
+                 "append the report to this file, as Markdown (for GITHUB_STEP_SUMMARY)")
+      ->type_name("FILE");
+  files.annotate = running_on_github();
+  app.add_flag_callback(
+      "--annotate",
+      [&files] { files.annotate = true; },
+      "print annotations for GitHub: the file and line of each violated check (default where "
+      "GITHUB_ACTIONS is true)");
+}
+
+void check_range(const Seeds& seeds) {
+  if (seeds.count - 1 > std::numeric_limits<std::uint64_t>::max() - seeds.first) {
+    refuse("--seeds",
+           std::to_string(seeds.count),
+           "goes beyond the last seed; use fewer, or a lower --seed");
+  }
+}
+
+void add_seeds(CLI::App& app, Seeds& seeds, const std::string& first, const std::string& count) {
+  CLI::Option* seed = add(
+      app,
+      "--seed",
+      [&seeds](const auto& flag, const auto& text) { seeds.first = seed_of(flag, text); },
+      "the first seed (" + first + ")");
+  seed->type_name("S");
+  add(
+      app,
+      "--commit",
+      [&seeds](const auto& flag, const auto& text) {
+        const auto commit = find_commit(text);
+        if (!commit) refuse(flag, text, commit.error());
+        seeds.commit = *commit;
+        seeds.first = first_seed_of(*commit);
+      },
+      "the first seed is drawn from this commit: its whole id, or ci for the one that the CI "
+      "system names")
+      ->type_name("ID|ci")
+      ->excludes(seed);
+  add(
+      app,
+      "--seeds",
+      [&seeds](const auto& flag, const auto& text) { seeds.count = count_of(flag, text); },
+      "how many: S to S+N-1 (" + count + ")")
+      ->type_name("N");
+}
+
+void add_run(CommandLine& line, RunCommand& command) {
+  CLI::App& run = *line.app.add_subcommand("run", "play seeds and judge them");
+  run.footer(kExitCodes);
+  Campaign& campaign = command.campaign;
+  Seeds& seeds = campaign.seeds;
+  add_campaign(run, "SCENARIO", campaign, line);
+  const scenarios::Subject& subject = *campaign.choice.subject;
+  if (subject.has_user_code()) set_user_defaults(command);
+  // A protocol's program plays the seeds 1 to 1000 unless it is told otherwise.
+  const bool is_fixed = !subject.runs_log();
+  add_seeds(run,
+            seeds,
+            is_fixed ? "default 1" : "default: drawn, and printed",
+            is_fixed ? "default 1000" : "default 1000, or 1 with --seed");
+  line.later.push_back([&run, &seeds, &command, is_fixed] {
+    if (!run.parsed()) return;
+    const bool given = run.count("--seed") != 0;
+    if (!given && seeds.commit.empty()) seeds.first = is_fixed ? 1 : random_seed();
+    const bool single = given && command.toward.empty() && !is_fixed;
+    if (run.count("--seeds") == 0) seeds.count = single ? 1 : kSeedsOfRun;
+    check_range(seeds);
+  });
+  if (subject.runs_log()) add_coverage(run, command);
+  add_settings(run, campaign.choice);
+  add_failures(run, campaign);
+  add_shrink_wish(run, command);
+  run.add_flag(
+      "--gate-faults",
+      command.gate_faults,
+      "fail with 15 if a kind of fault, or a class of them aimed at a role, never strikes");
+  run.add_flag_callback(
+      "--verbose",
+      [&command] { command.detail = Detail::kWhole; },
+      "end with a line for every kind of fault, and for every point that was not reached");
+  run.add_option(
+         "--first", command.first, "play the decision files of this folder before the seeds")
+      ->type_name("DIR");
+  run.add_option("--quarantine",
+                 command.quarantine,
+                 "known failures, which are reported but do not fail the run")
+      ->type_name("FILE");
+  add_reports(run, command.files);
+  run.add_flag("--trace", command.trace, "print every event, frame and fault of the first failure");
+  run.add_option("--html", command.html, "draw the first failure as a page in this file")
+      ->type_name("FILE");
+}
+
+}  // namespace holdfast::tools

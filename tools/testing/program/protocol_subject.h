@@ -1,0 +1,61 @@
+#pragma once
+
+// A user's protocol as a subject of the simulator.  It has one scenario, with the protocol's name.
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "properties/facts/judge.h"
+#include "scenarios/plan/subject.h"
+#include "scenarios/run.h"
+#include "tools/testing/protocols/protocol.h"
+#include "tools/testing/protocols/run_recorder.h"
+
+namespace holdfast::tools {
+
+class ProtocolSubject final : public scenarios::Subject {
+ public:
+  // Requires: validate(protocol) found nothing.  The protocol must outlive this object.
+  explicit ProtocolSubject(const testing::Protocol& protocol);
+  ProtocolSubject(const ProtocolSubject&) = delete;
+  ProtocolSubject& operator=(const ProtocolSubject&) = delete;
+
+  Kind kind() const override { return Kind::kProtocol; }
+
+  std::span<const scenarios::Scenario> scenarios() const override { return {&scenario_, 1}; }
+
+  std::vector<const properties::PropertyInfo*> properties() const override;
+  std::string_view impact_of(std::string_view property) const override;
+
+  std::span<const std::string> switches() const override { return protocol_.switches; }
+
+  std::uint64_t code_digest() const override { return code_digest_; }
+
+  scenarios::RunPlan draw(const scenarios::Scenario& scenario,
+                          std::uint64_t seed,
+                          sim::Profile profile) const override;
+  void redraw(const scenarios::RunPlan& drawn, scenarios::RunPlan& plan) const override;
+  std::string validate(const scenarios::RunPlan& plan) const override;
+  scenarios::RunResult run(const scenarios::RunPlan& plan,
+                           StackPool& stacks,
+                           const scenarios::RunHooks& hooks) const override;
+  std::optional<scenarios::EventText> event_text(const sim::TraceEvent& event) const override;
+  std::optional<std::string> frame_text(std::string_view frame) const override;
+
+  // Converts the outcome of a run or of a schedule to the form that all subjects share.
+  scenarios::RunResult result_of(const testing::own::RunSummary& summary) const;
+
+ private:
+  const testing::Protocol& protocol_;
+  const std::uint64_t code_digest_;
+  // One for each judge, and one for exceptions.
+  std::vector<properties::PropertyInfo> properties_;
+  std::string summary_;
+  scenarios::Scenario scenario_;
+};
+
+}  // namespace holdfast::tools

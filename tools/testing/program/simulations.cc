@@ -1,0 +1,31 @@
+#include "tools/testing/program/simulations.h"
+
+#include <cstdint>
+#include <set>
+
+#include "tools/common/build.h"
+#include "tools/testing/program/guard.h"
+
+namespace holdfast::tools {
+
+tl::expected<std::vector<std::unique_ptr<testing::Simulated>>, std::string> subjects_of(
+    std::span<const testing::Definition* const> definitions) {
+  using Error = tl::unexpected<std::string>;
+  if (definitions.empty()) return Error("there is no simulation; give main_of() at least one");
+  // A test program may call this function for each of thousands of runs.
+  static const std::uint64_t digest = program_digest();
+  const auto guard_of = [](const testing::Definition& definition) {
+    return make_guard({.allows_clock = definition.may_read_real_clock});
+  };
+  std::vector<std::unique_ptr<testing::Simulated>> subjects;
+  std::set<std::string> names;
+  for (const testing::Definition* const definition : definitions) {
+    if (std::string problem = validate(*definition); !problem.empty()) return Error(problem);
+    if (!names.insert(definition->name).second)
+      return Error("two simulations are named \"" + definition->name + "\"; rename one");
+    subjects.push_back(std::make_unique<testing::Simulated>(*definition, guard_of, digest));
+  }
+  return subjects;
+}
+
+}  // namespace holdfast::tools

@@ -1,0 +1,240 @@
+#!/usr/bin/env python3
+"""Plays every command and report format with each of the four subjects, and compares the result
+with the table in the manual: subjects_test.py PAGE SUBJECT=PROGRAM..."""
+
+import dataclasses
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+from xml.etree import ElementTree
+
+from sim_testing import check, expect_exit
+
+COLUMNS = ("log", "release", "state_machine", "protocol")
+NO_USER_CODE = "no: it has no user's code"
+
+
+@dataclasses.dataclass
+class Subject:
+    program: str
+    folder: pathlib.Path
+    scenario: str
+    # What plants a bug: flags for seeds, flags for the checker, and a DEED of users_code/program.cc.
+    bug: tuple = ()
+    explored_bug: tuple = ()
+    deed: str = ""
+    role: str = ""
+    # Flags for a small search.
+    bounds: tuple = ()
+    # Seeds from this one on soon show the bug.
+    seed: int = 1
+
+    def call(self, *arguments, code=0, deed=""):
+        done = subprocess.run(
+            [self.program, *map(str, arguments)], cwd=self.folder, text=True, errors="replace",
+            capture_output=True, stdin=subprocess.DEVNULL, check=False,
+            env={**os.environ, "RUNS_AS": self.role, "DEED": deed})
+        expect_exit(done, code)
+        return done.stdout
+
+    def fail(self, *arguments, code=12):
+        return self.call(*arguments, code=code, deed=self.deed)
+
+    def read(self, name):
+        return json.loads((self.folder / name).read_text())
+
+    def failure(self):
+        """The failure that the row `run` has found."""
+        return self.read("failed.json")["failures"][0]
+
+    def property(self):
+        return self.failure()["violations"][0]["property"]
+
+    def failed_cases(self, name):
+        cases = ElementTree.parse(self.folder / name).iter("testcase")
+        return [case.get("name") for case in cases if case.find("failure") is not None]
+
+    def page(self, name):
+        text = (self.folder / name).read_text()
+        return json.loads(re.search(r'<script id="data"[^>]*>(.*?)</script>', text, re.S)[1])
+
+
+def run(s):
+    """Also writes the reports that later rows read."""
+    s.call("run", s.scenario, "--seed", TWICE, "--seeds", 3, "--jobs", 1, "--json", "passed.json")
+    check(s.read("passed.json")["totals"]["passed"] == 3, "three seeds pass")
+    told = s.fail("run", s.scenario, *s.bug, "--seed", s.seed, "--seeds", 1000, "--failures", 1,
+                  "--no-shrink", "--json", "failed.json", "--junit", "run.xml", "--html",
+                  "run.html", "--summary-markdown", "run.md")
+    check(f"{s.property()} (safety)" in told and s.failure()["replay"] in told, "the bug is found")
+
+
+def replay(s):
+    of_file = s.fail("replay", s.failure()["file"], "--trace")
+    check("the failure that was recorded" in of_file, "the file fails in the same way")
+    check(f"#{s.failure()['violations'][0]['event']} " in of_file, "the trace has the event")
+    of_seed = s.fail("replay", s.failure()["seed"], "--scenario", s.scenario, *s.bug, "--quiet")
+    check(of_seed.startswith("fingerprint ") and of_seed in of_file, "the seed is the same run")
+
+
+def shrink(s):
+    def items(name):
+        return len(re.findall(r"^(fault|operation) ", (s.folder / name).read_text(), re.M))
+
+    # The budget ends the search early, but not before the first passes.
+    for budget in ("2s", "120s"):
+        s.fail("shrink", s.failure()["file"], "--budget", budget, "--no-explain", "--out",
+               "small.plan", code=0)
+        if items("small.plan") < items(s.failure()["file"]):
+            check(s.property() in s.fail("replay", "small.plan"), "the small plan still fails")
+            return
+    check(False, "the plan becomes smaller")
+
+
+def explore(s):
+    told = s.call("explore", *s.bounds)
+    check("exhausted" in told, "a search without the bug ends")
+    s.fail("explore", *s.explored_bug, "--save", "found.schedule", "--json", "explore.json",
+           "--junit", "explore.xml", "--html", "explore.html")
+    s.fail("replay", "found.schedule")
+
+
+def sweep(s):
+    first = int(s.failure()["seed"])
+    for shard in ("0/2", "1/2"):
+        s.fail("sweep", "--scenario", s.scenario, *s.bug, "--seed", first, "--seeds", 2, "--shard",
+               shard, "--shrink", "0s", "--out", "shards", code=0)
+    told = s.fail("merge", "shards", "--json", "merge.json", "--junit", "merge.xml")
+    check(s.property() in told and s.read("merge.json")["totals"]["seeds"] == 2, "shards add up")
+
+
+def soak(s):
+    s.call("soak", s.scenario, "--seeds", 1, "--ledger", "ledger")
+    check(s.read("passed.json")["core"] in (s.folder / "ledger").read_text(), "the ledger has it")
+
+
+def listing(s):
+    listed = json.loads(s.call("list", "--json"))
+    check(s.scenario in [each["name"] for each in listed["scenarios"]], "the scenario is listed")
+    check(s.property() in [each["name"] for each in listed["properties"]], "so is the property")
+
+
+def describe(s):
+    check("operations drawn: " in s.call("describe", s.scenario), "a seed is described")
+
+
+def diff(s):
+    check("the runs differ" in s.call("diff", 1, 2, "--scenario", s.scenario, code=1), "they differ")
+
+
+def export(s):
+    (s.folder / "kept").mkdir()
+    s.call("export", "small.plan", "--name", "bug", "--folder", "kept")
+    told = s.fail("run", s.scenario, "--seed", 1, "--seeds", 1, "--no-shrink", "--first", "kept")
+    check("01_bug.plan FAILED" in told, "the exported file is played")
+
+
+def workers(s):
+    s.call("run", s.scenario, "--seed", TWICE, "--seeds", 3, "--jobs", 3, "--json", "jobs.json")
+    many, one = s.read("jobs.json"), s.read("passed.json")
+    check(many["jobs"] == 3 and many["fingerprint"] == one["fingerprint"], "workers change nothing")
+
+
+def double_runs(s):
+    check(s.read("passed.json")["totals"]["played_twice"] > 0, "a seed is played twice")
+
+
+def guard(s):
+    for deed, words in (("loop", "A step does not end"), ("clock", "reads the real clock")):
+        told = s.call("run", "--seed", 1, "--seeds", 1, "--no-shrink", "--json", "guard.json",
+                      deed=deed, code=10)
+        again = s.call("replay", s.read("guard.json")["failures"][0]["file"], deed=deed, code=10)
+        check(words in told and words in again, f"{deed} is reported, and replays")
+
+
+def json_reports(s):
+    check(s.read("failed.json")["exit_code"] == 12, "the report of run has the exit code")
+    check(s.property() in [each["property"] for each in s.read("merge.json")["failures"]],
+          "the report of merge has the failure")
+    check("violat" in json.dumps(s.read("explore.json")), "the report of explore has the failure")
+
+
+def junit(s):
+    for name in ("run.xml", "merge.xml"):
+        check(s.property() in s.failed_cases(name), f"{name} has the failed property")
+    check(s.failed_cases("explore.xml"), "explore.xml has a failed case")
+
+
+def markdown(s):
+    check(s.failure()["replay"] in (s.folder / "run.md").read_text(), "it says how to replay")
+
+
+def page(s):
+    drawn = s.page("run.html")
+    check(s.property() in [each["property"] for each in drawn["run"]["failures"]] and drawn["texts"],
+          "the page of a seed has the failure and events")
+    check(s.page("explore.html")["run"]["failed"], "the page of a schedule has the failure")
+
+
+# The first of three seeds, one of which is among those that are played twice.
+TWICE = 1
+
+# Each row: its title, what plays it, and the cells that are not "yes".  A row may read the files of
+# the rows above it.
+TABLE = (
+    ("`run`", run, {}),
+    ("`replay`", replay, {}),
+    ("`shrink`", shrink, {}),
+    ("`explore`, and `replay` of its schedule", explore, {}),
+    ("`sweep`, `merge`", sweep, {}),
+    ("`soak`", soak, {}),
+    ("`list`", listing, {}),
+    ("`describe`", describe, {}),
+    ("`diff`", diff, {}),
+    ("`export`", export, {}),
+    ("workers: `--jobs`", workers, {}),
+    ("seeds played twice", double_runs, {}),
+    ("the guard: hangs, the real clock", guard, {"log": NO_USER_CODE, "release": NO_USER_CODE}),
+    ("`--json` of `run`, `merge`, `explore`", json_reports, {}),
+    ("`--junit` of `run`, `merge`, `explore`", junit, {}),
+    ("`--summary-markdown`", markdown, {}),
+    ("the page: `--html` of `run`, `explore`", page, {}),
+)
+
+
+def subject_of(name, program, folder):
+    if name == "log":
+        return Subject(program, folder, "swarm", bug=("--set", "canary=1"), bounds=LOG_BOUNDS,
+                       explored_bug=LOG_BUG)
+    if name == "release":
+        version = Subject(program, folder, "").call("list", "--names").split()[-2]
+        return Subject(program, folder, version, bug=("--set", "canary=1"), bounds=RELEASE_BOUNDS,
+                       explored_bug=RELEASE_BUG)
+    if name == "state_machine":
+        return Subject(program, folder, "deeds", deed="text", role="simulation",
+                       bounds=("--budget", "act=1"), explored_bug=("--budget", "act=1"))
+    return Subject(program, folder, "deeds", deed="text", role="protocol")
+
+
+def main():
+    rows = [f"| {title} | {' | '.join(cells.get(column, 'yes') for column in COLUMNS)} |"
+            for title, _, cells in TABLE]
+    manual = pathlib.Path(sys.argv[1]).read_text()
+    check("|---|\n" + "\n".join(rows) + "\n\n" in manual,
+          "the manual has these rows:\n" + "\n".join(rows))
+    for name, program in (argument.split("=", 1) for argument in sys.argv[2:]):
+        with tempfile.TemporaryDirectory() as folder:
+            subject = subject_of(name, os.path.abspath(program), pathlib.Path(folder))
+            for title, play_row, cells in TABLE:
+                if name not in cells:
+                    print(f"{name}: {title}", flush=True)
+                    play_row(subject)
+    print("passed")
+
+
+if __name__ == "__main__":
+    main()
