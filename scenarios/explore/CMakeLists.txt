@@ -1,8 +1,8 @@
 # The log under the checker: members whose every schedule is explored.
 holdfast_layer(log_explore
-  HEADERS disk_image.h exploration.h explored_store.h file_store.h log_node_factory.h log_oracle.h machine.h shorten.h storage_check.h
+  HEADERS disk_image.h exploration.h explored_store.h file_store.h log_node_factory.h log_oracle.h machine.h storage_check.h
           store_trace.h trial.h voting_memory.h
-  SOURCES configurations.cc disk_image.cc exploration.cc file_store.cc log_node_factory.cc log_oracle.cc machine.cc shorten.cc
+  SOURCES configurations.cc disk_image.cc exploration.cc file_store.cc log_node_factory.cc log_oracle.cc machine.cc
           storage_check.cc store_trace.cc trial.cc voting_memory.cc
   DEPS env explore fiber protocol storage sim properties
   LIBS fmt::fmt)

@@ -1,4 +1,4 @@
-#include "scenarios/explore/shorten.h"
+#include "sim/explore/driver/shorten.h"
 
 #include <algorithm>
 #include <string>
@@ -55,7 +55,8 @@ TEST(Shorten, WhatIsShortStaysAsItIs) {
   const auto begin = [&] {
     return explore::System(node_factory, oracle, shortest.bounds, ExploreOptions().terms, {});
   };
-  const Shortened again = shorten(begin, shortest.counterexample, shortest.script_events);
+  const explore::Shortened again =
+      explore::shorten(begin, shortest.counterexample, shortest.script_events);
   EXPECT_EQ(again.events.size(), shortest.counterexample.size());
   EXPECT_EQ(again.violation, shortest.result.violation.text);
   EXPECT_GE(again.tried, 3u);

@@ -41,7 +41,7 @@ class JudgedReplay {
   JudgedReplay(const LogNodeFactoryOptions& node_factory, properties::Profile profile)
       : judge_set_(members_of(node_factory), profile) {}
 
-  void hear(const Happened& happened) {
+  void hear(const explore::Happened& happened) {
     const NodeId node = explore::id_of(happened.observed.node);
     const Kind kind = happened.event.kind;
     if (kind == Kind::kBoot) {

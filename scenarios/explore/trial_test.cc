@@ -101,7 +101,7 @@ TEST(Trial, SeesAGap) {
   ASSERT_FALSE(explored.counterexample.empty());
   Configuration configuration = *found;
   configuration.bounds = explored.bounds;
-  std::vector<SystemEvent> events = events_of(explored.counterexample);
+  std::vector<SystemEvent> events = explore::events_of(explored.counterexample);
   const Tried tried = try_events(configuration, options, events);
   ASSERT_FALSE(tried.violations.empty());
   // Two values are proposed under one ballot.

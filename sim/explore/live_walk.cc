@@ -1,7 +1,5 @@
 #include "sim/explore/live_walk.h"
 
-#include <utility>
-
 #include "protocol/env/hash.h"
 
 namespace holdfast::explore {
@@ -24,8 +22,7 @@ Move move_of(const System& system, const SystemEvent& event) {
   return {.thread = folded(thread), .event = folded(name), .fault = is_fault(event.kind)};
 }
 
-LivePath walk_once(System system, std::uint64_t key, Chooser& chooser) {
-  LivePath path;
+void walk_once(System system, std::uint64_t key, Chooser& chooser, LivePath& path) {
   std::vector<Move> moves;
   while (system.violation().empty()) {
     std::vector<SystemEvent> events = system.enabled();
@@ -49,7 +46,6 @@ LivePath walk_once(System system, std::uint64_t key, Chooser& chooser) {
     if (events.empty()) break;
   }
   path.violation = system.violation();
-  return path;
 }
 
 }  // namespace
@@ -61,11 +57,11 @@ Walked walk_alive(const std::function<System()>& begin,
   return walk_on(
       options,
       [&](std::uint64_t key, Chooser& chooser, std::uint64_t& steps) {
-        LivePath walked = walk_once(begin(), key, chooser);
-        steps = walked.events.size();
-        if (walked.violation.empty()) return true;
-        path = std::move(walked);
-        return false;
+        walk_once(begin(), key, chooser, path);
+        steps = path.events.size();
+        if (!path.violation.empty()) return false;
+        path = {};
+        return true;
       },
       go_on);
 }

@@ -1,7 +1,6 @@
 #include "sim/explore/walk.h"
 
 #include <algorithm>
-#include <utility>
 #include <vector>
 
 #include "protocol/env/check.h"
@@ -11,11 +10,10 @@ namespace holdfast::explore {
 namespace {
 
 // One of them, to its end.
-Violation walk_once(StateSpace& space, std::uint64_t key, Chooser& chooser) {
+void walk_once(StateSpace& space, std::uint64_t key, Chooser& chooser, Violation& path) {
   Transitions out;
   space.initial(out);
   HOLDFAST_REQUIRE(!out.empty());
-  Violation path;
   const auto take = [&](std::size_t i) {
     path.states.emplace_back(out.next(i).begin(), out.next(i).end());
     path.text = space.violation(path.states.back());
@@ -35,7 +33,6 @@ Violation walk_once(StateSpace& space, std::uint64_t key, Chooser& chooser) {
     path.events.push_back(out.event(i));
     take(i);
   }
-  return path;
 }
 
 }  // namespace
@@ -67,11 +64,11 @@ Walked walk(StateSpace& space,
   return walk_on(
       options,
       [&](std::uint64_t key, Chooser& chooser, std::uint64_t& steps) {
-        Violation path = walk_once(space, key, chooser);
-        steps = path.events.size();
-        if (path.text.empty()) return true;
-        violation = std::move(path);
-        return false;
+        walk_once(space, key, chooser, violation);
+        steps = violation.events.size();
+        if (!violation.text.empty()) return false;
+        violation = {};
+        return true;
       },
       go_on);
 }

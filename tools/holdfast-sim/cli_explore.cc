@@ -1,10 +1,12 @@
 #include "tools/holdfast-sim/cli_explore.h"
 
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "tools/common/decimal.h"
+#include "tools/holdfast-sim/explore/search.h"
 
 namespace holdfast::tools {
 
@@ -34,28 +36,27 @@ void add_choice(CLI::App& app,
       ->type_name("WORD");
 }
 
-// What may happen.
-void add_bounds(CLI::App& explore, ExploreCommand& command) {
-  explore
-      .add_option("--budget",
-                  command.budget,
-                  "how often each action or fault may happen, instead of the configuration's "
-                  "budget: elect, append, truncate, catchup, read, retry, alarm, crash, wipe, "
-                  "duplicate, cut, error")
-      ->type_name("WHAT=N,...")
-      ->delimiter(',');
-  explore
-      .add_option("--where",
-                  command.where,
-                  "limit an action or fault to these members: elect, append, truncate, catchup, "
-                  "read, retry, alarm, crash, wipe, error")
-      ->type_name("WHAT=M+M,...")
-      ->delimiter(',');
-  add_choice(explore,
-             "--links",
-             command.links,
-             {{"any", explore::Links::kUnordered}, {"connections", explore::Links::kConnections}},
-             "any, or connections: frames keep their order, and go down with their receiver");
+// The settings of the model stay text, since a schedule file may give them as well.
+void add_model_setting(CLI::App& explore, const ModelSetting& setting, ModelSettings& settings) {
+  const std::string flag = "--" + setting.name;
+  const auto set = [&settings, name = setting.name](const std::string& value) {
+    settings.values[name] = value;
+  };
+  const auto add_all = [&settings, name = setting.name](const std::vector<std::string>& items) {
+    for (const std::string& item : items)
+      settings.add_to_list(name, item);
+  };
+  if (setting.value.empty()) {
+    explore.add_flag_callback(
+        flag, [set] { set(""); }, setting.help);
+  } else if (setting.is_list()) {
+    explore.add_option_function<std::vector<std::string>>(flag, add_all, setting.help)
+        ->type_name(setting.value)
+        ->delimiter(',')
+        ->take_all();
+  } else {
+    explore.add_option_function<std::string>(flag, set, setting.help)->type_name(setting.value);
+  }
 }
 
 void add_walks(CLI::App& explore, ExploreCommand& command) {
@@ -73,8 +74,9 @@ void add_walks(CLI::App& explore, ExploreCommand& command) {
       "--seed",
       [&command](const auto& flag, const auto& text) {
         command.options.walks.seed = seed_of(flag, text);
+        command.settings.values["seed"] = std::to_string(command.options.walks.seed);
       },
-      "the seed of the walks (default 1)")
+      "the seed of the walks (default 1), and of the numbers that a state machine's calls draw")
       ->type_name("S");
   explore
       .add_option_function<std::uint32_t>(
@@ -87,25 +89,6 @@ void add_walks(CLI::App& explore, ExploreCommand& command) {
       ->type_name("D")
       ->transform(decimal())
       ->check(CLI::Range(1u, 100u));
-}
-
-// What makes a state, and what is left out.
-void add_terms(CLI::App& explore, ExploreCommand& command) {
-  explore.add_flag_callback(
-      "--histories",
-      [&command] { command.options.terms.identity = explore::Identity::kHistory; },
-      "take no two histories of a member for one state");
-  explore.add_flag_callback(
-      "--keep-dead",
-      [&command] { command.options.reductions.dead_frames = false; },
-      "keep frames in flight that can do nothing any more");
-  explore.add_flag_callback(
-      "--keep-idle",
-      [&command] { command.options.reductions.idle_deliveries = false; },
-      "take deliveries that do nothing as well");
-  explore.add_flag("--audit",
-                   command.options.terms.audit,
-                   "check that histories that led to the same state continue alike");
 }
 
 void add_limits(CLI::App& explore, ExploreCommand& command) {
@@ -127,53 +110,15 @@ void add_limits(CLI::App& explore, ExploreCommand& command) {
       ->type_name("MB")
       ->transform(decimal())
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1'000'000}));
+  add(
+      explore,
+      "--states",
+      [&command](const auto& flag, const auto& text) { command.states = count_of(flag, text); },
+      "stop after this many states")
+      ->type_name("N");
 }
 
-}  // namespace
-
-void add_explore(CLI::App& app, ExploreCommand& command) {
-  CLI::App& explore = *app.add_subcommand("explore", "every schedule of a small configuration");
-  explore.footer(
-      "exit codes: 0 exhausted without a violation, 2 bad usage, 10 the code of a member aborts,\n"
-      "11 a state is stuck, 12 a violation, 13 a member is not deterministic, or the engines "
-      "disagree,\n"
-      "or LevelDB and the disk of the search do, 14 stopped by a limit,\n"
-      "130 interrupted");
-  explore.add_option("CONFIGURATION", command.configuration, "where it begins (--list)");
-  explore.add_flag("--list", command.list, "describe the configurations");
-  explore.add_flag("--from-boot",
-                   command.from_boot,
-                   "begin with all members down, without what the configuration does first");
-  add_bounds(explore, command);
-  add_choice(explore,
-             "--engine",
-             command.options.engine,
-             {{"memo", scenarios::Engine::kMemo}, {"replay", scenarios::Engine::kReplay}},
-             "memo, or the reference: replay");
-  add_choice(explore,
-             "--order",
-             command.options.order,
-             {{"breadth", explore::Order::kBreadthFirst}, {"depth", explore::Order::kDepthFirst}},
-             "breadth (its counterexamples are shortest) or depth");
-  add_choice(explore,
-             "--disks",
-             command.options.terms.disks,
-             {{"eager", explore::Disks::kEager}, {"slow", explore::Disks::kSlow}},
-             "eager, or slow: each job is an event");
-  explore.add_flag("--fewest-faults",
-                   command.fewest_faults,
-                   "explore smaller budgets of faults first, so that a violation needs the fewest "
-                   "faults, and then the fewest events");
-  add_walks(explore, command);
-  add_terms(explore, command);
-  add_limits(explore, command);
-  explore.add_flag("--liveness",
-                   command.options.liveness,
-                   "check from each state that the cluster works again once faults stop");
-  explore.add_flag("--storage",
-                   command.options.trace_stores,
-                   "afterwards repeat every write of the search on real LevelDB, with a power "
-                   "failure at each point of it");
+void add_files(CLI::App& explore, ExploreCommand& command) {
   explore
       .add_option("--resume",
                   command.resume,
@@ -181,6 +126,8 @@ void add_explore(CLI::App& app, ExploreCommand& command) {
                   "there when a limit or Ctrl-C ends it")
       ->type_name("FILE");
   explore.add_option("--json", command.json, "write the certificate to this file, as JSON")
+      ->type_name("FILE");
+  explore.add_option("--junit", command.junit, "write the result to this file, as JUnit XML")
       ->type_name("FILE");
   explore
       .add_option("--html", command.html, "draw the events of a violation as a page in this file")
@@ -191,6 +138,57 @@ void add_explore(CLI::App& app, ExploreCommand& command) {
       .add_option(
           "--replay", command.replay, "play the events of such a file, which may have been edited")
       ->type_name("FILE");
+}
+
+}  // namespace
+
+std::function<int()> add_explore(CLI::App& app, Explorables subjects, std::string program) {
+  const auto shared = std::make_shared<ExploreCommand>();
+  ExploreCommand& command = *shared;
+  command.program = std::move(program);
+  CLI::App& explore = *app.add_subcommand("explore", "every schedule of a small configuration");
+  explore.option_defaults()->take_last();
+  std::string help;
+  for (const auto& subject : subjects)
+    if (const std::string its = subject->info().help; !help.ends_with(its)) help += its;
+  explore.footer(
+      help +
+      "\nexit codes: 0 exhausted without a violation, 2 bad usage, 10 the code aborts or hangs,\n"
+      "11 a state is stuck, 12 a violation, 13 a member is not deterministic, or the engines "
+      "disagree,\n"
+      "or LevelDB and the disk of the search do, 14 stopped by a limit or by something that is not "
+      "modelled,\n"
+      "15 exhausted, but a call never succeeded, 130 interrupted");
+  const ExplorableInfo info = subjects.front()->info();
+  explore.add_option("NAME", command.settings.name, "the " + info.noun + " to explore (--list)");
+  explore.add_flag("--list", command.list, "describe the " + info.noun + "s");
+  for (const ModelSetting& setting : common_settings())
+    add_model_setting(explore, setting, command.settings);
+  // add_walks() adds --seed for every subject.
+  for (const ModelSetting& setting : info.settings)
+    if (setting.name != "seed") add_model_setting(explore, setting, command.settings);
+  add_choice(explore,
+             "--engine",
+             command.options.engine,
+             {{"memo", explore::Engine::kMemo}, {"replay", explore::Engine::kReplay}},
+             "memo, or the reference: replay");
+  add_choice(explore,
+             "--order",
+             command.options.order,
+             {{"breadth", explore::Order::kBreadthFirst}, {"depth", explore::Order::kDepthFirst}},
+             "breadth (its counterexamples are shortest) or depth");
+  explore.add_flag("--fewest-faults",
+                   command.fewest_faults,
+                   "explore smaller budgets of faults first, so that a violation needs the fewest "
+                   "faults, and then the fewest events");
+  add_walks(explore, command);
+  add_limits(explore, command);
+  explore.add_flag("--liveness",
+                   command.options.liveness,
+                   "check from each state that the cluster works again once faults stop");
+  explore.add_flag("--trace", command.trace, "print every event and frame of a violation");
+  add_files(explore, command);
+  return [shared, all = std::move(subjects)] { return explore_command(all, *shared); };
 }
 
 void add_calibrate(CLI::App& app, CalibrateCommand& command) {

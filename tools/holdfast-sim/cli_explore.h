@@ -2,13 +2,19 @@
 
 // The subcommands of the model checker: explore, calibrate.
 
+#include <functional>
+#include <string>
+
 #include "tools/holdfast-sim/explore/calibrate.h"
-#include "tools/holdfast-sim/explore/log.h"
+#include "tools/holdfast-sim/explore/command.h"
 #include "tools/holdfast-sim/flags.h"
 
 namespace holdfast::tools {
 
-void add_explore(CLI::App& app, ExploreCommand& command);
+// Adds the subcommand `explore`, and returns the function that runs it after the command line has
+// been parsed.  `program` is how printed commands name the program, already quoted for a shell.
+std::function<int()> add_explore(CLI::App& app, Explorables subjects, std::string program);
+
 void add_calibrate(CLI::App& app, CalibrateCommand& command);
 
 }  // namespace holdfast::tools

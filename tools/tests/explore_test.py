@@ -61,7 +61,7 @@ def schedule(folder):
     """A violation is saved, played again, edited, and refused with the line where it is not possible."""
     saved = call("explore", "mesos_g3", "--save", "g3.schedule", cwd=folder)
     expect_exit(saved, 12)
-    check("replay: holdfast-sim replay g3.schedule" in saved.stdout, "it says how to go on", saved)
+    check("holdfast-sim replay g3.schedule" in saved.stdout, "it says how to go on", saved)
     path = folder / "g3.schedule"
     text = path.read_text()
     again = call("explore", "--replay", path, cwd=folder)

@@ -28,4 +28,40 @@ std::string printable_line(std::string_view text) {
   return printable(protocol_link::terminal_text(text));
 }
 
+std::string xml_escaped(std::string_view text) {
+  std::string valid = protocol_link::terminal_lines(text);
+  // U+FFFE and U+FFFF.
+  for (const unsigned last : {0xbeu, 0xbfu}) {
+    const std::string refused{'\xef', '\xbf', static_cast<char>(last)};
+    for (std::size_t at = 0; (at = valid.find(refused, at)) != std::string::npos;)
+      valid.replace(at, refused.size(), fmt::format("\\xef\\xbf\\x{:02x}", last));
+  }
+  std::string out;
+  for (const char c : valid) {
+    switch (c) {
+      case '&':
+        out += "&amp;";
+        break;
+      case '<':
+        out += "&lt;";
+        break;
+      case '>':
+        out += "&gt;";
+        break;
+      case '"':
+        out += "&quot;";
+        break;
+      case '\n':
+        out += "&#10;";
+        break;
+      case '\t':
+        out += "&#9;";
+        break;
+      default:
+        out += c;
+    }
+  }
+  return out;
+}
+
 }  // namespace holdfast::tools

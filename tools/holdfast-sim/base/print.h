@@ -20,6 +20,9 @@ std::string printable(std::string_view text);
 // The same as one line.
 std::string printable_line(std::string_view text);
 
+// For text and attributes of XML 1.0, in UTF-8.  What XML cannot hold is written as \xNN.
+std::string xml_escaped(std::string_view text);
+
 template <typename... Arguments>
 void print_text(fmt::format_string<Arguments...> format, Arguments&&... arguments) {
   fmt::print("{}", printable(fmt::format(format, std::forward<Arguments>(arguments)...)));

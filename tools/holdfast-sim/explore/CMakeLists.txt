@@ -1,11 +1,15 @@
 # The model checker's commands, and its files.
 holdfast_layer(sim_explore PARSED tool
-  HEADERS abort.h bounds.h calibrate.h command.h estimate.h log.h picture.h report.h resume.h schedule.h watch.h
-  SOURCES abort.cc bounds.cc calibrate.cc estimate.cc log.cc picture.cc report.cc resume.cc schedule.cc watch.cc
+  HEADERS bounds.h calibrate.h command.h estimate.h explorable.h guard.h log.h picture.h report.h resume.h schedule.h
+    search.h watch.h
+  SOURCES bounds.cc calibrate.cc estimate.cc explorable.cc guard.cc log.cc picture.cc report.cc resume.cc schedule.cc search.cc
+    watch.cc
   DEPS sim_picture calibration log_explore real_trace
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
 
-holdfast_test(sim_explore_test SOURCES abort_test.cc estimate_test.cc gaps_test.cc DEPS sim_explore)
+holdfast_rest_is_for_developers()
+
+holdfast_test(sim_explore_test SOURCES estimate_test.cc gaps_test.cc guard_test.cc DEPS sim_explore)
 target_compile_definitions(sim_explore_test
   PRIVATE HOLDFAST_GAPS_DIR="${PROJECT_SOURCE_DIR}/scenarios/explore/gaps"
           HOLDFAST_MUTANTS_SCHEDULES_DIR="${PROJECT_SOURCE_DIR}/scenarios/explore/mutants")

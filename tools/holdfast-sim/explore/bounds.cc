@@ -8,9 +8,8 @@
 
 #include <fmt/format.h>
 
+#include "sim/explore/spending.h"
 #include "sim/plan/text.h"
-
-#include "scenarios/explore/log_node_factory.h"
 
 namespace holdfast::tools {
 namespace {
@@ -19,17 +18,21 @@ namespace {
 template <typename Field>
 using Named = std::vector<std::pair<std::string, Field*>>;
 
+// Operations that the model never limits are left out.
 template <typename Field>
-Named<Field> operations_of(std::array<Field, explore::kOperationKinds>& operations) {
-  const scenarios::LogNodeFactory node_factory({});
+Named<Field> operations_of(const ExploreModel& model,
+                           std::array<Field, explore::kOperationKinds>& operations) {
   Named<Field> all;
-  for (std::uint8_t kind = 0; kind < scenarios::kLogOperations; ++kind)
-    all.emplace_back(node_factory.name_of(kind), &operations[kind]);
+  for (std::size_t kind = 0; kind < model.operations.size(); ++kind) {
+    const bool is_free = model.script_budget.operations[kind] == explore::kUnlimited;
+    if (!is_free && !model.operations[kind].empty())
+      all.emplace_back(model.operations[kind], &operations[kind]);
+  }
   return all;
 }
 
-Named<std::uint8_t> amounts_of(explore::Budget& budget) {
-  Named<std::uint8_t> all = operations_of(budget.operations);
+Named<std::uint8_t> amounts_of(const ExploreModel& model, explore::Budget& budget) {
+  Named<std::uint8_t> all = operations_of(model, budget.operations);
   all.emplace_back("alarm", &budget.alarms);
   all.emplace_back("crash", &budget.crashes);
   all.emplace_back("wipe", &budget.wipes);
@@ -40,8 +43,8 @@ Named<std::uint8_t> amounts_of(explore::Budget& budget) {
 }
 
 // What happens to a member, by name.
-Named<std::uint32_t> places_of(explore::Where& where) {
-  Named<std::uint32_t> all = operations_of(where.operations);
+Named<std::uint32_t> places_of(const ExploreModel& model, explore::Where& where) {
+  Named<std::uint32_t> all = operations_of(model, where.operations);
   all.emplace_back("alarm", &where.alarms);
   all.emplace_back("crash", &where.crashes);
   all.emplace_back("wipe", &where.wipes);
@@ -74,17 +77,16 @@ std::pair<std::string_view, std::string_view> halves_of(std::string_view text) {
 
 }  // namespace
 
-std::string set_budget(const std::string& text, explore::Bounds& bounds) {
+std::string set_budget(const std::string& text, ExploreModel& model) {
   const auto [name, number] = halves_of(text);
   const auto amount = sim::parse_unsigned(number);
-  constexpr std::uint64_t kMost = 100;
-  if (!amount || *amount > kMost) {
+  if (!amount || *amount > model.amount_max) {
     return fmt::format(
-        "'{}' is not a valid budget; use a name and a number up to {}, such as append=2",
+        "'{}' is not a valid budget; use a name and a number up to {}, such as crash=1",
         text,
-        kMost);
+        model.amount_max);
   }
-  const auto all = amounts_of(bounds.budget);
+  const auto all = amounts_of(model, model.bounds.budget);
   std::uint8_t* const field = find(all, name);
   if (field == nullptr) {
     return fmt::format("'{}' is not a known action or fault; use one of {}", name, names_of(all));
@@ -93,7 +95,8 @@ std::string set_budget(const std::string& text, explore::Bounds& bounds) {
   return {};
 }
 
-std::string set_where(const std::string& text, std::size_t members, explore::Bounds& bounds) {
+std::string set_where(const std::string& text, ExploreModel& model) {
+  const explore::Node members = model.code.node_factory->nodes();
   const auto [name, list] = halves_of(text);
   std::uint32_t nodes = 0;
   for (std::string_view rest = list;;) {
@@ -109,7 +112,7 @@ std::string set_where(const std::string& text, std::size_t members, explore::Bou
     if (plus == std::string_view::npos) break;
     rest = rest.substr(plus + 1);
   }
-  const auto all = places_of(bounds.where);
+  const auto all = places_of(model, model.bounds.where);
   std::uint32_t* const field = find(all, name);
   if (field == nullptr) {
     return fmt::format("'{}' cannot be limited to members; use one of {}", name, names_of(all));
@@ -118,18 +121,37 @@ std::string set_where(const std::string& text, std::size_t members, explore::Bou
   return {};
 }
 
-std::string budget_text(const explore::Bounds& bounds) {
-  explore::Budget budget = bounds.budget;
+std::string budget_text(const ExploreModel& model) {
+  explore::Budget budget = model.bounds.budget;
   std::vector<std::string> parts;
-  for (const auto& [name, amount] : amounts_of(budget))
+  for (const auto& [name, amount] : amounts_of(model, budget))
     if (*amount > 0) parts.push_back(fmt::format("{}={}", name, *amount));
   return parts.empty() ? "nothing" : fmt::format("{}", fmt::join(parts, " "));
 }
 
-std::string where_text(const explore::Bounds& bounds) {
-  explore::Where where = bounds.where;
+std::string budget_setting(const ExploreModel& model,
+                           const explore::Budget& budget,
+                           bool lists_all_faults) {
+  explore::Budget amounts = budget;
+  const std::size_t operations = operations_of(model, amounts.operations).size();
+  const auto all = amounts_of(model, amounts);
   std::vector<std::string> parts;
-  for (const auto& [name, nodes] : places_of(where)) {
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (*all[i].second > 0 || (lists_all_faults && i >= operations))
+      parts.push_back(fmt::format("{}={}", all[i].first, *all[i].second));
+  }
+  return parts.empty() ? "crash=0" : fmt::format("{}", fmt::join(parts, ","));
+}
+
+std::string budget_name_of(const std::string& call) {
+  explore::Budget budget;
+  return find(amounts_of(ExploreModel(), budget), call) == nullptr ? call : "call:" + call;
+}
+
+std::string where_text(const ExploreModel& model) {
+  explore::Where where = model.bounds.where;
+  std::vector<std::string> parts;
+  for (const auto& [name, nodes] : places_of(model, where)) {
     if (*nodes == ~0u) continue;
     std::vector<unsigned> members;
     for (explore::Node node = 0; node < 32; ++node)
@@ -139,9 +161,9 @@ std::string where_text(const explore::Bounds& bounds) {
   return fmt::format("{}", fmt::join(parts, " "));
 }
 
-std::string bounds_text(const explore::Bounds& bounds) {
-  const std::string where = where_text(bounds);
-  return budget_text(bounds) + (where.empty() ? "" : "; only at members " + where);
+std::string bounds_text(const ExploreModel& model) {
+  const std::string where = where_text(model);
+  return budget_text(model) + (where.empty() ? "" : "; only at members " + where);
 }
 
 }  // namespace holdfast::tools

@@ -2,26 +2,33 @@
 
 // What may happen in an exploration, and at which members, in words.
 
-#include <cstddef>
 #include <string>
 
-#include "sim/explore/bounds.h"
+#include "tools/holdfast-sim/explore/explorable.h"
 
 namespace holdfast::tools {
 
 // Reads "elect=2" into the bounds.  Returns what is wrong with it, or nothing.
-std::string set_budget(const std::string& text, explore::Bounds& bounds);
+std::string set_budget(const std::string& text, ExploreModel& model);
 
-// Reads "wipe=2+3", of so many members: at these only.  Returns what is wrong with it, or nothing.
-std::string set_where(const std::string& text, std::size_t members, explore::Bounds& bounds);
+// Reads "wipe=2+3": at these only.  Returns what is wrong with it, or nothing.
+std::string set_where(const std::string& text, ExploreModel& model);
 
 // "elect=1 append=2 crash=1"
-std::string budget_text(const explore::Bounds& bounds);
+std::string budget_text(const ExploreModel& model);
+
+// The same budget as the value of --budget.  Faults of which it has none are listed on request.
+std::string budget_setting(const ExploreModel& model,
+                           const explore::Budget& budget,
+                           bool lists_all_faults = false);
+
+// The name of a user's call or request in budgets: "call:crash" if a fault has the same name.
+std::string budget_name_of(const std::string& call);
 
 // "wipe=2+3"; empty: everywhere.
-std::string where_text(const explore::Bounds& bounds);
+std::string where_text(const ExploreModel& model);
 
 // Both.
-std::string bounds_text(const explore::Bounds& bounds);
+std::string bounds_text(const ExploreModel& model);
 
 }  // namespace holdfast::tools

@@ -1,6 +1,7 @@
 // The gaps of Mesos as the checker found them: with its rules each schedule is wrong at its end,
 // and with ours nothing of it is.  The simulator says so too.
 
+#include <algorithm>
 #include <filesystem>
 #include <functional>
 #include <string>
@@ -21,12 +22,16 @@ struct Played {
   scenarios::Tried tried;
 };
 
-Played played(LoadedSchedule loaded, bool repaired) {
-  if (repaired) loaded.configuration.node_factory.compat = {};
-  const auto& [schedule, configuration, options] = loaded;
+Played played(const LoadedSchedule& schedule, bool repaired) {
+  const ExploreModel& model = *schedule.model;
+  scenarios::Configuration configuration =
+      *std::ranges::find(scenarios::configurations(), model.name, &scenarios::Configuration::name);
+  configuration.bounds = model.bounds;
+  if (repaired) configuration.node_factory.compat = {};
+  const scenarios::ExploreOptions options{.terms = model.terms, .reductions = model.reductions};
   Explored explored = scenarios::play_events(configuration, options, schedule.events);
   scenarios::Tried tried =
-      scenarios::try_events(configuration, options, scenarios::events_of(explored.counterexample));
+      scenarios::try_events(configuration, options, explore::events_of(explored.counterexample));
   return {.explored = std::move(explored), .tried = std::move(tried)};
 }
 
@@ -36,7 +41,7 @@ std::size_t for_each_schedule(
     const std::function<void(const std::string& path, const LoadedSchedule&)>& visit) {
   std::size_t files = 0;
   for (const auto& entry : std::filesystem::directory_iterator(folder)) {
-    const auto loaded = load_schedule(entry.path().string());
+    const auto loaded = load_schedule({explorable_log()}, entry.path().string());
     EXPECT_TRUE(loaded) << loaded.error();
     if (loaded) visit(entry.path().string(), *loaded);
     ++files;
@@ -46,7 +51,7 @@ std::size_t for_each_schedule(
 
 TEST(Gaps, ArePlayedAndClosed) {
   const auto check = [](const std::string& path, const LoadedSchedule& loaded) {
-    const std::size_t events = loaded.schedule.events.size();
+    const std::size_t events = loaded.events.size();
     const auto [wrong, judged] = played(loaded, false);
     EXPECT_TRUE(wrong.confirmed.starts_with("voting: ")) << path << ": " << wrong.confirmed;
     EXPECT_EQ(wrong.counterexample.size(), events) << path;
@@ -70,7 +75,7 @@ TEST(Gaps, OfMutantsAreClosed) {
   const auto check = [](const std::string& path, const LoadedSchedule& loaded) {
     const auto [repaired, judged] = played(loaded, true);
     // As far as it is possible there.
-    EXPECT_GT(repaired.counterexample.size(), loaded.schedule.events.size() / 2) << path;
+    EXPECT_GT(repaired.counterexample.size(), loaded.events.size() / 2) << path;
     EXPECT_EQ(repaired.confirmed, "") << path;
     EXPECT_TRUE(judged.violations.empty()) << path << ": " << judged.violations.front();
     EXPECT_EQ(judged.problem, "") << path;

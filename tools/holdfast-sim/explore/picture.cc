@@ -21,8 +21,8 @@
 namespace holdfast::tools {
 namespace {
 
+using explore::Happened;
 using explore::Kind;
-using scenarios::Happened;
 using sim::FrameMoment;
 using sim::LifeMoment;
 
@@ -55,11 +55,6 @@ class Drawing {
   }
 
   Picture take() { return recorder_.take(); }
-
-  // Of the last event that a member recorded, from 0.
-  std::uint64_t last_sequence() const { return sequence_ == 0 ? 0 : sequence_ - 1; }
-
-  std::int64_t now_ns() const { return at_.ns(); }
 
  private:
   void before(const Happened& happened) {
@@ -228,31 +223,40 @@ class Drawing {
 }  // namespace
 
 Picture picture_of(const ExploreReport& report, std::string replay) {
-  const scenarios::Explored& explored = report.explored;
-  const int nodes = report.configuration.node_factory.members;
+  const explore::Explored& explored = report.explored;
+  const int nodes = static_cast<int>(report.model.code.node_factory->nodes());
   Drawing drawing(nodes);
   for (const Happened& happened : explored.counterexample)
     drawing.add(happened);
   Picture picture = drawing.take();
+  picture.quorum = nodes / 2 + 1;
+  return with_result(std::move(picture), report, std::move(replay));
+}
+
+Picture with_result(Picture picture, const ExploreReport& report, std::string replay) {
+  const explore::Explored& explored = report.explored;
+  const auto events = static_cast<std::int64_t>(explored.counterexample.size());
+  const std::int64_t end_ns = Duration::milliseconds(events).ns();
   const std::string& text = explored.result.violation.text;
   const std::size_t colon = text.find(':');
-  picture.scenario = report.configuration.name;
-  picture.profile = bounds_text(report.configuration.bounds);
-  picture.quorum = nodes / 2 + 1;
+  picture.scenario = report.model.name;
+  picture.profile = bounds_text(report.model);
   picture.replay = std::move(replay);
+  picture.subject = report.model.name + ", explored";
+  picture.result.figures.exit_code = report.exit_code;
+  picture.result.figures.simulated_ns = end_ns;
+  picture.result.figures.counters.events = explored.counterexample.size();
+  if (text.empty()) return picture;
+  const char* const oracle = report.model.is_users_code ? "" : "scenarios/explore/log_oracle.cc";
   picture.result.found.push_back(
       {.property = text.substr(0, colon),
-       .kind = explored.is_stuck ? "liveness" : "safety",
-       .event = drawing.last_sequence(),
+       .kind = std::string(exit_name(report.exit_code)),
+       .event = picture.last_sequence.value_or(0),
        .event_kind = {},
-       .time_ns = drawing.now_ns(),
+       .time_ns = end_ns,
        .node = 0,
        .text = colon == std::string::npos ? text : text.substr(colon + 2),
-       .check = explored.is_stuck ? "sim/explore/fair_run.cc" : "scenarios/explore/log_oracle.cc"});
-  picture.subject = report.configuration.name + ", explored";
-  picture.result.figures.exit_code = explored.is_stuck ? kExitLiveness : kExitSafety;
-  picture.result.figures.simulated_ns = drawing.now_ns();
-  picture.result.figures.counters.events = explored.counterexample.size();
+       .check = explored.is_stuck ? "sim/explore/fair_run.cc" : oracle});
   return picture;
 }
 

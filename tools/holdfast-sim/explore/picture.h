@@ -8,8 +8,10 @@
 
 namespace holdfast::tools {
 
-// Requires: the exploration ended with a violation.  `replay` is the line that plays it again, or
-// finds it again.
+// `replay` is the line that plays it again, or finds it again.
 Picture picture_of(const ExploreReport& report, std::string replay);
+
+// Adds the name of the model and the violation to a picture that has only the events.
+Picture with_result(Picture picture, const ExploreReport& report, std::string replay);
 
 }  // namespace holdfast::tools

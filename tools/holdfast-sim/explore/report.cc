@@ -7,42 +7,26 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "protocol/codec/codec.h"
-
 #include "tools/common/build.h"
-#include "tools/holdfast-sim/base/event_text.h"
+#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explore/bounds.h"
-#include "tools/holdfast-sim/explore/schedule.h"
 
 namespace holdfast::tools {
 namespace {
 
 using Json = nlohmann::ordered_json;
 using explore::Ending;
+using explore::Engine;
+using explore::Happened;
 using explore::Kind;
-using scenarios::Engine;
-using scenarios::Happened;
 
-constexpr const char* kAssumptions[] = {
-    "time passes at alarms only, each as far as to the alarm",
-    "random draws are fixed for each life of a member",
-    "a write of the store happens or does not (--storage tries it)",
-    "what a member's fibers do next is named by what they saw or note (ADR 0009)",
-    "frames are lost by never being delivered",
-};
-
-std::string_view ending_text(Ending ending) {
-  switch (ending) {
-    case Ending::kExhausted:
-      return "exhausted";
-    case Ending::kViolation:
-      return "violation";
-    case Ending::kStopped:
-    case Ending::kStatesLimit:
-      return "unfinished";
-  }
-  return "?";
+std::string_view ending_text(const ExploreReport& report) {
+  if (report.exit_code == kExitPoints) return "inconclusive";
+  const Ending ending = report.explored.result.ending;
+  if (ending == Ending::kExhausted) return report.explored.walked ? "walked" : "exhausted";
+  const bool is_wrong = ending == Ending::kViolation && report.exit_code != kExitUnfinished;
+  return is_wrong ? "violation" : "unfinished";
 }
 
 std::string_view order_text(explore::Order order) {
@@ -69,70 +53,13 @@ std::string sum_text(const explore::Fingerprint& sum) {
   return hex16(sum.high) + hex16(sum.low);
 }
 
-std::vector<std::string> reductions_of(const scenarios::ExploreOptions& options,
-                                       explore::Links links) {
+std::vector<std::string> reductions_of(const ExploreModel& model) {
   std::vector<std::string> all;
-  if (options.reductions.idle_deliveries && links == explore::Links::kUnordered) {
+  if (model.reductions.idle_deliveries && model.bounds.links == explore::Links::kUnordered) {
     all.emplace_back("deliveries that do nothing");
   }
-  if (options.reductions.dead_frames) all.push_back("dead frames");
+  if (model.reductions.dead_frames) all.push_back("dead frames");
   return all;
-}
-
-std::string event_text(const Happened& happened) {
-  const explore::SystemEvent& event = happened.event;
-  const explore::Origin& frame = event.frame;
-  const std::string name = fmt::format("{}.{}.{}", frame.sender + 1, frame.step, frame.output);
-  const auto operation = [&] {
-    return scenarios::LogNodeFactory({}).name_of(static_cast<std::uint8_t>(event.argument));
-  };
-  Codec codec;
-  const auto frame_of = [&] { return frame_text(codec, happened.frame); };
-  switch (event.kind) {
-    case Kind::kDeliver:
-      return fmt::format("deliver {} to {}: {}", name, happened.to + 1, frame_of());
-    case Kind::kDuplicate:
-      return fmt::format("deliver {} to {}, and keep it: {}", name, happened.to + 1, frame_of());
-    case Kind::kRing:
-      return fmt::format("alarm at {}", event.node + 1);
-    case Kind::kFinishJob:
-      return fmt::format(
-          "{} job of {} ends", event.argument == 0 ? "commit" : "bulk", event.node + 1);
-    case Kind::kPerform:
-      return fmt::format("{} at {}", operation(), event.node + 1);
-    case Kind::kBoot:
-      return fmt::format("boot {}", event.node + 1);
-    case Kind::kCrash:
-      return fmt::format("crash {} (disk {})", event.node + 1, event.argument);
-    case Kind::kWipe:
-      return fmt::format("wipe the disk of {}", event.node + 1);
-    case Kind::kDiskError:
-      return fmt::format("the next change of {}'s disk fails, {}",
-                         event.node + 1,
-                         event.argument == 0 ? "and is not made" : "though it is made");
-    case Kind::kCrashAtDelivery:
-      return fmt::format("crash {} (variant {}) in the step of {}: {}",
-                         happened.to + 1,
-                         event.variant,
-                         name,
-                         frame_of());
-    case Kind::kCut:
-      return fmt::format(
-          "cut the connection of {} to {}", event.node + 1, (event.argument & 0xff) + 1);
-    case Kind::kCrashAtOperation:
-      return fmt::format(
-          "crash {} (variant {}) in the step of {}", event.node + 1, event.variant, operation());
-  }
-  return "?";
-}
-
-std::string steps_text(const Happened& happened) {
-  std::string text;
-  for (const explore::Seen& seen : happened.observed.seen) {
-    text +=
-        fmt::format("         {}: {}\n", event_name(seen.kind), words_text(seen.kind, seen.words));
-  }
-  return text;
 }
 
 std::string walks_text(const ExploreReport& report) {
@@ -140,8 +67,8 @@ std::string walks_text(const ExploreReport& report) {
   std::string text = fmt::format("{} random walks of seed {}: {}, {}\n",
                                  grouped(walked.walks),
                                  report.options.walks.seed,
-                                 report.configuration.name,
-                                 bounds_text(report.configuration.bounds));
+                                 report.model.name,
+                                 bounds_text(report.model));
   if (!report.stopped_by.empty()) {
     text += fmt::format(
         "  {}: {} were asked for\n", report.stopped_by, grouped(report.options.walks.walks));
@@ -187,12 +114,12 @@ std::string certificate_text(const ExploreReport& report) {
   const explore::Result& result = report.explored.result;
   const explore::Progress& progress = result.progress;
   const bool memo = report.options.engine == Engine::kMemo;
-  std::string text = fmt::format("{}: {}, {}\n",
-                                 ending_text(result.ending),
-                                 report.configuration.name,
-                                 bounds_text(report.configuration.bounds));
+  std::string text = fmt::format(
+      "{}: {}, {}\n", ending_text(report), report.model.name, bounds_text(report.model));
   if (!report.stopped_by.empty()) {
     text += fmt::format("  {}: {}\n", report.stopped_by, frontier_text(progress));
+  } else if (result.ending == Ending::kStatesLimit) {
+    text += fmt::format("  the limit of --states is reached: {}\n", frontier_text(progress));
   }
   text += fmt::format("  {} states, {} transitions, depth {}, {} terminal states\n",
                       grouped(progress.states),
@@ -212,7 +139,7 @@ std::string certificate_text(const ExploreReport& report) {
                         grouped(report.explored.fair_runs),
                         grouped(report.explored.fair_steps));
   }
-  if (report.options.terms.audit) {
+  if (report.model.terms.audit) {
     text += fmt::format("  {} events tried at other histories of a state\n",
                         grouped(report.explored.audits));
   }
@@ -221,14 +148,14 @@ std::string certificate_text(const ExploreReport& report) {
                       sum_text(result.terminals_sum));
   text += fmt::format("  two states were taken for one with odds below 2^{}\n",
                       explore::collision_exponent(progress.states));
-  const auto left_out = reductions_of(report.options, report.configuration.bounds.links);
+  const auto left_out = reductions_of(report.model);
   text += fmt::format(
       "  engine {}, {} first, {} disks, links: {}, one local state is one {}; left out: {}\n",
       engine_text(report.options.engine),
       order_text(report.options.order),
-      disks_text(report.options.terms.disks),
-      links_text(report.configuration.bounds.links),
-      identity_text(report.options.terms.identity),
+      disks_text(report.model.terms.disks),
+      links_text(report.model.bounds.links),
+      identity_text(report.model.terms.identity),
       left_out.empty() ? "nothing" : fmt::format("{}", fmt::join(left_out, ", ")));
   const double seconds = static_cast<double>(report.real_ns) / 1e9;
   text += fmt::format(
@@ -242,13 +169,14 @@ std::string certificate_text(const ExploreReport& report) {
   return text;
 }
 
-std::string counterexample_text(const ExploreReport& report) {
-  const scenarios::Explored& explored = report.explored;
+std::string counterexample_text(const ExploreReport& report, bool trace) {
+  const ExploreModel& model = report.model;
+  const explore::Explored& explored = report.explored;
   std::string text = explored.result.violation.text + "\n";
   if (explored.not_deterministic) {
-    text +=
-        "it keeps something where the checker does not look: a global, an order of addresses, a "
-        "field that protocol/node_state.cc does not name\n";
+    text += model.hidden_state;
+  } else if (model.is_users_code && !explored.agreed()) {
+    text += "new members do not repeat what the search found\n" + model.hidden_state;
   } else if (explored.is_stuck && explored.agreed()) {
     text += fmt::format(
         "{} events lead there, after {} of the script; a fair run from there does not reach the "
@@ -269,86 +197,92 @@ std::string counterexample_text(const ExploreReport& report) {
     text += "THE REFERENCE SAYS OTHERWISE, which is a bug of the checker: " +
             (explored.confirmed.empty() ? "nothing is wrong" : explored.confirmed) + "\n";
   }
-  return text + happened_text(explored.counterexample, explored.script_events);
+  return text + model.timeline(explored, trace);
 }
 
-std::string happened_text(const std::vector<Happened>& events, std::size_t from) {
-  std::string text;
-  for (std::size_t i = from; i < events.size(); ++i) {
-    text +=
-        fmt::format("  {:>4}  {}\n{}", i - from + 1, event_text(events[i]), steps_text(events[i]));
+std::string event_text(const ExploreModel& model, const Happened& happened) {
+  const explore::SystemEvent& event = happened.event;
+  const explore::Origin& frame = event.frame;
+  const std::string name = fmt::format("{}.{}.{}", frame.sender + 1, frame.step, frame.output);
+  const auto operation = [&] { return model.operations[event.argument]; };
+  const auto frame_of = [&] { return printable_line(model.describe_frame(happened.frame)); };
+  switch (event.kind) {
+    case Kind::kDeliver:
+      return fmt::format("deliver {} to {}: {}", name, happened.to + 1, frame_of());
+    case Kind::kDuplicate:
+      return fmt::format("deliver {} to {}, and keep it: {}", name, happened.to + 1, frame_of());
+    case Kind::kRing:
+      return fmt::format("alarm at {}", event.node + 1);
+    case Kind::kFinishJob:
+      return fmt::format(
+          "{} job of {} ends", event.argument == 0 ? "commit" : "bulk", event.node + 1);
+    case Kind::kPerform:
+      return fmt::format("{} at {}", operation(), event.node + 1);
+    case Kind::kBoot:
+      return fmt::format("boot {}", event.node + 1);
+    case Kind::kCrash:
+      return fmt::format("crash {} (disk {})", event.node + 1, event.argument);
+    case Kind::kWipe:
+      return fmt::format("wipe the disk of {}", event.node + 1);
+    case Kind::kDiskError:
+      return fmt::format("the next change of {}'s disk fails, {}",
+                         event.node + 1,
+                         event.argument == 0 ? "and is not made" : "though it is made");
+    case Kind::kCrashAtDelivery:
+      return fmt::format("crash {} (variant {}) in the step of {}: {}",
+                         happened.to + 1,
+                         event.variant,
+                         name,
+                         frame_of());
+    case Kind::kCut:
+      return fmt::format(
+          "cut the connection of {} to {}", event.node + 1, (event.argument & 0xff) + 1);
+    case Kind::kCrashAtOperation:
+      return fmt::format(
+          "crash {} (variant {}) in the step of {}", event.node + 1, event.variant, operation());
   }
-  return text;
+  return "?";
 }
 
-std::string schedule_of(const ExploreReport& report) {
-  const scenarios::Explored& explored = report.explored;
-  std::string budget = budget_text(explored.bounds);
-  std::ranges::replace(budget, ' ', ',');
-  std::string text = fmt::format(
-      "holdfast-schedule 1\n# {}\n# written by holdfast-sim {}, core {}\nconfiguration {}\nlinks "
-      "{}\n"
-      "disks {}\ndead-frames {}\nbudget {}\n\n# the script\n",
-      explored.result.violation.text,
-      version(),
-      hex16(source_hash()),
-      report.configuration.name,
-      links_text(report.configuration.bounds.links),
-      disks_text(report.options.terms.disks),
-      report.options.reductions.dead_frames ? "dropped" : "kept",
-      budget);
-  for (std::size_t i = 0; i < explored.counterexample.size(); ++i) {
-    const Happened& happened = explored.counterexample[i];
-    if (i == explored.script_events) text += "\n# what was found\n";
-    text += fmt::format("{:<28} # {}\n", event_line(happened.event), event_text(happened));
-  }
-  return text;
+std::string title_of(const ExploreModel& model) {
+  return fmt::format("{}, {}", model.name, bounds_text(model));
 }
 
-std::string storage_text(const ExploreReport& report) {
-  const scenarios::StorageChecked& storage = *report.storage;
-  std::string text = fmt::format(
-      "storage: {} of {} opens, writes and deletions tried, {} losses of power, {} images "
-      "opened by LevelDB, {} of them with the change in flight\n",
-      grouped(storage.steps),
-      grouped(report.explored.stores.steps()),
-      grouped(storage.losses),
-      grouped(storage.images),
-      grouped(storage.kept));
-  text += "  " +
-          (storage.problem.empty() ? "each is there whole or not at all, and all before it"
-                                   : storage.problem) +
-          "\n";
-  return text;
+std::string source_hash_text(const ExploreModel& model) {
+  return hex16(source_hash(model.is_users_code ? program_digest() : 0));
 }
 
-std::string tried_text(const ExploreReport& report) {
-  const scenarios::Tried& tried = *report.tried;
-  std::string text = "on LevelDB and simulated files, judged as simulated runs are: ";
-  if (tried.violations.empty()) {
-    text += "nothing is wrong\n";
-  } else {
-    text += fmt::format("after event {}: {}\n", tried.wrong_after, tried.violations.front());
-    for (std::size_t i = 1; i < tried.violations.size(); ++i)
-      text += fmt::format("  and {}\n", tried.violations[i]);
+std::string junit_of(const std::vector<SearchCase>& cases) {
+  const std::string suite = xml_escaped(simulator_name()) + " explore";
+  std::string xml;
+  int failures = 0;
+  double seconds = 0;
+  for (const SearchCase& each : cases) {
+    const double took = static_cast<double>(each.real_ns) / 1e9;
+    const bool failed = each.exit_code != kExitPassed;
+    failures += failed ? 1 : 0;
+    seconds += took;
+    const std::string text = xml_escaped(each.text);
+    const std::string first_line = xml_escaped(each.text.substr(0, each.text.find('\n')));
+    xml += fmt::format(
+        "  <testcase classname=\"{}\" name=\"{}\" time=\"{:.3f}\">\n    {}\n  </testcase>\n",
+        suite,
+        xml_escaped(each.name),
+        took,
+        failed ? fmt::format("<failure message=\"{}\">{}</failure>", first_line, text)
+               : fmt::format("<system-out>{}</system-out>", text));
   }
-  if (tried.events < report.explored.counterexample.size()) {
-    text += fmt::format("  BUT event {} is not possible there\n", tried.events + 1);
-  }
-  if (!tried.problem.empty()) text += "  BUT " + tried.problem + "\n";
-  return text;
+  return fmt::format(
+      "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuite name=\"{}\" tests=\"{}\" "
+      "failures=\"{}\" skipped=\"0\" time=\"{:.3f}\">\n{}</testsuite>\n",
+      suite,
+      cases.size(),
+      failures,
+      seconds,
+      xml);
 }
 
 namespace {
-
-Json tried_json(const scenarios::Tried& tried) {
-  return {{"events", tried.events},
-          {"judged_by", scenarios::tried_properties()},
-          {"wrong_after", tried.wrong_after},
-          {"violations", tried.violations},
-          {"reopened", tried.reopened},
-          {"problem", tried.problem}};
-}
 
 // Instead of what only a search can say.
 void put_walks(const ExploreReport& report, Json& json) {
@@ -369,38 +303,34 @@ void put_walks(const ExploreReport& report, Json& json) {
                    {"walks", report.explored.walked->walks},
                    {"steps", report.explored.walked->steps},
                    {"longest", report.explored.walked->longest}};
-  json["ending"] = report.explored.result.ending == Ending::kExhausted
-                       ? "walked"
-                       : ending_text(report.explored.result.ending);
 }
 
 }  // namespace
 
-std::string subject_json(const scenarios::Configuration& configuration,
-                         const scenarios::ExploreOptions& options) {
-  const Json json = {{"core", hex16(source_hash())},
+std::string subject_json(const ExploreModel& model, const ModelSettings& settings) {
+  const Json json = {{"core", source_hash_text(model)},
                      {"version", version()},
-                     {"configuration", configuration.name},
-                     {"script", configuration.script.size()},
-                     {"budget", budget_text(configuration.bounds)},
-                     {"where", where_text(configuration.bounds)},
-                     {"disks", disks_text(options.terms.disks)},
-                     {"links", links_text(configuration.bounds.links)},
-                     {"identity", identity_text(options.terms.identity)},
-                     {"reductions", reductions_of(options, configuration.bounds.links)}};
-  return json.dump();
+                     {"configuration", model.name},
+                     {"budget", budget_text(model)},
+                     {"where", where_text(model)},
+                     {"links", links_text(model.bounds.links)},
+                     {"identity", identity_text(model.terms.identity)},
+                     {"reductions", reductions_of(model)},
+                     {"from-boot", settings.has("from-boot")},
+                     {"settings", model.schedule_settings}};
+  return json.dump(-1, ' ', true, Json::error_handler_t::replace);
 }
 
-std::string certificate_json(const ExploreReport& report) {
+Json certificate_json(const ExploreReport& report) {
   const explore::Result& result = report.explored.result;
   Json json = {{"schema", "holdfast-sim/certificate/1"},
                {"version", version()},
-               {"core", hex16(source_hash())},
+               {"core", source_hash_text(report.model)},
                {"command", report.command},
-               {"configuration", report.configuration.name},
-               {"budget", budget_text(report.configuration.bounds)},
-               {"where", where_text(report.configuration.bounds)},
-               {"ending", ending_text(result.ending)},
+               {"configuration", report.model.name},
+               {"budget", budget_text(report.model)},
+               {"where", where_text(report.model)},
+               {"ending", ending_text(report)},
                {"stopped_by", report.stopped_by},
                {"states", result.progress.states},
                {"expanded", result.progress.expanded},
@@ -420,36 +350,28 @@ std::string certificate_json(const ExploreReport& report) {
                {"fair_steps", report.explored.fair_steps},
                {"engine", engine_text(report.options.engine)},
                {"order", order_text(report.options.order)},
-               {"disks", disks_text(report.options.terms.disks)},
-               {"links", links_text(report.configuration.bounds.links)},
-               {"identity", identity_text(report.options.terms.identity)},
-               {"reductions", reductions_of(report.options, report.configuration.bounds.links)},
-               {"assumptions", kAssumptions},
+               {"disks", disks_text(report.model.terms.disks)},
+               {"links", links_text(report.model.bounds.links)},
+               {"identity", identity_text(report.model.terms.identity)},
+               {"reductions", reductions_of(report.model)},
+               {"assumptions", report.model.assumptions},
                {"bytes", result.progress.bytes},
                {"visited_bytes", result.progress.visited_bytes},
                {"sessions", report.sessions},
                {"seconds", static_cast<double>(report.real_ns) / 1e9}};
   if (report.explored.walked) put_walks(report, json);
-  if (report.storage) {
-    json["storage"] = {{"changes", report.explored.stores.steps()},
-                       {"tried", report.storage->steps},
-                       {"losses", report.storage->losses},
-                       {"images", report.storage->images},
-                       {"kept", report.storage->kept},
-                       {"problem", report.storage->problem}};
-  }
   if (result.ending == Ending::kViolation) {
     Json events = Json::array();
     for (const Happened& happened : report.explored.counterexample)
-      events.push_back(event_text(happened));
+      events.push_back(event_text(report.model, happened));
+    if (report.fatal) events.push_back(event_text(report.model, *report.fatal));
     json["violation"] = {{"text", result.violation.text},
                          {"confirmed", report.explored.agreed()},
                          {"script_events", report.explored.script_events},
                          {"found_events", report.explored.found_events},
                          {"events", std::move(events)}};
-    if (report.tried) json["violation"]["tried"] = tried_json(*report.tried);
   }
-  return json.dump(2) + "\n";
+  return json;
 }
 
 }  // namespace holdfast::tools

@@ -5,50 +5,55 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
-#include "scenarios/explore/exploration.h"
-#include "scenarios/explore/storage_check.h"
-#include "scenarios/explore/trial.h"
+#include "tools/holdfast-sim/explore/explorable.h"
 
 namespace holdfast::tools {
 
 struct ExploreReport {
-  const scenarios::Configuration& configuration;  // with the budget it was explored with
-  const scenarios::ExploreOptions& options;
-  const scenarios::Explored& explored;
-  std::string stopped_by;  // by whom the search was stopped; empty: it was not
-  std::int64_t real_ns;    // explorations that this one goes on from included
+  const ExploreModel& model;
+  const explore::SearchOptions& options;
+  const explore::Explored& explored;
+  std::string stopped_by = {};  // by whom the search was stopped; empty: it was not
+  std::int64_t real_ns = 0;     // explorations that this one goes on from included
   std::uint64_t sessions = 1;
-  // Repeats it.
-  std::string command;
-  // If the writes of the stores were tried afterwards.
-  std::optional<scenarios::StorageChecked> storage;
-  // A violation, on LevelDB and before all judges.
-  std::optional<scenarios::Tried> tried;
+  // Repeats it.  Empty: a schedule file was played, and nothing was searched.
+  std::string command = {};
+  int exit_code = 0;
+  // If the process died: the event after the counterexample in which it dies, if that is known.
+  std::optional<explore::Happened> fatal = {};
 };
 
 // The certificate: what was met, and on what it rests.
 std::string certificate_text(const ExploreReport& report);
 
-// The events that lead to a violation.
-std::string counterexample_text(const ExploreReport& report);
+// The events that lead to a violation.  `trace` asks for every event and frame.
+std::string counterexample_text(const ExploreReport& report, bool trace);
 
-// What the simulator says of a violation.  Requires: tried.
-std::string tried_text(const ExploreReport& report);
+// One event in one line, for people.
+std::string event_text(const ExploreModel& model, const explore::Happened& happened);
 
-// What came of the writes of the stores.  Requires: storage.
-std::string storage_text(const ExploreReport& report);
+// "running, append=2 crash=1"
+std::string title_of(const ExploreModel& model);
 
-// What happened, from the event at `from` on, numbered from 1.
-std::string happened_text(const std::vector<scenarios::Happened>& events, std::size_t from);
+nlohmann::ordered_json certificate_json(const ExploreReport& report);
 
-// The schedule of a violation, for explore --replay.
-std::string schedule_of(const ExploreReport& report);
+// One search as a test case of JUnit.
+struct SearchCase {
+  std::string name;
+  // What the command has printed about it.
+  std::string text;
+  int exit_code = 0;
+  std::int64_t real_ns = 0;
+};
 
-std::string certificate_json(const ExploreReport& report);
+std::string junit_of(const std::vector<SearchCase>& cases);
 
 // What another exploration must be about to go on from this one, as JSON.
-std::string subject_json(const scenarios::Configuration& configuration,
-                         const scenarios::ExploreOptions& options);
+std::string subject_json(const ExploreModel& model, const ModelSettings& settings);
+
+// The hash of the code under test, as certificates and schedules name it.
+std::string source_hash_text(const ExploreModel& model);
 
 }  // namespace holdfast::tools

@@ -1,7 +1,7 @@
 #include "tools/holdfast-sim/explore/schedule.h"
 
 #include <algorithm>
-#include <array>
+#include <filesystem>
 #include <optional>
 #include <span>
 #include <string>
@@ -11,17 +11,21 @@
 
 #include "sim/plan/text.h"
 
+#include "tools/common/build.h"
 #include "tools/holdfast-sim/base/input.h"
-#include "tools/holdfast-sim/explore/bounds.h"
+#include "tools/holdfast-sim/base/print.h"
+#include "tools/holdfast-sim/explore/report.h"
 
 namespace holdfast::tools {
 namespace {
 
 using explore::Kind;
 using explore::SystemEvent;
-using Tokens = std::span<const std::string_view>;
+using Tokens = std::span<const std::string>;
 
 constexpr std::string_view kHeader = "holdfast-schedule 1";
+constexpr std::string_view kStateMachineHeader = "holdfast-own-schedule 1";
+constexpr std::string_view kProtocolHeader = "holdfast-plan 1";
 
 constexpr std::pair<std::string_view, Kind> kKinds[] = {
     {"deliver", Kind::kDeliver},
@@ -35,23 +39,26 @@ constexpr std::pair<std::string_view, Kind> kKinds[] = {
     {"error", Kind::kDiskError},
 };
 
-std::string operation_name(std::uint32_t kind) {
-  return scenarios::LogNodeFactory({}).name_of(static_cast<std::uint8_t>(kind));
+std::string operation_words(const ExploreModel& model, std::uint32_t kind) {
+  const std::string& name = model.operations[kind];
+  const auto is_it = [&](const auto& each) { return each.first == name; };
+  const bool is_taken = name == "do" || name == "crash-in" || std::ranges::any_of(kKinds, is_it);
+  return is_taken ? "do " + name : name;
 }
 
 std::string frame_name(const explore::Origin& frame) {
   return fmt::format("{}.{}.{}", frame.sender + 1, frame.step, frame.output);
 }
 
-std::vector<std::string_view> tokens_of(std::string_view line) {
+std::vector<std::string> tokens_of(std::string_view line) {
   line = line.substr(0, line.find('#'));
-  std::vector<std::string_view> tokens;
+  std::vector<std::string> tokens;
   while (true) {
     const std::size_t begin = line.find_first_not_of(" \t\r");
     if (begin == std::string_view::npos) return tokens;
     line.remove_prefix(begin);
     const std::size_t end = std::min(line.find_first_of(" \t\r"), line.size());
-    tokens.push_back(line.substr(0, end));
+    tokens.emplace_back(line.substr(0, end));
     line.remove_prefix(end);
   }
 }
@@ -82,22 +89,29 @@ std::optional<explore::Origin> frame(std::string_view text) {
   return explore::Origin{.sender = *sender, .step = *step, .output = *output};
 }
 
-std::optional<std::uint32_t> operation(std::string_view text) {
-  for (std::uint32_t kind = 0; kind < scenarios::kLogOperations; ++kind)
-    if (operation_name(kind) == text) return kind;
+std::optional<std::uint32_t> operation(const ExploreModel& model, const std::string& name) {
+  for (const std::string& spelling : {name, "call:" + name}) {
+    const auto found = std::ranges::find(model.operations, spelling);
+    if (found != model.operations.end()) {
+      return static_cast<std::uint32_t>(found - model.operations.begin());
+    }
+  }
   return std::nullopt;
 }
 
-// "deliver 1.9.0" or "elect 1", with the kinds that they have there.
-std::optional<SystemEvent> deed(Tokens words, Kind delivery, Kind performance) {
-  if (words.size() != 2) return std::nullopt;
+// "deliver 1.9.0", "elect 1" or "do elect 1", with the kinds that they have there.
+std::optional<SystemEvent> deed(const ExploreModel& model,
+                                Tokens words,
+                                Kind delivery,
+                                Kind performance) {
+  if (words.size() != (words[0] == "do" ? 3 : 2)) return std::nullopt;
   if (words[0] == "deliver") {
     const auto name = frame(words[1]);
     if (!name) return std::nullopt;
     return SystemEvent{.kind = delivery, .frame = *name};
   }
-  const auto kind = operation(words[0]);
-  const auto node = member(words[1]);
+  const auto kind = operation(model, words[words.size() - 2]);
+  const auto node = member(words.back());
   if (!kind || !node) return std::nullopt;
   return SystemEvent{.kind = performance, .node = *node, .argument = *kind};
 }
@@ -134,11 +148,12 @@ std::optional<SystemEvent> of_member(Kind kind, Tokens rest) {
   }
 }
 
-std::optional<SystemEvent> event_of(Tokens words) {
+std::optional<SystemEvent> event_of(const ExploreModel& model, Tokens words) {
   if (words[0] == "crash-in") {
-    const auto variant = words.size() == 4 ? small(words[3]) : std::nullopt;
+    const auto variant = words.size() >= 4 ? small(words.back()) : std::nullopt;
     if (!variant) return std::nullopt;
-    auto event = deed(words.subspan(1, 2), Kind::kCrashAtDelivery, Kind::kCrashAtOperation);
+    auto event = deed(
+        model, words.subspan(1, words.size() - 2), Kind::kCrashAtDelivery, Kind::kCrashAtOperation);
     if (event) event->variant = *variant;
     return event;
   }
@@ -149,35 +164,146 @@ std::optional<SystemEvent> event_of(Tokens words) {
   }
   for (const auto& [word, kind] : kKinds)
     if (word == words[0] && !explore::is_delivery(kind)) return of_member(kind, words.subspan(1));
-  return deed(words, Kind::kDeliver, Kind::kPerform);
+  return deed(model, words, Kind::kDeliver, Kind::kPerform);
+}
+
+// A line that is not empty, without its comment.
+struct ScheduleLine {
+  std::size_t number = 0;
+  std::vector<std::string> words;
+
+  std::string text() const { return fmt::format("{}", fmt::join(words, " ")); }
+};
+
+std::vector<ScheduleLine> lines_of(std::string_view text) {
+  std::vector<ScheduleLine> lines;
+  for (std::size_t number = 1; !text.empty(); ++number) {
+    const std::size_t end = std::min(text.find('\n'), text.size());
+    ScheduleLine line{number, tokens_of(text.substr(0, end))};
+    if (!line.words.empty()) lines.push_back(std::move(line));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return lines;
+}
+
+// The words of a line of a protocol's plan file in today's form.  None: the line says nothing.
+std::vector<std::string> from_protocol_plan(std::vector<std::string> words) {
+  if (words[0] == "option") return {};
+  if (words.size() < 2 || (words[0] != "scenario" && words[0] != "operation")) return words;
+  words.erase(words.begin());
+  const auto is = [&](std::string_view word, std::size_t size) {
+    return words[0] == word && words.size() == size;
+  };
+  if (is("schedule", 1) || is("with", 1)) return {};
+  if (is("protocol", 2)) return {"configuration", words[1]};
+  if (is("request", 3)) return {"do", words[2], words[1]};
+  if (is("saved", 2)) return {"job", words[1], "commit"};
+  if (is("disk_error", 3) && (words[2] == "0" || words[2] == "1")) {
+    return {"error", words[1], words[2] == "0" ? "undone" : "done"};
+  }
+  if (is("deliver", 4) || is("duplicate", 4)) {
+    return {words[0], fmt::format("{}.{}.{}", words[1], words[2], words[3])};
+  }
+  return words;
+}
+
+// The lines that follow the header, in today's form.
+tl::expected<std::vector<ScheduleLine>, std::string> body_of(std::string_view text) {
+  const std::vector<ScheduleLine> lines = lines_of(text);
+  if (lines.empty()) {
+    return tl::unexpected(fmt::format("it is empty; a schedule begins with '{}'", kHeader));
+  }
+  const std::string header = lines.front().text();
+  if (header != kHeader && header != kStateMachineHeader && header != kProtocolHeader) {
+    return tl::unexpected(
+        fmt::format("line {}: a schedule begins with '{}'", lines.front().number, kHeader));
+  }
+  std::vector<ScheduleLine> body;
+  for (ScheduleLine line : std::span(lines).subspan(1)) {
+    std::vector<std::string>& words = line.words;
+    if (header == kProtocolHeader) words = from_protocol_plan(words);
+    if (header == kStateMachineHeader && words[0] == "arguments") {
+      // Each flag becomes a line of its own.
+      for (std::size_t i = 1; i < words.size(); ++i) {
+        if (i == 1 || words[i].starts_with("--")) body.push_back({line.number, {}});
+        body.back().words.push_back(words[i].substr(words[i].starts_with("--") ? 2 : 0));
+      }
+      continue;
+    }
+    if (header == kStateMachineHeader && words[0] == "simulation") words[0] = "configuration";
+    // The variant of a crash stood before the event.
+    if (header == kStateMachineHeader && words[0] == "crash-in" && words.size() > 2) {
+      std::rotate(words.begin() + 1, words.begin() + 2, words.end());
+    }
+    if (!words.empty()) body.push_back(std::move(line));
+  }
+  return body;
 }
 
 // False: it is no such line.
-bool take_setting(Tokens words, Schedule& schedule) {
-  if (words.size() != 2) return false;
-  if (words[0] == "configuration") {
-    schedule.configuration = words[1];
-  } else if (words[0] == "links" && (words[1] == "any" || words[1] == "connections")) {
-    schedule.links = words[1] == "any" ? explore::Links::kUnordered : explore::Links::kConnections;
-  } else if (words[0] == "disks" && (words[1] == "eager" || words[1] == "slow")) {
-    schedule.disks = words[1] == "eager" ? explore::Disks::kEager : explore::Disks::kSlow;
-  } else if (words[0] == "dead-frames" && (words[1] == "dropped" || words[1] == "kept")) {
-    schedule.reductions.dead_frames = words[1] == "dropped";
-  } else if (words[0] == "budget") {
-    for (std::string_view rest = words[1]; !rest.empty();) {
-      const std::size_t end = std::min(rest.find(','), rest.size());
-      schedule.budget.emplace_back(rest.substr(0, end));
-      rest.remove_prefix(std::min(end + 1, rest.size()));
-    }
-  } else {
-    return false;
+bool take_setting(Tokens words, const std::vector<ModelSetting>& known, ModelSettings& settings) {
+  if (words[0] == "configuration" && words.size() == 2) {
+    settings.name = words[1];
+    return true;
   }
+  if (words[0] == "dead-frames" && words.size() == 2) {
+    if (words[1] == "kept") settings.values["keep-dead"] = "";
+    return words[1] == "kept" || words[1] == "dropped";
+  }
+  const auto setting = std::ranges::find(known, words[0], &ModelSetting::name);
+  if (setting == known.end()) return false;
+  if (setting->is_list()) {
+    for (const std::string& item : words.subspan(1))
+      settings.add_to_list(setting->name, item);
+    return true;
+  }
+  if (words.size() != (setting->value.empty() ? 1 : 2)) return false;
+  settings.values[setting->name] = setting->value.empty() ? "" : words[1];
   return true;
+}
+
+tl::expected<LoadedSchedule, std::string> parse_schedule(const Explorables& subjects,
+                                                         std::string_view text) {
+  const auto body = body_of(text);
+  if (!body) return tl::unexpected(body.error());
+  std::vector<ModelSetting> known = common_settings();
+  for (const ModelSetting& setting : subjects.front()->info().settings)
+    known.push_back(setting);
+  ModelSettings settings{.is_replay = true};
+  auto line = body->begin();
+  while (line != body->end() && take_setting(line->words, known, settings))
+    ++line;
+  if (settings.name.empty()) {
+    return tl::unexpected(std::string("it has no line 'configuration NAME'"));
+  }
+  const auto subject = find_explorable(subjects, settings.name);
+  if (!subject) return tl::unexpected(subject.error());
+  MadeModel model = (*subject)->model(settings);
+  if (!model) return tl::unexpected(model.error());
+  LoadedSchedule schedule{.model = std::move(*model)};
+  for (; line != body->end(); ++line) {
+    const auto event = event_of(*schedule.model, line->words);
+    if (!event) {
+      return tl::unexpected(fmt::format(
+          "line {}: '{}' is not an event; write one such as 'deliver 1.9.0', 'duplicate 1.9.0', "
+          "'{} 1' (or another operation), 'alarm 1', 'job 1 commit', 'boot 1', 'crash 1 0', "
+          "'crash-in deliver 1.9.0 0', 'wipe 1', 'cut 1 2 1', 'error 1 undone'",
+          line->number,
+          line->text(),
+          operation_words(*schedule.model, 0)));
+    }
+    schedule.events.push_back(*event);
+    schedule.lines.push_back(line->number);
+  }
+  if (schedule.events.empty() && text.starts_with(kStateMachineHeader)) {
+    return tl::unexpected(std::string("it has no events"));
+  }
+  return schedule;
 }
 
 }  // namespace
 
-std::string event_line(const SystemEvent& event) {
+std::string event_line(const ExploreModel& model, const SystemEvent& event) {
   switch (event.kind) {
     case Kind::kDeliver:
       return "deliver " + frame_name(event.frame);
@@ -188,7 +314,7 @@ std::string event_line(const SystemEvent& event) {
     case Kind::kFinishJob:
       return fmt::format("job {} {}", event.node + 1, event.argument == 0 ? "commit" : "bulk");
     case Kind::kPerform:
-      return fmt::format("{} {}", operation_name(event.argument), event.node + 1);
+      return fmt::format("{} {}", operation_words(model, event.argument), event.node + 1);
     case Kind::kBoot:
       return fmt::format("boot {}", event.node + 1);
     case Kind::kCrash:
@@ -198,8 +324,10 @@ std::string event_line(const SystemEvent& event) {
     case Kind::kCrashAtDelivery:
       return fmt::format("crash-in deliver {} {}", frame_name(event.frame), event.variant);
     case Kind::kCrashAtOperation:
-      return fmt::format(
-          "crash-in {} {} {}", operation_name(event.argument), event.node + 1, event.variant);
+      return fmt::format("crash-in {} {} {}",
+                         operation_words(model, event.argument),
+                         event.node + 1,
+                         event.variant);
     case Kind::kDiskError:
       return fmt::format("error {} {}", event.node + 1, event.argument == 0 ? "undone" : "done");
     case Kind::kCut:
@@ -210,69 +338,46 @@ std::string event_line(const SystemEvent& event) {
 }
 
 bool is_schedule(const std::string& path) {
-  return has_first_line(path, kHeader);
+  if (has_first_line(path, kHeader) || has_first_line(path, kStateMachineHeader)) return true;
+  // A pipe can be read only once, and the reader of plan files needs it.
+  if (std::error_code error; !std::filesystem::is_regular_file(path, error)) return false;
+  const auto lines = lines_of(read_text(path, kListBytesMax).value_or(""));
+  return !lines.empty() && lines.front().text() == kProtocolHeader &&
+         std::ranges::count(lines, "scenario schedule", &ScheduleLine::text) > 0;
 }
 
-tl::expected<Schedule, std::string> parse_schedule(std::string_view text) {
-  Schedule schedule;
-  std::size_t number = 0;
-  bool begun = false;
-  while (!text.empty()) {
-    ++number;
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    const std::string_view line = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
-    const std::vector<std::string_view> words = tokens_of(line);
-    if (words.empty()) continue;
-    if (!begun) {
-      begun = line.starts_with(kHeader);
-      if (begun) continue;
-      return tl::unexpected(fmt::format("line {}: a schedule begins with '{}'", number, kHeader));
-    }
-    if (schedule.events.empty() && take_setting(words, schedule)) continue;
-    const auto event = event_of(words);
-    if (!event) {
-      return tl::unexpected(fmt::format(
-          "line {}: '{}' is not an event; write one such as 'deliver 1.9.0', 'duplicate 1.9.0', "
-          "'elect 1' (or another operation), 'alarm 1', 'job 1 commit', 'boot 1', 'crash 1 0', "
-          "'crash-in deliver 1.9.0 0', 'wipe 1', 'cut 1 2 1', 'error 1 undone'",
-          number,
-          fmt::join(words, " ")));
-    }
-    schedule.events.push_back(*event);
-    schedule.lines.push_back(number);
-  }
-  if (!begun)
-    return tl::unexpected(fmt::format("it is empty; a schedule begins with '{}'", kHeader));
-  if (schedule.configuration.empty())
-    return tl::unexpected(std::string("it has no line 'configuration NAME'"));
+tl::expected<LoadedSchedule, std::string> load_schedule(const Explorables& subjects,
+                                                        const std::string& path) {
+  const auto text = read_text(path, kListBytesMax);
+  if (!text) return tl::unexpected(text.error());
+  auto schedule = parse_schedule(subjects, *text);
+  if (!schedule) return tl::unexpected(fmt::format("{}: {}", path, schedule.error()));
   return schedule;
 }
 
-tl::expected<LoadedSchedule, std::string> load_schedule(const std::string& path) {
-  const auto text = read_text(path, kListBytesMax);
-  if (!text) return tl::unexpected(text.error());
-  auto schedule = parse_schedule(*text);
-  if (!schedule) return tl::unexpected(fmt::format("{}: {}", path, schedule.error()));
-  const auto& all = scenarios::configurations();
-  const auto found =
-      std::ranges::find(all, schedule->configuration, &scenarios::Configuration::name);
-  if (found == all.end()) {
-    return tl::unexpected(fmt::format(
-        "{}: '{}' is not a configuration (--list describes them)", path, schedule->configuration));
+std::string schedule_of(const ExploreReport& report) {
+  const ExploreModel& model = report.model;
+  std::string text = fmt::format(
+      "{}\n# {}\n# written by holdfast-sim {}, core {}\nconfiguration {}\nlinks {}\ndead-frames "
+      "{}\n",
+      kHeader,
+      printable_line(report.explored.result.violation.text),
+      version(),
+      source_hash_text(model),
+      model.name,
+      model.bounds.links == explore::Links::kUnordered ? "any" : "connections",
+      model.reductions.dead_frames ? "dropped" : "kept");
+  for (const auto& [name, value] : model.schedule_settings)
+    text += name + (value.empty() ? "" : " ") + value + "\n";
+  text += "\n# the script\n";
+  std::vector<explore::Happened> events = report.explored.counterexample;
+  if (report.fatal) events.push_back(*report.fatal);
+  for (std::size_t i = 0; i < events.size(); ++i) {
+    if (i == report.explored.script_events) text += "\n# what was found\n";
+    text += fmt::format(
+        "{:<28} # {}\n", event_line(model, events[i].event), event_text(model, events[i]));
   }
-  LoadedSchedule loaded{.schedule = std::move(*schedule), .configuration = *found, .options = {}};
-  explore::Bounds& bounds = loaded.configuration.bounds;
-  bounds.links = loaded.schedule.links;
-  bounds.budget = {};
-  for (const std::string& budget : loaded.schedule.budget) {
-    if (const std::string problem = set_budget(budget, bounds); !problem.empty()) {
-      return tl::unexpected(fmt::format("{}: {}", path, problem));
-    }
-  }
-  loaded.options.terms.disks = loaded.schedule.disks;
-  loaded.options.reductions = loaded.schedule.reductions;
-  return loaded;
+  return text;
 }
 
 }  // namespace holdfast::tools

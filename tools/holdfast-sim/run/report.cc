@@ -14,49 +14,13 @@
 #include "scenarios/log_subject.h"
 #include "tools/common/files.h"
 #include "tools/holdfast-sim/base/choice.h"
+#include "tools/holdfast-sim/base/print.h"
 
 namespace holdfast::tools {
 namespace {
 
 // Of a long list people read the beginning; programs read all of it.
 constexpr std::size_t kLinesMax = 20;
-
-// For text and attributes of XML 1.0, in UTF-8.  What XML cannot hold is written as \xNN.
-std::string xml_escaped(std::string_view text) {
-  std::string valid = protocol_link::terminal_lines(text);
-  // U+FFFE and U+FFFF.
-  for (const unsigned last : {0xbeu, 0xbfu}) {
-    const std::string refused{'\xef', '\xbf', static_cast<char>(last)};
-    for (std::size_t at = 0; (at = valid.find(refused, at)) != std::string::npos;)
-      valid.replace(at, refused.size(), fmt::format("\\xef\\xbf\\x{:02x}", last));
-  }
-  std::string out;
-  for (const char c : valid) {
-    switch (c) {
-      case '&':
-        out += "&amp;";
-        break;
-      case '<':
-        out += "&lt;";
-        break;
-      case '>':
-        out += "&gt;";
-        break;
-      case '"':
-        out += "&quot;";
-        break;
-      case '\n':
-        out += "&#10;";
-        break;
-      case '\t':
-        out += "&#9;";
-        break;
-      default:
-        out += c;
-    }
-  }
-  return out;
-}
 
 // A cell of a table: no line breaks, and nothing that Markdown or HTML reads as markup.
 std::string markdown_cell(std::string_view text) {

@@ -1,17 +1,16 @@
 #pragma once
 
-// holdfast-upgrades explore: every schedule of three members that change their releases.
+// An earlier release as a subject of the `explore` command: three members that change between that
+// release and today's code.
 
 #include <memory>
-#include <span>
-#include <string>
 
 #include "scenarios/releases/release.h"
+#include "tools/holdfast-sim/explore/command.h"
 
 namespace holdfast::tools {
 
-// `words` follow the command's name.  Returns the exit code.  Requires: there is a release.
-int explore_upgrades(std::span<const std::unique_ptr<scenarios::Release>> releases,
-                     std::span<const std::string> words);
+// The release must outlive the result.
+std::shared_ptr<const Explorable> explorable_release(const scenarios::Release& release);
 
 }  // namespace holdfast::tools

@@ -1,9 +1,9 @@
 # The simulator's commands and runs, for users' state machines and protocols.
 holdfast_layer(sim_own APART PARSED tool
-  HEADERS explore.h explore_flags.h explore_report.h explore_schedule.h guard.h plays.h program.h
-    protocol_page.h protocol_program.h protocol_subject.h simulations.h stack.h
-  SOURCES explore.cc explore_flags.cc explore_report.cc explore_schedule.cc guard.cc plays.cc program.cc
-    protocol_page.cc protocol_program.cc protocol_subject.cc simulations.cc stack.cc
+  HEADERS explore.h explore_report.h guard.h plays.h program.h
+    protocol_program.h protocol_subject.h simulations.h stack.h
+  SOURCES explore_machine.cc explore_protocol.cc explore_report.cc guard.cc plays.cc program.cc
+    protocol_program.cc protocol_subject.cc simulations.cc stack.cc
   DEPS sim_commands guests guest_explore protocols
   LIBS fmt::fmt nlohmann_json::nlohmann_json ${CMAKE_DL_LIBS})
 

@@ -1,29 +1,19 @@
 #pragma once
 
-// The command `explore` of a user's program: every schedule of a state machine
-// (docs/test/checker.md).
+// Users' state machines and protocols as subjects of the `explore` command (docs/test/checker.md).
 
-#include <span>
-#include <string>
+#include <memory>
 
-#include <tl/expected.hpp>
-
+#include "tools/holdfast-sim/explore/command.h"
 #include "tools/testing/definition/definition.h"
+#include "tools/testing/protocols/protocol.h"
 
 namespace holdfast::tools {
 
-// `PROGRAM explore NAME ...`, given the arguments after NAME.  Returns the exit code.
-int explore_own(const testing::Definition& definition, std::span<const std::string> arguments);
+// The definition must outlive the result.
+std::shared_ptr<const Explorable> explorable_state_machine(const testing::Definition& definition);
 
-// Whether there is a file that says it is a schedule that explore_own() has saved.
-bool is_own_schedule(const std::string& path);
-
-// The name of the simulation that such a file is of; empty if it names none.  The error says why
-// the file cannot be read.
-tl::expected<std::string, std::string> simulation_of_own_schedule(const std::string& path);
-
-// Plays it again and tells its story.  Returns the exit code, which is 2 if the machine has changed
-// so much that an event of the file is no longer possible.
-int replay_own_schedule(const testing::Definition& definition, const std::string& path);
+// The protocol must outlive the result, and validate() must accept it.
+std::shared_ptr<const Explorable> explorable_protocol(const testing::Protocol& protocol);
 
 }  // namespace holdfast::tools

@@ -1,26 +1,26 @@
 #include "tools/testing/program/explore.h"
 
+#include <cstdlib>
 #include <filesystem>
 #include <functional>
 #include <memory>
 #include <set>
-#include <sstream>
 #include <stdexcept>
 #include <string>
 #include <vector>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <nlohmann/json.hpp>
 #include <unistd.h>
 
 #include "protocol/follower.h"
 
 #include "tools/common/files.h"
+#include "tools/holdfast-sim/cli_explore.h"
 #include "tools/testing/definition/checks.h"
 #include "tools/testing/definition/simulation.h"
 #include "tools/testing/machines/explore/folder.h"
-#include "tools/testing/machines/explore/search.h"
-#include "tools/testing/program/explore_flags.h"
 
 namespace holdfast::tools {
 namespace {
@@ -126,29 +126,37 @@ Simulation with_flags(Simulation simulation) {
   return simulation;
 }
 
-std::vector<std::string> words_of(const std::string& line) {
-  std::istringstream in(line);
-  std::vector<std::string> words;
-  for (std::string word; in >> word;)
-    words.push_back(word);
-  return words;
-}
-
 class ExploreOwn : public ::testing::Test {
  protected:
   ~ExploreOwn() override { std::filesystem::remove_all(folder_); }
 
   int explore(const Definition& definition, const std::string& arguments) {
-    std::vector<std::string> words = words_of(arguments);
-    words.insert(words.begin(), {"--save", file_});
-    return aloud([&] { return explore_own(definition, words); });
+    CLI::App app;
+    const auto run = add_explore(app, {explorable_state_machine(definition)}, "list_test");
+    return aloud([&] {
+      try {
+        app.parse("explore --save " + file_ + " " + arguments);
+      } catch (const CLI::ParseError& error) {
+        return app.exit(error) == 0 ? 0 : 2;
+      }
+      return run();
+    });
   }
 
   int replay(const Definition& definition) {
-    return aloud([&] { return replay_own_schedule(definition, file_); });
+    return aloud([&] {
+      return replay_schedule_file({explorable_state_machine(definition)}, {.path = file_});
+    });
+  }
+
+  nlohmann::json certificate(const Definition& definition, const std::string& arguments) {
+    const std::string json = folder_ + "/certificate.json";
+    EXPECT_EQ(explore(definition, arguments + " --json " + json), 0) << said_;
+    return nlohmann::json::parse(read_file(json).value());
   }
 
   int aloud(const std::function<int()>& command) {
+    if (!captures_) return command();
     ::testing::internal::CaptureStdout();
     ::testing::internal::CaptureStderr();
     const int code = command();
@@ -160,6 +168,8 @@ class ExploreOwn : public ::testing::Test {
   const std::string folder_ = ::testing::TempDir() + "explore-own-" + std::to_string(::getpid());
   const std::string file_ = folder_ + "/list.schedule";
   std::string said_;
+  // A death test has captured the output already.
+  bool captures_ = true;
 };
 
 // "a=x b=y" of each; "none" where the folder is gone.
@@ -216,10 +226,10 @@ TEST(Folder, RenamesWholeOrNotAtAll) {
 TEST_F(ExploreOwn, EndsWithACertificate) {
   const std::string json = folder_ + "/certificate.json";
   EXPECT_EQ(explore(list(), "--members 2 --audit --json " + json), 0) << said_;
-  EXPECT_THAT(said_, HasSubstr("exhausted: list, append=2,get=1,crash=1\n"));
+  EXPECT_THAT(said_, HasSubstr("exhausted: list, append=2 get=1 crash=1\n"));
   EXPECT_THAT(said_, HasSubstr("judged by: linearizable, standbys_agree"));
   EXPECT_THAT(read_file(json).value(), HasSubstr("\"ending\": \"exhausted\""));
-  EXPECT_FALSE(is_own_schedule(file_));
+  EXPECT_FALSE(is_schedule(file_));
 }
 
 // A write that comes again tells a member that has restarted who coordinates, and nothing else.
@@ -236,14 +246,56 @@ TEST_F(ExploreOwn, BothEnginesFindTheSameStates) {
   });
   for (const char* const line : {"--members 1 --budget append=1,act=1,crash=1",
                                  "--members 2 --budget append=1,retry=1 --files eager"}) {
-    const guest::Setup setup = parse_own_search(simulation, words_of(line)).value().setup;
-    const explore::Result memo = guest::search(setup, {}).result;
-    const explore::Result all =
-        guest::search(setup, {}, nullptr, scenarios::Engine::kReplay).result;
-    EXPECT_EQ(memo.ending, explore::Ending::kExhausted) << memo.violation.text;
-    EXPECT_GT(memo.progress.states, 10u);
-    EXPECT_EQ(memo.progress.states, all.progress.states) << line;
-    EXPECT_EQ(memo.states_sum, all.states_sum) << line;
+    const nlohmann::json memo = certificate(simulation, line);
+    const nlohmann::json all = certificate(simulation, line + std::string(" --engine replay"));
+    EXPECT_GT(memo.at("states").get<int>(), 10);
+    EXPECT_EQ(memo.at("states"), all.at("states")) << line;
+    EXPECT_EQ(memo.at("states_sum"), all.at("states_sum")) << line;
+  }
+}
+
+TEST_F(ExploreOwn, EveryKindOfSearchFindsABugAndSavesASchedule) {
+  const Simulation simulation = list(nullptr, [](List& l) {
+    if (l.text == "<1>" && l.has_led) l.text += "!";
+  });
+  const std::string files = " --junit " + folder_ + "/junit.xml --html " + folder_ + "/page.html";
+  for (const std::string how : {"--order depth",
+                                "--walks 200",
+                                "--walks 200 --engine replay",
+                                "--fewest-faults",
+                                "--histories --links any --trace"}) {
+    std::filesystem::remove_all(folder_);
+    EXPECT_EQ(explore(simulation, "--members 2 --budget append=2,crash=1 " + how + files), 12)
+        << how << said_;
+    EXPECT_THAT(read_file(folder_ + "/junit.xml").value(), HasSubstr("&quot;&lt;1&gt;!&quot;"));
+    EXPECT_THAT(read_file(folder_ + "/page.html").value(), HasSubstr("standbys_agree"));
+    EXPECT_EQ(replay(simulation), 12) << how << said_;
+  }
+}
+
+TEST_F(ExploreOwn, GoesOnWhereItWasStopped) {
+  const std::string search = "--members 2 --budget append=2,get=2,crash=1 --order depth";
+  const std::string resume = " --resume " + folder_ + "/kept";
+  const nlohmann::json whole = certificate(list(), search);
+  EXPECT_EQ(explore(list(), search + resume + " --time 1ns"), 14) << said_;
+  EXPECT_EQ(explore(list(), search + resume + " --files eager"), 2) << said_;
+  const nlohmann::json rest = certificate(list(), search + resume);
+  EXPECT_EQ(rest.at("sessions").get<int>(), 2);
+  EXPECT_EQ(rest.at("states_sum"), whole.at("states_sum"));
+}
+
+TEST_F(ExploreOwn, AnAbortLeavesAScheduleThatAbortsAgain) {
+  const Simulation aborts = acting([](List& l) {
+    if (!l.text.empty()) std::abort();
+  });
+  for (const std::string how : {"", " --walks 100", " --engine replay"}) {
+    std::filesystem::remove_all(folder_);
+    const std::string arguments = "--members 1 --budget append=1,act=1" + how;
+    captures_ = false;
+    EXPECT_EXIT(explore(aborts, arguments), ::testing::ExitedWithCode(10), "");
+    EXPECT_THAT(read_file(file_).value(), ContainsRegex("\nact 1 +# act at 1\n$")) << how;
+    EXPECT_EXIT(replay(aborts), ::testing::ExitedWithCode(10), "");
+    EXPECT_EQ(replay(acting([](List&) {})), 0) << said_;
   }
 }
 
@@ -273,8 +325,7 @@ TEST_F(ExploreOwn, CrashesWithinAJobAndSavesTheSchedule) {
     EXPECT_EQ(explore(replaced, arguments + "2"), 0) << said_;
     EXPECT_EQ(explore(in_place, arguments + "1"), 12) << said_;
     EXPECT_THAT(said_, HasSubstr("the crash came in a job that makes its folder, creates 'f'"));
-    ASSERT_TRUE(is_own_schedule(file_));
-    EXPECT_EQ(simulation_of_own_schedule(file_), "list");
+    ASSERT_TRUE(is_schedule(file_));
     EXPECT_EQ(replay(in_place), 12) << said_;
     EXPECT_THAT(said_, ContainsRegex("no_stop: member 1 stops .*: the file is damaged"));
   }
@@ -331,7 +382,8 @@ TEST_F(ExploreOwn, AsksInvariantsOfAllLiveInstances) {
   });
   EXPECT_EQ(explore(simulation, "--members 2 --budget append=1,crash=1"), 0) << said_;
   EXPECT_EQ(explore(simulation, "--members 2 --budget elect=1"), 12) << said_;
-  EXPECT_THAT(said_, HasSubstr("member 2 becomes the coordinator\none_leader: two have led"));
+  EXPECT_THAT(said_, HasSubstr("one_leader: two have led\n"));
+  EXPECT_THAT(said_, HasSubstr("member 2 becomes the coordinator\npromised at "));
   EXPECT_THAT(said_, HasSubstr("explore_test.cc:"));
   EXPECT_EQ(replay(simulation), 12) << said_;
 }
@@ -443,8 +495,8 @@ TEST_F(ExploreOwn, RefusesWhatItCannotDo) {
       {"--where crash=4", "members from 1 to 3"},
       {"--where cut=1", "cannot be limited"},
       {"--members 0", "not a number from 1 to 5"},
-      {"--time", "needs a value"},
-      {"--deep", "is not an option"},
+      {"--time", "--time"},
+      {"--deep", "--deep"},
   };
   for (const auto& [arguments, message] : cases) {
     EXPECT_EQ(explore(simulation, arguments), 2) << arguments;
@@ -459,8 +511,9 @@ TEST_F(ExploreOwn, RefusesWhatItCannotDo) {
 TEST_F(ExploreOwn, RefusesADamagedSchedule) {
   const std::string head = "holdfast-own-schedule 1\nsimulation list\narguments --members 1\n";
   const std::pair<std::string, const char*> cases[] = {
-      {"", "line 1: a schedule begins with"},
-      {"holdfast-own-schedule 1\nsimulation other\n", "of the simulation 'other'"},
+      {"", "it is empty"},
+      {"boot 1\n", "line 1: a schedule begins with"},
+      {"holdfast-own-schedule 1\nsimulation other\n", "'other' is not a simulation"},
       {head, "has no events"},
       {head + "boot 1\ndo put 1\n", "line 5: 'do put 1' is not an event"},
       {head + "crash-in 0 boot 1\n", "line 4: .* is not an event"},

@@ -5,14 +5,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "tools/testing/protocols/case_file.h"
+#include "tools/testing/protocols/schedules.h"
 #include "tools/testing/protocols/seeds.h"
 
 namespace holdfast::testing::own {
 namespace {
 
 using ::testing::HasSubstr;
-using End = Exploration::End;
 
 // Counts requests on its disk.  `deed` is what else it does at each.
 class Counter final : public ProtocolProcess {
@@ -80,16 +79,15 @@ std::optional<Violation> first_violation(const Protocol& protocol, std::uint64_t
   return std::nullopt;
 }
 
-// Of a shortest schedule, by way of its file.
+// Of a shortest schedule.
 std::optional<Violation> explored_violation(const Protocol& protocol) {
-  const Exploration found = explore_all({protocol}, 100'000);
-  if (found.end != End::kViolation) {
-    EXPECT_EQ(found.end, End::kExhausted) << found.problem;
+  const explore::Explored found = explore_model(model_of({protocol}), {}, {.states = 100'000});
+  if (found.result.ending != explore::Ending::kViolation) {
+    EXPECT_EQ(found.result.ending, explore::Ending::kExhausted);
     return std::nullopt;
   }
-  const Case read = parse_case(protocol, save_case({{protocol}, found.schedule}, "")).value();
-  EXPECT_EQ(std::get<Schedule>(read.what), found.schedule);
-  return play(read.variant, std::get<Schedule>(read.what)).value().violation;
+  EXPECT_EQ(found.confirmed, found.result.violation.text);
+  return summary_of(protocol, found.counterexample).violation;
 }
 
 TEST(OwnProtocol, WhatIsSavedSurvivesAllButALostDisk) {
@@ -147,7 +145,7 @@ TEST(OwnProtocol, ADigestThatLeavesSomethingOutIsNoticed) {
   const auto tell = [](NodeContext& context, std::int64_t) { context.send(NodeId{2}, "x"); };
   EXPECT_FALSE(explored_violation(counter(tell)));
   const Protocol careless = counter(tell, false);
-  EXPECT_EQ(explore_all({careless}, 100'000).end, End::kNotDeterministic);
+  EXPECT_TRUE(explore_model(model_of({careless}), {}, {}).not_deterministic);
 }
 
 TEST(OwnProtocol, AJudgeMayObjectToTheEnd) {

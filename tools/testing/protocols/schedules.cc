@@ -1,21 +1,14 @@
 #include "tools/testing/protocols/schedules.h"
 
-#include <algorithm>
+#include <map>
 #include <memory>
-#include <optional>
+#include <string>
 #include <utility>
-
-#include <fmt/format.h>
-
-#include "sim/explore/cluster_space.h"
-#include "sim/explore/search.h"
 
 namespace holdfast::testing::own {
 namespace {
 
 using explore::Kind;
-using explore::System;
-using explore::SystemEvent;
 
 // The audit tries that two histories with one digest go on alike.
 constexpr explore::Terms kTerms{
@@ -137,7 +130,7 @@ class ProtocolNodeFactory final : public explore::NodeFactory, public explore::O
   }
 
  private:
-  const Variant& variant_;
+  const Variant variant_;
 };
 
 explore::Bounds bounds_of(const Protocol& protocol) {
@@ -157,133 +150,53 @@ explore::Bounds bounds_of(const Protocol& protocol) {
   return bounds;
 }
 
-explore::Bounds no_bounds() {
-  constexpr std::uint8_t kMost = 255;
-  explore::Bounds bounds{.budget = {.alarms = kMost,
-                                    .crashes = kMost,
-                                    .wipes = kMost,
-                                    .duplicates = kMost,
-                                    .disk_errors = kMost}};
-  bounds.budget.operations.fill(kMost);
-  return bounds;
-}
-
-// The search names a frame by its bytes, and a schedule by where it came from.  None: the events
-// do not lead there again.
-std::optional<Schedule> schedule_of(const ProtocolNodeFactory& troupe,
-                                    const explore::Members& members,
-                                    const std::vector<explore::EventName>& events) {
-  System system(troupe, troupe, no_bounds(), kTerms, kReductions);
-  Schedule schedule;
-  for (const explore::EventName name : events) {
-    const explore::Named named = explore::Named::of(name);
-    SystemEvent event{.kind = named.kind, .node = named.node, .argument = named.argument};
-    if (is_delivery(named.kind)) {
-      const explore::Sent& sent = members.message(named.argument);
-      const auto found = std::ranges::find_if(system.flying(), [&](const System::Flying& each) {
-        return each.sent.to == sent.to && *each.sent.frame == *sent.frame;
-      });
-      if (found == system.flying().end()) return std::nullopt;
-      event = {.kind = named.kind, .frame = found->origin};
-    }
-    if (!system.apply(event)) return std::nullopt;
-    schedule.push_back(event);
-  }
-  return system.violation().empty() ? std::nullopt : std::optional(schedule);
-}
-
-// Plays a schedule, and shows it to a run recorder as the world would.
-class Performance {
- public:
-  explicit Performance(const Variant& variant)
-      : troupe_(variant),
-        system_(troupe_, troupe_, no_bounds(), kTerms, kReductions),
-        run_recorder_(variant.protocol, Telling::kStory) {}
-
-  // False: it is not possible.
-  bool apply(const SystemEvent& event) {
-    const std::vector<System::Flying> before = system_.flying();
-    if (!system_.apply(event)) return false;
-    at_ = at_ + Duration::milliseconds(1);
-    const explore::Observed& observed = system_.observed();
-    if (is_delivery(event.kind)) {
-      const System::Flying& frame =
-          *std::ranges::find(before, event.frame, &System::Flying::origin);
-      if (event.kind == Kind::kDuplicate) show(sim::FrameMoment::kDuplicated, frame);
-      show(sim::FrameMoment::kDelivered, frame);
-    }
-    if (event.kind == Kind::kBoot) show(sim::LifeMoment::kBooted, observed);
-    if (event.kind == Kind::kCrash || event.kind == Kind::kWipe)
-      show(sim::LifeMoment::kPowerLost, observed);
-    if (event.kind == Kind::kWipe) show(sim::LifeMoment::kWiped, observed);
-    for (const explore::Seen& seen : observed.seen)
-      run_recorder_.on_event({0, at_, explore::id_of(observed.node), seen.kind, {}, seen.bytes});
-    for (const System::Flying& frame : system_.flying())
-      if (std::ranges::count(before, frame.origin, &System::Flying::origin) == 0)
-        show(sim::FrameMoment::kSent, frame);
-    run_recorder_.on_world_event({.index = events_++, .time_ns = at_.ns()});
-    return true;
-  }
-
-  RunRecorder& run_recorder() { return run_recorder_; }
-
- private:
-  void show(sim::FrameMoment moment, const System::Flying& frame) {
-    run_recorder_.on_frame({at_,
-                            moment,
-                            explore::id_of(frame.origin.sender),
-                            explore::id_of(frame.sent.to),
-                            frame.sent.frame});
-  }
-
-  void show(sim::LifeMoment moment, const explore::Observed& observed) {
-    run_recorder_.on_life({at_, moment, explore::id_of(observed.node), observed.life});
-  }
-
-  ProtocolNodeFactory troupe_;
-  System system_;
-  RunRecorder run_recorder_;
-  Instant at_;
-  std::uint64_t events_ = 0;
-};
-
 }  // namespace
 
-Exploration explore_all(const Variant& variant, std::uint64_t states_max) {
-  using End = Exploration::End;
-  const ProtocolNodeFactory troupe(variant);
-  explore::Members members(troupe, kTerms);
-  explore::ClusterSpace space(members, troupe, bounds_of(variant.protocol), kReductions);
-  explore::Limits limits;
-  limits.states = std::min(limits.states, states_max);
-  const explore::Result result = search(space, explore::Order::kBreadthFirst, limits);
-  Exploration found{.states = result.progress.states,
-                    .transitions = result.progress.transitions,
-                    .problem = members.problem()};
-  if (!found.problem.empty()) {
-    found.end = End::kNotDeterministic;
-  } else if (result.ending == explore::Ending::kViolation) {
-    auto schedule = schedule_of(troupe, members, result.violation.events);
-    found.end = schedule ? End::kViolation : End::kNotDeterministic;
-    if (schedule) found.schedule = std::move(*schedule);
-    if (!schedule)
-      found.problem =
-          "the schedule that broke " + result.violation.text + " does not break it again";
-  } else if (result.ending != explore::Ending::kExhausted) {
-    found.end = End::kTooMany;
-  }
-  return found;
+explore::Model model_of(const Variant& variant) {
+  const auto code = std::make_shared<ProtocolNodeFactory>(variant);
+  return {.code = {code, code},
+          .bounds = bounds_of(variant.protocol),
+          .terms = kTerms,
+          .reductions = kReductions};
 }
 
-tl::expected<RunSummary, std::string> play(const Variant& variant, const Schedule& schedule) {
-  Performance performance(variant);
-  for (std::size_t i = 0; i < schedule.size() && !performance.run_recorder().breached(); ++i) {
-    if (performance.apply(schedule[i])) continue;
-    return tl::unexpected(fmt::format(
-        "event {} of the schedule is not possible; if the protocol has changed, explore it again",
-        i + 1));
+RunSummary summary_of(const Protocol& protocol,
+                      const std::vector<explore::Happened>& events,
+                      sim::Observer* watcher,
+                      sim::EventSink* sink) {
+  using explore::id_of;
+  RunRecorder recorder(protocol, Telling::kStory, watcher, sink);
+  Instant at;
+  // A page pairs a frame with its delivery by the frame's address.
+  std::map<std::string, Frame> frames;
+  const auto show_frame = [&](sim::FrameMoment moment, const explore::Happened::Post& post) {
+    Frame& frame = frames[post.frame];
+    if (!frame) frame = std::make_shared<const std::string>(post.frame);
+    recorder.on_frame({at, moment, id_of(post.from), id_of(post.to), frame});
+  };
+  for (std::uint64_t index = 0; index < events.size(); ++index) {
+    const explore::Happened& happened = events[index];
+    const explore::Observed& observed = happened.observed;
+    const Kind kind = happened.event.kind;
+    const auto show_boot = [&](sim::LifeMoment moment) {
+      recorder.on_life({at, moment, id_of(observed.node), observed.life});
+    };
+    at = at + Duration::milliseconds(1);
+    const explore::Happened::Post input{happened.event.frame.sender, happened.to, happened.frame};
+    if (kind == Kind::kDuplicate) show_frame(sim::FrameMoment::kDuplicated, input);
+    if (is_delivery(kind)) show_frame(sim::FrameMoment::kDelivered, input);
+    if (kind == Kind::kBoot) show_boot(sim::LifeMoment::kBooted);
+    if (kind == Kind::kCrash || kind == Kind::kWipe) show_boot(sim::LifeMoment::kPowerLost);
+    if (kind == Kind::kWipe) show_boot(sim::LifeMoment::kWiped);
+    for (const explore::Seen& seen : observed.seen)
+      recorder.on_event({0, at, id_of(observed.node), seen.kind, {}, seen.bytes});
+    for (const explore::Happened::Post& post : happened.sent)
+      show_frame(sim::FrameMoment::kSent, post);
+    for (const explore::Happened::Post& post : happened.gone)
+      if (kind == Kind::kCut) show_frame(sim::FrameMoment::kCut, post);
+    recorder.on_world_event({.index = index, .time_ns = at.ns()});
   }
-  return performance.run_recorder().take();
+  return recorder.take();
 }
 
 }  // namespace holdfast::testing::own

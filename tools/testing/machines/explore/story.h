@@ -7,12 +7,13 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/explore/shorten.h"
+#include "sim/explore/driver/shorten.h"
+
 #include "tools/testing/machines/explore/setup.h"
 
 namespace holdfast::scenarios::guest {
 
 // A line for each thing that happened.  The first boots and the first election are not told.
-std::vector<std::string> story_of(const Setup& setup, const std::vector<Happened>& events);
+std::vector<std::string> story_of(const Setup& setup, const std::vector<explore::Happened>& events);
 
 }  // namespace holdfast::scenarios::guest

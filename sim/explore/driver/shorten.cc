@@ -1,4 +1,4 @@
-#include "scenarios/explore/shorten.h"
+#include "sim/explore/driver/shorten.h"
 
 #include <algorithm>
 #include <optional>
@@ -6,12 +6,8 @@
 
 #include "protocol/env/check.h"
 
-namespace holdfast::scenarios {
+namespace holdfast::explore {
 namespace {
-
-using explore::Kind;
-using explore::System;
-using explore::SystemEvent;
 
 std::string property_of(const std::string& violation) {
   return violation.substr(0, violation.find(':'));
@@ -150,4 +146,4 @@ Shortened shorten(const std::function<System()>& begin,
   return Shortening(begin, events, kept).run();
 }
 
-}  // namespace holdfast::scenarios
+}  // namespace holdfast::explore

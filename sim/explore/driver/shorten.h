@@ -10,20 +10,20 @@
 
 #include "sim/explore/system.h"
 
-namespace holdfast::scenarios {
+namespace holdfast::explore {
 
 // One event of a counterexample, in the words of the reference.
 struct Happened {
-  explore::SystemEvent event;
+  SystemEvent event;
   // Deliveries.
   std::string frame;
-  explore::Node to = 0;
+  Node to = 0;
   // What it recorded.
-  explore::Observed observed;
+  Observed observed;
 
   struct Post {
-    explore::Node from = 0;
-    explore::Node to = 0;
+    Node from = 0;
+    Node to = 0;
     std::string frame;
   };
 
@@ -33,10 +33,10 @@ struct Happened {
   std::vector<Post> gone;
 };
 
-std::vector<explore::SystemEvent> events_of(const std::vector<Happened>& all);
+std::vector<SystemEvent> events_of(const std::vector<Happened>& all);
 
 // Lets the event happen.  None: it is not possible.
-std::optional<Happened> happen(explore::System& system, const explore::SystemEvent& event);
+std::optional<Happened> happen(System& system, const SystemEvent& event);
 
 struct Shortened {
   std::vector<Happened> events;
@@ -52,8 +52,8 @@ struct Shortened {
 // less numbers its steps anew.  The first `kept` events stay.
 //
 // Requires: the events lead to a violation in `begin()`, which is asked for every try.
-Shortened shorten(const std::function<explore::System()>& begin,
+Shortened shorten(const std::function<System()>& begin,
                   const std::vector<Happened>& events,
                   std::size_t kept);
 
-}  // namespace holdfast::scenarios
+}  // namespace holdfast::explore

@@ -1,0 +1,177 @@
+#include "tools/holdfast-sim/explore/guard.h"
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <utility>
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/resource.h>
+#include <sys/time.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "protocol/env/check.h"
+
+#include "real/trace/stack_overflow.h"
+
+#include "tools/holdfast-sim/base/print.h"
+#include "tools/holdfast-sim/base/record.h"
+
+namespace holdfast::tools {
+namespace {
+
+// A signal handler has no other way to find it.
+ExploreGuard* active_guard = nullptr;
+
+// Raises SIGVTALRM after every so many seconds of processor time; 0 stops the timer.
+void set_processor_timer(int seconds) {
+  const itimerval timer{.it_interval = {seconds, 0}, .it_value = {seconds, 0}};
+  ::setitimer(ITIMER_VIRTUAL, &timer, nullptr);
+}
+
+int wait_for(pid_t child) {
+  int status = 0;
+  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
+  }
+  return status;
+}
+
+// Both processes run one program, so values go through the pipe as they lie in memory.
+struct PipeEnd {
+  template <typename Value>
+  bool pass(Value& value) {
+    return pass_bytes(reinterpret_cast<char*>(&value), sizeof value);
+  }
+
+  bool pass(std::string& text) {
+    std::size_t size = text.size();
+    if (!pass(size)) return false;
+    text.resize(size);
+    return pass_bytes(text.data(), size);
+  }
+
+  bool pass(Death& death) {
+    std::size_t count = death.events.size();
+    if (!pass(death.violation) || !pass(death.last_step) || !pass(count)) return false;
+    death.events.resize(count);
+    for (explore::FoundEvent& found : death.events) {
+      bool has_frame = found.frame.has_value();
+      if (!pass(found.event) || !pass(found.to) || !pass(has_frame)) return false;
+      if (has_frame && !pass(found.frame ? *found.frame : found.frame.emplace())) return false;
+    }
+    return true;
+  }
+
+  bool pass_bytes(char* bytes, std::size_t size) const {
+    for (std::size_t at = 0; at < size;) {
+      const ssize_t done =
+          writes ? ::write(file, bytes + at, size - at) : ::read(file, bytes + at, size - at);
+      if (done == 0 || (done < 0 && errno != EINTR)) return false;
+      if (done > 0) at += static_cast<std::size_t>(done);
+    }
+    return true;
+  }
+
+  int file = -1;
+  bool writes = false;
+};
+
+}  // namespace
+
+ExploreGuard::ExploreGuard(std::string title, const std::function<void(const Death&)>& report)
+    : title_(std::move(title)) {
+  HOLDFAST_REQUIRE(active_guard == nullptr);
+  std::fflush(nullptr);
+  // Without a second process, a death is still reported, but without its events.
+  if (std::array<int, 2> ends{}; ::pipe2(ends.data(), O_CLOEXEC) == 0) {
+    reporter_ = ::fork();
+    ::close(ends[reporter_ == 0 ? 1 : 0]);
+    pipe_ = ends[reporter_ == 0 ? 0 : 1];
+  }
+  if (reporter_ == 0) {
+    if (Death death; PipeEnd{.file = pipe_}.pass(death)) {
+      set_processor_timer(3 * kHangSeconds);
+      report(death);
+      std::fflush(nullptr);
+    }
+    std::_Exit(0);
+  }
+  active_guard = this;
+  real::use_signal_stack();
+  struct sigaction action = {};
+  action.sa_sigaction = on_signal;
+  action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_NODEFER | SA_RESTART;
+  for (std::size_t i = 0; i < kSignals.size(); ++i) {
+    ::sigaction(kSignals[i], nullptr, &handlers_before_[i]);
+    // A sanitizer says more about a fault.
+    if (handlers_before_[i].sa_handler == SIG_DFL) ::sigaction(kSignals[i], &action, nullptr);
+  }
+  set_processor_timer(1);
+}
+
+ExploreGuard::~ExploreGuard() {
+  set_processor_timer(0);
+  for (std::size_t i = 0; i < kSignals.size(); ++i)
+    ::sigaction(kSignals[i], &handlers_before_[i], nullptr);
+  active_guard = nullptr;
+  if (pipe_ >= 0) ::close(pipe_);
+  if (reporter_ > 0) wait_for(reporter_);
+}
+
+// The handler allocates memory.  If the heap is broken or locked, it is entered a second time, by
+// another fault or by SIGALRM, and then only exits.
+void ExploreGuard::on_signal(int signal, siginfo_t* info, void* context) {
+  ExploreGuard& guard = *active_guard;
+  explore::Activity& activity = guard.activity_;
+  if (signal == SIGVTALRM) {
+    if (!activity.is_in_code) return;
+    activity.seconds_in_code = activity.seconds_in_code + 1;
+    if (activity.seconds_in_code < kHangSeconds) return;
+  }
+  if (std::exchange(guard.is_dying_, true)) std::_Exit(kExitCrash);
+  set_processor_timer(0);
+  ::alarm(kHangSeconds);
+  const std::string violation =
+      signal == SIGVTALRM
+          ? fmt::format("no_hang: the code of a member has run for {} seconds without waiting",
+                        kHangSeconds)
+          : "no_abort: the code of a member does not return";
+  const bool overflows = signal != SIGVTALRM && real::is_stack_overflow(*info, context);
+  print_text("violation: {}\n  {}\n{}",
+             guard.title_,
+             violation,
+             overflows ? real::kStackOverflowText : "");
+  std::fflush(stdout);
+  guard.tell_reporter(violation);
+  print_text("the same command fails in the same way, also in a debugger\n");
+  std::fflush(stdout);
+  std::_Exit(kExitCrash);
+}
+
+void ExploreGuard::tell_reporter(const std::string& violation) {
+  if (reporter_ < 0 || !activity_.events) return;
+  Death death{.violation = violation,
+              .last_step = activity_.last_step ? activity_.last_step() : "",
+              .events = activity_.events()};
+  ::alarm(0);
+  std::signal(SIGPIPE, SIG_IGN);
+  if (PipeEnd{.file = pipe_, .writes = true}.pass(death)) wait_for(reporter_);
+}
+
+bool kills_a_process(const std::function<void()>& code) {
+  std::fflush(nullptr);
+  const pid_t child = ::fork();
+  if (child != 0) return child > 0 && wait_for(child) != 0;
+  const int nowhere = ::open("/dev/null", O_WRONLY);
+  ::dup2(nowhere, STDOUT_FILENO);
+  ::dup2(nowhere, STDERR_FILENO);
+  const rlimit no_core_file{};
+  ::setrlimit(RLIMIT_CORE, &no_core_file);
+  set_processor_timer(ExploreGuard::kHangSeconds / 4);
+  code();
+  std::_Exit(0);
+}
+
+}  // namespace holdfast::tools

@@ -1,0 +1,66 @@
+#include "tools/holdfast-sim/explore/guard.h"
+
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include "tools/holdfast-sim/base/record.h"
+
+namespace holdfast::tools {
+namespace {
+
+// Only what goes to the standard error is seen of a process that dies.
+void tell_death(const Death& death) {
+  fmt::print(stderr, "{}; {}", death.violation, death.last_step);
+  for (const explore::FoundEvent& found : death.events)
+    fmt::print(stderr, "; {} {}", found.event.node, found.frame.value_or("none"));
+}
+
+// Raises the signal as often as the timer does during a hang.
+void signal_under_guard(int signal, bool is_in_code) {
+  ExploreGuard guard("running, append=1", tell_death);
+  guard.activity().is_in_code = is_in_code;
+  guard.activity().last_step = [] { return "member 2"; };
+  guard.activity().events = [] {
+    return std::vector<explore::FoundEvent>{{.event = {.node = 4}}, {.frame = "bytes"}};
+  };
+  for (int i = 0; i < ExploreGuard::kHangSeconds; ++i)
+    std::raise(signal);
+}
+
+TEST(ExploreGuard, HandsTheEventsOfACrashToTheReport) {
+  for (const int signal : {SIGABRT, SIGILL}) {
+    EXPECT_EXIT(signal_under_guard(signal, true),
+                ::testing::ExitedWithCode(kExitCrash),
+                "no_abort: .*; member 2; 4 none; 0 bytes");
+  }
+}
+
+TEST(ExploreGuard, CountsOnlyTheTimeOfTheExploredCode) {
+  signal_under_guard(SIGVTALRM, false);
+  EXPECT_EXIT(
+      signal_under_guard(SIGVTALRM, true), ::testing::ExitedWithCode(kExitCrash), "no_hang: ");
+}
+
+TEST(ExploreGuard, LeavesAProcessAloneThatOutlivesIt) {
+  EXPECT_EXIT(
+      {
+        { const ExploreGuard guard("running, append=1", tell_death); }
+        std::abort();
+      },
+      ::testing::KilledBySignal(SIGABRT),
+      "");
+}
+
+TEST(ExploreGuard, TriesCodeInAnotherProcess) {
+  EXPECT_FALSE(kills_a_process([] {}));
+  EXPECT_TRUE(kills_a_process([] { std::abort(); }));
+}
+
+}  // namespace
+}  // namespace holdfast::tools

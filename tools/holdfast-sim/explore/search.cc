@@ -1,0 +1,451 @@
+#include "tools/holdfast-sim/explore/search.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "tools/common/build.h"
+#include "tools/common/files.h"
+#include "tools/common/interrupt.h"
+#include "tools/holdfast-sim/base/print.h"
+#include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/explore/bounds.h"
+#include "tools/holdfast-sim/explore/guard.h"
+#include "tools/holdfast-sim/explore/report.h"
+#include "tools/holdfast-sim/explore/resume.h"
+#include "tools/holdfast-sim/explore/schedule.h"
+
+namespace holdfast::tools {
+namespace {
+
+using explore::Ending;
+
+int usage(const std::string& problem, std::string_view command = "explore") {
+  std::fflush(stdout);
+  return complain(command, problem);
+}
+
+int list_models(const Explorables& subjects) {
+  for (const auto& subject : subjects) {
+    for (const ExplorableInfo::Named& each : subject->info().names) {
+      const MadeModel model = subject->model({.name = each.name});
+      print_text("{:<10} {}\n{:<10} {}\n",
+                 each.name,
+                 each.text,
+                 "",
+                 model ? "by default: " + bounds_text(**model) : model.error());
+    }
+  }
+  return kExitPassed;
+}
+
+// The arguments that repeat what was asked for, whatever is to be written of it.
+std::string search_arguments(const ExploreCommand& command, const Explorable& subject) {
+  const ModelSettings& settings = command.settings;
+  std::string line = "explore " + shell_word(settings.name);
+  const auto add = [&](bool given, const std::string& flag) {
+    if (given) line += " " + flag;
+  };
+  const auto add_setting = [&](const std::string& name) {
+    const std::string value = settings.get(name);
+    add(settings.has(name), "--" + name + (value.empty() ? "" : " " + shell_word(value)));
+  };
+  const std::vector<ModelSetting> its_settings = subject.info().settings;
+  add_setting("budget");
+  add_setting("where");
+  for (const ModelSetting& setting : its_settings)
+    if (setting.value.empty()) add_setting(setting.name);
+  add_setting("links");
+  for (const ModelSetting& setting : its_settings)
+    if (!setting.value.empty() && setting.name != "seed") add_setting(setting.name);
+  const explore::SearchOptions& options = command.options;
+  const explore::WalkOptions& walks = options.walks;
+  add(options.engine == explore::Engine::kReplay, "--engine replay");
+  add(options.order == explore::Order::kDepthFirst, "--order depth");
+  add(options.liveness, "--liveness");
+  add(command.fewest_faults, "--fewest-faults");
+  add(walks.walks > 0, fmt::format("--walks {}", walks.walks));
+  add_setting("seed");
+  add(walks.choice == explore::Choice::kPriorities, fmt::format("--bug-depth {}", walks.bug_depth));
+  for (const ModelSetting& setting : common_settings())
+    if (setting.value.empty()) add_setting(setting.name);
+  return line;
+}
+
+// Writes the page if a file is named for it.  Returns what is wrong, or nothing.
+std::string draw(const ExploreReport& report, const std::string& file, const std::string& replay) {
+  if (file.empty()) return {};
+  std::string problem = write_file(file, report.model.page(report, replay));
+  if (problem.empty()) print_text("page: {}\n", file);
+  return problem;
+}
+
+int exit_code_of(const ExploreModel& model, const explore::Explored& explored) {
+  if (explored.result.ending == Ending::kExhausted) return kExitPassed;
+  if (explored.result.ending != Ending::kViolation) {
+    return interrupt_signal() != 0 ? 128 + interrupt_signal() : kExitUnfinished;
+  }
+  if (explored.not_deterministic || !explored.agreed()) return kExitNotDeterministic;
+  return explored.is_stuck ? kExitLiveness : model.exit_code_of(explored.result.violation.text);
+}
+
+// The events that completed before the process died, played again.
+explore::Explored before_death(explore::SchedulePlayer& player, const Death& death) {
+  for (const explore::FoundEvent& event : death.events)
+    if (!player.play(event)) break;
+  explore::Explored explored;
+  explored.result.ending = Ending::kViolation;
+  explored.confirmed = explored.result.violation.text = death.violation;
+  explored.counterexample = player.events();
+  return explored;
+}
+
+// An event that has not happened yet, as far as it can be described.
+explore::Happened pending(const explore::System& system, const explore::SystemEvent& event) {
+  explore::Happened happened{.event = event, .to = event.node};
+  for (const explore::System::Flying& flying : system.flying()) {
+    if (!is_delivery(event.kind) || flying.origin != event.frame) continue;
+    happened.frame = *flying.sent.frame;
+    happened.to = flying.sent.to;
+  }
+  return happened;
+}
+
+std::string death_text(const ExploreReport& report, const Death& death, bool trace) {
+  std::string text = report.model.timeline(report.explored, trace);
+  if (report.fatal) {
+    text += fmt::format("the process does not get through the next event:\n  {:>4}  {}\n",
+                        report.explored.counterexample.size() + 1,
+                        event_text(report.model, *report.fatal));
+  } else {
+    text +=
+        "the process died while the checker looked ahead from here; no single event repeats it\n";
+  }
+  return death.last_step.empty() ? text : text + death.last_step + "\n";
+}
+
+// What of the command goes with what not.  Nothing: it can be done.
+std::string refusal_of(const ExploreCommand& command, const ExploreModel& model) {
+  const explore::SearchOptions& options = command.options;
+  const bool walks = options.walks.walks > 0;
+  const bool replay = options.engine == explore::Engine::kReplay;
+  const bool storage = command.settings.has("storage");
+  if (options.liveness && !model.goal) return model.why_no_goal;
+  if (!walks && options.walks.choice == explore::Choice::kPriorities) {
+    return "--bug-depth says how to walk; give --walks N as well";
+  }
+  if (replay && (storage || options.liveness)) {
+    return "--storage and --liveness go with the engine memo";
+  }
+  if (command.fewest_faults && (walks || storage || !command.resume.empty() ||
+                                options.order != explore::Order::kBreadthFirst)) {
+    return "--fewest-faults is for searches breadth first, and goes with none of --walks, "
+           "--storage and --resume";
+  }
+  constexpr std::uint64_t kMostRungs = 1000;
+  std::uint64_t rungs = 1;
+  for (const auto fault : explore::kFaultBudgets)
+    rungs *= model.bounds.budget.*fault + 1u;
+  if (command.fewest_faults && rungs > kMostRungs) {
+    return fmt::format(
+        "--fewest-faults would be more than {} explorations; give smaller budgets of faults",
+        kMostRungs);
+  }
+  if (command.resume.empty()) return {};
+  if (options.order != explore::Order::kDepthFirst) {
+    return "--resume goes with --order depth: of a search by levels the whole frontier would have "
+           "to be kept";
+  }
+  if (walks) return "--resume is for searches; walks always start from the beginning";
+  if (replay || options.liveness || storage || command.settings.has("audit")) {
+    return "--resume goes with none of --engine replay, --liveness, --storage and --audit";
+  }
+  return {};
+}
+
+// All faults that the budget has, and fewer: those with the fewest first.
+std::vector<explore::Budget> rungs_of(const explore::Budget& budget) {
+  explore::Budget none = budget;
+  for (const auto fault : explore::kFaultBudgets)
+    none.*fault = 0;
+  std::vector<explore::Budget> rungs{none};
+  for (const auto fault : explore::kFaultBudgets) {
+    // Each of those there are, with one more of it.
+    for (std::size_t i = 0; i < rungs.size(); ++i) {
+      if (rungs[i].*fault == budget.*fault) continue;
+      explore::Budget more = rungs[i];
+      ++(more.*fault);
+      rungs.push_back(more);
+    }
+  }
+  const auto faults = [](const explore::Budget& each) {
+    unsigned sum = 0;
+    for (const auto fault : explore::kFaultBudgets)
+      sum += each.*fault;
+    return sum;
+  };
+  std::ranges::sort(rungs, [&](const explore::Budget& a, const explore::Budget& b) {
+    return std::pair(faults(a), a) < std::pair(faults(b), b);
+  });
+  return rungs;
+}
+
+// What the searches of one command leave for its JSON and JUnit files.
+struct FinishedSearches {
+  std::vector<nlohmann::ordered_json> certificates;
+  std::vector<SearchCase> cases;
+};
+
+// One exploration, and what is told of it.
+class Exploration {
+ public:
+  Exploration(const Explorable& subject, ExploreCommand command, FinishedSearches& finished)
+      : subject_(subject),
+        command_(std::move(command)),
+        arguments_(search_arguments(command_, subject)),
+        finished_(finished) {}
+
+  // Returns the exit code.
+  int run() {
+    if (const std::string problem = make_model(); !problem.empty()) return usage(problem);
+    if (const std::string text = refusal_of(command_, *model_); !text.empty()) return usage(text);
+    if (command_.save.empty()) command_.save = model_->default_save;
+    if (command_.states == 0) command_.states = model_->default_states;
+    if (command_.limits.bytes == 0) command_.limits.bytes = model_->default_megabytes * 1'000'000;
+    Resumed resumed(command_.resume, subject_json(*model_, command_.settings));
+    if (!resumed.problem().empty()) return usage(resumed.problem());
+    std::optional<ExploreWatch> watch(std::in_place, model_->name, command_.limits);
+    const explore::Explored explored =
+        command_.fewest_faults ? climb(resumed, *watch) : search(resumed, *watch);
+    ExploreReport report{.model = *model_,
+                         .options = command_.options,
+                         .explored = explored,
+                         .stopped_by = watch->stopped_by(),
+                         .real_ns = resumed.real_ns_before() + watch->real_ns(),
+                         .sessions = resumed.sessions(),
+                         .command = simulator_name() + " " + arguments_,
+                         .exit_code = exit_code_of(*model_, explored)};
+    // Takes the line of progress away.
+    watch.reset();
+    if (!explored.unreachable.empty()) {
+      usage(fmt::format("{} can not be reached: {}", model_->name, explored.unreachable));
+      return model_->exit_code_if_unreachable;
+    }
+    const Findings findings = model_->findings(report);
+    report.exit_code = findings.exit_code.value_or(report.exit_code);
+    std::string text = certificate_text(report) + findings.text;
+    text += resumed.last_line(explored.result.ending);
+    if (explored.result.ending == Ending::kViolation) {
+      text += counterexample_text(report, command_.trace);
+    }
+    print_text("{}", text);
+    std::string problem = write(report, text, findings);
+    if (problem.empty()) problem = cross_check(report);
+    if (problem.empty()) problem = resumed.problem();
+    return problem.empty() ? report.exit_code : usage(problem);
+  }
+
+ private:
+  // Returns what is wrong, or nothing.
+  std::string make_model() {
+    MadeModel model = subject_.model(command_.settings);
+    if (!model) return model.error();
+    model_ = std::move(*model);
+    if (command_.options.walks.walks > 0 && command_.options.engine == explore::Engine::kReplay) {
+      // Nothing is named there, so that nothing can be left out by its name either.
+      model_->terms.identity = explore::Identity::kHistory;
+      model_->reductions.dead_frames = false;
+    }
+    return {};
+  }
+
+  explore::Explored search(Resumed& resumed, ExploreWatch& watch) {
+    explore::Limits limits{
+        .go_on = [&](const explore::Progress& progress) { return watch.go_on(progress); }};
+    if (command_.states > 0) limits.states = std::min(limits.states, command_.states);
+    resumed.attach(limits, watch);
+    ExploreGuard guard(title_of(*model_), [&](const Death& death) { report_death(death, watch); });
+    explore::SearchOptions options = command_.options;
+    options.activity = &guard.activity();
+    return explore_model(*model_, options, limits);
+  }
+
+  // Until something is wrong, with the fewest faults that it takes.
+  explore::Explored climb(Resumed& resumed, ExploreWatch& watch) {
+    const ModelSettings given = command_.settings;
+    const std::vector<explore::Budget> rungs = rungs_of(model_->bounds.budget);
+    for (auto rung = rungs.begin();; ++rung) {
+      command_.settings = given;
+      command_.settings.add_to_list("budget", budget_setting(*model_, *rung, true));
+      if (std::string problem = make_model(); !problem.empty()) return {.unreachable = problem};
+      explore::Explored explored = search(resumed, watch);
+      if (explored.result.ending != Ending::kExhausted || rung + 1 == rungs.end()) return explored;
+      print_text("exhausted with {}: {} states\n",
+                 bounds_text(*model_),
+                 grouped(explored.result.progress.states));
+    }
+  }
+
+  // Runs in the guard's second process.  Tries each next event, to find the one that is fatal.
+  void report_death(const Death& death, const ExploreWatch& watch) {
+    explore::SchedulePlayer player(*model_);
+    const explore::Explored explored = before_death(player, death);
+    ExploreReport report{.model = *model_,
+                         .options = command_.options,
+                         .explored = explored,
+                         .real_ns = watch.real_ns(),
+                         .command = simulator_name() + " " + arguments_,
+                         .exit_code = kExitCrash};
+    for (const explore::SystemEvent& event : player.system().enabled()) {
+      if (!kills_a_process([&] { player.play({.event = event}); })) continue;
+      report.fatal = pending(player.system(), event);
+      break;
+    }
+    const std::string text = death_text(report, death, command_.trace);
+    print_text("{}", text);
+    usage(write(report, death.violation + "\n" + text, model_->findings(report)));
+  }
+
+  // What is asked for; returns what is wrong, or nothing.
+  std::string write(const ExploreReport& report, std::string text, const Findings& findings) {
+    finished_.certificates.push_back(certificate_json(report));
+    finished_.cases.push_back(
+        {.name = title_of(*model_), .text = std::move(text), .real_ns = report.real_ns});
+    if (report.explored.result.ending == Ending::kViolation) {
+      std::string replay = command_.program + " " + arguments_;
+      if (!command_.save.empty()) {
+        std::string problem = write_file(command_.save, schedule_of(report));
+        if (!problem.empty()) return problem;
+        replay = fmt::format("{} replay {}", command_.program, shell_word(command_.save));
+      }
+      const std::string last_line =
+          (command_.save.empty() ? "again: " : "replay: ") + replay + "\n";
+      print_text("{}", last_line);
+      finished_.cases.back().text += last_line;
+      std::string problem = draw(report, command_.html, replay);
+      if (!problem.empty()) return problem;
+    }
+    return write_for_programs(report, findings);
+  }
+
+  // Returns what is wrong with a file, or nothing.
+  std::string cross_check(ExploreReport& report) {
+    std::fflush(stdout);
+    const Findings findings = model_->cross_check(report, command_.limits);
+    if (findings.text.empty()) return {};
+    print_text("{}", findings.text);
+    finished_.cases.back().text += findings.text;
+    report.exit_code = findings.exit_code.value_or(report.exit_code);
+    return write_for_programs(report, findings);
+  }
+
+  // The JSON file is the certificate of this search, with those of earlier searches inside it.
+  std::string write_for_programs(const ExploreReport& report, const Findings& findings) {
+    finished_.cases.back().exit_code = report.exit_code;
+    finished_.certificates.back().merge_patch(findings.json);
+    nlohmann::ordered_json json = finished_.certificates.back();
+    for (std::size_t i = 0; i + 1 < finished_.certificates.size(); ++i)
+      json["earlier_searches"].push_back(finished_.certificates[i]);
+    std::string problem;
+    if (!command_.json.empty()) {
+      const auto replace = nlohmann::ordered_json::error_handler_t::replace;
+      problem = write_file(command_.json, json.dump(2, ' ', true, replace) + "\n");
+    }
+    if (!problem.empty() || command_.junit.empty()) return problem;
+    return write_file(command_.junit, junit_of(finished_.cases));
+  }
+
+  const Explorable& subject_;
+  ExploreCommand command_;
+  const std::string arguments_;
+  FinishedSearches& finished_;
+  std::unique_ptr<ExploreModel> model_;
+};
+
+explore::Explored play_guarded(const LoadedSchedule& schedule, const ScheduleReplay& replay) {
+  const ExploreModel& model = *schedule.model;
+  ExploreGuard guard(replay.path, [&](const Death& death) {
+    explore::SchedulePlayer player(model);
+    const explore::Explored explored = before_death(player, death);
+    const explore::SearchOptions options;
+    const ExploreReport report{
+        .model = model,
+        .options = options,
+        .explored = explored,
+        .fatal = pending(player.system(), schedule.events.at(death.events.size()))};
+    print_text("{}", death_text(report, death, replay.trace));
+  });
+  return play_schedule(model, schedule.events, &guard.activity());
+}
+
+}  // namespace
+
+int replay_schedule_file(const Explorables& subjects, const ScheduleReplay& replay) {
+  const auto schedule = load_schedule(subjects, replay.path);
+  if (!schedule) return usage(schedule.error(), "replay");
+  const ExploreModel& model = *schedule->model;
+  const explore::Explored played = play_guarded(*schedule, replay);
+  const explore::SearchOptions options;
+  const ExploreReport report{.model = model,
+                             .options = options,
+                             .explored = played,
+                             .exit_code = exit_code_of(model, played)};
+  const std::size_t count = played.counterexample.size();
+  print_text("{}", model.timeline(played, replay.trace));
+  if (!played.confirmed.empty()) {
+    print_text(
+        "after event {} (line {}): {}\n", count, schedule->lines[count - 1], played.confirmed);
+  } else if (count < schedule->events.size()) {
+    return usage(fmt::format("{}: line {}: '{}' is not possible at this point, or exceeds the "
+                             "file's budget; if the code has changed, explore it again",
+                             replay.path,
+                             schedule->lines[count],
+                             event_line(model, schedule->events[count])),
+                 "replay");
+  } else {
+    print_text("{} events, and nothing is wrong\n", count);
+  }
+  std::fflush(stdout);
+  const Findings findings = model.cross_check(report, {});
+  print_text("{}", findings.text);
+  const std::string problem = draw(
+      report, replay.html, fmt::format("{} replay {}", replay.program, shell_word(replay.path)));
+  return problem.empty() ? findings.exit_code.value_or(report.exit_code) : usage(problem, "replay");
+}
+
+int explore_command(const Explorables& subjects, const ExploreCommand& command) {
+  if (command.list) return list_models(subjects);
+  if (!command.replay.empty() && !command.settings.name.empty()) {
+    return usage("--replay takes the configuration from the file; name none");
+  }
+  if (!command.replay.empty()) {
+    return replay_schedule_file(subjects,
+                                {command.program, command.replay, command.html, command.trace});
+  }
+  ExploreCommand each = command;
+  const auto subject = find_explorable(subjects, each.settings.name);
+  if (!subject) return usage(subject.error());
+  const std::vector<ModelSettings> searches = (*subject)->searches(each.settings);
+  if (searches.size() > 1 && !command.resume.empty()) {
+    each.settings = searches.front();
+    return usage(fmt::format("--resume keeps one search, and this is {}; give one, such as: {} {}",
+                             searches.size(),
+                             command.program,
+                             search_arguments(each, **subject)));
+  }
+  FinishedSearches finished;
+  for (const ModelSettings& settings : searches) {
+    each.settings = settings;
+    const int code = Exploration(**subject, each, finished).run();
+    if (code != kExitPassed) return code;
+    // --time limits all searches together.
+    std::int64_t& left = each.limits.real_ns;
+    if (left > 0) left = std::max<std::int64_t>(1, left - finished.cases.back().real_ns);
+  }
+  return kExitPassed;
+}
+
+}  // namespace holdfast::tools

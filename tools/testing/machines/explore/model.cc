@@ -1,0 +1,79 @@
+#include "tools/testing/machines/explore/model.h"
+
+#include <memory>
+
+#include <fmt/format.h>
+
+#include "protocol/env/check.h"
+
+namespace holdfast::scenarios::guest {
+namespace {
+
+using explore::ClusterSpace;
+using explore::Command;
+
+explore::Code code_of(const Setup& setup, bool narrates) {
+  const auto node_factory = std::make_shared<NodeFactory>(setup, narrates);
+  return {node_factory, std::make_shared<Oracle>(setup, *node_factory)};
+}
+
+// Until no frame is in flight and no job waits.  False: that does not come about.
+bool come_to_rest(ClusterSpace& space, explore::Node nodes) {
+  constexpr unsigned kRoundsMax = 200;
+  for (unsigned round = 0; round < kRoundsMax; ++round) {
+    space.start_after({{.what = Command::What::kSettle}});
+    bool any = false;
+    for (explore::Node node = 0; node < nodes; ++node) {
+      const Command job{.what = Command::What::kPerform, .node = node, .operation = kJob};
+      any = space.start_after({job}).empty() || any;
+    }
+    if (!any) return true;
+  }
+  return false;
+}
+
+// Returns what is wrong, or nothing.
+std::string play_script(const Setup& setup, ClusterSpace& space) {
+  for (explore::Node node = 0; node < setup.members; ++node)
+    space.start_after({{.what = Command::What::kBoot, .node = node}});
+  std::vector<std::uint8_t> kinds = setup.script;
+  kinds.insert(kinds.begin(), kElect);
+  bool rests = come_to_rest(space, setup.members);
+  for (const std::uint8_t kind : kinds) {
+    const Command command{.what = Command::What::kPerform, .node = 0, .operation = kind};
+    if (!space.start_after({command}).empty()) {
+      return fmt::format("member 1 cannot take '{}' before the search", setup.name_of(kind));
+    }
+    rests = rests && come_to_rest(space, setup.members);
+  }
+  // Ends the script, which a line that is not possible does not.
+  space.start_after({});
+  return rests ? "" : "the machine starts jobs of the disk without end, and never comes to rest";
+}
+
+}  // namespace
+
+explore::Model model_of(const Setup& setup) {
+  HOLDFAST_REQUIRE(setup.definition->digest != nullptr);
+  const auto script = [&setup](ClusterSpace& space) {
+    const std::string problem = play_script(setup, space);
+    explore::Transitions first;
+    space.initial(first);
+    // A violation is the better reason for a script that does not get through.
+    return space.violation(first.next(0)).empty() ? problem : "";
+  };
+  Setup only_script = setup;
+  only_script.bounds.budget = {};
+  return {.code = code_of(setup, false),
+          .code_for_replay = [&setup] { return code_of(setup, true); },
+          .script = script,
+          .script_budget = only_script.whole_bounds().budget,
+          .bounds = setup.bounds,
+          .terms = terms_of(setup)};
+}
+
+const Reached& reached_in(const explore::Model& model) {
+  return static_cast<const Oracle&>(*model.code.oracle).reached();
+}
+
+}  // namespace holdfast::scenarios::guest

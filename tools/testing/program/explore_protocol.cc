@@ -1,0 +1,139 @@
+// A user's protocol as a subject of the `explore` command.
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "tools/holdfast-sim/base/print.h"
+#include "tools/holdfast-sim/explore/bounds.h"
+#include "tools/holdfast-sim/explore/picture.h"
+#include "tools/holdfast-sim/picture/recorder.h"
+#include "tools/testing/program/explore.h"
+#include "tools/testing/program/protocol_subject.h"
+#include "tools/testing/protocols/schedules.h"
+
+namespace holdfast::tools {
+namespace {
+
+namespace own = testing::own;
+
+constexpr std::uint64_t kDefaultStates = 20'000'000;
+// Of a longer timeline, only the end is shown.
+constexpr std::size_t kLinesShown = 60;
+
+struct ProtocolModel final : ExploreModel {
+  explicit ProtocolModel(const testing::Protocol& its_protocol)
+      : protocol(its_protocol),
+        subject(its_protocol) {}
+
+  std::string describe_frame(const std::string& frame) const override {
+    return own::frame_text(protocol, frame);
+  }
+
+  std::string timeline(const explore::Explored& explored, bool trace) const override {
+    const own::RunSummary summary = own::summary_of(protocol, explored.counterexample);
+    const std::vector<std::string> lines = story_lines(summary, trace);
+    const std::size_t first = trace ? 0 : lines.size() - std::min(lines.size(), kLinesShown);
+    std::string text;
+    if (first > 0) text += fmt::format("  ... lines left out: {} (--trace shows all)\n", first);
+    for (const std::string& line : std::span(lines).subspan(first))
+      text += printable_line(line) + "\n";
+    if (!summary.violation) return text;
+    text += fmt::format("FAILED: {} ({}) at #{}: {}\n",
+                        summary.violation->judge,
+                        exit_name(exit_code_of(summary.violation->judge)),
+                        summary.violation->event,
+                        printable_line(summary.violation->text));
+    const std::string impact(subject.impact_of(summary.violation->judge));
+    return impact.empty() ? text : text + "  at stake: " + impact + "\n";
+  }
+
+  std::string page(const ExploreReport& report, const std::string& replay) const override {
+    PictureRecorder recorder(protocol.nodes, {}, subject);
+    const own::RunSummary summary =
+        own::summary_of(protocol, report.explored.counterexample, &recorder, &recorder);
+    Picture picture = with_result(recorder.take(), report, replay);
+    if (summary.violation && !picture.result.found.empty()) {
+      picture.result.found.front().text = summary.violation->text;
+      picture.result.found.front().node = summary.violation->node.value;
+    }
+    return page_of(picture);
+  }
+
+  // The oracle's violation is the name of the judge that objects.
+  int exit_code_of(const std::string& violation) const override {
+    return violation == own::kNoException ? kExitCrash : kExitSafety;
+  }
+
+  const testing::Protocol& protocol;
+  const ProtocolSubject subject;
+};
+
+class ExplorableProtocol final : public Explorable {
+ public:
+  explicit ExplorableProtocol(const testing::Protocol& protocol) : protocol_(protocol) {}
+
+  ExplorableInfo info() const override {
+    const auto& switches = protocol_.switches;
+    return {
+        .noun = "protocol",
+        .names = {{protocol_.name, fmt::format("{} nodes, all down at first", protocol_.nodes)}},
+        .settings = {{"with",
+                      "SWITCH,...",
+                      fmt::format("turn a switch on; this protocol has: {}{}",
+                                  fmt::join(switches, ", "),
+                                  switches.empty() ? "none" : "")},
+                     {"out", "FOLDER", "where a schedule goes without --save (holdfast-failures)"}},
+        .help = fmt::format("the actions are the protocol's requests; --states is {} by default\n",
+                            kDefaultStates)};
+  }
+
+  MadeModel model(const ModelSettings& settings) const override {
+    own::Variant variant{protocol_};
+    for (const std::string& name : settings.list("with")) {
+      const std::string problem = turn_on(variant, name);
+      if (!problem.empty()) return tl::unexpected("--with: " + problem);
+    }
+    auto model = std::make_unique<ProtocolModel>(protocol_);
+    static_cast<explore::Model&>(*model) = own::model_of(variant);
+    model->name = protocol_.name;
+    for (const testing::ProtocolRequest& request : protocol_.requests)
+      model->operations.push_back(budget_name_of(request.name));
+    model->assumptions = {"time passes at alarms only, each as far as to the alarm",
+                          "a save reaches the disk whole or not at all",
+                          "digest() has all that the future of a process depends on",
+                          "frames are lost by never being delivered"};
+    model->hidden_state =
+        "look for a static, the real clock, an order by address, or state that digest() leaves "
+        "out\n";
+    model->is_users_code = true;
+    model->default_save = fmt::format(
+        "{}/{}-explored.plan", settings.get("out", "holdfast-failures"), protocol_.name);
+    model->default_states = kDefaultStates;
+    if (settings.has("with")) model->schedule_settings["with"] = settings.get("with");
+    if (std::string problem = apply_common_settings(settings, *model); !problem.empty()) {
+      return tl::unexpected(std::move(problem));
+    }
+    // A schedule file still plays after the protocol's bounds have been lowered.
+    if (settings.is_replay) {
+      constexpr std::uint8_t kMost = 255;
+      model->bounds.budget.operations.fill(kMost);
+      for (const auto fault : explore::kFaultBudgets)
+        model->bounds.budget.*fault = kMost;
+    }
+    return model;
+  }
+
+ private:
+  const testing::Protocol& protocol_;
+};
+
+}  // namespace
+
+std::shared_ptr<const Explorable> explorable_protocol(const testing::Protocol& protocol) {
+  return std::make_shared<ExplorableProtocol>(protocol);
+}
+
+}  // namespace holdfast::tools
