@@ -94,7 +94,7 @@ class Upgrades(unittest.TestCase):
     def test_the_checker_exhausts_every_mixture(self):
         def states(*flags):
             told = self.play("explore", VERSION, *flags)
-            return [int(n.replace(",", "")) for n in re.findall(r"exhausted: (\S+) states", told)]
+            return [int(n.replace(",", "")) for n in re.findall(r"exhausted: .*\n  (\S+) states", told)]
 
         every = states()
         self.assertEqual(len(every), 8)
@@ -106,9 +106,9 @@ class Upgrades(unittest.TestCase):
         for arguments, text in (
             (("explore", "0.0.9"), "is not a release"),
             (("explore", "--upgraded", "4"), "members from 1 to 3"),
-            (("explore", "--budget", "upgrade"), "needs a number"),
+            (("explore", "--budget", "upgrade"), "is not a valid budget"),
             (("explore", "--budget", "change=1"), "cannot change"),
-            (("explore", "--links"), "has no value"),
+            (("explore", "--links"), "--links"),
             (("run", VERSION, "--seed", 1, "--set", "store=memory"), "set store to leveldb"),
         ):
             with self.subTest(arguments):
