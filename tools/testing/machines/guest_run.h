@@ -6,6 +6,7 @@
 #include <span>
 #include <vector>
 
+#include "properties/facts/judge.h"
 #include "scenarios/cluster/guest.h"
 #include "tools/testing/definition/definition.h"
 

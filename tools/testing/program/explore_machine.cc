@@ -207,7 +207,7 @@ class MachineModel final : public ExploreModel {
     if (word == "retry") return guest::kRetry;
     const auto call = find_call(definition_, word);
     for (std::size_t place = 0; call && place < setup_.calls.size(); ++place) {
-      if (setup_.calls[place].word == call->name)
+      if (setup_.calls[place].name == call->name)
         return static_cast<std::uint8_t>(guest::kFirstCall + place);
     }
     return std::nullopt;

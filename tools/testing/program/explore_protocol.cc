@@ -17,7 +17,7 @@
 namespace holdfast::tools {
 namespace {
 
-namespace own = testing::own;
+namespace user = testing::user;
 
 constexpr std::uint64_t kDefaultStates = 20'000'000;
 // Of a longer timeline, only the end is shown.
@@ -29,11 +29,11 @@ struct ProtocolModel final : ExploreModel {
         subject(its_protocol) {}
 
   std::string describe_frame(const std::string& frame) const override {
-    return own::frame_text(protocol, frame);
+    return user::frame_text(protocol, frame);
   }
 
   std::string timeline(const explore::Explored& explored, bool trace) const override {
-    const own::RunSummary summary = own::summary_of(protocol, explored.counterexample);
+    const user::RunSummary summary = user::summary_of(protocol, explored.counterexample);
     const std::vector<std::string> lines = story_lines(summary, trace);
     const std::size_t first = trace ? 0 : lines.size() - std::min(lines.size(), kLinesShown);
     std::string text;
@@ -52,8 +52,8 @@ struct ProtocolModel final : ExploreModel {
 
   std::string page(const ExploreReport& report, const std::string& replay) const override {
     PictureRecorder recorder(protocol.nodes, {}, subject);
-    const own::RunSummary summary =
-        own::summary_of(protocol, report.explored.counterexample, &recorder, &recorder);
+    const user::RunSummary summary =
+        user::summary_of(protocol, report.explored.counterexample, &recorder, &recorder);
     Picture picture = with_result(recorder.take(), report, replay);
     if (summary.violation && !picture.result.found.empty()) {
       picture.result.found.front().text = summary.violation->text;
@@ -64,7 +64,7 @@ struct ProtocolModel final : ExploreModel {
 
   // The oracle's violation is the name of the judge that objects.
   int exit_code_of(const std::string& violation) const override {
-    return violation == own::kNoException ? kExitCrash : kExitSafety;
+    return violation == user::kNoException ? kExitCrash : kExitSafety;
   }
 
   const testing::Protocol& protocol;
@@ -91,13 +91,13 @@ class ExplorableProtocol final : public Explorable {
   }
 
   MadeModel model(const ModelSettings& settings) const override {
-    own::Variant variant{protocol_};
+    user::Variant variant{protocol_};
     for (const std::string& name : settings.list("with")) {
       const std::string problem = turn_on(variant, name);
       if (!problem.empty()) return tl::unexpected("--with: " + problem);
     }
     auto model = std::make_unique<ProtocolModel>(protocol_);
-    static_cast<explore::Model&>(*model) = own::model_of(variant);
+    static_cast<explore::Model&>(*model) = user::model_of(variant);
     model->name = protocol_.name;
     for (const testing::ProtocolRequest& request : protocol_.requests)
       model->operations.push_back(budget_name_of(request.name));

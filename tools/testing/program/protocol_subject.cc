@@ -13,7 +13,7 @@
 namespace holdfast::tools {
 namespace {
 
-namespace own = testing::own;
+namespace user = testing::user;
 using properties::FailureClass;
 using scenarios::RunPlan;
 
@@ -38,18 +38,18 @@ class GuardedEvents final : public sim::EventSink {
   sim::EventSink* const next_;
 };
 
-own::RunSummary play_guarded(const testing::Protocol& protocol,
-                             const RunPlan& plan,
-                             own::Telling telling,
-                             scenarios::RunHooks hooks) {
-  const own::Variant variant{protocol, {plan.switches.begin(), plan.switches.end()}};
+user::RunSummary play_guarded(const testing::Protocol& protocol,
+                              const RunPlan& plan,
+                              user::Telling telling,
+                              scenarios::RunHooks hooks) {
+  const user::Variant variant{protocol, {plan.switches.begin(), plan.switches.end()}};
   GuardedEvents events(protocol, hooks.events);
   hooks.events = &events;
-  return own::play(variant, plan, telling, hooks);
+  return user::play(variant, plan, telling, hooks);
 }
 
 // The last line shows the violation.
-std::string timeline_of(const own::RunSummary& summary) {
+std::string timeline_of(const user::RunSummary& summary) {
   const std::vector<std::string> lines = story_lines(summary, false);
   const std::size_t first = lines.size() - std::min(lines.size(), kLinesShown);
   std::string text =
@@ -59,8 +59,8 @@ std::string timeline_of(const own::RunSummary& summary) {
   return text;
 }
 
-FailureClass failure_class_of(const own::Violation& violation) {
-  if (violation.judge == own::kNoException) return FailureClass::kCrash;
+FailureClass failure_class_of(const user::Violation& violation) {
+  if (violation.judge == user::kNoException) return FailureClass::kCrash;
   return violation.at_end ? FailureClass::kLiveness : FailureClass::kSafety;
 }
 
@@ -76,7 +76,7 @@ ProtocolSubject::ProtocolSubject(const testing::Protocol& protocol)
                            .reference = kReference,
                            .impact = judge.impact.empty() ? judge.stake : judge.impact});
   }
-  properties_.push_back({.name = own::kNoException,
+  properties_.push_back({.name = user::kNoException,
                          .failure = FailureClass::kCrash,
                          .statement = "no process and no judge throws an exception",
                          .reference = kReference});
@@ -100,14 +100,14 @@ std::string_view ProtocolSubject::impact_of(std::string_view property) const {
 RunPlan ProtocolSubject::draw(const scenarios::Scenario&,
                               std::uint64_t seed,
                               sim::Profile profile) const {
-  RunPlan plan = own::draw_plan(protocol_, seed);
+  RunPlan plan = user::draw_plan(protocol_, seed);
   plan.world.profile = profile;
   plan.subject = this;
   return plan;
 }
 
 void ProtocolSubject::redraw(const RunPlan&, RunPlan& plan) const {
-  own::draw_items(protocol_, plan);
+  user::draw_items(protocol_, plan);
 }
 
 std::string ProtocolSubject::validate(const RunPlan& plan) const {
@@ -135,7 +135,7 @@ std::string ProtocolSubject::validate(const RunPlan& plan) const {
   return "";
 }
 
-scenarios::RunResult ProtocolSubject::result_of(const own::RunSummary& summary) const {
+scenarios::RunResult ProtocolSubject::result_of(const user::RunSummary& summary) const {
   scenarios::RunResult result;
   result.fingerprint = summary.fingerprint;
   result.simulated = summary.simulated;
@@ -143,7 +143,7 @@ scenarios::RunResult ProtocolSubject::result_of(const own::RunSummary& summary) 
   result.operations = summary.requests;
   if (summary.undecided) result.outcome = scenarios::RunOutcome::kUndecided;
   if (!summary.violation) return result;
-  const own::Violation& violation = *summary.violation;
+  const user::Violation& violation = *summary.violation;
   const auto info = std::ranges::find(
       properties_, std::string_view(violation.judge), &properties::PropertyInfo::name);
   result.outcome = scenarios::RunOutcome::kViolated;
@@ -161,7 +161,7 @@ scenarios::RunResult ProtocolSubject::result_of(const own::RunSummary& summary) 
 scenarios::RunResult ProtocolSubject::run(const RunPlan& plan,
                                           StackPool&,
                                           const scenarios::RunHooks& hooks) const {
-  const own::RunSummary summary = play_guarded(protocol_, plan, own::Telling::kNothing, hooks);
+  const user::RunSummary summary = play_guarded(protocol_, plan, user::Telling::kNothing, hooks);
   scenarios::RunResult result = result_of(summary);
   if (summary.undecided) {
     const bool was_stopped = hooks.until_event != 0 && summary.counters.events >= hooks.until_event;
@@ -171,17 +171,17 @@ scenarios::RunResult ProtocolSubject::run(const RunPlan& plan,
   if (hooks.at_violation) hooks.at_violation(result.violations);
   // Recording a timeline is slow, so only a failed run is played again for it.
   if (!hooks.until_violation)
-    result.story = timeline_of(play_guarded(protocol_, plan, own::Telling::kStory, {}));
+    result.story = timeline_of(play_guarded(protocol_, plan, user::Telling::kStory, {}));
   return result;
 }
 
 std::optional<scenarios::EventText> ProtocolSubject::event_text(
     const sim::TraceEvent& event) const {
-  return own::event_text(event);
+  return user::event_text(event);
 }
 
 std::optional<std::string> ProtocolSubject::frame_text(std::string_view frame) const {
-  return own::frame_text(protocol_, frame);
+  return user::frame_text(protocol_, frame);
 }
 
 }  // namespace holdfast::tools

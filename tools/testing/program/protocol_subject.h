@@ -47,7 +47,7 @@ class ProtocolSubject final : public scenarios::Subject {
   std::optional<std::string> frame_text(std::string_view frame) const override;
 
   // Converts the outcome of a run or of a schedule to the form that all subjects share.
-  scenarios::RunResult result_of(const testing::own::RunSummary& summary) const;
+  scenarios::RunResult result_of(const testing::user::RunSummary& summary) const;
 
  private:
   const testing::Protocol& protocol_;

@@ -7,7 +7,7 @@
 
 #include "sim/plan/text.h"
 
-namespace holdfast::testing::own {
+namespace holdfast::testing::user {
 namespace {
 
 std::string_view take_word(std::string_view& text) {
@@ -114,4 +114,4 @@ std::optional<Violation> JudgeSet::hear(const Observation& observation, std::uin
   return std::nullopt;
 }
 
-}  // namespace holdfast::testing::own
+}  // namespace holdfast::testing::user

@@ -10,7 +10,7 @@
 
 #include "tools/testing/protocols/protocol.h"
 
-namespace holdfast::testing::own {
+namespace holdfast::testing::user {
 
 // What is broken by a step or a judge that throws.
 inline constexpr std::string_view kNoException = "no_exception";
@@ -59,4 +59,4 @@ class JudgeSet {
   std::map<std::string, Entry> entries_;
 };
 
-}  // namespace holdfast::testing::own
+}  // namespace holdfast::testing::user

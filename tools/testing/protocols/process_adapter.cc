@@ -8,7 +8,7 @@
 
 #include "tools/testing/protocols/judge_set.h"
 
-namespace holdfast::testing::own {
+namespace holdfast::testing::user {
 namespace {
 
 constexpr const char* kNotModelled =
@@ -175,4 +175,4 @@ void ProcessAdapter::submit(Lane lane, Job job, Done done) {
       });
 }
 
-}  // namespace holdfast::testing::own
+}  // namespace holdfast::testing::user

@@ -17,7 +17,7 @@
 
 #include "tools/testing/protocols/protocol.h"
 
-namespace holdfast::testing::own {
+namespace holdfast::testing::user {
 
 // An observation for the judges; a word and a text for the story alone; what was thrown.
 inline constexpr EventKind kSaid = EventKind::kNoted;
@@ -110,4 +110,4 @@ class ProcessAdapter final : private NodeContext,
   std::unique_ptr<ProtocolProcess> process_;
 };
 
-}  // namespace holdfast::testing::own
+}  // namespace holdfast::testing::user

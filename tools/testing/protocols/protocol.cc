@@ -18,7 +18,7 @@ constexpr int kBoundMax = 100;
 std::string check_names(std::string_view field, const std::vector<std::string>& names) {
   std::set<std::string> seen;
   for (const std::string& name : names) {
-    if (!own::is_word(name)) {
+    if (!user::is_word(name)) {
       return fmt::format("{}: '{}' is not a word; use letters, digits, - and _", field, name);
     }
     if (!seen.insert(name).second)

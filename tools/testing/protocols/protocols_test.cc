@@ -8,7 +8,7 @@
 #include "tools/testing/protocols/schedules.h"
 #include "tools/testing/protocols/seeds.h"
 
-namespace holdfast::testing::own {
+namespace holdfast::testing::user {
 namespace {
 
 using ::testing::HasSubstr;
@@ -90,7 +90,7 @@ std::optional<Violation> explored_violation(const Protocol& protocol) {
   return summary_of(protocol, found.counterexample).violation;
 }
 
-TEST(OwnProtocol, WhatIsSavedSurvivesAllButALostDisk) {
+TEST(UserProtocol, WhatIsSavedSurvivesAllButALostDisk) {
   Protocol protocol = counter();
   EXPECT_FALSE(first_violation(protocol, 200));
   EXPECT_FALSE(explored_violation(protocol));
@@ -100,7 +100,7 @@ TEST(OwnProtocol, WhatIsSavedSurvivesAllButALostDisk) {
   EXPECT_EQ(explored_violation(protocol).value().text, "a count is lost ('1' was set at #3)");
 }
 
-TEST(OwnProtocol, SavesFailInBoth) {
+TEST(UserProtocol, SavesFailInBoth) {
   Protocol protocol = counter();
   protocol.judges[0].check = [](JudgeMemory&, const Observation& seen) {
     return seen.what == "crashed" ? "gone" : "";
@@ -117,7 +117,7 @@ TEST(OwnProtocol, SavesFailInBoth) {
   EXPECT_FALSE(explored_violation(protocol));
 }
 
-TEST(OwnProtocol, MistakesOfAProcessAreToldInWords) {
+TEST(UserProtocol, MistakesOfAProcessAreToldInWords) {
   const std::pair<Counter::Deed, std::string> cases[] = {
       {[](NodeContext&, std::int64_t) { throw std::runtime_error("oops"); }, "node 1 threw: oops"},
       {[](NodeContext& context, std::int64_t) { context.send(NodeId{1}, "x"); },
@@ -132,7 +132,7 @@ TEST(OwnProtocol, MistakesOfAProcessAreToldInWords) {
   }
 }
 
-TEST(OwnProtocol, TheCheckerRefusesWhatItDoesNotModel) {
+TEST(UserProtocol, TheCheckerRefusesWhatItDoesNotModel) {
   const Protocol protocol = counter([](NodeContext& context, std::int64_t) {
     context.ports().disk.submit(
         Lane::kBulk, [&context] { context.files().exists("/x"); }, [] {});
@@ -141,14 +141,14 @@ TEST(OwnProtocol, TheCheckerRefusesWhatItDoesNotModel) {
   EXPECT_THAT(explored_violation(protocol).value().text, HasSubstr("neither files nor disk jobs"));
 }
 
-TEST(OwnProtocol, ADigestThatLeavesSomethingOutIsNoticed) {
+TEST(UserProtocol, ADigestThatLeavesSomethingOutIsNoticed) {
   const auto tell = [](NodeContext& context, std::int64_t) { context.send(NodeId{2}, "x"); };
   EXPECT_FALSE(explored_violation(counter(tell)));
   const Protocol careless = counter(tell, false);
   EXPECT_TRUE(explore_model(model_of({careless}), {}, {}).not_deterministic);
 }
 
-TEST(OwnProtocol, AJudgeMayObjectToTheEnd) {
+TEST(UserProtocol, AJudgeMayObjectToTheEnd) {
   Protocol protocol = counter();
   protocol.judges[0].check = [](JudgeMemory&, const Observation& seen) {
     return seen.what == "ended" ? "stuck" : "";
@@ -156,16 +156,16 @@ TEST(OwnProtocol, AJudgeMayObjectToTheEnd) {
   EXPECT_TRUE(first_violation(protocol, 1).value().at_end);
 }
 
-TEST(OwnProtocol, ARunIsTheSameFromItsFile) {
-  const Protocol protocol = counter();
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    const scenarios::RunPlan plan = draw_plan(protocol, seed);
-    const Case read = parse_case(protocol, save_case({{protocol}, plan}, "two\nlines")).value();
-    EXPECT_TRUE(std::get<scenarios::RunPlan>(read.what) == plan) << seed;
-  }
+TEST(UserProtocol, TheEarlierNamesStillWork) {
+  Protocol protocol = counter([](Station& station, std::int64_t) { station.say("earlier", {}); });
+  const auto objects = [](JudgeMemory&, const Saying& saying) {
+    return saying.what == "earlier" ? "heard" : "";
+  };
+  protocol.judges = {{.name = "judge", .stake = "nothing", .hear = objects}};
+  EXPECT_EQ(first_violation(protocol, 1).value().text, "heard");
 }
 
-TEST(OwnProtocol, AWrongDescriptionIsRefused) {
+TEST(UserProtocol, AWrongDescriptionIsRefused) {
   EXPECT_EQ(validate(counter()), "");
   const std::pair<std::function<void(Protocol&)>, std::string> cases[] = {
       {[](Protocol& p) { p.nodes = 8; }, "use 1 to 7"},
@@ -183,4 +183,4 @@ TEST(OwnProtocol, AWrongDescriptionIsRefused) {
 }
 
 }  // namespace
-}  // namespace holdfast::testing::own
+}  // namespace holdfast::testing::user

@@ -8,7 +8,7 @@
 
 #include "tools/testing/protocols/process_adapter.h"
 
-namespace holdfast::testing::own {
+namespace holdfast::testing::user {
 namespace {
 
 constexpr std::size_t kBytesShown = 100;
@@ -154,4 +154,4 @@ std::vector<std::string> story_lines(const RunSummary& account, bool whole) {
   return lines;
 }
 
-}  // namespace holdfast::testing::own
+}  // namespace holdfast::testing::user

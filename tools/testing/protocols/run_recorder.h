@@ -16,7 +16,7 @@
 #include "scenarios/plan/subject.h"
 #include "tools/testing/protocols/judge_set.h"
 
-namespace holdfast::testing::own {
+namespace holdfast::testing::user {
 
 struct StoryLine {
   struct Event {
@@ -124,4 +124,4 @@ std::string frame_text(const Protocol& protocol, std::string_view bytes);
 // A line each, in the columns of traces.  `whole`: also every frame as it is sent.
 std::vector<std::string> story_lines(const RunSummary& account, bool whole);
 
-}  // namespace holdfast::testing::own
+}  // namespace holdfast::testing::user

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-namespace holdfast::testing::own {
+namespace holdfast::testing::user {
 namespace {
 
 using explore::Kind;
@@ -115,16 +115,16 @@ class ProtocolNodeFactory final : public explore::NodeFactory, public explore::O
                         const explore::Observed& observed) const override {
     using What = explore::Observed::What;
     const NodeId id = explore::id_of(observed.node);
-    std::vector<Saying> sayings;
-    if (observed.what != What::kStep) sayings.push_back({id, "crashed", {}});
-    if (observed.what == What::kWipe) sayings.push_back({id, "wiped", {}});
+    std::vector<Observation> observations;
+    if (observed.what != What::kStep) observations.push_back({id, "crashed", {}});
+    if (observed.what == What::kWipe) observations.push_back({id, "wiped", {}});
     for (const explore::Seen& seen : observed.seen) {
       if (seen.kind == kThrown) return {.memory = {}, .violation = std::string(kNoException)};
-      if (seen.kind == kSaid) sayings.push_back(saying_of(id, seen.bytes));
+      if (seen.kind == kSaid) observations.push_back(observation_of(id, seen.bytes));
     }
     JudgeSet judge_set(variant_.protocol, memory);
-    for (const Saying& saying : sayings)
-      if (const auto violation = judge_set.hear(saying, 0))
+    for (const Observation& observation : observations)
+      if (const auto violation = judge_set.hear(observation, 0))
         return {.memory = {}, .violation = violation->judge};
     return {.memory = judge_set.memory(), .violation = {}};
   }
@@ -199,4 +199,4 @@ RunSummary summary_of(const Protocol& protocol,
   return recorder.take();
 }
 
-}  // namespace holdfast::testing::own
+}  // namespace holdfast::testing::user

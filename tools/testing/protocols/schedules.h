@@ -10,7 +10,7 @@
 #include "tools/testing/protocols/process_adapter.h"
 #include "tools/testing/protocols/run_recorder.h"
 
-namespace holdfast::testing::own {
+namespace holdfast::testing::user {
 
 // The protocol within its bounds.  It must outlive the model, and validate() must accept it.
 explore::Model model_of(const Variant& variant);
@@ -22,4 +22,4 @@ RunSummary summary_of(const Protocol& protocol,
                       sim::Observer* watcher = nullptr,
                       sim::EventSink* sink = nullptr);
 
-}  // namespace holdfast::testing::own
+}  // namespace holdfast::testing::user

@@ -10,7 +10,7 @@
 #include "sim/plan/schedule.h"
 #include "sim/world.h"
 
-namespace holdfast::testing::own {
+namespace holdfast::testing::user {
 namespace {
 
 using scenarios::RunPlan;
@@ -245,4 +245,4 @@ RunSummary play(const Variant& variant,
   return Run(variant, plan, telling, hooks).play();
 }
 
-}  // namespace holdfast::testing::own
+}  // namespace holdfast::testing::user

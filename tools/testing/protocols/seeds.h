@@ -11,7 +11,7 @@
 #include "tools/testing/protocols/process_adapter.h"
 #include "tools/testing/protocols/run_recorder.h"
 
-namespace holdfast::testing::own {
+namespace holdfast::testing::user {
 
 // All below require: validate(protocol) found nothing.
 
@@ -27,4 +27,4 @@ RunSummary play(const Variant& variant,
                 Telling telling,
                 const scenarios::RunHooks& hooks = {});
 
-}  // namespace holdfast::testing::own
+}  // namespace holdfast::testing::user

@@ -7,17 +7,17 @@ import re
 from sim_testing import call, check, expect_exit, play
 
 BUG = ("--with", "early_answer")
-CLAIM = r"nothing_lost \(safety\) at #\d+: .*'acknowledged' was set at #(\d+)\)\n  at stake"
+CLAIM = r"a read returns .*'acknowledged' was set at #(\d+)\)"
 
 
 def failure_of(result):
-    return re.search(r"^FAILED: .*", result.stdout, re.M)[0]
+    return [claim[0] for claim in re.finditer(CLAIM, result.stdout)][-1]
 
 
 def passes(folder):
     """Without the bug, neither seeds nor schedules fail."""
     expect_exit(seeds := call("run", "--seeds", 100, cwd=folder), 0)
-    check("100 seeds passed, 0 undecided" in seeds.stdout, "all seeds come to their end", seeds)
+    check("100 passed, 0 failed, 0 undecided" in seeds.stdout, "all seeds come to their end", seeds)
     expect_exit(explored := call("explore", cwd=folder), 0)
     check("exhausted" in explored.stdout, "all schedules are explored", explored)
     expect_exit(call("explore", "--states", 100, cwd=folder), 14)
@@ -27,10 +27,13 @@ def finds(folder):
     """Both find the bug, tell a short story, draw it, and write a file that fails again."""
     for command in ("run", "explore"):
         expect_exit(found := call(command, *BUG, "--html", "page.html", cwd=folder), 12)
-        claim = re.search(CLAIM, found.stdout)
-        check(claim and re.search(rf" acknowledged +#{claim[1]} ", found.stdout),
+        # `run` shows the failed seed first, and then the shrunk run.
+        told = found.stdout.split("shrunk: ")[-1]
+        check("at stake: a write that was acknowledged" in told, "it names the impact", found)
+        claim = re.search(CLAIM, told)
+        check(claim and re.search(rf" acknowledged +#{claim[1]} ", told),
               "it names the claim", found)
-        story = re.findall(r"^ +\d+\.\d{6}s .*", found.stdout, re.M)
+        story = re.findall(r"^[ *]+\d+\.\d{6}s .*", told, re.M)
         check(len(story) <= 30 and sum(" crashed " in line for line in story) == 1,
               "one crash is all it takes", found)
         page = (folder / "page.html").read_text()
@@ -38,10 +41,10 @@ def finds(folder):
         check(data["run"]["failures"][0]["property"] == "nothing_lost", "the page has the failure")
         check("acknowledged" in dict(data["kinds"]) and data["messages"]["sent"],
               "and the events and frames")
-        file = folder / re.search(r"replay: \S+ replay (\S+)", found.stdout)[1]
+        file = folder / re.search(r"replay: +\S+ replay (\S+)", told)[1]
         expect_exit(again := call("replay", file, cwd=folder), 12)
         check(failure_of(again) == failure_of(found), "the file fails in the same way", again)
-        file.write_text(file.read_text().replace("scenario with early_answer", "scenario with"))
+        file.write_text(re.sub(r"(?m)^(scenario )?with early_answer\n", "", file.read_text()))
         corrected = call("replay", file, cwd=folder)
         expect_exit(corrected, 0 if command == "run" else 2)
         check(command == "run" or "is not possible" in corrected.stderr,
@@ -57,18 +60,18 @@ def refuses(folder):
     for name, text in files.items():
         (folder / name).write_text(text)
     for line, words in (
-            ("", "run, explore or replay"),
-            ("run --seeds 0", "a number from 1"),
-            ("run --seed", "needs a value"),
-            ("explore --seeds 1", "'--seeds' is not an argument"),
+            ("", "use one of run, replay, shrink"),
+            ("run --seeds 0", "at least 1"),
+            ("run --seed", "--seed: 1 required"),
+            ("explore --seeds 1", "--seeds"),
             ("run --with x", "use early_answer"),
-            ("replay", "a seed or a file"),
+            ("replay", "SEED|FILE is required"),
             ("replay nowhere", "nowhere"),
             ("replay other --with early_answer", "for seeds"),
-            ("replay other", "scenario protocol primary_backup"),
+            ("replay other", "use the program that wrote the file"),
             ("replay nodes", "it has 3 nodes"),
             ("replay switch", "'x' is not a switch"),
-            ("replay request", "'erase at=1s node=1'"),
+            ("replay request", "call=erase arg=1' is not a request"),
             ("replay event", "'boot 9'"),
             ("replay text", "line 1")):
         expect_exit(refused := call(*line.split(), cwd=folder), 2)

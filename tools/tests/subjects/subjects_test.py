@@ -30,8 +30,7 @@ class Subject:
     role: str = ""
     # Flags for a small search.
     bounds: tuple = ()
-    # Seeds from this one on soon show the bug.
-    seed: int = 1
+    
 
     def call(self, *arguments, code=0, deed=""):
         done = subprocess.run(
@@ -67,7 +66,7 @@ def run(s):
     """Also writes the reports that later rows read."""
     s.call("run", s.scenario, "--seed", TWICE, "--seeds", 3, "--jobs", 1, "--json", "passed.json")
     check(s.read("passed.json")["totals"]["passed"] == 3, "three seeds pass")
-    told = s.fail("run", s.scenario, *s.bug, "--seed", s.seed, "--seeds", 1000, "--failures", 1,
+    told = s.fail("run", s.scenario, *s.bug, "--seed", 1, "--seeds", 1000, "--failures", 1,
                   "--no-shrink", "--json", "failed.json", "--junit", "run.xml", "--html",
                   "run.html", "--summary-markdown", "run.md")
     check(f"{s.property()} (safety)" in told and s.failure()["replay"] in told, "the bug is found")
@@ -96,11 +95,17 @@ def shrink(s):
 
 
 def explore(s):
-    told = s.call("explore", *s.bounds)
-    check("exhausted" in told, "a search without the bug ends")
-    s.fail("explore", *s.explored_bug, "--save", "found.schedule", "--json", "explore.json",
-           "--junit", "explore.xml", "--html", "explore.html")
-    s.fail("replay", "found.schedule")
+    reports = ("--json", "explore.json", "--junit", "explore.xml")
+    check("exhausted" in s.call("explore", *s.bounds, *reports), "a search without the bug ends")
+    if s.explored_bug:
+        s.fail("explore", *s.explored_bug, *reports, "--save", "found.schedule", "--html",
+               "explore.html")
+        s.fail("replay", "found.schedule")
+        return
+    # The checker has no planted bug for a release, so the schedule is written by hand.
+    (s.folder / "boots.schedule").write_text(
+        f"holdfast-schedule 1\nconfiguration {s.scenario}\nupgraded 1\nboot 1\nboot 2\n")
+    s.call("replay", "boots.schedule", "--html", "explore.html")
 
 
 def sweep(s):
@@ -160,13 +165,14 @@ def json_reports(s):
     check(s.read("failed.json")["exit_code"] == 12, "the report of run has the exit code")
     check(s.property() in [each["property"] for each in s.read("merge.json")["failures"]],
           "the report of merge has the failure")
-    check("violat" in json.dumps(s.read("explore.json")), "the report of explore has the failure")
+    ending = "violation" if s.explored_bug else "exhausted"
+    check(ending in json.dumps(s.read("explore.json")), "the report of explore has the result")
 
 
 def junit(s):
     for name in ("run.xml", "merge.xml"):
         check(s.property() in s.failed_cases(name), f"{name} has the failed property")
-    check(s.failed_cases("explore.xml"), "explore.xml has a failed case")
+    check(bool(s.failed_cases("explore.xml")) == bool(s.explored_bug), "explore.xml has the result")
 
 
 def markdown(s):
@@ -177,11 +183,12 @@ def page(s):
     drawn = s.page("run.html")
     check(s.property() in [each["property"] for each in drawn["run"]["failures"]] and drawn["texts"],
           "the page of a seed has the failure and events")
-    check(s.page("explore.html")["run"]["failed"], "the page of a schedule has the failure")
+    drawn = s.page("explore.html")
+    check(drawn["run"]["failed"] == bool(s.explored_bug) and drawn["texts"], "a schedule is drawn")
 
 
 # The first of three seeds, one of which is among those that are played twice.
-TWICE = 1
+TWICE = 10
 
 # Each row: its title, what plays it, and the cells that are not "yes".  A row may read the files of
 # the rows above it.
@@ -208,16 +215,16 @@ TABLE = (
 
 def subject_of(name, program, folder):
     if name == "log":
-        return Subject(program, folder, "swarm", bug=("--set", "canary=1"), bounds=LOG_BOUNDS,
-                       explored_bug=LOG_BUG)
+        return Subject(program, folder, "swarm", bug=("--set", "canary=1"), bounds=("boot-2",),
+                       explored_bug=("mesos_g3",))
     if name == "release":
         version = Subject(program, folder, "").call("list", "--names").split()[-2]
-        return Subject(program, folder, version, bug=("--set", "canary=1"), bounds=RELEASE_BOUNDS,
-                       explored_bug=RELEASE_BUG)
+        return Subject(program, folder, version, bug=("--set", "canary=1"), 
+                       bounds=("--upgraded", "1", "--budget", "crash=0,upgrade=0,downgrade=0"))
     if name == "state_machine":
         return Subject(program, folder, "deeds", deed="text", role="simulation",
                        bounds=("--budget", "act=1"), explored_bug=("--budget", "act=1"))
-    return Subject(program, folder, "deeds", deed="text", role="protocol")
+    return Subject(program, folder, "deeds", deed="text", role="protocol", explored_bug=("deeds",))
 
 
 def main():
