@@ -94,7 +94,8 @@ class Upgrades(unittest.TestCase):
     def test_the_checker_exhausts_every_mixture(self):
         def states(*flags):
             told = self.play("explore", VERSION, *flags)
-            return [int(n.replace(",", "")) for n in re.findall(r"exhausted: .*\n  (\S+) states", told)]
+            counts = re.findall(r"exhausted: .*\n  (\S+) states", told)
+            return [int(n.replace(",", "")) for n in counts]
 
         every = states()
         self.assertEqual(len(every), 8)

@@ -38,7 +38,7 @@ std::string to_text(const Observation& observation) {
   return text;
 }
 
-Observation saying_of(NodeId node, std::string_view text) {
+Observation observation_of(NodeId node, std::string_view text) {
   Observation observation{.node = node, .what = std::string(take_word(text)), .values = {}};
   while (!text.empty())
     observation.values.push_back(take_number(text));

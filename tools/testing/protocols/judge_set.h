@@ -20,7 +20,7 @@ bool is_word(std::string_view text);
 
 // "acknowledged 3 7", and back.  Requires: the text was written by the first.
 std::string to_text(const Observation& observation);
-Observation saying_of(NodeId node, std::string_view text);
+Observation observation_of(NodeId node, std::string_view text);
 
 struct Violation {
   // The name of a judge, or kNoException.

@@ -70,7 +70,7 @@ void RunRecorder::hear(Instant at, const Observation& observation) {
 
 void RunRecorder::on_event(const sim::TraceEvent& event) {
   if (breached()) return;
-  if (event.kind == kSaid) return hear(event.at, saying_of(event.node, event.bytes));
+  if (event.kind == kSaid) return hear(event.at, observation_of(event.node, event.bytes));
   show({event.kind == kThrown ? ++events_ : 0, event.at, event.node, event.kind, {}, event.bytes});
   if (event.kind != kThrown) return;
   account_.violation =

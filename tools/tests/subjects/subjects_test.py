@@ -23,14 +23,13 @@ class Subject:
     program: str
     folder: pathlib.Path
     scenario: str
-    # What plants a bug: flags for seeds, flags for the checker, and a DEED of users_code/program.cc.
+    # What plants a bug: flags for seeds, flags for the checker, a DEED of users_code/program.cc.
     bug: tuple = ()
     explored_bug: tuple = ()
     deed: str = ""
     role: str = ""
     # Flags for a small search.
     bounds: tuple = ()
-    
 
     def call(self, *arguments, code=0, deed=""):
         done = subprocess.run(
@@ -133,7 +132,8 @@ def describe(s):
 
 
 def diff(s):
-    check("the runs differ" in s.call("diff", 1, 2, "--scenario", s.scenario, code=1), "they differ")
+    told = s.call("diff", 1, 2, "--scenario", s.scenario, code=1)
+    check("the runs differ" in told, "two seeds differ")
 
 
 def export(s):
@@ -181,7 +181,8 @@ def markdown(s):
 
 def page(s):
     drawn = s.page("run.html")
-    check(s.property() in [each["property"] for each in drawn["run"]["failures"]] and drawn["texts"],
+    check(s.property() in [each["property"] for each in drawn["run"]["failures"]]
+          and drawn["texts"],
           "the page of a seed has the failure and events")
     drawn = s.page("explore.html")
     check(drawn["run"]["failed"] == bool(s.explored_bug) and drawn["texts"], "a schedule is drawn")
@@ -219,7 +220,7 @@ def subject_of(name, program, folder):
                        explored_bug=("mesos_g3",))
     if name == "release":
         version = Subject(program, folder, "").call("list", "--names").split()[-2]
-        return Subject(program, folder, version, bug=("--set", "canary=1"), 
+        return Subject(program, folder, version, bug=("--set", "canary=1"),
                        bounds=("--upgraded", "1", "--budget", "crash=0,upgrade=0,downgrade=0"))
     if name == "state_machine":
         return Subject(program, folder, "deeds", deed="text", role="simulation",
