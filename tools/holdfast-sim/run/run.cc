@@ -14,6 +14,7 @@
 #include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/explain/plan_runner.h"
 #include "tools/holdfast-sim/explain/replay.h"
 #include "tools/holdfast-sim/explain/story.h"
 #include "tools/holdfast-sim/run/date.h"
@@ -85,6 +86,59 @@ bool wants_shrinking(const RunCommand& command) {
   return command.shrink == ShrinkWish::kYes;
 }
 
+std::size_t item_count(const PlanSize& size) {
+  return size.faults + size.operations;
+}
+
+// A run may depend on its timing so much that little can be taken out of it.  Returns a later seed
+// that fails in the same way and shrinks further than `failed` did, if the first few have one.
+std::optional<std::uint64_t> find_smaller_seed(const Campaign& campaign,
+                                               const FailedSeed& failed,
+                                               Duration budget) {
+  constexpr std::size_t kFewItems = 4;
+  constexpr int kAttempts = 5;
+  PlanRunner runner({.jobs = campaign.jobs, .budget = budget});
+  const std::uint64_t last = campaign.seeds.first + (campaign.seeds.count - 1);
+  std::optional<std::uint64_t> best;
+  std::size_t fewest = item_count(*failed.small);
+  std::uint64_t seed = failed.seed;
+  for (int i = 0; i < kAttempts && fewest > kFewItems && seed < last; ++i) {
+    const auto later = [&](std::size_t index) {
+      return *plan_of(campaign.choice, seed + 1 + index);
+    };
+    const auto hit = runner.first_failing({last - seed, later, {}}, failed.what.name);
+    if (!hit) break;
+    const Duration left = budget - Duration::nanoseconds(runner.real_ns());
+    const auto shrunk =
+        shrink(later(hit->index), {.jobs = campaign.jobs, .budget = left, .explain = std::nullopt});
+    seed += 1 + hit->index;
+    if (!shrunk || item_count(shrunk->after) >= fewest) continue;
+    fewest = item_count(shrunk->after);
+    best = seed;
+  }
+  return best;
+}
+
+// The runs of a user's protocol are so short that it pays to try other seeds as well.
+tl::expected<Shrunk, std::string> shrink_within(const Campaign& campaign,
+                                                FailedSeed& failed,
+                                                Duration budget) {
+  auto shrunk = shrink_failure(failed, campaign.choice, {.jobs = campaign.jobs, .budget = budget});
+  if (!shrunk || campaign.choice.subject->runs_log()) return shrunk;
+  // One half of the time that is left is for the search, and one for shrinking what it finds.
+  const Duration half = (budget - Duration::nanoseconds(shrunk->real_ns)) / 2;
+  const auto other_seed = find_smaller_seed(campaign, failed, half);
+  if (!other_seed) return shrunk;
+  FailedSeed other = failed;
+  other.seed = *other_seed;
+  auto smaller = shrink_failure(other, campaign.choice, {.jobs = campaign.jobs, .budget = half});
+  if (!smaller) return shrunk;
+  print_text("seed {} fails in the same way, and gives the smaller run below\n", other.seed);
+  other.seed = failed.seed;
+  failed = std::move(other);
+  return smaller;
+}
+
 // The first failure of each kind.
 void shrink_failures(const RunCommand& command, std::vector<FailedSeed>& failures) {
   const Campaign& campaign = command.campaign;
@@ -102,11 +156,10 @@ void shrink_failures(const RunCommand& command, std::vector<FailedSeed>& failure
                  shell_word(failed.file));
       continue;
     }
-    const auto shrunk =
-        shrink_failure(failed, campaign.choice, {.jobs = campaign.jobs, .budget = left});
+    const auto shrunk = shrink_within(campaign, failed, left);
     if (shrunk) {
       print_text("shrunk: seed {}, {}{}",
-                 failed.seed,
+                 shrunk->plan.world.seed,
                  story_of(*shrunk),
                  where_text(campaign.program, failed.small_file));
     } else {
