@@ -1,0 +1,4 @@
+holdfast_test(service_test
+  SOURCES clock_readings_test.cc gathering_test.cc leadership_test.cc retention_test.cc wanted_members_test.cc
+  DEPS service
+  LIBS rapidcheck rapidcheck_gtest)
