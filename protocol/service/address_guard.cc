@@ -50,25 +50,27 @@ class AddressGuard::Check {
   Check(AddressGuard& guard, std::uint64_t number, Request request, Dispatcher::Reply reply)
       : guard_(guard),
         node_(guard.node_),
-        way_(guard.way_),
+        context_(guard.context_),
         number_(number),
         request_(std::move(request)),
         reply_(std::move(reply)),
-        end_(way_.loop.now() + request_.patience),
-        network_{.hello = {.cluster = way_.hello.cluster, .log = way_.hello.log}, .members = {}},
-        lines_(way_.loop,
-               way_.dial,
-               network_,
-               {.deliver = [this](ConnectionId, const Frame& frame) { on_standing(frame); },
-                .ended =
-                    [this](ConnectionId, const std::string& why) {
-                      try_again(machine().address + " cannot be reached: " + why);
-                    }}),
-        round_(way_.loop, [this] { begin_round(); }),
-        question_(way_.loop, [this] { ask_standing(); }),
-        late_(way_.loop, [this] { give_up(); }) {
-    round_.set(way_.loop.now());
-    late_.set(way_.loop.now() + (request_.patience - request_.patience / kPatienceParts));
+        end_(context_.loop.now() + request_.patience),
+        network_{.hello = {.cluster = context_.hello.cluster, .log = context_.hello.log},
+                 .members = {}},
+        non_voter_port_(
+            context_.loop,
+            context_.dial,
+            network_,
+            {.deliver = [this](ConnectionId, const Frame& frame) { on_standing(frame); },
+             .ended =
+                 [this](ConnectionId, const std::string& why) {
+                   try_again(machine().address + " cannot be reached: " + why);
+                 }}),
+        round_(context_.loop, [this] { begin_round(); }),
+        question_(context_.loop, [this] { ask_standing(); }),
+        late_(context_.loop, [this] { give_up(); }) {
+    round_.set(context_.loop.now());
+    late_.set(context_.loop.now() + (request_.patience - request_.patience / kTimeoutParts));
   }
 
   // Empty: no address has failed yet.
@@ -114,7 +116,7 @@ class AddressGuard::Check {
   void call_next() {
     if (machines_.empty()) return pass_on();
     if (machine().id == node_.options().self) return check_self();
-    call_as_guest();
+    call_as_non_voter();
   }
 
   // That this member reaches itself does not show that others do; and behind NAT it may not.
@@ -131,26 +133,26 @@ class AddressGuard::Check {
     const bool is_settled =
         machine().address == list_.find(machine().id)->address ||
         (list_.members.size() == 1 && machine().address == node_.options().address);
-    if (!is_settled) return call_as_guest();
+    if (!is_settled) return call_as_non_voter();
     call_as_client(machine().id, node_.options().client_address);
   }
 
-  void call_as_guest() {
+  void call_as_non_voter() {
     called_ = machine().address;
-    line_ = ConnectionId{2 * calls_++ + 1};
-    lines_.call(line_, called_);
+    connection_ = ConnectionId{2 * calls_++ + 1};
+    non_voter_port_.call(connection_, called_);
     ask_standing();
   }
 
   // A machine that is starting drops the question.
   void ask_standing() {
-    question_.set(way_.loop.now() + node_.options().resend_min * 2);
-    lines_.send(line_,
-                codec_.encode(LineMessage{.cluster = node_.options().cluster,
-                                          .log = node_.options().log,
-                                          .founders = node_.members().founders(),
-                                          .chosen = {},
-                                          .body = StandingRequest{}}));
+    question_.set(context_.loop.now() + node_.options().resend_min * 2);
+    non_voter_port_.send(connection_,
+                         codec_.encode(LineMessage{.cluster = node_.options().cluster,
+                                                   .log = node_.options().log,
+                                                   .founders = node_.members().founders(),
+                                                   .chosen = {},
+                                                   .body = StandingRequest{}}));
   }
 
   void on_standing(const Frame& frame) {
@@ -159,7 +161,7 @@ class AddressGuard::Check {
     if (standing == nullptr) return;
     hang_up();
     if (is_move()) {
-      if (standing->id != machine().id) return refuse_stranger(machine_text(standing->id));
+      if (standing->id != machine().id) return refuse_wrong_machine(machine_text(standing->id));
       return call_as_client(standing->id, standing->client_address);
     }
     const ListedMember* const listed = list_.find(standing->id);
@@ -213,10 +215,10 @@ class AddressGuard::Check {
   std::unique_ptr<ClientConnection> call(const std::string& address,
                                          NodeId member,
                                          ClientConnection::Events events) const {
-    ClientConnection::Way way = way_;
-    way.address_of = [address](NodeId) { return address; };
-    way.configured_address_of = nullptr;
-    return std::make_unique<ClientConnection>(way, member, std::move(events));
+    ClientConnection::Context context = context_;
+    context.address_of = [address](NodeId) { return address; };
+    context.configured_address_of = nullptr;
+    return std::make_unique<ClientConnection>(context, member, std::move(events));
   }
 
   void on_status(NodeId id, const Response& response) {
@@ -224,10 +226,10 @@ class AddressGuard::Check {
     if (status == nullptr) return try_again(called_ + " leads to a machine that is not ready");
     const bool is_empty = status->status == Status::kEmpty;
     if (is_move() ? status->member != id : !is_empty || (id != NodeId{} && status->member != id)) {
-      return refuse_stranger(machine_text(status->member));
+      return refuse_wrong_machine(machine_text(status->member));
     }
     if (is_move() && !is_empty && status->incarnation < machine().first_life) {
-      return refuse_stranger("a former holder of that id");
+      return refuse_wrong_machine("a former holder of that id");
     }
     accept();
   }
@@ -248,7 +250,7 @@ class AddressGuard::Check {
 
   void hang_up() {
     question_.cancel();
-    lines_.hang_up(line_);
+    non_voter_port_.hang_up(connection_);
     client_ = nullptr;
     others_.clear();
   }
@@ -256,7 +258,7 @@ class AddressGuard::Check {
   void try_again(std::string why) {
     hang_up();
     waits_for_ = std::move(why);
-    round_.set(way_.loop.now() + node_.options().resend_min);
+    round_.set(context_.loop.now() + node_.options().resend_min);
   }
 
   void give_up() {
@@ -273,7 +275,7 @@ class AddressGuard::Check {
     fail({.kind = ErrorKind::kNewcomerWaits, .text = terminal_text(text)});
   }
 
-  void refuse_stranger(const std::string& who) {
+  void refuse_wrong_machine(const std::string& who) {
     if (is_move()) {
       return refuse(called_ + " leads to " + who + ", not to " + machine_text(machine().id) +
                     "; name the addresses in the file of " + machine_text(machine().id));
@@ -298,14 +300,14 @@ class AddressGuard::Check {
       return try_again("");
     }
     if (!change().version) change().version = list_.members_version();
-    request_.patience = std::max(end_ - way_.loop.now(), Duration::milliseconds(1));
+    request_.patience = std::max(end_ - context_.loop.now(), Duration::milliseconds(1));
     const auto self = guard_.checks_.extract(number_);
     guard_.next_(std::move(request_), std::move(reply_));
   }
 
   AddressGuard& guard_;
   const Node& node_;
-  const ClientConnection::Way& way_;
+  const ClientConnection::Context& context_;
   const std::uint64_t number_;
   Request request_;
   Dispatcher::Reply reply_;
@@ -321,8 +323,8 @@ class AddressGuard::Check {
 
   Codec codec_;
   const NetworkOptions network_;
-  NonVoterPort lines_;
-  ConnectionId line_;
+  NonVoterPort non_voter_port_;
+  ConnectionId connection_;
   std::uint64_t calls_ = 0;
 
   std::unique_ptr<ClientConnection> client_;
@@ -339,17 +341,18 @@ class AddressGuard::Check {
 
 AddressGuard::AddressGuard(const Node& node,
                            const Dispatcher& dispatcher,
-                           const ClientConnection::Way& way,
+                           const ClientConnection::Context& context,
                            Handle next)
     : node_(node),
       dispatcher_(dispatcher),
-      way_(way),
+      context_(context),
       next_(std::move(next)) {}
 
 AddressGuard::~AddressGuard() = default;
 
 void AddressGuard::handle(Request request, Dispatcher::Reply reply) {
-  if (std::holds_alternative<MembersRequest>(request.body)) reply = with_news(std::move(reply));
+  if (std::holds_alternative<MembersRequest>(request.body))
+    reply = with_check_status(std::move(reply));
   const auto* const change = std::get_if<ChangeMembersRequest>(&request.body);
   const bool names_addresses = change != nullptr &&
                                change->purpose != ChangeMembersRequest::Purpose::kFinishUpgrade &&
@@ -365,7 +368,7 @@ void AddressGuard::handle(Request request, Dispatcher::Reply reply) {
   checks_[last_] = std::make_unique<Check>(*this, last_, std::move(request), std::move(reply));
 }
 
-Dispatcher::Reply AddressGuard::with_news(Dispatcher::Reply reply) const {
+Dispatcher::Reply AddressGuard::with_check_status(Dispatcher::Reply reply) const {
   if (checks_.empty()) return reply;
   return
       [reply = std::move(reply), news = checks_.begin()->second->waits_for()](Response response) {

@@ -26,7 +26,7 @@ class AddressGuard {
   // What is given by reference outlives it.  `way.dial` has to reach the members' ports as well.
   AddressGuard(const Node& node,
                const Dispatcher& dispatcher,
-               const ClientConnection::Way& way,
+               const ClientConnection::Context& context,
                Handle next);
   ~AddressGuard();
 
@@ -38,11 +38,11 @@ class AddressGuard {
   class Check;
 
   // Adds what a check waits for to a list of members.
-  Dispatcher::Reply with_news(Dispatcher::Reply reply) const;
+  Dispatcher::Reply with_check_status(Dispatcher::Reply reply) const;
 
   const Node& node_;
   const Dispatcher& dispatcher_;
-  const ClientConnection::Way& way_;
+  const ClientConnection::Context& context_;
   const Handle next_;
   std::map<std::uint64_t, std::unique_ptr<Check>> checks_;
   std::uint64_t last_ = 0;

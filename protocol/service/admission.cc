@@ -11,8 +11,8 @@ Admission::Admission(Loop& loop, Journal& journal, std::optional<Roles> roles, H
 void Admission::handle(Request request, Reply reply) {
   auto refusal = roles_ ? roles_->refusal_of(request) : std::nullopt;
   if (!refusal) return next_(std::move(request), std::move(reply));
-  if (const Instant now = loop_.now(); now >= next_line_) {
-    next_line_ = now + OncePerMinute::kMinute;
+  if (const Instant now = loop_.now(); now >= next_warning_) {
+    next_warning_ = now + OncePerMinute::kMinute;
     journal_.say(Level::kWarning, "request_refused", {{"why", refusal->text}});
   }
   reply({request.id, std::move(*refusal)});

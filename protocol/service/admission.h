@@ -35,7 +35,7 @@ class Admission {
   Journal& journal_;
   std::optional<Roles> roles_;
   Handle next_;
-  Instant next_line_;
+  Instant next_warning_;
 };
 
 }  // namespace holdfast::protocol_service

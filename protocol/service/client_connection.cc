@@ -8,13 +8,13 @@
 
 namespace holdfast::protocol_service {
 
-ClientConnection::ClientConnection(const Way& way, NodeId member, Events events)
-    : way_(way),
+ClientConnection::ClientConnection(const Context& context, NodeId member, Events events)
+    : context_(context),
       events_(std::move(events)),
-      late_(way.loop, [this] { end(problem_); }) {
-  way_.hello.receiver = member;
-  const std::string listed = way.address_of(member);
-  if (way.configured_address_of) fallback_ = way.configured_address_of(member);
+      late_(context.loop, [this] { end(problem_); }) {
+  context_.hello.receiver = member;
+  const std::string listed = context.address_of(member);
+  if (context.configured_address_of) fallback_ = context.configured_address_of(member);
   if (fallback_ == listed) fallback_.clear();
   call(listed);
 }
@@ -22,13 +22,15 @@ ClientConnection::ClientConnection(const Way& way, NodeId member, Events events)
 void ClientConnection::call(const std::string& address) {
   const auto to = Address::parse(address);
   problem_ = to ? "no answer in time" : "its client address is not known";
-  late_.set(way_.loop.now() + (to ? way_.call_deadline : Duration()));
+  late_.set(context_.loop.now() + (to ? context_.call_deadline : Duration()));
   if (!to) return;
-  connection_ = way_.dial(
+  connection_ = context_.dial(
       *to,
-      way_.limits,
+      context_.limits,
       {.connected =
-           [this] { connection_->send(std::make_shared<const std::string>(encode(way_.hello))); },
+           [this] {
+             connection_->send(std::make_shared<const std::string>(encode(context_.hello)));
+           },
        .frame = [this](const Frame& frame) { on_frame(frame); },
        .closed = [this](const std::string& why) { end(why); }});
 }
@@ -60,7 +62,8 @@ void ClientConnection::on_frame(const Frame& frame) {
   }
   const auto welcome = decode_welcome(*frame);
   if (!welcome) return end("the server at its client address is not a holdfast member");
-  if (const auto why = refusal_in(*welcome, way_.hello); !why.empty()) return end(std::string(why));
+  if (const auto why = refusal_in(*welcome, context_.hello); !why.empty())
+    return end(std::string(why));
   welcome_ = welcome;
   late_.cancel();
   return std::function(events_.up)();

@@ -18,7 +18,7 @@ namespace holdfast::protocol_service {
 
 class ClientConnection {
  public:
-  struct Way {
+  struct Context {
     Loop& loop;
     // Calls a port for clients.
     Dial dial;
@@ -42,7 +42,7 @@ class ClientConnection {
   };
 
   // Calls the member.  The loop outlives it.
-  ClientConnection(const Way& way, NodeId member, Events events);
+  ClientConnection(const Context& context, NodeId member, Events events);
   ~ClientConnection();
 
   ClientConnection(const ClientConnection&) = delete;
@@ -60,7 +60,7 @@ class ClientConnection {
   void end(std::string why);
 
   // Its hello names the member.
-  Way way_;
+  Context context_;
   // Empty: there is none, or it has been called.
   std::string fallback_;
   const Events events_;

@@ -141,23 +141,23 @@ void ClientConnections::wind_down() {
 void ClientConnections::close() {
   owner_->port = nullptr;
   callers_.clear();
-  strangers_.clear();
+  pending_.clear();
   readers_.clear();
 }
 
 void ClientConnections::accept(ConnectionPtr connection) {
-  make_room_for_stranger();
+  make_room_for_pending();
   const std::uint64_t number = ++last_caller_;
-  strangers_.insert(number);
+  pending_.insert(number);
   auto caller = std::make_unique<Caller>(*this, number, std::move(connection));
   callers_.emplace(number, std::move(caller)).first->second->start();
 }
 
 // Clients say their hello at once, so the caller that was silent for longest is the least likely
 // one.
-void ClientConnections::make_room_for_stranger() {
-  while (strangers_.size() >= options_.strangers_max)
-    callers_.at(*strangers_.begin())
+void ClientConnections::make_room_for_pending() {
+  while (pending_.size() >= options_.strangers_max)
+    callers_.at(*pending_.begin())
         ->send_away("crowd", "too many connections without a hello: the oldest was closed");
 }
 
@@ -165,14 +165,14 @@ Verdict ClientConnections::admit(std::uint64_t number, const std::optional<Hello
   if (!hello) return Verdict::kGarbage;
   const Verdict verdict = judge(*hello, options_.hello);
   if (verdict != Verdict::kWelcome) return verdict;
-  if (const std::size_t clients = callers_.size() - strangers_.size();
+  if (const std::size_t clients = callers_.size() - pending_.size();
       clients >= options_.connections_max) {
     const auto lines = std::ranges::count_if(
         callers_, [](const auto& caller) { return caller.second->says_it_is_member(); });
     if (clients >= options_.connections_max + std::min<std::size_t>(lines, kMembersLinesMax))
       return Verdict::kFull;
   }
-  strangers_.erase(number);
+  pending_.erase(number);
   return verdict;
 }
 
@@ -221,7 +221,7 @@ void ClientConnections::deliver(std::uint64_t number, const Response& response) 
 }
 
 void ClientConnections::drop(std::uint64_t number) {
-  strangers_.erase(number);
+  pending_.erase(number);
   readers_.erase(number);
   callers_.erase(number);
 }

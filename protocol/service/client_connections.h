@@ -80,7 +80,7 @@ class ClientConnections {
   void take(Caller& caller, const Frame& frame);
   bool has_place_for(Caller& caller, const Request& request);
   void deliver(std::uint64_t number, const Response& response);
-  void make_room_for_stranger();
+  void make_room_for_pending();
   // The answer to this caller's hello.  After kWelcome the caller is a client.
   Verdict admit(std::uint64_t number, const std::optional<Hello>& hello);
   void drop(std::uint64_t number);
@@ -93,7 +93,7 @@ class ClientConnections {
   std::map<std::uint64_t, std::unique_ptr<Caller>> callers_;
   std::uint64_t last_caller_ = 0;
   // Of these, who was not let in yet.
-  std::set<std::uint64_t> strangers_;
+  std::set<std::uint64_t> pending_;
   // And who has read, but never written.
   std::set<std::uint64_t> readers_;
   std::size_t waiting_ = 0;

@@ -13,13 +13,13 @@ Dispatcher::Dispatcher(Node& node, Loop& loop, Host host, Limits limits)
       loop_(loop),
       host_(std::move(host)),
       limits_(std::move(limits)),
-      answers_(node, limits_.answers, world()),
+      handler_(node, limits_.answers, handler_host()),
       reader_(node.log().reader()),
       gathering_deadline_(loop, [this] { end_turn(); }),
       awaiting_deadline_(loop, [this] { look_at_awaiting(); }),
       owner_(std::make_shared<Owner>(Owner{this})) {}
 
-RequestHandler::World Dispatcher::world() {
+RequestHandler::Host Dispatcher::handler_host() {
   return {.connected = [this] { return static_cast<std::uint32_t>(host_.connected().size()); },
           .wanted_bytes = [this] { return wanted_bytes(); },
           .disk =
@@ -122,7 +122,7 @@ void Dispatcher::begin(Request request, Reply reply) {
 }
 
 void Dispatcher::on_term() {
-  answers_.on_term();
+  handler_.on_term();
   on_time();
 }
 
@@ -213,30 +213,31 @@ void Dispatcher::look_at_awaiting() {
 }
 
 void Dispatcher::begin_all(std::vector<Waiting> all, std::optional<std::uint64_t> time_ms) {
-  std::vector<Asked> asked;
+  std::vector<StartingRequest> starting;
   const std::uint64_t now_ms = time_ms ? *time_ms : wall_ms();
   for (Waiting& one : all) {
     const bool append = std::holds_alternative<AppendRequest>(one.request.body);
     if (append) ++appends_;
-    asked.push_back({.request = std::move(one.request),
-                     .deadline = {},
-                     // One that is cancelled takes the service with it.
-                     .reply =
-                         [this, append, reply = std::move(one.reply)](Response response) {
-                           --requests_;
-                           if (append) --appends_;
-                           reply(std::move(response));
-                         },
-                     .wall_ms = append ? time_ms.value_or(Asked::kTimeUnknown) : now_ms});
+    starting.push_back(
+        {.request = std::move(one.request),
+         .deadline = {},
+         // One that is cancelled takes the service with it.
+         .reply =
+             [this, append, reply = std::move(one.reply)](Response response) {
+               --requests_;
+               if (append) --appends_;
+               reply(std::move(response));
+             },
+         .wall_ms = append ? time_ms.value_or(StartingRequest::kTimeUnknown) : now_ms});
   }
-  const auto begin = [&] { node_.act([&] { answers_.begin(std::move(asked)); }); };
+  const auto begin = [&] { node_.act([&] { handler_.begin(std::move(starting)); }); };
   host_.step([&] {
-    for (Asked& one : asked) {
+    for (StartingRequest& one : starting) {
       const Duration patience = one.request.patience;
-      one.deadline = node_.scheduler().now() + (patience - patience / kPatienceParts);
+      one.deadline = node_.scheduler().now() + (patience - patience / kTimeoutParts);
     }
     if (!host_.record) return begin();
-    host_.record(asked, wanted_bytes(), begin);
+    host_.record(starting, wanted_bytes(), begin);
   });
 }
 

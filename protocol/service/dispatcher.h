@@ -24,7 +24,7 @@ namespace holdfast::protocol_service {
 
 // A member answers when one of this many parts of a client's patience is left, so that the answer
 // arrives in time.
-inline constexpr int kPatienceParts = 8;
+inline constexpr int kTimeoutParts = 8;
 
 class Dispatcher {
  public:
@@ -54,8 +54,9 @@ class Dispatcher {
     // The wire version of each member that there is a connection to.
     std::function<std::map<NodeId, std::uint16_t>()> connected;
     // In that step, in place of `begin`, which it calls; empty: nobody writes requests down.
-    std::function<void(
-        std::vector<Asked>&, std::optional<std::uint64_t> wanted_bytes, const Body& begin)>
+    std::function<void(std::vector<StartingRequest>&,
+                       std::optional<std::uint64_t> wanted_bytes,
+                       const Body& begin)>
         record = {};
     // The machine's clock in Unix milliseconds; empty: entries get no time.
     std::function<std::uint64_t()> wall_ms = {};
@@ -83,15 +84,15 @@ class Dispatcher {
   // The member learned something, in a step.
   void on_learned();
 
-  MemberStatus status() const { return answers_.status(); }
+  MemberStatus status() const { return handler_.status(); }
 
-  ListOfMembers members() const { return answers_.members(); }
+  ListOfMembers members() const { return handler_.members(); }
 
-  Branch branch() const { return answers_.branch(); }
+  Branch branch() const { return handler_.branch(); }
 
   std::uint64_t wall_ms() const { return host_.wall_ms ? host_.wall_ms() : 0; }
 
-  bool has_times() const { return answers_.has_times(); }
+  bool has_times() const { return handler_.has_times(); }
 
   // Entries get their time from `source`; without one, from the machine's clock.  While the source
   // knows no time, a coordinator keeps appends waiting until on_time().
@@ -126,7 +127,7 @@ class Dispatcher {
   void end_turn();
   bool gathers();
   void begin_all(std::vector<Waiting> all, std::optional<std::uint64_t> time_ms);
-  RequestHandler::World world();
+  RequestHandler::Host handler_host();
   std::optional<std::uint64_t> wanted_bytes() const;
   std::string unready_for_lists() const;
   std::optional<Failed> refusal_of(const Request& request) const;
@@ -138,7 +139,7 @@ class Dispatcher {
   TimeSource time_source_;
   // What the node knows of its disk.
   bool is_short_of_space_ = false;
-  RequestHandler answers_;
+  RequestHandler handler_;
   Log::Reader reader_;
   // Begun, or about to begin.
   std::size_t requests_ = 0;

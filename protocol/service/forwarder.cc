@@ -40,13 +40,13 @@ std::vector<std::uint64_t> numbers_of(const Map& writes, const Wanted& wanted) {
 
 Forwarder::Forwarder(const Node& node,
                      Dispatcher& dispatcher,
-                     const ClientConnection::Way& way,
+                     const ClientConnection::Context& context,
                      std::size_t writes_max)
     : node_(node),
       dispatcher_(dispatcher),
-      way_(way),
+      context_(context),
       writes_max_(writes_max),
-      timer_(way.loop, [this] { look(); }) {}
+      timer_(context.loop, [this] { check(); }) {}
 
 void Forwarder::handle(Request request, Dispatcher::Reply reply) {
   if (request.forward && only_redirects(request))
@@ -59,7 +59,8 @@ void Forwarder::handle(Request request, Dispatcher::Reply reply) {
 bool Forwarder::only_redirects(const Request& request) const {
   if (!listens()) return false;
   if (std::holds_alternative<ChangeMembersRequest>(request.body)) return true;
-  return is_write(request) && request.peer != nullptr && !request.peer->is_member && !is_checked_();
+  return is_write(request) && request.peer != nullptr && !request.peer->is_member &&
+         !checks_roles_();
 }
 
 // In place of the request, a member is asked who coordinates.
@@ -82,26 +83,27 @@ void Forwarder::enqueue(Request request, Dispatcher::Reply reply) {
                   Failed{.kind = ErrorKind::kOverloaded,
                          .text = "too many requests in progress on this member; retry"}});
   }
-  const Instant deadline = way_.loop.now() + (request.patience - request.patience / kPatienceParts);
+  const Instant deadline =
+      context_.loop.now() + (request.patience - request.patience / kTimeoutParts);
   request.forward = false;
   writes_.emplace_hint(
       writes_.end(), ++last_, Write{std::move(request), std::move(reply), deadline});
   advance();
 }
 
-void Forwarder::look_at(Instant then) {
-  if (timer_.is_set() && look_at_ <= then) return;
-  timer_.set(look_at_ = then);
+void Forwarder::schedule_check(Instant then) {
+  if (timer_.is_set() && check_at_ <= then) return;
+  timer_.set(check_at_ = then);
 }
 
-void Forwarder::look() {
+void Forwarder::check() {
   expire();
   advance();
 }
 
 // The dispatcher keeps its own deadlines.
 void Forwarder::expire() {
-  const Instant now = way_.loop.now();
+  const Instant now = context_.loop.now();
   const auto is_late = [&](std::uint64_t, const Write& write) {
     return write.deadline <= now && !(write.is_sent && is_local());
   };
@@ -120,15 +122,15 @@ void Forwarder::expire() {
 void Forwarder::advance() {
   if (writes_.empty()) return;
   const NodeOptions& options = node_.options();
-  const Instant now = way_.loop.now();
-  look_at(now + options.heartbeat_interval / kPauseParts);
-  if (listens() && owed_ > 0 &&
+  const Instant now = context_.loop.now();
+  schedule_check(now + options.heartbeat_interval / kPauseParts);
+  if (listens() && responses_due_ > 0 &&
       now >= silent_since_ + options.election_timeout * kCallingTimeouts) {
-    hang_up("it has stopped answering");
+    disconnect("it has stopped answering");
   }
   const NodeId wanted = wanted_target();
   if (wanted != target_ && !is_local() && now >= heard_at_ + options.election_timeout) {
-    hang_up("it has stopped answering");
+    disconnect("it has stopped answering");
   }
   if (wanted != target_ || is_refused_) {
     if (unanswered_ > 0) return;
@@ -136,8 +138,8 @@ void Forwarder::advance() {
   }
   if (wanted != target_) {
     target_ = wanted;
-    line_ = nullptr;
-    owed_ = 0;
+    connection_ = nullptr;
+    responses_due_ = 0;
     calling_since_.reset();
     resume_at_ = now;
   }
@@ -184,19 +186,20 @@ void Forwarder::begin_again() {
   }
   next_ = 0;
   if (std::exchange(is_refused_, false)) {
-    resume_at_ = way_.loop.now() + node_.options().heartbeat_interval / kPauseParts;
+    resume_at_ = context_.loop.now() + node_.options().heartbeat_interval / kPauseParts;
   }
 }
 
 bool Forwarder::is_reached() {
-  if (is_local() || (line_ != nullptr && line_->is_up())) return true;
-  const Instant now = way_.loop.now();
+  if (is_local() || (connection_ != nullptr && connection_->is_up())) return true;
+  const Instant now = context_.loop.now();
   const Duration patience = node_.options().election_timeout * kCallingTimeouts;
-  if (line_ == nullptr && now >= resume_at_) {
-    if (!calling_since_ || now > called_at_ + way_.call_deadline + patience) calling_since_ = now;
+  if (connection_ == nullptr && now >= resume_at_) {
+    if (!calling_since_ || now > called_at_ + context_.call_deadline + patience)
+      calling_since_ = now;
     called_at_ = now;
-    line_ = std::make_unique<ClientConnection>(
-        way_,
+    connection_ = std::make_unique<ClientConnection>(
+        context_,
         target_,
         ClientConnection::Events{.up =
                                      [this] {
@@ -205,18 +208,18 @@ bool Forwarder::is_reached() {
                                      },
                                  .answered =
                                      [this](Response response) {
-                                       owed_ -= std::min<std::size_t>(owed_, 1);
-                                       silent_since_ = way_.loop.now();
+                                       responses_due_ -= std::min<std::size_t>(responses_due_, 1);
+                                       silent_since_ = context_.loop.now();
                                        const std::uint64_t number = response.id;
                                        on_answer(number, std::move(response));
                                      },
-                                 .ended = [this](const std::string& why) { hang_up(why); }});
+                                 .ended = [this](const std::string& why) { disconnect(why); }});
   }
   if (!calling_since_ || now < *calling_since_ + patience) return false;
   const Failed refusal = not_coordinator(
       target_,
       "member " + std::to_string(int{target_.value}) +
-          " coordinates, and this member cannot call its client address: " + trouble_);
+          " coordinates, and this member cannot call its client address: " + last_error_);
   while (!writes_.empty())
     finish(writes_.begin()->first, refusal);
   return false;
@@ -224,21 +227,21 @@ bool Forwarder::is_reached() {
 
 // False: the line is full.
 bool Forwarder::send(std::uint64_t number, Write& write) {
-  const Instant now = way_.loop.now();
+  const Instant now = context_.loop.now();
   Request request = write.request;
   request.id = number;
   request.patience = std::max(write.deadline - now, Duration::milliseconds(1));
   if (!is_local()) {
-    const auto sent = line_->send(request);
+    const auto sent = connection_->send(request);
     if (!sent) finish(number, sent.error());
     if (!sent || !*sent) return !sent;
     if (is_write(request)) ++forwarded_;
-    if (owed_++ == 0) silent_since_ = now;
+    if (responses_due_++ == 0) silent_since_ = now;
   }
   write.is_sent = true;
   if (unanswered_++ == 0) heard_at_ = now;
   if (!is_local()) return true;
-  request.patience = request.patience + request.patience / (kPatienceParts - 1);
+  request.patience = request.patience + request.patience / (kTimeoutParts - 1);
   dispatcher_.handle(std::move(request),
                      [this, number](Response response) { on_answer(number, std::move(response)); });
   return true;
@@ -246,7 +249,7 @@ bool Forwarder::send(std::uint64_t number, Write& write) {
 
 // May be inside a step of the node, so the rest is for the timer.
 void Forwarder::on_answer(std::uint64_t number, Response response) {
-  heard_at_ = way_.loop.now();
+  heard_at_ = context_.loop.now();
   const auto found = writes_.find(number);
   if (found == writes_.end() || !found->second.is_sent) return;
   auto* const failed = std::get_if<Failed>(&response.body);
@@ -259,18 +262,18 @@ void Forwarder::on_answer(std::uint64_t number, Response response) {
   } else {
     finish(number, std::move(response.body));
   }
-  if (unanswered_ == 0 && !writes_.empty()) look_at(way_.loop.now());
+  if (unanswered_ == 0 && !writes_.empty()) schedule_check(context_.loop.now());
 }
 
-void Forwarder::hang_up(const std::string& why) {
-  trouble_ = why;
-  line_ = nullptr;
-  owed_ = 0;
+void Forwarder::disconnect(const std::string& why) {
+  last_error_ = why;
+  connection_ = nullptr;
+  responses_due_ = 0;
   guess_again(std::nullopt);
-  resume_at_ = way_.loop.now() + node_.options().heartbeat_interval / 2;
+  resume_at_ = context_.loop.now() + node_.options().heartbeat_interval / 2;
   const auto is_sent = [](std::uint64_t, const Write& write) { return write.is_sent; };
   for (const std::uint64_t number : numbers_of(writes_, is_sent))
-    finish(number, unknown(trouble_));
+    finish(number, unknown(last_error_));
 }
 
 void Forwarder::finish(std::uint64_t number, decltype(Response::body) answer) {

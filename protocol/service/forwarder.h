@@ -30,7 +30,7 @@ class Forwarder {
   // What is given by reference outlives it; the node's fibers end before it.
   Forwarder(const Node& node,
             Dispatcher& dispatcher,
-            const ClientConnection::Way& way,
+            const ClientConnection::Context& context,
             std::size_t writes_max = Dispatcher::Limits().requests_max);
 
   // As Dispatcher::handle(), which gets all but the writes with Request::forward.
@@ -39,8 +39,8 @@ class Forwarder {
   // The coordinator takes a listener for a member, so a listener that cannot tell what a client may
   // do must not write for it.  While `is_checked` says no, such clients are sent to the
   // coordinator.
-  void require_of_listener(std::function<bool()> is_checked) {
-    is_checked_ = std::move(is_checked);
+  void require_of_listener(std::function<bool()> checks_roles) {
+    checks_roles_ = std::move(checks_roles);
   }
 
   std::size_t writes() const { return writes_.size(); }
@@ -67,24 +67,24 @@ class Forwarder {
   void enqueue(Request request, Dispatcher::Reply reply);
   NodeId wanted_target();
   void guess_again(std::optional<NodeId> named);
-  void look();
-  void look_at(Instant then);
+  void check();
+  void schedule_check(Instant then);
   void expire();
   void advance();
   void begin_again();
   bool is_reached();
   bool send(std::uint64_t number, Write& write);
   void on_answer(std::uint64_t number, Response response);
-  void hang_up(const std::string& why);
+  void disconnect(const std::string& why);
   void finish(std::uint64_t number, decltype(Response::body) answer);
   Failed unknown(const std::string& why) const;
   Failed not_coordinator(std::optional<NodeId> coordinator, const std::string& why) const;
 
   const Node& node_;
   Dispatcher& dispatcher_;
-  const ClientConnection::Way& way_;
+  const ClientConnection::Context& context_;
   const std::size_t writes_max_;
-  std::function<bool()> is_checked_ = [] { return true; };
+  std::function<bool()> checks_roles_ = [] { return true; };
   // By the order in which they came.
   std::map<std::uint64_t, Write> writes_;
   std::uint64_t last_ = 0;
@@ -100,18 +100,18 @@ class Forwarder {
   NodeId target_;
   // Whom a listener takes for the coordinator.
   NodeId guess_;
-  std::unique_ptr<ClientConnection> line_;
+  std::unique_ptr<ClientConnection> connection_;
   // When the target last answered, or began to owe an answer.
   Instant heard_at_;
   // The same, but writes whose time is up count as well, and so many answers are owed on the line.
   Instant silent_since_;
-  std::size_t owed_ = 0;
+  std::size_t responses_due_ = 0;
   // Of the calls in a row that did not get through: the first, the last, and why.
   std::optional<Instant> calling_since_;
   Instant called_at_;
-  std::string trouble_;
+  std::string last_error_;
   std::uint64_t forwarded_ = 0;
-  Instant look_at_;
+  Instant check_at_;
   Timer timer_;
 };
 

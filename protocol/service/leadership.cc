@@ -48,23 +48,23 @@ Failed failed_write(Failure failure) {
 Leadership::Leadership(Node& node) : node_(node), changed_(node.scheduler()) {}
 
 // In the queue, also until a cancelled fiber unwinds.
-class Leadership::Place {
+class Leadership::Waiter {
  public:
-  explicit Place(Leadership& of)
+  explicit Waiter(Leadership& of)
       : of_(of),
-        number_(of.places_.empty() ? 0 : *of.places_.rbegin() + 1) {
-    of_.places_.insert(number_);
+        number_(of.waiters_.empty() ? 0 : *of.waiters_.rbegin() + 1) {
+    of_.waiters_.insert(number_);
   }
 
-  ~Place() {
-    of_.places_.erase(number_);
+  ~Waiter() {
+    of_.waiters_.erase(number_);
     if (of_.node_.coordinator()) of_.changed_.notify_all();
   }
 
-  Place(const Place&) = delete;
-  Place& operator=(const Place&) = delete;
+  Waiter(const Waiter&) = delete;
+  Waiter& operator=(const Waiter&) = delete;
 
-  bool is_first() const { return *of_.places_.begin() == number_; }
+  bool is_first() const { return *of_.waiters_.begin() == number_; }
 
  private:
   Leadership& of_;
@@ -72,9 +72,9 @@ class Leadership::Place {
 };
 
 bool Leadership::await_coordinator(Instant deadline) {
-  if (node_.coordinator() && places_.empty()) return true;
+  if (node_.coordinator() && waiters_.empty()) return true;
   Scheduler& scheduler = node_.scheduler();
-  const Place place(*this);
+  const Waiter place(*this);
   while (!node_.coordinator() || !place.is_first()) {
     if (scheduler.now() >= deadline) return false;
     // Others' terms are heard of, not announced.

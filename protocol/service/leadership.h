@@ -32,12 +32,12 @@ class Leadership {
   void on_term() { changed_.notify_all(); }
 
  private:
-  class Place;
+  class Waiter;
 
   Node& node_;
   Event changed_;
   // Of those who wait for a coordinator.
-  std::set<std::uint64_t> places_;
+  std::set<std::uint64_t> waiters_;
 };
 
 // The failed election or write, as a client is told.

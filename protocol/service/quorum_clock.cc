@@ -16,7 +16,7 @@ constexpr int kTicksWaitedMax = 3 * kTicksPerInterval;
 // Intervals between two readings of clocks that agree.
 constexpr int kIntervalsAtRest = 10;
 // For a call and its answer.
-constexpr Duration kQuestionMax = Duration::seconds(2);
+constexpr Duration kRequestTimeout = Duration::seconds(2);
 
 std::string seconds_text(std::uint64_t ms) {
   return std::to_string(ms / 1000) + " s";
@@ -26,18 +26,18 @@ std::string seconds_text(std::uint64_t ms) {
 
 QuorumClock::QuorumClock(const Node& node,
                          Dispatcher& dispatcher,
-                         const ClientConnection::Way& way,
+                         const ClientConnection::Context& context,
                          Journal& journal,
                          Duration interval)
     : node_(node),
       dispatcher_(dispatcher),
-      way_(way),
+      context_(context),
       journal_(journal),
       interval_(interval),
       readings_(node.options().self),
-      timer_(way.loop, [this] { tick(); }) {
+      timer_(context.loop, [this] { tick(); }) {
   dispatcher_.take_time_from([this] { return time_for_entry(); });
-  timer_.set(way_.loop.now() + interval_ / kTicksPerInterval);
+  timer_.set(context_.loop.now() + interval_ / kTicksPerInterval);
 }
 
 QuorumClock::~QuorumClock() {
@@ -45,12 +45,12 @@ QuorumClock::~QuorumClock() {
 }
 
 std::optional<ClockReadings::Bounds> QuorumClock::bounds() {
-  return readings_.bounds(node_.members().now(), look());
+  return readings_.bounds(node_.members().now(), read_clocks());
 }
 
 // The present moment.  Readings that no longer hold are forgotten, and awaited again.
-ClockReadings::Now QuorumClock::look() {
-  const ClockReadings::Now now{way_.loop.now(), dispatcher_.wall_ms()};
+ClockReadings::Now QuorumClock::read_clocks() {
+  const ClockReadings::Now now{context_.loop.now(), dispatcher_.wall_ms()};
   for (const NodeId member : readings_.forget_outdated(now))
     settled_.erase(member);
   return now;
@@ -74,21 +74,21 @@ bool QuorumClock::waits(ClockReadings::Now now) const {
 
 std::optional<std::uint64_t> QuorumClock::time_for_entry() {
   if (!is_needed()) return std::nullopt;
-  const ClockReadings::Now now = look();
+  const ClockReadings::Now now = read_clocks();
   if (!waits(now)) return readings_.time_for_entry(node_.members().now(), now);
-  if (!std::exchange(is_hurrying_, true)) timer_.set(now.steady);
+  if (!std::exchange(is_polling_fast_, true)) timer_.set(now.steady);
   return std::nullopt;
 }
 
 void QuorumClock::tick() {
-  const ClockReadings::Now now = look();
-  is_hurrying_ = is_needed() && waits(now);
-  timer_.set(now.steady + (is_hurrying_ ? interval_ / kTicksPerInterval : interval_));
-  std::erase_if(questions_,
-                [&](const auto& each) { return now.steady - each.second.asked > kQuestionMax; });
+  const ClockReadings::Now now = read_clocks();
+  is_polling_fast_ = is_needed() && waits(now);
+  timer_.set(now.steady + (is_polling_fast_ ? interval_ / kTicksPerInterval : interval_));
+  std::erase_if(requests_,
+                [&](const auto& each) { return now.steady - each.second.asked > kRequestTimeout; });
   if (!is_needed()) return;
   const std::vector<NodeId>& members = node_.members().now().members;
-  if (is_hurrying_ && node_.coordinator() && ++ticks_waited_ > kTicksWaitedMax)
+  if (is_polling_fast_ && node_.coordinator() && ++ticks_waited_ > kTicksWaitedMax)
     settled_.insert(members.begin(), members.end());
   if (!waits(now)) {
     ticks_waited_ = 0;
@@ -98,33 +98,33 @@ void QuorumClock::tick() {
   if (agrees(now) && now.steady < next_round_) return;
   next_round_ = now.steady + interval_ * kIntervalsAtRest;
   for (const NodeId member : members)
-    if (member != node_.options().self && !questions_.contains(member)) ask(member);
+    if (member != node_.options().self && !requests_.contains(member)) ask(member);
 }
 
 void QuorumClock::ask(NodeId member) {
   const auto up = [this, member] {
-    Question& question = questions_.at(member);
-    question.asked = way_.loop.now();
-    if (!question.line->send({.id = 1, .body = StatusRequest{}}).value_or(false))
-      questions_.erase(member);
+    ClockRequest& request = requests_.at(member);
+    request.asked = context_.loop.now();
+    if (!request.connection->send({.id = 1, .body = StatusRequest{}}).value_or(false))
+      requests_.erase(member);
   };
   const auto answered = [this, member](const Response& response) { take(member, response); };
-  const auto ended = [this, member](const std::string&) { questions_.erase(member); };
-  questions_[member] = {std::make_unique<ClientConnection>(
-                            way_, member, ClientConnection::Events{up, answered, ended}),
-                        way_.loop.now()};
+  const auto ended = [this, member](const std::string&) { requests_.erase(member); };
+  requests_[member] = {std::make_unique<ClientConnection>(
+                           context_, member, ClientConnection::Events{up, answered, ended}),
+                       context_.loop.now()};
 }
 
 void QuorumClock::take(NodeId member, const Response& response) {
-  const Instant asked = questions_.extract(member).mapped().asked;
+  const Instant asked = requests_.extract(member).mapped().asked;
   const auto* const status = std::get_if<MemberStatus>(&response.body);
-  if (status == nullptr || !readings_.note(member, status->clock_ms, asked, look())) return;
+  if (status == nullptr || !readings_.note(member, status->clock_ms, asked, read_clocks())) return;
   settled_.insert(member);
   dispatcher_.on_time();
 }
 
 void QuorumClock::warn(ClockReadings::Now now) {
-  if (now.steady < quiet_until_) return;
+  if (now.steady < next_warning_) return;
   const auto known = readings_.bounds(node_.members().now(), now);
   std::string why;
   if (!known) {
@@ -143,7 +143,7 @@ void QuorumClock::warn(ClockReadings::Now now) {
   } else {
     return;
   }
-  quiet_until_ = now.steady + OncePerMinute::kMinute;
+  next_warning_ = now.steady + OncePerMinute::kMinute;
   journal_.say(
       Level::kWarning, "clock_unconfirmed", {{"why", why}, {"next", "run `holdfast doctor`"}});
 }

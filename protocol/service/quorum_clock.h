@@ -24,7 +24,7 @@ class QuorumClock {
   // What is given by reference outlives it.  Clocks that disagree are read every `interval`.
   QuorumClock(const Node& node,
               Dispatcher& dispatcher,
-              const ClientConnection::Way& way,
+              const ClientConnection::Context& context,
               Journal& journal,
               Duration interval);
   ~QuorumClock();
@@ -36,13 +36,13 @@ class QuorumClock {
   std::optional<ClockReadings::Bounds> bounds();
 
  private:
-  struct Question {
-    std::unique_ptr<ClientConnection> line;
+  struct ClockRequest {
+    std::unique_ptr<ClientConnection> connection;
     // When the call began; once the line is up, when the request left.
     Instant asked;
   };
 
-  ClockReadings::Now look();
+  ClockReadings::Now read_clocks();
   bool is_needed() const;
   bool agrees(ClockReadings::Now now) const;
   bool waits(ClockReadings::Now now) const;
@@ -54,20 +54,20 @@ class QuorumClock {
 
   const Node& node_;
   Dispatcher& dispatcher_;
-  const ClientConnection::Way& way_;
+  const ClientConnection::Context& context_;
   Journal& journal_;
   const Duration interval_;
   ClockReadings readings_;
-  std::map<NodeId, Question> questions_;
+  std::map<NodeId, ClockRequest> requests_;
   // Unless a quorum of clocks agrees, entries wait until all other members are in this set: those
   // with a reading, and those for which the wait has ended.
   std::set<NodeId> settled_;
   // Ticks of that wait during which this member knew a coordinator, so that a quorum was up.
   int ticks_waited_ = 0;
   // The timer is set for a tick of that wait.
-  bool is_hurrying_ = false;
+  bool is_polling_fast_ = false;
   Instant next_round_;
-  Instant quiet_until_;
+  Instant next_warning_;
   Timer timer_;
 };
 

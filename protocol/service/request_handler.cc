@@ -88,19 +88,19 @@ class Counted {
 
 }  // namespace
 
-RequestHandler::RequestHandler(Node& node, const Limits& limits, World world)
+RequestHandler::RequestHandler(Node& node, const Limits& limits, Host host)
     : node_(node),
       limits_(limits),
-      world_(std::move(world)),
+      host_(std::move(host)),
       started_(node.scheduler().now()),
       leadership_(node),
       reader_(node.log().reader()) {}
 
-void RequestHandler::begin(std::vector<Asked> asked) {
-  const auto all = std::make_shared<std::vector<Asked>>(std::move(asked));
+void RequestHandler::begin(std::vector<StartingRequest> starting) {
+  const auto all = std::make_shared<std::vector<StartingRequest>>(std::move(starting));
   for (std::size_t i = 0; i < all->size(); ++i) {
     node_.scheduler().spawn([this, all, i] {
-      const Asked one = std::move((*all)[i]);
+      const StartingRequest one = std::move((*all)[i]);
       Answer answered =
           std::visit([&](const auto& body) { return answer(body, one); }, one.request.body);
       // Who asks the wrong member, or one that was left out, may have an old list.
@@ -136,8 +136,9 @@ RequestHandler::Answer RequestHandler::write(Instant deadline, const Write& writ
   }
 }
 
-RequestHandler::Answer RequestHandler::answer(const AppendRequest& request, const Asked& asked) {
-  const Instant deadline = asked.deadline;
+RequestHandler::Answer RequestHandler::answer(const AppendRequest& request,
+                                              const StartingRequest& starting) {
+  const Instant deadline = starting.deadline;
   // Refused before an election is run for it.
   const std::size_t bytes_max = node_.options().entry_bytes_max;
   if (request.entry->size() > bytes_max) {
@@ -147,7 +148,7 @@ RequestHandler::Answer RequestHandler::answer(const AppendRequest& request, cons
     return failed;
   }
   // As it was when the request came: a recording holds no other.
-  const auto wanted = world_.wanted_bytes();
+  const auto wanted = host_.wanted_bytes();
   // Only the coordinator's disk counts; any other member says who that is.
   if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
   if (refuses_appends(wanted)) {
@@ -158,13 +159,13 @@ RequestHandler::Answer RequestHandler::answer(const AppendRequest& request, cons
                           " is free on its disk, and no other member can take over; free space "
                           "there, or truncate the log"};
   }
-  const bool knows_time = asked.wall_ms != Asked::kTimeUnknown;
+  const bool knows_time = starting.wall_ms != StartingRequest::kTimeUnknown;
   if (!knows_time && has_times()) {
     return Failed{.kind = ErrorKind::kNotReady,
                   .text = "nothing written: this member has only just been elected; retry"};
   }
   return write(deadline, [&](Log::Writer& writer) {
-    return writer.append_at(knows_time ? asked.wall_ms : 0, request.entry, request.key);
+    return writer.append_at(knows_time ? starting.wall_ms : 0, request.entry, request.key);
   });
 }
 
@@ -230,8 +231,8 @@ RequestHandler::Answer RequestHandler::answer(const HandOverRequest& request, In
 MemberList RequestHandler::present_list() const {
   MemberList list = node_.members().describe();
   for (ListedMember& member : list.members) {
-    const auto founder = std::ranges::find(world_.founders, member.id, &ListedMember::id);
-    const bool is_founder = founder != world_.founders.end() && member.directory == DirectoryId{};
+    const auto founder = std::ranges::find(host_.founders, member.id, &ListedMember::id);
+    const bool is_founder = founder != host_.founders.end() && member.directory == DirectoryId{};
     if (is_founder && member.address.empty()) member = *founder;
   }
   return list;
@@ -240,7 +241,7 @@ MemberList RequestHandler::present_list() const {
 ListOfMembers RequestHandler::members() const {
   const MemberList now = present_list();
   return {.version = now.members_version(),
-          .members = listed_clients(now.version == 0 ? world_.founders : now.members),
+          .members = listed_clients(now.version == 0 ? host_.founders : now.members),
           .goal = listed_clients(now.goal),
           .waits_for = node_.change_waits_for(),
           .founders = node_.options().membership.founders().members};
@@ -255,7 +256,7 @@ RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& reques
   if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
   const MemberList now = present_list();
   if (progress_of(request, members()) == ChangeProgress::kUnderWay) return members();
-  auto goal = wanted_members(now, request, world_.founders);
+  auto goal = wanted_members(now, request, host_.founders);
   if (!goal) return Failed{.kind = ErrorKind::kChangeRefused, .text = goal.error()};
   const bool replaces =
       request.instead || request.purpose == ChangeMembersRequest::Purpose::kCancel;
@@ -377,12 +378,12 @@ MemberStatus RequestHandler::status() const {
       .learned = reader_.learned(),
       .coordinator = node_.coordinator(),
       .incarnation = image.metadata().incarnation,
-      .connected = world_.connected(),
+      .connected = host_.connected(),
       .uptime = node_.scheduler().now() - started_,
       .waits_for = image.metadata().status == Status::kVoting ? "" : node_.recovery().text(),
-      .disk = world_.disk ? world_.disk() : std::nullopt,
-      .refuses_appends = node_.coordinating() && refuses_appends(world_.wanted_bytes())};
-  if (world_.describe) world_.describe(status);
+      .disk = host_.disk ? host_.disk() : std::nullopt,
+      .refuses_appends = node_.coordinating() && refuses_appends(host_.wanted_bytes())};
+  if (host_.describe) host_.describe(status);
   return status;
 }
 
@@ -411,19 +412,20 @@ RequestHandler::Answer RequestHandler::answer(const FindRequest& request, Instan
   return Found{*found};
 }
 
-RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request, const Asked& asked) {
+RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
+                                              const StartingRequest& starting) {
   using Purpose = RetentionRequest::Purpose;
-  if (auto failed = leadership_.lead(asked.deadline)) return std::move(*failed);
+  if (auto failed = leadership_.lead(starting.deadline)) return std::move(*failed);
   const bool carries_out = request.purpose == Purpose::kCarryOut;
   if (request.purpose != Purpose::kShow && !carries_out) {
-    if (auto failed = change_retention(request, asked.deadline)) return std::move(*failed);
+    if (auto failed = change_retention(request, starting.deadline)) return std::move(*failed);
   }
   Retention kept = retention();
   if (request.purpose == Purpose::kShow) {
     std::string why = apply(request, kept);
     if (!why.empty()) return Failed{.kind = ErrorKind::kBadRequest, .text = std::move(why)};
   }
-  const std::uint64_t now_ms = carries_out ? request.now_ms : asked.wall_ms;
+  const std::uint64_t now_ms = carries_out ? request.now_ms : starting.wall_ms;
   auto report = despite_truncation([&] { return plan_retention(learned_log(), kept, now_ms); });
   if (!report) {
     Failed failed = failed_read(report.error(), reader_.beginning());
@@ -437,7 +439,7 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request, c
   if (const Retention now = retention(); now.age_ms != kept.age_ms || now.bytes != kept.bytes) {
     return Failed{.kind = ErrorKind::kChangeRefused, .text = "the limits have just changed"};
   }
-  Answer written = answer(TruncateRequest{report->keep_from}, asked.deadline);
+  Answer written = answer(TruncateRequest{report->keep_from}, starting.deadline);
   return std::holds_alternative<Failed>(written) ? written : std::move(*report);
 }
 

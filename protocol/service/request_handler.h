@@ -17,7 +17,7 @@
 namespace holdfast::protocol_service {
 
 // A request that is about to get its fiber.
-struct Asked {
+struct StartingRequest {
   // As `wall_ms` of an append: the member has yet to compare its clock with those of the others.
   static constexpr std::uint64_t kTimeUnknown = ~std::uint64_t{0};
 
@@ -38,7 +38,7 @@ class RequestHandler {
     std::size_t page_positions = 4096;
   };
 
-  struct World {
+  struct Host {
     // How many other members there is a connection to.
     std::function<std::uint32_t()> connected;
     // So much must be free on the disk, and is not; none: it is.
@@ -52,13 +52,13 @@ class RequestHandler {
   };
 
   // The node outlives it, and the node's fibers end before it.
-  RequestHandler(Node& node, const Limits& limits, World world);
+  RequestHandler(Node& node, const Limits& limits, Host host);
 
   // A term of the member began or ended.
   void on_term() { leadership_.on_term(); }
 
   // In a step: a fiber for each.
-  void begin(std::vector<Asked> asked);
+  void begin(std::vector<StartingRequest> starting);
 
   MemberStatus status() const;
   ListOfMembers members() const;
@@ -72,12 +72,12 @@ class RequestHandler {
 
   // Most need no clock.
   template <typename Body>
-  Answer answer(const Body& request, const Asked& asked) {
-    return answer(request, asked.deadline);
+  Answer answer(const Body& request, const StartingRequest& starting) {
+    return answer(request, starting.deadline);
   }
 
-  Answer answer(const AppendRequest& request, const Asked& asked);
-  Answer answer(const RetentionRequest& request, const Asked& asked);
+  Answer answer(const AppendRequest& request, const StartingRequest& starting);
+  Answer answer(const RetentionRequest& request, const StartingRequest& starting);
   Answer answer(const FindRequest& request, Instant deadline);
   Answer answer(const TruncateRequest& request, Instant deadline);
   Answer answer(const ReadRequest& request, Instant deadline);
@@ -107,7 +107,7 @@ class RequestHandler {
 
   Node& node_;
   Limits limits_;
-  World world_;
+  Host host_;
   Instant started_;
   Leadership leadership_;
   Log::Reader reader_;

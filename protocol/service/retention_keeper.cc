@@ -16,21 +16,21 @@ constexpr std::uint64_t kSkewMaxMs = 60'000;
 
 RetentionKeeper::RetentionKeeper(const Node& node,
                                  Dispatcher& dispatcher,
-                                 const ClientConnection::Way& way,
+                                 const ClientConnection::Context& context,
                                  Journal& journal,
                                  Duration interval)
     : node_(node),
       dispatcher_(dispatcher),
-      way_(way),
+      context_(context),
       journal_(journal),
       interval_(interval),
-      clock_(node, dispatcher, way, journal, interval),
-      timer_(way.loop, [this] { tick(); }) {
-  timer_.set(way_.loop.now() + interval_);
+      clock_(node, dispatcher, context, journal, interval),
+      timer_(context.loop, [this] { tick(); }) {
+  timer_.set(context_.loop.now() + interval_);
 }
 
 void RetentionKeeper::tick() {
-  timer_.set(way_.loop.now() + interval_);
+  timer_.set(context_.loop.now() + interval_);
   if (is_asking_) return;
   const MemberListPtr& list = node_.members().list();
   if (!node_.is_ready() || !node_.coordinating() || !list || !list->retention.has_limit()) {
@@ -54,7 +54,7 @@ void RetentionKeeper::take(const RetentionRequest& request, const Response& resp
   const auto* const report = std::get_if<RetentionReport>(&response.body);
   if (request.purpose == Purpose::kShow) {
     report_ = report == nullptr ? std::nullopt : std::optional(*report);
-    if (report_ && report_->is_due) timer_.set(way_.loop.now());
+    if (report_ && report_->is_due) timer_.set(context_.loop.now());
     return;
   }
   // The next look tells.
@@ -70,8 +70,8 @@ void RetentionKeeper::take(const RetentionRequest& request, const Response& resp
 void RetentionKeeper::carry_out() {
   const auto known = clock_.bounds();
   const bool waits = report_->retention.age_ms != 0 && (!known || known->width_ms() > kSkewMaxMs);
-  if (waits && way_.loop.now() >= quiet_until_) {
-    quiet_until_ = way_.loop.now() + OncePerMinute::kMinute;
+  if (waits && context_.loop.now() >= next_warning_) {
+    next_warning_ = context_.loop.now() + OncePerMinute::kMinute;
     const std::string why = known ? "the clocks of the members that answer differ by " +
                                         std::to_string(known->width_ms() / 1000) + " s"
                                   : "too few members tell their time at their client addresses";

@@ -21,7 +21,7 @@ class RetentionKeeper {
   // What is given by reference outlives it; the node's fibers end before it.
   RetentionKeeper(const Node& node,
                   Dispatcher& dispatcher,
-                  const ClientConnection::Way& way,
+                  const ClientConnection::Context& context,
                   Journal& journal,
                   Duration interval = Duration::seconds(1));
 
@@ -38,14 +38,14 @@ class RetentionKeeper {
 
   const Node& node_;
   Dispatcher& dispatcher_;
-  const ClientConnection::Way& way_;
+  const ClientConnection::Context& context_;
   Journal& journal_;
   const Duration interval_;
   QuorumClock clock_;
   bool is_asking_ = false;
   std::optional<RetentionReport> report_;
   std::uint64_t removed_bytes_ = 0;
-  Instant quiet_until_;
+  Instant next_warning_;
   Timer timer_;
 };
 

@@ -9,8 +9,8 @@ namespace {
 constexpr Duration kHandOver = Duration::seconds(2);
 constexpr Duration kDrain = Duration::seconds(2);
 // For the last answers to leave.
-constexpr Duration kFarewell = Duration::milliseconds(20);
-constexpr Duration kLookEvery = Duration::milliseconds(2);
+constexpr Duration kFlush = Duration::milliseconds(20);
+constexpr Duration kCheckEvery = Duration::milliseconds(2);
 
 }  // namespace
 
@@ -19,12 +19,12 @@ Shutdown::Shutdown(Loop& loop, const Node& node, const Dispatcher& dispatcher, E
       node_(node),
       dispatcher_(dispatcher),
       endpoints_(std::move(endpoints)),
-      timer_(loop, [this] { look(); }) {}
+      timer_(loop, [this] { check(); }) {}
 
 void Shutdown::begin() {
   HOLDFAST_REQUIRE(stage_ == Stage::kNotBegun, stage_);
   enter(Stage::kHandingOver, kHandOver);
-  look();
+  check();
 }
 
 void Shutdown::enter(Stage stage, Duration at_most) {
@@ -32,17 +32,17 @@ void Shutdown::enter(Stage stage, Duration at_most) {
   deadline_ = loop_.now() + at_most;
 }
 
-void Shutdown::look() {
+void Shutdown::check() {
   const auto is_late = [this] { return loop_.now() >= deadline_; };
   if (stage_ == Stage::kHandingOver && (is_late() || !hands_over())) {
     endpoints_.wind_down();
     enter(Stage::kDraining, kDrain);
   }
   if (stage_ == Stage::kDraining && (is_late() || endpoints_.waiting() == 0)) {
-    enter(Stage::kFarewell, kFarewell);
+    enter(Stage::kFlushing, kFlush);
   }
-  if (stage_ == Stage::kFarewell && is_late()) return enter(Stage::kOver, Duration());
-  timer_.set(stage_ == Stage::kFarewell ? deadline_ : loop_.now() + kLookEvery);
+  if (stage_ == Stage::kFlushing && is_late()) return enter(Stage::kOver, Duration());
+  timer_.set(stage_ == Stage::kFlushing ? deadline_ : loop_.now() + kCheckEvery);
 }
 
 // False: that is done, or it cannot be.

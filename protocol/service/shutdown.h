@@ -36,9 +36,9 @@ class Shutdown {
   bool is_over() const { return stage_ == Stage::kOver; }
 
  private:
-  enum class Stage : std::uint8_t { kNotBegun, kHandingOver, kDraining, kFarewell, kOver };
+  enum class Stage : std::uint8_t { kNotBegun, kHandingOver, kDraining, kFlushing, kOver };
 
-  void look();
+  void check();
   bool hands_over();
   void enter(Stage stage, Duration at_most);
 

@@ -265,12 +265,12 @@ Process& Recording::wrap(Process& process) {
   return *impl_;
 }
 
-void Recording::requests(std::vector<Asked>& asked,
+void Recording::requests(std::vector<StartingRequest>& asked,
                          std::optional<std::uint64_t> wanted_bytes,
                          const std::function<void()>& body) {
   if (impl_->writer == nullptr) return body();
   recording::Given given;
-  for (Asked& one : asked) {
+  for (StartingRequest& one : asked) {
     recording::Asked& each = *given.mutable_requests()->add_asked();
     each.set_request(encode(one.request));
     each.set_deadline(one.deadline.ns());

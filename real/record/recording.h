@@ -56,7 +56,7 @@ class Recording {
 
   // Around a step that begins requests, or one that an application does.
   // The answers are written down as they are given.
-  void requests(std::vector<Asked>& asked,
+  void requests(std::vector<StartingRequest>& asked,
                 std::optional<std::uint64_t> wanted_bytes,
                 const std::function<void()>& body);
   void other(const std::function<void()>& body);

@@ -379,9 +379,9 @@ class Replay {
     answers_ = std::make_unique<RequestHandler>(
         *node_,
         RequestHandler::Limits{},
-        RequestHandler::World{.connected = [] { return 0u; },
-                              .wanted_bytes = [this] { return wanted_bytes_; },
-                              .founders = founders_});
+        RequestHandler::Host{.connected = [] { return 0u; },
+                             .wanted_bytes = [this] { return wanted_bytes_; },
+                             .founders = founders_});
   }
 
   void do_again(const recording::Given& given, const recording::Came& came) {
@@ -444,7 +444,7 @@ class Replay {
     report_.requests += static_cast<std::uint64_t>(requests.asked_size());
     wanted_bytes_.reset();
     if (requests.has_wanted_bytes()) wanted_bytes_ = requests.wanted_bytes();
-    std::vector<Asked> asked;
+    std::vector<StartingRequest> asked;
     for (const recording::Asked& one : requests.asked()) {
       auto request = decode_request(one.request());
       if (!request)

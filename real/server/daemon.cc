@@ -133,10 +133,10 @@ class Daemon {
                         if (const auto expiry = certificates_.expiry())
                           status.certificate_expires = expiry->at;
                       }}),
-        way_(way()),
-        forwarder_(member.node(), service_, way_),
-        keeper_(member.node(), service_, way_, journal_),
-        guard_(member.node(), service_, way_, std::bind_front(&Forwarder::handle, &forwarder_)),
+        context_(context()),
+        forwarder_(member.node(), service_, context_),
+        keeper_(member.node(), service_, context_, journal_),
+        guard_(member.node(), service_, context_, std::bind_front(&Forwarder::handle, &forwarder_)),
         admission_(
             member.loop(), journal_, config.roles, std::bind_front(&AddressGuard::handle, &guard_)),
         client_port_(member.loop(),
@@ -219,7 +219,7 @@ class Daemon {
     return member_.node().is_ready() && why_unready(service_.status(), service_.branch()).empty();
   }
 
-  ClientConnection::Way way() {
+  ClientConnection::Context context() {
     return {.loop = member_.loop(),
             .dial =
                 [this](const Address& to, const auto& limits, Connection::Events events) {
@@ -412,7 +412,7 @@ class Daemon {
   Ballast ballast_;
   DiskWatch disk_;
   Service service_;
-  const ClientConnection::Way way_;
+  const ClientConnection::Context context_;
   Forwarder forwarder_;
   RetentionKeeper keeper_;
   AddressGuard guard_;
@@ -441,10 +441,10 @@ void raise_limits(Journal& journal) {
 
 // The member that `config` is for.  Returns the id under which it has to start again, if there is
 // one; else the exit code.
-tl::expected<NodeId, ExitCode> run_life(const Config& config,
-                                        Journal& journal,
-                                        const Signals& signals,
-                                        const DaemonOptions& options) {
+tl::expected<NodeId, ExitCode> run_member(const Config& config,
+                                          Journal& journal,
+                                          const Signals& signals,
+                                          const DaemonOptions& options) {
   const auto member = Member::open(config, journal, options.extras);
   if (!member) return tl::unexpected(member.error());
   if (!options.trace_file.empty()) {
@@ -470,9 +470,9 @@ ExitCode run_daemon(const Config& config, Journal& journal, const DaemonOptions&
   const Signals signals;
   signals.hold_back();
   Config own = config;
-  DaemonOptions of_life = options;
+  DaemonOptions of_boot = options;
   if (own.self->id == NodeId{}) own.give_id(given_id(own).value_or(NodeId{}));
-  for (int lives = 2;; ++lives) {
+  for (int boots = 2;; ++boots) {
     journal.say(
         Level::kInfo,
         "starting",
@@ -480,14 +480,14 @@ ExitCode run_daemon(const Config& config, Journal& journal, const DaemonOptions&
          {"member", own.self->id == NodeId{} ? "none" : std::to_string(int{own.self->id.value})},
          {"data_directory", own.self->data_directory}});
     raise_limits(journal);
-    const auto next = run_life(own, journal, signals, of_life);
+    const auto next = run_member(own, journal, signals, of_boot);
     if (!next) return next.error();
     own.give_id(*next);
     // Files of a life are never written over.
-    const std::string suffix = "." + std::to_string(lives);
-    if (!options.trace_file.empty()) of_life.trace_file = options.trace_file + suffix;
+    const std::string suffix = "." + std::to_string(boots);
+    if (!options.trace_file.empty()) of_boot.trace_file = options.trace_file + suffix;
     if (!options.extras.recording_file.empty()) {
-      of_life.extras.recording_file = options.extras.recording_file + suffix;
+      of_boot.extras.recording_file = options.extras.recording_file + suffix;
     }
   }
 }

@@ -70,63 +70,64 @@ class Cluster::Member final : public Process {
   Member(Cluster& cluster, NodeId id, const Ports& ports, Files& files)
       : cluster_(cluster),
         id_(id),
-        front_ports_(cluster.options_.clients.on != 0 ? std::make_unique<SimServerPorts>(ports)
-                                                      : nullptr),
-        ports_(front_ports_ ? front_ports_->for_node() : ports),
+        server_ports_(cluster.options_.clients.on != 0 ? std::make_unique<SimServerPorts>(ports)
+                                                       : nullptr),
+        ports_(server_ports_ ? server_ports_->for_node() : ports),
         eager_disk_(ports_.disk),
-        lines_(ports.network, id, cluster.machine(id).life),
+        non_voter_network_(ports.network, id, cluster.machine(id).life),
         node_(cluster.options_of(id),
               Ports{ports_.clock,
                     ports_.network,
                     cluster.options_.canary != 0 ? eager_disk_ : ports_.disk,
                     ports_.random,
                     ports_.tracer,
-                    &lines_},
-              front_ports_ ? store_with_ballast(files, std::bind_front(&Member::make_store, this))
-                           : make_store(files),
+                    &non_voter_network_},
+              server_ports_ ? store_with_ballast(files, std::bind_front(&Member::make_store, this))
+                            : make_store(files),
               {.ready = [this] { on_ready(); },
                .stopped = [this](const StoreError&) { cluster_.world_->end_process(id_); },
                .elected = [this](std::uint64_t) { on_term(true); },
                .lost = [this](std::uint64_t, Failure) { on_term(false); }},
               &cluster.stacks_),
         application_(node_, ports, cluster.notebook_, cluster.application_settings_),
-        front_(front_ports_ ? cluster.make_front(*front_ports_, node_) : nullptr),
+        server_(server_ports_ ? cluster.make_server(*server_ports_, node_) : nullptr),
         host_(cluster.guests_ != nullptr ? cluster.guests_->move_in(id, node_, files) : nullptr) {
     // As in holdfastd, so that runs show whether our own code fits.
     if (!host_) node_.scheduler().use_small_stacks();
     cluster_.machine(id_).member = this;
-    cluster_.machine(id_).front = front_.get();
+    cluster_.machine(id_).server = server_.get();
   }
 
   ~Member() override {
     cluster_.machine(id_).member = nullptr;
-    cluster_.machine(id_).front = nullptr;
+    cluster_.machine(id_).server = nullptr;
   }
 
   void start() override {
     node_.start();
-    if (front_) front_->start();
+    if (server_) server_->start();
   }
 
   void on_frame(const Frame& frame) override {
     if (sim::SimNonVoterNetwork::carries(frame)) {
-      if (const auto heard = lines_.hear(frame)) node_.on_line(heard->line, heard->frame);
-    } else if (!front_ || !front_->on_frame(frame)) {
+      if (const auto heard = non_voter_network_.hear(frame))
+        node_.on_line(heard->line, heard->frame);
+    } else if (!server_ || !server_->on_frame(frame)) {
       node_.on_frame(frame);
     }
     end_step();
   }
 
   void on_alarm() override {
-    front_ ? front_->on_alarm() : node_.on_alarm();
+    server_ ? server_->on_alarm() : node_.on_alarm();
     end_step();
   }
 
   void on_disconnect(NodeId member) override {
-    if (!front_) node_.on_disconnect(member);
-    for (const ConnectionId line : lines_.cut(member))
+    if (!server_) node_.on_disconnect(member);
+    for (const ConnectionId line : non_voter_network_.cut(member))
       node_.on_line_end(line, "the connection ended");
-    if (front_) front_->on_disconnect(member);
+    if (server_) server_->on_disconnect(member);
     end_step();
   }
 
@@ -156,14 +157,14 @@ class Cluster::Member final : public Process {
   }
 
   void on_term(bool begins) {
-    if (front_) front_->on_term();
+    if (server_) server_->on_term();
     if (host_) begins ? host_->elected() : host_->lost();
   }
 
   void end_step() {
-    if (front_) {
-      front_->end_step();
-      if (const std::string excess = front_->excess(); !excess.empty()) object(excess);
+    if (server_) {
+      server_->end_step();
+      if (const std::string excess = server_->excess(); !excess.empty()) object(excess);
     }
     // Nobody knows how many fibers a guest needs.
     if (!host_) check_fibers();
@@ -198,7 +199,7 @@ class Cluster::Member final : public Process {
     const std::size_t own = 10 + 16 + options.feeds_max;
     // Those that catch up: the node itself, by several ways, and whatever operations it runs.
     const std::size_t callers =
-        own + application_.running() + (front_ ? cluster_.options_.clients.requests_max : 0);
+        own + application_.running() + (server_ ? cluster_.options_.clients.requests_max : 0);
     const std::size_t each = 1 + options.fetches_in_flight + options.fills_in_flight;
     const std::size_t fibers = node_.scheduler().fibers();
     HOLDFAST_CHECK(fibers <= options.reads_in_flight_max + callers * each, fibers, id_);
@@ -206,15 +207,15 @@ class Cluster::Member final : public Process {
 
   Cluster& cluster_;
   NodeId id_;
-  const std::unique_ptr<SimServerPorts> front_ports_;
+  const std::unique_ptr<SimServerPorts> server_ports_;
   Ports ports_;
   EagerDisk eager_disk_;
-  sim::SimNonVoterNetwork lines_;
+  sim::SimNonVoterNetwork non_voter_network_;
   // The node owns it.
   const ReplicaStore* store_ = nullptr;
   Node node_;
   Application application_;
-  const std::unique_ptr<SimServer> front_;
+  const std::unique_ptr<SimServer> server_;
   const std::unique_ptr<Host> host_;
   // Since its disk last had nothing to do.
   bool coordinated_ = false;
@@ -257,9 +258,9 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
     const Duration turn = feed_hold(options) + travel * 4 + (disk.base + disk.spread) * 4;
     feeds->allow_circles((turn * 2 * (Listener::kDepthMax + 2)).ns());
   }
-  sim::NodeFactory& cast = *this;
+  sim::NodeFactory& node_factory = *this;
   sim::Observer& observer = *this;
-  world_ = std::make_unique<sim::World>(world_options, cast, observer);
+  world_ = std::make_unique<sim::World>(world_options, node_factory, observer);
   const int founders = nodes_ - static_cast<int>(options_.newcomers);
   HOLDFAST_REQUIRE(founders > 0, founders);
   lists_[0] = {.members = sim::NodeSet::first(founders), .quorum = quorum_};

@@ -117,7 +117,7 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   struct Machine {
     Member* member = nullptr;
     // Of that member, if it has clients.
-    SimServer* front = nullptr;
+    SimServer* server = nullptr;
     storage::MemoryImage image;
     bool catching_up = false;
     std::uint64_t life = 0;
@@ -170,7 +170,7 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   std::unique_ptr<Process> boot_client_pool(const Ports& ports);
   std::uint64_t wall_ms(NodeId id);
   void excuse_late_times();
-  std::unique_ptr<SimServer> make_front(SimServerPorts& ports, Node& node);
+  std::unique_ptr<SimServer> make_server(SimServerPorts& ports, Node& node);
   void perform_for_clients(const Operation& operation);
 
   Machine& machine(NodeId id) { return machines_[sim::index_of(id)]; }

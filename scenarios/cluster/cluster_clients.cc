@@ -91,8 +91,8 @@ std::unique_ptr<Process> Cluster::boot_client_pool(const Ports& ports) {
     // They do if no other member has the space to take over, and the others are a quorum.
     const auto is_ready = [&](NodeId id) {
       if (world_->paused(id)) return false;
-      const SimServer& front = *machine(id).front;
-      return acknowledged ? front.is_ready_but_for_silent_disk() : front.is_ready();
+      const SimServer& server = *machine(id).server;
+      return acknowledged ? server.is_ready_but_for_silent_disk() : server.is_ready();
     };
     conditions_->probed(*world_,
                         {.acknowledged = acknowledged,
@@ -115,7 +115,7 @@ std::unique_ptr<Process> Cluster::boot_client_pool(const Ports& ports) {
   return client_pool;
 }
 
-std::unique_ptr<SimServer> Cluster::make_front(SimServerPorts& ports, Node& node) {
+std::unique_ptr<SimServer> Cluster::make_server(SimServerPorts& ports, Node& node) {
   const NodeId id = node.options().self;
   // A program that appends inside a member goes by its own clock, which the manual requires to be
   // right.
@@ -162,10 +162,11 @@ void Cluster::perform_for_clients(const Operation& operation) {
   if (!world_->up(id) || world_->paused(id)) return;
   world_->step(id, [&] {
     if (!at_member) return client_pool_->perform(operation);
-    SimServer& front = *machine(id).front;
-    operation.kind == OperationKind::kStop ? front.stop()
-                                           : front.block_log(Duration::milliseconds(operation.arg));
-    front.end_step();
+    SimServer& server = *machine(id).server;
+    operation.kind == OperationKind::kStop
+        ? server.stop()
+        : server.block_log(Duration::milliseconds(operation.arg));
+    server.end_step();
   });
 }
 

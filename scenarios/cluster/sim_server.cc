@@ -19,10 +19,10 @@ constexpr std::int64_t kWelcomeParts = 20;
 // What a member calls to be another one's client.
 constexpr std::uint8_t kClientPort = static_cast<std::uint8_t>(Certificate::kMember);
 // Callers that have not said hello yet, and requests of one connection.
-constexpr std::size_t kStrangersMax = 32;
+constexpr std::size_t kPendingMax = 32;
 constexpr std::size_t kRequestsEach = 16;
 // What a member takes beyond its limit from other members.
-constexpr std::size_t kMembersLinesMax = 16;
+constexpr std::size_t kMemberConnectionsMax = 16;
 // What a frame has for each entry besides its bytes, at most.
 constexpr std::size_t kEntryOverheadBytes = 256;
 // To ClientSettings::reserve_bytes about as production's is to its reserve.
@@ -115,9 +115,9 @@ SimServer::SimServer(SimServerPorts& ports, Node& node, const ClientSettings& se
                    .disk = &gauge_,
                    .founders = founders_of(node.options())}),
       connection_options_(connection_options()),
-      way_(way()),
-      forwarder_(node, dispatcher_, way_, static_cast<std::size_t>(settings.requests_max)),
-      keeper_(node, dispatcher_, way_, *this, settings.bound / kDiskSilenceParts),
+      context_(context()),
+      forwarder_(node, dispatcher_, context_, static_cast<std::size_t>(settings.requests_max)),
+      keeper_(node, dispatcher_, context_, *this, settings.bound / kDiskSilenceParts),
       admission_(ports.loop(),
                  *this,
                  roles_of_certificates(),
@@ -165,7 +165,7 @@ protocol_service::Dispatcher::Host SimServer::dispatcher_host() {
           .wall_ms = host_.wall_ms};
 }
 
-protocol_service::ClientConnection::Way SimServer::way() {
+protocol_service::ClientConnection::Context SimServer::context() {
   return {.loop = ports_.loop(),
           .dial = member_dial(streams_, host_.finds_name_of, kClientPort),
           .address_of = [](NodeId member) { return member_address_of(member).text(); },
@@ -185,7 +185,7 @@ protocol_service::ClientConnectionsOptions SimServer::connection_options() const
       .limits = {.frame_bytes_max = node.entry_bytes_max + protocol_client::kClientOverheadBytes,
                  .queue_bytes_max = static_cast<std::size_t>(settings_.queue_bytes_max)},
       .hello_deadline = settings_.bound / kDiskSilenceParts,
-      .strangers_max = kStrangersMax,
+      .strangers_max = kPendingMax,
       .connections_max = static_cast<std::size_t>(settings_.connections_max),
       .requests_max = kRequestsEach};
 }
@@ -238,7 +238,7 @@ void SimServer::block_log(Duration time) {
 }
 
 void SimServer::say(protocol_link::Level, std::string_view event, const Fields&) {
-  lines_.write(*this, event, [](std::uint64_t) { return "lines_lost"; });
+  log_lines_.write(*this, event, [](std::uint64_t) { return "lines_lost"; });
 }
 
 bool SimServer::is_ready() const {
@@ -258,7 +258,7 @@ std::string SimServer::excess() const {
   };
   if (log_has_blocked_) return "it waits for the reader of its log";
   const std::size_t connections =
-      connection_options_.connections_max + kStrangersMax + kMembersLinesMax;
+      connection_options_.connections_max + kPendingMax + kMemberConnectionsMax;
   if (client_connections_.connections() > connections) {
     return over(client_connections_.connections(), connections, "clients are connected");
   }

@@ -131,13 +131,13 @@ class SimServer final : private protocol_link::Journal, private protocol_link::L
   protocol_link::NetworkOptions network_options() const;
   protocol_service::Dispatcher::Host dispatcher_host();
   protocol_service::ClientConnectionsOptions connection_options() const;
-  protocol_service::ClientConnection::Way way();
+  protocol_service::ClientConnection::Context context();
 
   SimServerPorts& ports_;
   Node& node_;
   const ClientSettings& settings_;
   Host host_;
-  protocol_link::LossyLines lines_;
+  protocol_link::LossyLines log_lines_;
   Instant log_blocked_until_;
   bool log_has_blocked_ = false;
   bool is_stopping_ = false;
@@ -148,7 +148,7 @@ class SimServer final : private protocol_link::Journal, private protocol_link::L
   protocol_service::DiskGauge gauge_;
   protocol_service::Dispatcher dispatcher_;
   const protocol_service::ClientConnectionsOptions connection_options_;
-  const protocol_service::ClientConnection::Way way_;
+  const protocol_service::ClientConnection::Context context_;
   protocol_service::Forwarder forwarder_;
   protocol_service::RetentionKeeper keeper_;
   protocol_service::Admission admission_;
