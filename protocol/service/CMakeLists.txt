@@ -1,11 +1,13 @@
 # What a member does for its clients, in production and in the simulator.
 holdfast_layer(service
-  HEADERS address_guard.h admission.h ballast_keeper.h client_connection.h client_connections.h clock_readings.h
-    disk_gauge.h dispatcher.h follow_members.h forwarder.h gathering.h leadership.h quorum_clock.h request_handler.h
-    retention_keeper.h shutdown.h stamp_search.h wanted_members.h wanted_retention.h
-  SOURCES address_guard.cc admission.cc ballast_keeper.cc client_connection.cc client_connections.cc clock_readings.cc
-    disk_gauge.cc dispatcher.cc follow_members.cc forwarder.cc leadership.cc quorum_clock.cc request_handler.cc
-    retention_keeper.cc shutdown.cc stamp_search.cc wanted_members.cc wanted_retention.cc
+  HEADERS address_guard.h admission.h append_batcher.h ballast_keeper.h client_connection.h client_connections.h
+    clock_readings.h disk_gauge.h dispatcher.h follow_members.h forwarder.h gathering.h leadership.h
+    quorum_clock.h request_handler.h retention_keeper.h shutdown.h stamp_search.h waiting_reads.h
+    wanted_members.h wanted_retention.h
+  SOURCES address_guard.cc admission.cc append_batcher.cc ballast_keeper.cc client_connection.cc client_connections.cc
+    clock_readings.cc disk_gauge.cc dispatcher.cc follow_members.cc forwarder.cc leadership.cc
+    quorum_clock.cc request_handler.cc retention_keeper.cc shutdown.cc stamp_search.cc waiting_reads.cc
+    wanted_members.cc wanted_retention.cc
   DEPS protocol calls link)
 
 holdfast_rest_is_for_developers()

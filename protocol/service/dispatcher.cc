@@ -15,9 +15,11 @@ Dispatcher::Dispatcher(Node& node, Loop& loop, Host host, Limits limits)
       limits_(std::move(limits)),
       handler_(node, limits_.answers, handler_host()),
       reader_(node.log().reader()),
-      gathering_deadline_(loop, [this] { end_turn(); }),
-      awaiting_deadline_(loop, [this] { look_at_awaiting(); }),
-      owner_(std::make_shared<Owner>(Owner{this})) {}
+      batcher_(loop, [this] { end_turn(); }),
+      waiting_reads_(loop,
+                     limits_.awaiting_max,
+                     {.is_learned = [this](Position p) { return is_learned(p); },
+                      .resume = [this](PendingRequest read) { enqueue(std::move(read)); }}) {}
 
 RequestHandler::Host Dispatcher::handler_host() {
   return {.connected = [this] { return static_cast<std::uint32_t>(host_.connected().size()); },
@@ -54,10 +56,6 @@ std::string Dispatcher::unready_for_lists() const {
 
 std::optional<std::uint64_t> Dispatcher::wanted_bytes() const {
   return limits_.disk == nullptr ? std::nullopt : limits_.disk->wanted_bytes();
-}
-
-Dispatcher::~Dispatcher() {
-  owner_->dispatcher = nullptr;
 }
 
 std::optional<bool> Dispatcher::news_of_space() {
@@ -97,26 +95,22 @@ std::optional<Failed> Dispatcher::refusal_of(const Request& request) const {
 
 void Dispatcher::handle(Request request, Reply reply) {
   if (auto refusal = refusal_of(request)) return reply({request.id, std::move(*refusal)});
-  const auto* read = std::get_if<ReadRequest>(&request.body);
-  if (read != nullptr && read->await && !is_learned(*read->await)) {
-    return await(std::move(request), std::move(reply));
-  }
-  begin(std::move(request), std::move(reply));
+  if (waiting_reads_.must_wait(request))
+    return waiting_reads_.add({std::move(request), std::move(reply)});
+  enqueue({std::move(request), std::move(reply)});
 }
 
-void Dispatcher::begin(Request request, Reply reply) {
+void Dispatcher::enqueue(PendingRequest pending) {
   if (requests_ >= limits_.requests_max) {
-    reply({request.id,
-           Failed{.kind = ErrorKind::kOverloaded,
-                  .text = "too many requests in progress on this member; retry"}});
-    return;
+    return pending.reply({pending.request.id,
+                          Failed{.kind = ErrorKind::kOverloaded,
+                                 .text = "too many requests in progress on this member; retry"}});
   }
   ++requests_;
-  if (std::holds_alternative<AppendRequest>(request.body)) {
-    if (gathered_.empty()) gathered_since_ = loop_.now();
-    gathered_.push_back({std::move(request), std::move(reply)});
+  if (std::holds_alternative<AppendRequest>(pending.request.body)) {
+    batcher_.add(std::move(pending));
   } else {
-    waiting_.push_back({std::move(request), std::move(reply)});
+    queued_.push_back(std::move(pending));
   }
   set_turn();
 }
@@ -127,41 +121,26 @@ void Dispatcher::on_term() {
 }
 
 void Dispatcher::on_time() {
-  if (!gathered_.empty()) set_turn();
+  if (!batcher_.empty()) set_turn();
 }
 
 void Dispatcher::set_turn() {
   if (std::exchange(turn_set_, true)) return;
-  loop_.defer([owner = owner_] {
-    if (owner->dispatcher != nullptr) owner->dispatcher->end_turn();
+  loop_.defer([this, self = std::weak_ptr<Dispatcher*>(self_)] {
+    if (!self.expired()) end_turn();
   });
 }
 
 void Dispatcher::end_turn() {
   turn_set_ = false;
-  std::vector<Waiting> all = std::exchange(waiting_, {});
+  std::vector<PendingRequest> all = std::exchange(queued_, {});
   const std::optional<std::uint64_t> time_ms = time_source_ ? time_source_() : wall_ms();
   const bool waits_for_time = !time_ms && node_.coordinating() && has_times();
-  if (!waits_for_time && !gathers()) {
-    std::move(gathered_.begin(), gathered_.end(), std::back_inserter(all));
-    gathered_.clear();
+  if (!waits_for_time) {
+    std::vector<PendingRequest> appends = batcher_.take_batch();
+    std::ranges::move(appends, std::back_inserter(all));
   }
   if (!all.empty()) begin_all(std::move(all), time_ms);
-}
-
-bool Dispatcher::gathers() {
-  if (gathered_.empty()) return false;
-  gathering_.note(gathered_.size() + appends_);
-  const Instant end = gathered_since_ + gathering_.patience();
-  if (gathering_.is_enough(gathered_.size()) || end <= loop_.now()) {
-    gathering_.begin();
-    return false;
-  }
-  // One that was set for appends that have begun since may fire too early, and is set again.
-  if (!gathering_deadline_.is_set() || end < gathering_end_) {
-    gathering_deadline_.set(gathering_end_ = end);
-  }
-  return true;
 }
 
 bool Dispatcher::is_learned(Position p) const {
@@ -169,55 +148,11 @@ bool Dispatcher::is_learned(Position p) const {
   return p < reader_.beginning() || (learned && p <= *learned);
 }
 
-void Dispatcher::await(Request request, Reply reply) {
-  if (awaiting_.size() >= limits_.awaiting_max) {
-    reply({request.id,
-           Failed{.kind = ErrorKind::kOverloaded,
-                  .text = "too many reads are waiting for new entries; retry"}});
-    return;
-  }
-  const Instant deadline = loop_.now() + request.patience;
-  awaiting_.push_back({std::move(request), std::move(reply), deadline});
-  if (deadline < next_look_) awaiting_deadline_.set(next_look_ = deadline);
-}
-
-void Dispatcher::on_learned() {
-  if (awaiting_.empty() || std::exchange(look_posted_, true)) return;
-  // Not in the middle of a step; and what is learned together is looked at once.
-  loop_.post([owner = owner_] {
-    if (owner->dispatcher == nullptr) return;
-    owner->dispatcher->look_posted_ = false;
-    owner->dispatcher->look_at_awaiting();
-  });
-}
-
-void Dispatcher::look_at_awaiting() {
-  next_look_ = Instant::never();
-  std::vector<Waiting> all = std::exchange(awaiting_, {});
-  for (Waiting& one : all) {
-    const Position wanted = *std::get<ReadRequest>(one.request.body).await;
-    if (is_learned(wanted)) {
-      begin(std::move(one.request), std::move(one.reply));
-    } else if (one.deadline <= loop_.now()) {
-      one.reply(
-          {one.request.id,
-           Failed{.kind = ErrorKind::kNotCaughtUp,
-                  .text = "position " + std::to_string(wanted.value) + " was not learned in time",
-                  .position = wanted}});
-    } else {
-      next_look_ = std::min(next_look_, one.deadline);
-      awaiting_.push_back(std::move(one));
-    }
-  }
-  if (next_look_ != Instant::never()) awaiting_deadline_.set(next_look_);
-}
-
-void Dispatcher::begin_all(std::vector<Waiting> all, std::optional<std::uint64_t> time_ms) {
+void Dispatcher::begin_all(std::vector<PendingRequest> all, std::optional<std::uint64_t> time_ms) {
   std::vector<StartingRequest> starting;
   const std::uint64_t now_ms = time_ms ? *time_ms : wall_ms();
-  for (Waiting& one : all) {
+  for (PendingRequest& one : all) {
     const bool append = std::holds_alternative<AppendRequest>(one.request.body);
-    if (append) ++appends_;
     starting.push_back(
         {.request = std::move(one.request),
          .deadline = {},
@@ -225,7 +160,7 @@ void Dispatcher::begin_all(std::vector<Waiting> all, std::optional<std::uint64_t
          .reply =
              [this, append, reply = std::move(one.reply)](Response response) {
                --requests_;
-               if (append) --appends_;
+               if (append) batcher_.on_answered();
                reply(std::move(response));
              },
          .wall_ms = append ? time_ms.value_or(StartingRequest::kTimeUnknown) : now_ms});

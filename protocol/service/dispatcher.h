@@ -16,9 +16,10 @@
 #include "protocol/client/messages.h"
 #include "protocol/link/loop.h"
 #include "protocol/node.h"
+#include "protocol/service/append_batcher.h"
 #include "protocol/service/disk_gauge.h"
-#include "protocol/service/gathering.h"
 #include "protocol/service/request_handler.h"
+#include "protocol/service/waiting_reads.h"
 
 namespace holdfast::protocol_service {
 
@@ -64,7 +65,6 @@ class Dispatcher {
 
   // All outlive it; the node's fibers end before it.
   Dispatcher(Node& node, Loop& loop, Host host, Limits limits);
-  ~Dispatcher();
 
   Dispatcher(const Dispatcher&) = delete;
   Dispatcher& operator=(const Dispatcher&) = delete;
@@ -76,13 +76,13 @@ class Dispatcher {
   // Requests under way, and reads that wait for what is not learned.
   std::size_t requests() const { return requests_; }
 
-  std::size_t awaiting() const { return awaiting_.size(); }
+  std::size_t awaiting() const { return waiting_reads_.size(); }
 
   // A term of the member began or ended.
   void on_term();
 
   // The member learned something, in a step.
-  void on_learned();
+  void on_learned() { waiting_reads_.on_learned(); }
 
   MemberStatus status() const { return handler_.status(); }
 
@@ -107,26 +107,11 @@ class Dispatcher {
   void handle(Request request, Reply reply);
 
  private:
-  struct Waiting {
-    Request request;
-    Reply reply;
-    // Of the loop: when a read gives up that waits for what is not learned.
-    Instant deadline = Instant::never();
-  };
-
-  // Tells the turn that is to come that nobody waits for it any more.
-  struct Owner {
-    Dispatcher* dispatcher;
-  };
-
   bool is_learned(Position p) const;
-  void await(Request request, Reply reply);
-  void look_at_awaiting();
-  void begin(Request request, Reply reply);
+  void enqueue(PendingRequest pending);
   void set_turn();
   void end_turn();
-  bool gathers();
-  void begin_all(std::vector<Waiting> all, std::optional<std::uint64_t> time_ms);
+  void begin_all(std::vector<PendingRequest> all, std::optional<std::uint64_t> time_ms);
   RequestHandler::Host handler_host();
   std::optional<std::uint64_t> wanted_bytes() const;
   std::string unready_for_lists() const;
@@ -143,21 +128,13 @@ class Dispatcher {
   Log::Reader reader_;
   // Begun, or about to begin.
   std::size_t requests_ = 0;
-  std::vector<Waiting> waiting_;
+  // The requests other than appends that start at the end of this turn of the loop.
+  std::vector<PendingRequest> queued_;
   bool turn_set_ = false;
-  // Appends that wait for more to begin with, the first of them since then; and those under way.
-  std::vector<Waiting> gathered_;
-  Instant gathered_since_;
-  Gathering gathering_;
-  Timer gathering_deadline_;
-  Instant gathering_end_;
-  std::size_t appends_ = 0;
-  // Reads of what is not learned yet.
-  std::vector<Waiting> awaiting_;
-  bool look_posted_ = false;
-  Instant next_look_ = Instant::never();
-  Timer awaiting_deadline_;
-  std::shared_ptr<Owner> owner_;
+  AppendBatcher batcher_;
+  WaitingReads waiting_reads_;
+  // Deferred tasks hold a weak pointer to this, and do nothing after this object is destroyed.
+  const std::shared_ptr<Dispatcher*> self_ = std::make_shared<Dispatcher*>(this);
 };
 
 }  // namespace holdfast::protocol_service

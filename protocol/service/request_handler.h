@@ -16,6 +16,12 @@
 
 namespace holdfast::protocol_service {
 
+// A request that has not started yet, and the function that takes its response.
+struct PendingRequest {
+  Request request;
+  std::function<void(Response)> reply;
+};
+
 // A request that is about to get its fiber.
 struct StartingRequest {
   // As `wall_ms` of an append: the member has yet to compare its clock with those of the others.

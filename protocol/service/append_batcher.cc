@@ -1,0 +1,30 @@
+#include "protocol/service/append_batcher.h"
+
+#include <utility>
+
+namespace holdfast::protocol_service {
+
+AppendBatcher::AppendBatcher(Loop& loop, std::function<void()> wait_ended)
+    : loop_(loop),
+      timer_(loop, std::move(wait_ended)) {}
+
+void AppendBatcher::add(PendingRequest append) {
+  if (batch_.empty()) oldest_arrival_ = loop_.now();
+  batch_.push_back(std::move(append));
+}
+
+std::vector<PendingRequest> AppendBatcher::take_batch() {
+  if (batch_.empty()) return {};
+  policy_.note(batch_.size() + in_progress_);
+  const Instant due = oldest_arrival_ + policy_.patience();
+  if (policy_.is_enough(batch_.size()) || due <= loop_.now()) {
+    policy_.begin();
+    in_progress_ += batch_.size();
+    return std::exchange(batch_, {});
+  }
+  // A timer that was set for an earlier batch may fire too early, and is then set again.
+  if (!timer_.is_set() || due < timer_at_) timer_.set(timer_at_ = due);
+  return {};
+}
+
+}  // namespace holdfast::protocol_service

@@ -1,0 +1,48 @@
+#pragma once
+
+// Holds appends back for a moment, so that several of them share one frame and one disk sync.
+// Gathering (gathering.h) decides how long the appends wait.
+
+#include <cstddef>
+#include <functional>
+#include <vector>
+
+#include "protocol/link/loop.h"
+#include "protocol/service/gathering.h"
+#include "protocol/service/request_handler.h"
+
+namespace holdfast::protocol_service {
+
+class AppendBatcher {
+ public:
+  // `loop` must outlive this object.  `wait_ended` is called from a timer when the waiting appends
+  // may be due; it should call take_batch() again.
+  AppendBatcher(Loop& loop, std::function<void()> wait_ended);
+
+  // Adds an append to the next batch.
+  void add(PendingRequest append);
+
+  // True if no append is waiting.
+  bool empty() const { return batch_.empty(); }
+
+  // Returns the waiting appends in order of arrival, if there are enough of them or the oldest has
+  // waited long enough.  Otherwise returns nothing and sets the timer.
+  std::vector<PendingRequest> take_batch();
+
+  // Must be called once for each append that take_batch() returned, when that append is answered.
+  void on_answered() { --in_progress_; }
+
+ private:
+  Loop& loop_;
+  Gathering policy_;
+  std::vector<PendingRequest> batch_;
+  // When the oldest append in `batch_` arrived.
+  Instant oldest_arrival_;
+  // The number of appends that take_batch() returned and that are not answered yet.
+  std::size_t in_progress_ = 0;
+  Timer timer_;
+  // The time for which `timer_` was last set.
+  Instant timer_at_;
+};
+
+}  // namespace holdfast::protocol_service

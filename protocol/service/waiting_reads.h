@@ -1,0 +1,66 @@
+#pragma once
+
+// Keeps the reads that wait for a position which this member has not learned yet
+// (ReadRequest::await).  A read that waits here needs no fiber, and so no stack.
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "protocol/link/loop.h"
+#include "protocol/service/request_handler.h"
+
+namespace holdfast::protocol_service {
+
+class WaitingReads {
+ public:
+  struct Host {
+    // Returns true if the member has learned the position, or has truncated it.
+    std::function<bool(Position)> is_learned;
+    // Receives each waiting read once its position is learned.
+    std::function<void(PendingRequest)> resume;
+  };
+
+  // `loop` must outlive this object.  At most `reads_max` reads wait at the same time.
+  WaitingReads(Loop& loop, std::size_t reads_max, Host host);
+
+  WaitingReads(const WaitingReads&) = delete;
+  WaitingReads& operator=(const WaitingReads&) = delete;
+
+  // True if `request` is a read that awaits a position which is not learned yet.
+  bool must_wait(const Request& request) const;
+
+  // Keeps the read until its position is learned.  The read is answered with kOverloaded if too
+  // many reads wait already, and with kNotCaughtUp if its timeout passes first.
+  // Requires: must_wait(read.request).
+  void add(PendingRequest read);
+
+  // Reports that the member has learned a position.  May be called inside a step of the node: the
+  // reads are resumed later, from the loop.
+  void on_learned();
+
+  std::size_t size() const { return reads_.size(); }
+
+ private:
+  struct Read {
+    PendingRequest pending;
+    Instant deadline;
+  };
+
+  // Resumes the reads whose position is learned, and fails those whose deadline has passed.
+  void check();
+
+  Loop& loop_;
+  const std::size_t reads_max_;
+  const Host host_;
+  std::vector<Read> reads_;
+  bool is_check_posted_ = false;
+  // The earliest deadline of a waiting read; `timer_` is set for this time.
+  Instant next_deadline_ = Instant::never();
+  Timer timer_;
+  // Posted tasks hold a weak pointer to this, and do nothing after this object is destroyed.
+  const std::shared_ptr<WaitingReads*> self_ = std::make_shared<WaitingReads*>(this);
+};
+
+}  // namespace holdfast::protocol_service
