@@ -18,6 +18,8 @@ namespace holdfast::protocol_service {
 
 class ClientConnection {
  public:
+  static constexpr Duration kCallDeadline = Duration::seconds(1);
+
   struct Context {
     Loop& loop;
     // Calls a port for clients.
@@ -28,7 +30,7 @@ class ClientConnection {
     Hello hello;
     Connection::Limits limits;
     // Until the welcome.
-    Duration call_deadline = Duration::seconds(1);
+    Duration call_deadline = kCallDeadline;
     // The same by this member's file, which is called if the first does not answer.  May be empty.
     std::function<std::string(NodeId)> configured_address_of = {};
   };

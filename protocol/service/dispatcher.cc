@@ -58,12 +58,6 @@ std::optional<std::uint64_t> Dispatcher::wanted_bytes() const {
   return limits_.disk == nullptr ? std::nullopt : limits_.disk->wanted_bytes();
 }
 
-std::optional<bool> Dispatcher::news_of_space() {
-  const bool is_short = wanted_bytes().has_value();
-  if (is_short == is_short_of_space_ || !node_.is_ready()) return std::nullopt;
-  return is_short_of_space_ = is_short;
-}
-
 // Decided here, because it depends on connections, which a recording does not hold.
 std::optional<Failed> Dispatcher::refusal_of(const Request& request) const {
   if (!node_.is_ready()) {

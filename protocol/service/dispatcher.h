@@ -69,10 +69,6 @@ class Dispatcher {
   Dispatcher(const Dispatcher&) = delete;
   Dispatcher& operator=(const Dispatcher&) = delete;
 
-  // After each look of the disk's gauge: what Node::set_short_of_space() has to be told, if
-  // anything.
-  std::optional<bool> news_of_space();
-
   // Requests under way, and reads that wait for what is not learned.
   std::size_t requests() const { return requests_; }
 
@@ -122,8 +118,6 @@ class Dispatcher {
   Host host_;
   Limits limits_;
   TimeSource time_source_;
-  // What the node knows of its disk.
-  bool is_short_of_space_ = false;
   RequestHandler handler_;
   Log::Reader reader_;
   // Begun, or about to begin.

@@ -31,7 +31,7 @@ class Forwarder {
   Forwarder(const Node& node,
             Dispatcher& dispatcher,
             const ClientConnection::Context& context,
-            std::size_t writes_max = Dispatcher::Limits().requests_max);
+            std::size_t writes_max);
 
   // As Dispatcher::handle(), which gets all but the writes with Request::forward.
   void handle(Request request, Dispatcher::Reply reply);

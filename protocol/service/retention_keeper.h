@@ -18,12 +18,14 @@ namespace holdfast::protocol_service {
 
 class RetentionKeeper {
  public:
+  static constexpr Duration kInterval = Duration::seconds(1);
+
   // What is given by reference outlives it; the node's fibers end before it.
   RetentionKeeper(const Node& node,
                   Dispatcher& dispatcher,
                   const ClientConnection::Context& context,
                   Journal& journal,
-                  Duration interval = Duration::seconds(1));
+                  Duration interval);
 
   // Of its last look; none: this member does not coordinate, or the log has no limit.
   const std::optional<RetentionReport>& report() const { return report_; }

@@ -13,13 +13,8 @@
 
 #include "protocol/env/check.h"
 
-#include "protocol/client/health.h"
 #include "protocol/link/refusal_log.h"
-#include "protocol/service/address_guard.h"
-#include "protocol/service/admission.h"
-#include "protocol/service/forwarder.h"
-#include "protocol/service/retention_keeper.h"
-#include "protocol/service/shutdown.h"
+#include "protocol/service/server.h"
 
 #include "real/config/descriptors.h"
 #include "real/disk/ballast.h"
@@ -111,59 +106,22 @@ class Daemon {
         signals_(signals),
         member_(member),
         metrics_(config.cluster_name, config.self->id, options.extras.build),
-        certificates_(member.loop(), journal, member.security(), [this] { tell_fitness(); }),
+        certificates_(
+            member.loop(), journal, member.security(), [this] { server_.update_fitness(); }),
         ballast_(config.self->data_directory + "/ballast", journal_),
-        disk_(member.loop(),
-              journal_,
-              config.disk_reserve_bytes,
-              [this, ask = DiskWatch::free_bytes_of(config.self->data_directory)] {
-                auto free = ask();
-                if (free) free = ballast_.balance(*free);
-                return free;
-              }),
-        service_(member.node(),
-                 member.loop(),
-                 member.machine(),
-                 {.disk = &disk_,
-                  .recording = member.recording(),
-                  .founders = config.founders(),
-                  .describe =
-                      [this](MemberStatus& status) {
-                        status.version = options_.extras.build.version;
-                        if (const auto expiry = certificates_.expiry())
-                          status.certificate_expires = expiry->at;
-                      }}),
-        context_(context()),
-        forwarder_(member.node(), service_, context_),
-        keeper_(member.node(), service_, context_, journal_),
-        guard_(member.node(), service_, context_, std::bind_front(&Forwarder::handle, &forwarder_)),
-        admission_(
-            member.loop(), journal_, config.roles, std::bind_front(&AddressGuard::handle, &guard_)),
+        server_(member.node(), server_host(), server_settings()),
         client_port_(member.loop(),
                      journal_,
                      client_port_options(),
-                     [this](Request request, ClientPort::Reply reply) {
-                       handle(std::move(request), std::move(reply));
-                     }),
+                     std::bind_front(&Server::handle, &server_)),
         surveyor_(config, member.security().members),
         pages_(config,
-               {.status = [this] { return service_.status(); },
-                .members = [this] { return service_.members(); },
-                .branch = [this] { return service_.branch(); },
+               {.status = [this] { return server_.dispatcher().status(); },
+                .members = [this] { return server_.dispatcher().members(); },
+                .branch = [this] { return server_.dispatcher().branch(); },
                 .metrics = [this] { return metrics_.text(moment()); },
                 .survey = [this] { return surveyor_.look(); }}),
-        watchdog_(member.loop()),
-        shutdown_(member.loop(), member.node(), service_, endpoints()) {
-    forwarder_.require_of_listener([this] { return !config_.tls || admission_.has_roles(); });
-    disk_.watch_silence([this] {
-      // To open a directory takes as long as it is large.
-      return member_.node().is_ready() ? member_.machine().commit_waits() : Duration();
-    });
-    disk_.tell([this] {
-      tell_fitness();
-      if (endpoint_ != nullptr) endpoint_->set_ready(is_ready());
-    });
-  }
+        watchdog_(member.loop()) {}
 
   ~Daemon() {
     signals_.hold_back();
@@ -182,7 +140,7 @@ class Daemon {
     if (const auto opened = open_http_port(); !opened) return address_failed(opened.error());
     if (const auto opened = open_endpoint(); !opened) return address_failed(opened.error());
     // The store may need what the ballast takes.
-    disk_.begin();
+    server_.watch_disk();
     if (const auto booted = member_.boot(callbacks()); !booted) return booted.error();
     member_.flight().catch_crashes();
     signals_.take();
@@ -194,46 +152,61 @@ class Daemon {
  private:
   Member::Callbacks callbacks() {
     return {.ready = [this] { on_ready(); },
-            .elected = [this] { service_.on_term(); },
-            .lost = [this] { service_.on_term(); },
+            .elected = [this] { server_.on_term(); },
+            .lost = [this] { server_.on_term(); },
             .watch =
                 [this](const TracedEvent& event) {
                   metrics_.on_event(event);
-                  if (event.kind == EventKind::kLearned) service_.on_learned();
+                  if (event.kind == EventKind::kLearned) server_.on_learned();
                 },
             .watch_jobs = [this](Lane lane,
                                  Duration waited,
                                  Duration ran) { metrics_.job_ended(lane, waited, ran); }};
   }
 
-  // A member that clients cannot use leaves coordinating to others, as one without space does.  It
-  // hands over only to a member that is fit, so members that are all unfit stay as they are.
-  void tell_fitness() {
-    if (!member_.node().is_ready()) return;
-    is_short_of_space_ = service_.news_of_space().value_or(is_short_of_space_);
-    const bool is_unfit = is_short_of_space_ || certificates_.are_ending();
-    if (std::exchange(is_unfit_, is_unfit) != is_unfit) member_.set_short_of_space(is_unfit);
-  }
-
-  bool is_ready() const {
-    return member_.node().is_ready() && why_unready(service_.status(), service_.branch()).empty();
-  }
-
-  ClientConnection::Context context() {
+  Server::Host server_host() {
+    const auto dial_member = [this](
+                                 const Address& to, const auto& limits, Connection::Events events) {
+      return dial(member_.loop(), to, limits, std::move(events), member_.security().members);
+    };
+    const auto wind_down_endpoints = [this] {
+      client_port_.wind_down();
+      if (endpoint_ != nullptr) endpoint_->wind_down();
+    };
+    const auto tell_readiness = [this] {
+      if (endpoint_ != nullptr) endpoint_->set_ready(server_.is_ready());
+    };
     return {.loop = member_.loop(),
-            .dial =
-                [this](const Address& to, const auto& limits, Connection::Events events) {
-                  return dial(
-                      member_.loop(), to, limits, std::move(events), member_.security().members);
-                },
-            .address_of = [this](NodeId id) { return client_address_in(service_.members(), id); },
+            .journal = journal_,
+            .ballast = ballast_,
+            .machine = dispatcher_host(member_.machine(), member_.recording()),
+            .dial = dial_member,
+            .free_bytes = DiskWatch::free_bytes_of(config_.self->data_directory),
+            .commit_waits = [this] { return member_.machine().commit_waits(); },
+            .set_short_of_space = [this](bool is_short) { member_.set_short_of_space(is_short); },
+            .observe = std::bind_front(&Daemon::measured, this),
+            .wind_down = wind_down_endpoints,
+            .requests_waiting = [this] { return requests_waiting(); },
+            .certificates_are_ending = [this] { return certificates_.are_ending(); },
+            .disk_checked = tell_readiness};
+  }
+
+  Server::Settings server_settings() const {
+    const auto describe = [this](MemberStatus& status) {
+      status.version = options_.extras.build.version;
+      if (const auto expiry = certificates_.expiry()) status.certificate_expires = expiry->at;
+    };
+    const auto configured_address_of = [this](NodeId id) {
+      const auto at = std::ranges::find(config_.members, id, &Config::Member::id);
+      return at == config_.members.end() ? "" : at->client_address.text();
+    };
+    return {.limits = {.founders = config_.founders(), .describe = describe},
+            .roles = config_.roles,
+            .has_tls = config_.tls.has_value(),
             .hello = client_port_options().hello,
-            .limits = ClientConnectionsOptions().limits,
-            .configured_address_of =
-                [this](NodeId id) {
-                  const auto at = std::ranges::find(config_.members, id, &Config::Member::id);
-                  return at == config_.members.end() ? "" : at->client_address.text();
-                }};
+            .connection_limits = ClientConnectionsOptions().limits,
+            .disk_reserve_bytes = config_.disk_reserve_bytes,
+            .configured_address_of = configured_address_of};
   }
 
   ClientPortOptions client_port_options() const {
@@ -271,33 +244,31 @@ class Daemon {
   tl::expected<void, std::string> open_endpoint() {
     if (!options_.open_endpoint) return {};
     auto endpoint = options_.open_endpoint(
-        member_.loop(), journal_, config_, [this](Request request, ClientPort::Reply reply) {
-          handle(std::move(request), std::move(reply));
-        });
+        member_.loop(), journal_, config_, std::bind_front(&Server::handle, &server_));
     if (!endpoint) return tl::unexpected(endpoint.error());
     endpoint_ = std::move(*endpoint);
     if (endpoint_ != nullptr) certificates_.supply(*endpoint_);
     return {};
   }
 
-  void handle(Request request, ClientPort::Reply reply) {
+  // Returns a `reply` that also counts the response and its latency in the metrics.
+  Server::Reply measured(const Request& request, Server::Reply reply) {
     const Instant came = member_.loop().now();
     const std::size_t kind = request.body.index();
-    admission_.handle(std::move(request),
-                      [this, came, kind, reply = std::move(reply)](const Response& response) {
-                        metrics_.answered(kind, response, member_.loop().now() - came);
-                        reply(response);
-                      });
+    return [this, came, kind, reply = std::move(reply)](Response response) {
+      metrics_.answered(kind, response, member_.loop().now() - came);
+      reply(std::move(response));
+    };
   }
 
   MetricsMoment moment() const {
     const MemberListPtr& list = member_.node().members().list();
     const auto expiry = certificates_.expiry();
-    return {.status = service_.status(),
+    return {.status = server_.dispatcher().status(),
             .members = member_.node().members().count(),
             .members_version = list ? list->members_version() : 0,
             .members_change = has_open_change(),
-            .branch = service_.branch(),
+            .branch = server_.dispatcher().branch(),
             .network = member_.machine().network().counters(),
             .links = member_.machine().network().links(),
             .refused_frames = refused_frames_of(member_.machine().tracer()),
@@ -308,12 +279,12 @@ class Daemon {
             .certificate_file = expiry ? expiry->file : "",
             .requests_waiting = requests_waiting(),
             .jobs_pending = member_.machine().jobs_pending(),
-            .disk_free_bytes = disk_.free_bytes(),
-            .disk_is_low = disk_.is_low(),
-            .forwarded = forwarder_.forwarded(),
+            .disk_free_bytes = server_.disk().free_bytes(),
+            .disk_is_low = server_.disk().is_low(),
+            .forwarded = server_.forwarder().forwarded(),
             .retention = list ? list->retention : Retention(),
-            .kept = keeper_.report(),
-            .removed_bytes = keeper_.removed_bytes()};
+            .kept = server_.retention().report(),
+            .removed_bytes = server_.retention().removed_bytes()};
   }
 
   bool has_open_change() const {
@@ -348,7 +319,7 @@ class Daemon {
           "configuration_warning",
           {{"why", config_.file + ": [tls] has changed, and only a restart applies that"}});
     }
-    const bool is_about_roles = config->roles || admission_.has_roles();
+    const bool is_about_roles = config->roles || server_.has_roles();
     using WithRoles = Certificates::WithRoles;
     if (!certificates_.reload(config->roles ? WithRoles::kYes : WithRoles::kNo)) {
       if (!is_about_roles) return;
@@ -358,7 +329,7 @@ class Daemon {
           {{"why", "roles: the old ones stay, since the certificates were refused"}});
     }
     if (!is_about_roles) return;
-    admission_.set_roles(config->roles);
+    server_.set_roles(config->roles);
     journal_.say(Level::kInfo, "roles_read", {{"roles", config->roles ? "on" : "off"}});
   }
 
@@ -377,20 +348,8 @@ class Daemon {
   void wind_down() {
     journal_.say(Level::kInfo, "stopping", {{"signal", ::sigabbrev_np(*signal_)}});
     maybe(::sd_notify(0, "STOPPING=1") > 0);
-    shutdown_.begin();
-    member_.run_until([this] { return shutdown_.is_over(); });
-  }
-
-  Shutdown::Endpoints endpoints() {
-    return {
-        .handle = [this](Request request,
-                         Dispatcher::Reply reply) { handle(std::move(request), std::move(reply)); },
-        .wind_down =
-            [this] {
-              client_port_.wind_down();
-              if (endpoint_ != nullptr) endpoint_->wind_down();
-            },
-        .waiting = [this] { return requests_waiting(); }};
+    server_.begin_shutdown();
+    member_.run_until([this] { return server_.has_shut_down(); });
   }
 
   ExitCode address_failed(const std::string& why) {
@@ -406,26 +365,16 @@ class Daemon {
   std::optional<int> signal_;
   Metrics metrics_;
   CertificateKeeper certificates_;
-  // What the node was last told of the disk and the certificates.
-  bool is_short_of_space_ = false;
-  bool is_unfit_ = false;
   Ballast ballast_;
-  DiskWatch disk_;
-  Service service_;
-  const ClientConnection::Context context_;
-  Forwarder forwarder_;
-  RetentionKeeper keeper_;
-  AddressGuard guard_;
-  Admission admission_;
+  Server server_;
   ClientPort client_port_;
   Surveyor surveyor_;
   HttpPages pages_;
-  StatusPoller status_poller_{member_, service_, journal_, surveyor_, pages_};
+  StatusPoller status_poller_{member_, server_.dispatcher(), journal_, surveyor_, pages_};
   RefusalLog http_refusals_{member_.loop(), journal_, "http"};
   std::unique_ptr<HttpPort> http_port_;
   std::unique_ptr<ClientEndpoint> endpoint_;
   Watchdog watchdog_;
-  Shutdown shutdown_;
 };
 
 void raise_limits(Journal& journal) {

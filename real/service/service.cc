@@ -8,9 +8,8 @@
 #include "real/wire/monotonic.h"
 
 namespace holdfast::real {
-namespace {
 
-Dispatcher::Host host_of(Machine& machine, Recording* recording) {
+Dispatcher::Host dispatcher_host(Machine& machine, Recording* recording) {
   Dispatcher::Host host{
       .step = [&machine](const Dispatcher::Host::Body& body) { machine.step(body); },
       .connected = [&machine] { return machine.network().versions(); }};
@@ -19,12 +18,10 @@ Dispatcher::Host host_of(Machine& machine, Recording* recording) {
   return host;
 }
 
-}  // namespace
-
 Service::Service(Node& node, EventLoop& loop, Machine& machine, Limits limits)
     : Dispatcher(node,
                  loop,
-                 host_of(machine, limits.recording),
+                 dispatcher_host(machine, limits.recording),
                  {.requests_max = limits.requests_max,
                   .answers = limits.answers,
                   .awaiting_max = limits.awaiting_max,

@@ -15,6 +15,10 @@
 
 namespace holdfast::real {
 
+// The ports through which a Dispatcher uses this machine.  Each request that starts is written to
+// `recording`, unless that is null.  Both arguments must outlive the dispatcher.
+Dispatcher::Host dispatcher_host(Machine& machine, Recording* recording);
+
 class Service : public Dispatcher {
  public:
   // As Dispatcher::Limits.

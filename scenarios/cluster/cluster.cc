@@ -87,7 +87,9 @@ class Cluster::Member final : public Process {
               {.ready = [this] { on_ready(); },
                .stopped = [this](const StoreError&) { cluster_.world_->end_process(id_); },
                .elected = [this](std::uint64_t) { on_term(true); },
-               .lost = [this](std::uint64_t, Failure) { on_term(false); }},
+               .lost = [this](std::uint64_t, Failure) { on_term(false); },
+               .members = [this] { follow_members(); },
+               .opened = [this] { follow_members(); }},
               &cluster.stacks_),
         application_(node_, ports, cluster.notebook_, cluster.application_settings_),
         server_(server_ports_ ? cluster.make_server(*server_ports_, node_) : nullptr),
@@ -151,7 +153,12 @@ class Cluster::Member final : public Process {
     return store;
   }
 
+  void follow_members() {
+    if (server_) server_->follow_members();
+  }
+
   void on_ready() {
+    follow_members();
     cluster_.on_ready(id_);
     if (host_) host_->ready();
   }

@@ -5,6 +5,7 @@
 #include "protocol/client/codec.h"
 #include "protocol/client/health.h"
 #include "protocol/model/events.h"
+#include "protocol/service/follow_members.h"
 
 #include "scenarios/cluster/certificates.h"
 #include "scenarios/cluster/member_dial.h"
@@ -102,45 +103,14 @@ SimServer::SimServer(SimServerPorts& ports, Node& node, const ClientSettings& se
                "/ballast",
                *this,
                kBallast),
-      gauge_(ports.loop(),
-             *this,
-             static_cast<std::uint64_t>(settings.reserve_bytes),
-             [this] { return ballast_.balance(host_.free_bytes()); }),
-      dispatcher_(node,
-                  ports.loop(),
-                  dispatcher_host(),
-                  {.requests_max = static_cast<std::size_t>(settings.requests_max),
-                   .answers = {.page_bytes = 4 << 10, .page_positions = 64},
-                   .awaiting_max = static_cast<std::size_t>(settings.awaiting_max),
-                   .disk = &gauge_,
-                   .founders = founders_of(node.options())}),
       connection_options_(connection_options()),
-      context_(context()),
-      forwarder_(node, dispatcher_, context_, static_cast<std::size_t>(settings.requests_max)),
-      keeper_(node, dispatcher_, context_, *this, settings.bound / kDiskSilenceParts),
-      admission_(ports.loop(),
-                 *this,
-                 roles_of_certificates(),
-                 std::bind_front(&protocol_service::Forwarder::handle, &forwarder_)),
-      client_connections_(
-          ports.loop(), *this, connection_options_, std::bind_front(&SimServer::handle, this)),
-      shutdown_(ports.loop(),
-                node,
-                dispatcher_,
-                {.handle = std::bind_front(&protocol_service::Dispatcher::handle, &dispatcher_),
-                 .wind_down =
-                     [this] {
-                       takes_clients_ = false;
-                       client_connections_.wind_down();
-                     },
-                 .waiting = [this] { return client_connections_.waiting(); }}) {
+      server_(node, server_host(), server_settings()),
+      client_connections_(ports.loop(),
+                          *this,
+                          connection_options_,
+                          std::bind_front(&protocol_service::Server::handle, &server_)) {
   ports_.send_by(&mesh_);
-  ports_.tell_learned([this] { dispatcher_.on_learned(); });
-  gauge_.watch_silence([this] { return node_.is_ready() ? ports_.commit_waits() : Duration(); },
-                       settings.bound / kDiskSilenceParts);
-  gauge_.tell([this] {
-    if (const auto is_short = dispatcher_.news_of_space()) node_.set_short_of_space(*is_short);
-  });
+  ports_.tell_learned([this] { server_.on_learned(); });
 }
 
 SimServer::~SimServer() {
@@ -159,19 +129,48 @@ protocol_link::NetworkOptions SimServer::network_options() const {
   return options;
 }
 
-protocol_service::Dispatcher::Host SimServer::dispatcher_host() {
-  return {.step = [](const protocol_service::Dispatcher::Host::Body& body) { body(); },
-          .connected = [this] { return mesh_.versions(); },
-          .wall_ms = host_.wall_ms};
+protocol_service::Server::Host SimServer::server_host() {
+  using Reply = protocol_service::Server::Reply;
+  const auto observe = [this](const protocol_client::Request& request, Reply reply) -> Reply {
+    host_.asked(request);
+    return [this, reply = std::move(reply)](protocol_client::Response response) {
+      host_.answered(response);
+      reply(std::move(response));
+    };
+  };
+  const auto wind_down = [this] {
+    takes_clients_ = false;
+    client_connections_.wind_down();
+  };
+  return {.loop = ports_.loop(),
+          .journal = *this,
+          .ballast = ballast_,
+          .machine = {.step = [](const protocol_service::Dispatcher::Host::Body& body) { body(); },
+                      .connected = [this] { return mesh_.versions(); },
+                      .wall_ms = host_.wall_ms},
+          .dial = member_dial(streams_, host_.finds_name_of, kClientPort),
+          .free_bytes = host_.free_bytes,
+          .commit_waits = [this] { return ports_.commit_waits(); },
+          .set_short_of_space = [this](bool is_short) { node_.set_short_of_space(is_short); },
+          .observe = observe,
+          .wind_down = wind_down,
+          .requests_waiting = [this] { return client_connections_.waiting(); }};
 }
 
-protocol_service::ClientConnection::Context SimServer::context() {
-  return {.loop = ports_.loop(),
-          .dial = member_dial(streams_, host_.finds_name_of, kClientPort),
-          .address_of = [](NodeId member) { return member_address_of(member).text(); },
+protocol_service::Server::Settings SimServer::server_settings() const {
+  return {.limits = {.requests_max = static_cast<std::size_t>(settings_.requests_max),
+                     .answers = {.page_bytes = 4 << 10, .page_positions = 64},
+                     .awaiting_max = static_cast<std::size_t>(settings_.awaiting_max),
+                     .founders = founders_of(node_.options())},
+          .roles = roles_of_certificates(),
+          .has_tls = true,
           .hello = connection_options_.hello,
-          .limits = connection_options_.limits,
-          .call_deadline = settings_.bound / kWelcomeParts};
+          .connection_limits = connection_options_.limits,
+          .call_deadline = settings_.bound / kWelcomeParts,
+          .disk_reserve_bytes = static_cast<std::uint64_t>(settings_.reserve_bytes),
+          .disk_silence = settings_.bound / kDiskSilenceParts,
+          .retention_interval = settings_.bound / kDiskSilenceParts,
+          .configured_address_of = [](NodeId id) { return member_address_of(id).text(); }};
 }
 
 protocol_service::ClientConnectionsOptions SimServer::connection_options() const {
@@ -193,7 +192,7 @@ protocol_service::ClientConnectionsOptions SimServer::connection_options() const
 void SimServer::start() {
   streams_.listen(protocol_link::Mesh::kStrangerLimits, std::bind_front(&SimServer::accept, this));
   mesh_.begin();
-  gauge_.begin();
+  server_.watch_disk();
 }
 
 void SimServer::accept(protocol_link::ConnectionPtr connection) {
@@ -204,14 +203,8 @@ void SimServer::accept(protocol_link::ConnectionPtr connection) {
   takes_clients_ ? client_connections_.accept(std::move(connection)) : connection->close();
 }
 
-void SimServer::handle(protocol_client::Request request,
-                       protocol_service::Dispatcher::Reply reply) {
-  host_.asked(request);
-  admission_.handle(std::move(request),
-                    [this, reply = std::move(reply)](protocol_client::Response response) {
-                      host_.answered(response);
-                      reply(std::move(response));
-                    });
+void SimServer::follow_members() {
+  protocol_service::follow_members(node_, mesh_);
 }
 
 bool SimServer::on_frame(const Frame& frame) {
@@ -226,11 +219,11 @@ void SimServer::on_alarm() {
 
 void SimServer::end_step() {
   ports_.loop().run();
-  if (shutdown_.is_over()) host_.end_process();
+  if (server_.has_shut_down()) host_.end_process();
 }
 
 void SimServer::stop() {
-  if (!std::exchange(is_stopping_, true)) shutdown_.begin();
+  if (!std::exchange(is_stopping_, true)) server_.begin_shutdown();
 }
 
 void SimServer::block_log(Duration time) {
@@ -241,15 +234,11 @@ void SimServer::say(protocol_link::Level, std::string_view event, const Fields&)
   log_lines_.write(*this, event, [](std::uint64_t) { return "lines_lost"; });
 }
 
-bool SimServer::is_ready() const {
-  return node_.is_ready() &&
-         protocol_client::why_unready(dispatcher_.status(), dispatcher_.branch()).empty();
-}
-
 bool SimServer::is_ready_but_for_silent_disk() const {
-  protocol_client::MemberStatus status = dispatcher_.status();
+  protocol_client::MemberStatus status = server_.dispatcher().status();
   if (status.disk) status.disk->silent = Duration();
-  return node_.is_ready() && protocol_client::why_unready(status, dispatcher_.branch()).empty();
+  return node_.is_ready() &&
+         protocol_client::why_unready(status, server_.dispatcher().branch()).empty();
 }
 
 std::string SimServer::excess() const {
@@ -263,16 +252,16 @@ std::string SimServer::excess() const {
     return over(client_connections_.connections(), connections, "clients are connected");
   }
   if (const auto max = static_cast<std::size_t>(settings_.requests_max);
-      dispatcher_.requests() > max) {
-    return over(dispatcher_.requests(), max, "requests are under way");
+      server_.dispatcher().requests() > max) {
+    return over(server_.dispatcher().requests(), max, "requests are under way");
   }
   if (const auto max = static_cast<std::size_t>(settings_.requests_max);
-      forwarder_.writes() > max) {
-    return over(forwarder_.writes(), max, "writes are being passed on");
+      server_.forwarder().writes() > max) {
+    return over(server_.forwarder().writes(), max, "writes are being passed on");
   }
   if (const auto max = static_cast<std::size_t>(settings_.awaiting_max);
-      dispatcher_.awaiting() > max) {
-    return over(dispatcher_.awaiting(), max, "reads wait");
+      server_.dispatcher().awaiting() > max) {
+    return over(server_.dispatcher().awaiting(), max, "reads wait");
   }
   // One frame may always wait.
   const NodeOptions& node = node_.options();

@@ -14,13 +14,8 @@
 #include "protocol/link/lossy_lines.h"
 #include "protocol/link/mesh.h"
 #include "protocol/node.h"
-#include "protocol/service/admission.h"
-#include "protocol/service/ballast_keeper.h"
 #include "protocol/service/client_connections.h"
-#include "protocol/service/dispatcher.h"
-#include "protocol/service/forwarder.h"
-#include "protocol/service/retention_keeper.h"
-#include "protocol/service/shutdown.h"
+#include "protocol/service/server.h"
 
 #include "sim/network/step_loop.h"
 #include "sim/network/streams.h"
@@ -105,14 +100,18 @@ class SimServer final : private protocol_link::Journal, private protocol_link::L
 
   void end_step();
 
-  void on_term() { dispatcher_.on_term(); }
+  void on_term() { server_.on_term(); }
+
+  // Makes the connections between members follow the node's member list, as real::Member does.
+  void follow_members();
 
   // As SIGTERM.
   void stop();
   void block_log(Duration time);
 
   // As /readyz.
-  bool is_ready() const;
+  bool is_ready() const { return server_.is_ready(); }
+
   // The same, if it had not found that its disk does not answer.
   bool is_ready_but_for_silent_disk() const;
 
@@ -127,11 +126,10 @@ class SimServer final : private protocol_link::Journal, private protocol_link::L
   void write(std::string_view) override { log_has_blocked_ |= !has_room(); }
 
   void accept(protocol_link::ConnectionPtr connection);
-  void handle(protocol_client::Request request, protocol_service::Dispatcher::Reply reply);
   protocol_link::NetworkOptions network_options() const;
-  protocol_service::Dispatcher::Host dispatcher_host();
   protocol_service::ClientConnectionsOptions connection_options() const;
-  protocol_service::ClientConnection::Context context();
+  protocol_service::Server::Host server_host();
+  protocol_service::Server::Settings server_settings() const;
 
   SimServerPorts& ports_;
   Node& node_;
@@ -145,15 +143,9 @@ class SimServer final : private protocol_link::Journal, private protocol_link::L
   sim::Streams streams_;
   protocol_link::Mesh mesh_;
   protocol_service::BallastKeeper ballast_;
-  protocol_service::DiskGauge gauge_;
-  protocol_service::Dispatcher dispatcher_;
   const protocol_service::ClientConnectionsOptions connection_options_;
-  const protocol_service::ClientConnection::Context context_;
-  protocol_service::Forwarder forwarder_;
-  protocol_service::RetentionKeeper keeper_;
-  protocol_service::Admission admission_;
+  protocol_service::Server server_;
   protocol_service::ClientConnections client_connections_;
-  protocol_service::Shutdown shutdown_;
 };
 
 }  // namespace holdfast::scenarios

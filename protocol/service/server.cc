@@ -1,0 +1,75 @@
+#include "protocol/service/server.h"
+
+#include <utility>
+
+#include "protocol/client/health.h"
+
+namespace holdfast::protocol_service {
+
+Server::Server(Node& node, Host host, Settings settings)
+    : node_(node),
+      host_(std::move(host)),
+      disk_(
+          host_.loop, host_.journal, settings.disk_reserve_bytes, [this] { return free_bytes(); }),
+      dispatcher_(node, host_.loop, host_.machine, with_disk(settings.limits)),
+      context_{
+          .loop = host_.loop,
+          .dial = host_.dial,
+          .address_of = [this](NodeId id) { return client_address_in(dispatcher_.members(), id); },
+          .hello = settings.hello,
+          .limits = settings.connection_limits,
+          .call_deadline = settings.call_deadline,
+          .configured_address_of = std::move(settings.configured_address_of)},
+      forwarder_(node, dispatcher_, context_, settings.limits.requests_max),
+      retention_(node, dispatcher_, context_, host_.journal, settings.retention_interval),
+      guard_(node, dispatcher_, context_, std::bind_front(&Forwarder::handle, &forwarder_)),
+      admission_(host_.loop,
+                 host_.journal,
+                 std::move(settings.roles),
+                 std::bind_front(&AddressGuard::handle, &guard_)),
+      shutdown_(host_.loop,
+                node,
+                dispatcher_,
+                {.handle = std::bind_front(&Server::handle, this),
+                 .wind_down = host_.wind_down,
+                 .waiting = host_.requests_waiting}) {
+  forwarder_.require_of_listener(
+      [this, has_tls = settings.has_tls] { return !has_tls || has_roles(); });
+  // Opening a large directory takes long even on a healthy disk.
+  disk_.watch_silence([this] { return node_.is_ready() ? host_.commit_waits() : Duration(); },
+                      settings.disk_silence);
+  disk_.tell([this] {
+    update_fitness();
+    if (host_.disk_checked) host_.disk_checked();
+  });
+}
+
+Dispatcher::Limits Server::with_disk(Dispatcher::Limits limits) const {
+  limits.disk = &disk_;
+  return limits;
+}
+
+std::optional<std::uint64_t> Server::free_bytes() const {
+  const auto free = host_.free_bytes();
+  return free ? std::optional(host_.ballast.balance(*free)) : std::nullopt;
+}
+
+void Server::handle(Request request, Reply reply) {
+  Reply observed = host_.observe(request, std::move(reply));
+  admission_.handle(std::move(request), std::move(observed));
+}
+
+// A coordinator hands over only to a member that is fit, so if all are unfit nothing changes.
+void Server::update_fitness() {
+  if (!node_.is_ready()) return;
+  const bool is_short_of_space = disk_.wanted_bytes().has_value();
+  const bool is_unfit =
+      is_short_of_space || (host_.certificates_are_ending && host_.certificates_are_ending());
+  if (std::exchange(is_unfit_, is_unfit) != is_unfit) host_.set_short_of_space(is_unfit);
+}
+
+bool Server::is_ready() const {
+  return node_.is_ready() && why_unready(dispatcher_.status(), dispatcher_.branch()).empty();
+}
+
+}  // namespace holdfast::protocol_service
