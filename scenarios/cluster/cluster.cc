@@ -23,6 +23,13 @@ int founders_quorum(const sim::WorldOptions& options, const ClusterOptions& clus
   return static_cast<int>(founders == options.nodes ? options.quorum : founders / 2 + 1);
 }
 
+MembershipTracker::List founders_list(const sim::WorldOptions& options,
+                                      const ClusterOptions& cluster) {
+  const int founders = members_in(options, cluster) - static_cast<int>(cluster.newcomers);
+  HOLDFAST_REQUIRE(founders > 0, founders);
+  return {.members = sim::NodeSet::first(founders), .quorum = founders_quorum(options, cluster)};
+}
+
 properties::Members members_of(const sim::WorldOptions& options, const ClusterOptions& cluster) {
   properties::Members members;
   const int count = members_in(options, cluster);
@@ -92,7 +99,9 @@ class Cluster::Member final : public Process {
                .opened = [this] { follow_members(); }},
               &cluster.stacks_),
         application_(node_, ports, cluster.notebook_, cluster.application_settings_),
-        server_(server_ports_ ? cluster.make_server(*server_ports_, node_) : nullptr),
+        server_(server_ports_
+                    ? cluster.clients_->make_server(*server_ports_, node_, cluster.life(id))
+                    : nullptr),
         host_(cluster.guests_ != nullptr ? cluster.guests_->move_in(id, node_, files) : nullptr) {
     // As in holdfastd, so that runs show whether our own code fits.
     if (!host_) node_.scheduler().use_small_stacks();
@@ -237,7 +246,6 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
                  Visitors visitors)
     : options_(options),
       nodes_(members_in(world_options, options)),
-      quorum_(founders_quorum(world_options, options)),
       seed_(world_options.seed),
       stacks_(stacks),
       watcher_(watcher),
@@ -251,7 +259,8 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
       judge_set_(members_of(world_options, options),
                  world_options.profile == sim::Profile::kBeyond ? properties::Profile::kBeyond
                                                                 : properties::Profile::kBudget),
-      machines_(static_cast<std::size_t>(world_options.nodes)) {
+      machines_(static_cast<std::size_t>(world_options.nodes)),
+      membership_(founders_list(world_options, options)) {
   HOLDFAST_REQUIRE(validate(options).empty(), validate(options));
   if (auto* steady = judge_set_.steady()) {
     steady->allow({.elections_max = static_cast<std::uint64_t>(options.elections_max),
@@ -268,12 +277,21 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
   sim::NodeFactory& node_factory = *this;
   sim::Observer& observer = *this;
   world_ = std::make_unique<sim::World>(world_options, node_factory, observer);
-  const int founders = nodes_ - static_cast<int>(options_.newcomers);
-  HOLDFAST_REQUIRE(founders > 0, founders);
-  lists_[0] = {.members = sim::NodeSet::first(founders), .quorum = quorum_};
+  const int founders = membership_.founders().size();
   for (int i = 0; i < founders && options_.auto_initialise == AutoInitialise::kOff; ++i)
     initialise(sim::node_at(static_cast<unsigned>(i)));
-  if (options_.clients.on != 0) expect_clients();
+  if (options_.clients.on != 0) {
+    clients_.emplace(ClusterClients::Host{
+        .world = *world_,
+        .options = options_,
+        .judge_set = judge_set_,
+        .notebook = notebook_,
+        .stacks = stacks_,
+        .members = nodes_,
+        .node = [this](NodeId id) { return node(id); },
+        .server = [this](NodeId id) { return machine(id).server; },
+        .coordinators = [this] { return with_role(sim::Role::kCoordinator); }});
+  }
   world_->boot_all();
 }
 
@@ -301,7 +319,7 @@ std::shared_ptr<ReplicaStore> Cluster::make_store(NodeId id, Files& files) {
 
 // What an operator does once, before the member ever runs.
 void Cluster::initialise(NodeId id) {
-  voting_ = voting_ | sim::NodeSet::of(id);
+  membership_.on_began_voting(id);
   Files& files = world_->disk(id).files();
   if (rollout_ != nullptr && rollout_->has_earlier(id)) {
     return rollout_->release().initialise({options_,
@@ -321,12 +339,12 @@ void Cluster::initialise(NodeId id) {
   HOLDFAST_CHECK(written.has_value(), written ? std::string() : written.error().text);
 }
 
-// --- the cast
+// --- sim::NodeFactory
 
 std::unique_ptr<Process> Cluster::boot(NodeId id, const Ports& ports, Files& files) {
   machine(id).catching_up = false;
   ++machine(id).life;
-  if (id == clients()) return boot_client_pool(ports);
+  if (clients_ && id == clients_->machine()) return clients_->boot(ports, life(id));
   if (rollout_ != nullptr && rollout_->has_earlier(id)) return boot_earlier(id, ports, files);
   return std::make_unique<Member>(*this, id, ports, files);
 }
@@ -358,9 +376,8 @@ void Cluster::wiped(NodeId id) {
 }
 
 void Cluster::lose_disk(NodeId id) {
-  machine(id).version = 0;
   ++machine(id).disks_lost;
-  voting_ = voting_ - sim::NodeSet::of(id);
+  membership_.on_disk_lost(id);
 }
 
 std::vector<NodeId> Cluster::with_role(sim::Role role) {
@@ -389,18 +406,12 @@ std::vector<NodeId> Cluster::with_role(sim::Role role) {
   return ids;
 }
 
-// It takes a quorum of others that vote to bring a member back, in every list that may still be
-// gone by.  What the next one is, is open while it is written.
 bool Cluster::may_wipe(NodeId id) {
   // A first start takes every founder: until each has been up, no disk may hold anything.
   const auto never_up = [&](NodeId each) { return judge_set_.facts().replica(each).restores == 0; };
   const bool from_nothing = options_.auto_initialise == AutoInitialise::kOn;
-  if (from_nothing && std::ranges::any_of(ids_of(lists_.at(0).members), never_up)) return true;
-  const sim::NodeSet others = voting_ - sim::NodeSet::of(id);
-  return std::ranges::all_of(lists_in_use(), [&](const List& list) {
-    if (!list.members.contains(id)) return true;
-    return lists_written_.empty() && (others & list.members).size() >= list.quorum;
-  });
+  if (from_nothing && std::ranges::any_of(ids_of(membership_.founders()), never_up)) return true;
+  return membership_.survives_disk_loss(id);
 }
 
 void Cluster::copied(NodeId id, std::uint64_t copy) {
@@ -441,51 +452,13 @@ void Cluster::on_ready(NodeId id) {
   copies_.clear(id);
 }
 
-std::vector<Cluster::List> Cluster::lists_in_use() const {
-  std::vector<List> in_use;
-  for (auto at = lists_.rbegin(); at != lists_.rend(); ++at) {
-    const auto& [version, list] = *at;
-    in_use.push_back(list);
-    int stored = 0;
-    for (int i = 0; i < nodes_; ++i) {
-      const NodeId id = sim::node_at(static_cast<unsigned>(i));
-      const bool has = machines_[static_cast<std::size_t>(i)].version >= version;
-      if (list.members.contains(id) && voting_.contains(id) && has) ++stored;
-    }
-    if (stored >= list.quorum) break;
-  }
-  return in_use;
-}
-
 bool Cluster::is_newcomer(NodeId id) {
   return id.value <= nodes_ && standing_of(node(id), earlier_member(rollout_, id)).is_newcomer;
 }
 
-void Cluster::note_list(const sim::TraceEvent& event) {
-  const std::uint64_t* const words = event.words.begin();
-  if (event.kind == EventKind::kMembersChanged) {
-    // A node's number is its bit there.
-    ByteSet ids;
-    std::copy_n(words + 2, ids.words.size(), ids.words.begin());
-    sim::NodeSet members;
-    for_each(ids, [&](std::size_t id) {
-      members = members | sim::NodeSet::of({static_cast<std::uint8_t>(id)});
-    });
-    lists_[words[0]] = {.members = members, .quorum = members.size() / 2 + 1};
-  } else if (event.kind == EventKind::kMembersStored) {
-    std::uint64_t& version = machine(event.node).version;
-    version = std::max(version, words[0]);
-  } else if (event.kind == EventKind::kProposed && (words[2] & 4) != 0) {
-    lists_written_.insert(words[0]);
-  } else if (event.kind == EventKind::kLearned) {
-    lists_written_.erase(words[0]);
-  }
-}
-
 void Cluster::note_status(NodeId id, std::uint64_t status) {
-  const sim::NodeSet self = sim::NodeSet::of(id);
   const bool votes = static_cast<Status>(status) == Status::kVoting && !copies_.is_suspect(id);
-  voting_ = votes ? voting_ | self : voting_ - self;
+  votes ? membership_.on_began_voting(id) : membership_.on_stopped_voting(id);
 }
 
 // --- operations
@@ -519,8 +492,7 @@ NodeId Cluster::redirect(const Operation& operation) {
 void Cluster::perform(const Operation& operation) {
   if (guests_ != nullptr) return guests_->perform(operation);
   if (changes_release(operation)) return install(operation);
-  if (options_.clients.on != 0 && operation.kind >= OperationKind::kCall)
-    return perform_for_clients(operation);
+  if (clients_ && operation.kind >= OperationKind::kCall) return clients_->perform(operation);
   const NodeId id = redirect(operation);
   if (EarlierMember* const earlier = earlier_member(rollout_, id)) {
     if (!world_->paused(id)) world_->step(id, [&] { earlier->perform(operation); });
@@ -554,7 +526,7 @@ void Cluster::on_event(const sim::TraceEvent& event) {
   if (event.kind == EventKind::kStatus || event.kind == EventKind::kRestored) {
     note_status(event.node, *event.words.begin());
   }
-  if (options_.newcomers != 0) note_list(event);
+  if (options_.newcomers != 0) membership_.on_event(event);
   const Member* const opened =
       event.kind == EventKind::kRestored ? machine(event.node).member : nullptr;
   if (watcher_ != nullptr && opened != nullptr) {
@@ -613,7 +585,7 @@ void Cluster::on_point(NodeId id, Point point) {
 void Cluster::on_life(const sim::LifeNote& note) {
   if (watcher_ != nullptr) watcher_->on_life(note);
   if (guests_ != nullptr) guests_->on_life(note);
-  if (conditions_) conditions_->disturb(note.at);
+  if (clients_) clients_->on_life(note);
   switch (note.moment) {
     case sim::LifeMoment::kBooted:
       judge_set_.on_boot(note.node);
@@ -635,7 +607,7 @@ void Cluster::on_life(const sim::LifeNote& note) {
 void Cluster::on_fault(const sim::FaultNote& note) {
   if (watcher_ != nullptr) watcher_->on_fault(note);
   if (guests_ != nullptr) guests_->on_fault(note);
-  if (conditions_) conditions_->on_fault(note);
+  if (clients_) clients_->on_fault(note);
   if (note.fault.kind == sim::FaultKind::kDiskFull && options_.clients.on == 0) tell_of_space(note);
   if (note.fault.kind != sim::FaultKind::kPhase || note.moment != sim::FaultMoment::kBegan) return;
   // A phase is a set of held links and one operation.

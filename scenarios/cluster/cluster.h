@@ -28,7 +28,8 @@
 
 #include "properties/judge_set.h"
 #include "scenarios/cluster/application.h"
-#include "scenarios/cluster/conditions.h"
+#include "scenarios/cluster/cluster_clients.h"
+#include "scenarios/cluster/membership_tracker.h"
 #include "scenarios/cluster/older_copies.h"
 #include "scenarios/plan/cluster_options.h"
 #include "scenarios/plan/operations.h"
@@ -38,9 +39,6 @@ namespace holdfast::scenarios {
 // Counts, indexed by Point.
 using PointCounts = std::array<std::uint64_t, static_cast<std::size_t>(Point::kCount)>;
 
-class ClientPool;
-class SimServer;
-class SimServerPorts;
 class Guests;
 class Rollout;
 
@@ -94,16 +92,13 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   int members() const { return nodes_; }
 
   // Members whose directories vote.
-  sim::NodeSet voting() const { return voting_; }
+  sim::NodeSet voting() const { return membership_.voting(); }
 
-  struct List {
-    sim::NodeSet members;
-    int quorum = 0;
-  };
+  using List = MembershipTracker::List;
 
   // The lists that some members may still go by: from the latest that a quorum of its members has
   // on its disks.
-  std::vector<List> lists_in_use() const;
+  std::vector<List> lists_in_use() const { return membership_.lists_in_use(); }
 
   // Why the run has gone beyond what the cluster promises to survive; empty: it has not.
   const std::string& beyond_promise() const { return beyond_promise_; }
@@ -122,8 +117,6 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
     bool catching_up = false;
     std::uint64_t life = 0;
     std::uint16_t disks_lost = 0;
-    // Of the member list on its disk.
-    std::uint64_t version = 0;
   };
 
   std::unique_ptr<Process> boot(NodeId id, const Ports& ports, Files& files) override;
@@ -154,30 +147,15 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   void on_ready(NodeId id);
   NodeId redirect(const Operation& operation);
   bool is_newcomer(NodeId id);
-  void note_list(const sim::TraceEvent& event);
   void tell_of_space(const sim::FaultNote& note);
   void note_disk_faults(NodeId id);
   void note_status(NodeId id, std::uint64_t status);
   std::vector<NodeId> ids_of(sim::NodeSet set) const;
 
-  // cluster_clients.cc
-  NodeId clients() const {
-    return options_.clients.on != 0 ? sim::node_at(static_cast<unsigned>(nodes_)) : NodeId{};
-  }
-
-  void expect_clients();
-  void watch_clients();
-  std::unique_ptr<Process> boot_client_pool(const Ports& ports);
-  std::uint64_t wall_ms(NodeId id);
-  void excuse_late_times();
-  std::unique_ptr<SimServer> make_server(SimServerPorts& ports, Node& node);
-  void perform_for_clients(const Operation& operation);
-
   Machine& machine(NodeId id) { return machines_[sim::index_of(id)]; }
 
   const ClusterOptions options_;
   const int nodes_;
-  const int quorum_;
   const std::uint64_t seed_;
   StackPool& stacks_;
   sim::Observer* watcher_;
@@ -188,18 +166,12 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   properties::JudgeSet judge_set_;
   PointCounts points_{};
   std::vector<Machine> machines_;
-  sim::NodeSet voting_;
-  // Chosen ones, by version.
-  std::map<std::uint64_t, List> lists_;
-  // Positions at which a list was written, and nobody has learned what is chosen there.
-  std::set<std::uint64_t> lists_written_;
+  MembershipTracker membership_;
   std::uint64_t power_failures_ = 0;
   OlderCopies copies_;
   std::string beyond_promise_;
-  // Of the last life of the clients' machine.
-  ClientPool* client_pool_ = nullptr;
-  // Where there are clients, in the default profile.
-  std::optional<Conditions> conditions_;
+  // Present in runs with clients.
+  std::optional<ClusterClients> clients_;
   // Last: its destruction ends the processes, which still use what is above.
   std::unique_ptr<sim::World> world_;
 };

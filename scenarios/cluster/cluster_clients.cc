@@ -1,11 +1,11 @@
-// The clients of a cluster, where it has any, and the judges in their seat.
+#include "scenarios/cluster/cluster_clients.h"
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 #include <variant>
 
 #include "scenarios/cluster/client_pool.h"
-#include "scenarios/cluster/cluster.h"
 #include "scenarios/cluster/sim_server.h"
 
 namespace holdfast::scenarios {
@@ -40,129 +40,145 @@ void tell_of_answer(properties::Times& times,
 
 }  // namespace
 
-void Cluster::expect_clients() {
+ClusterClients::ClusterClients(Host host)
+    : host_(std::move(host)),
+      world_(host_.world),
+      judge_set_(host_.judge_set) {
   if (judge_set_.available() != nullptr) {
-    conditions_.emplace(
-        judge_set_,
-        options_.clients.bound,
-        Conditions::Host{
-            .members = nodes_,
-            .clients = clients(),
-            .node = [this](NodeId id) { return node(id); },
-            .finds_name_of = [this](NodeId id) { return client_pool_->finds_name_of(id); }});
+    conditions_.emplace(judge_set_,
+                        host_.options.clients.bound,
+                        Conditions::Host{.members = host_.members,
+                                         .clients = machine(),
+                                         .node = host_.node,
+                                         .finds_name_of = [this](NodeId id) {
+                                           return client_pool_->finds_name_of(id);
+                                         }});
   }
-  if (judge_set_.times() != nullptr && 2 * options_.clients.wrong_clocks < nodes_)
+  if (judge_set_.times() != nullptr && 2 * host_.options.clients.wrong_clocks < host_.members)
     judge_set_.times()->watch();
-  world_->at(Instant(), [this] { watch_clients(); });
+  world_.at(Instant(), [this] { watch(); });
 }
 
-std::uint64_t Cluster::wall_ms(NodeId id) {
-  const ClientSettings& settings = options_.clients;
-  Duration shown = world_->now() - Instant();
+void ClusterClients::on_life(const sim::LifeNote& note) {
+  if (conditions_) conditions_->disturb(note.at);
+}
+
+void ClusterClients::on_fault(const sim::FaultNote& note) {
+  if (conditions_) conditions_->on_fault(note);
+}
+
+bool ClusterClients::faults_have_ended() const {
+  return world_.now() >= Instant() + world_.options().length;
+}
+
+std::uint64_t ClusterClients::wall_ms(NodeId id) const {
+  const ClientSettings& settings = host_.options.clients;
+  Duration shown = world_.now() - Instant();
   if (id.value <= settings.wrong_clocks && shown >= settings.clocks_wrong_from)
     shown = shown + settings.clock_error * (settings.clocks_ahead != 0 ? 1 : -1);
   return static_cast<std::uint64_t>((kWallAtZeroMs * kNsPerMs + shown.ns()) / kNsPerMs);
 }
 
 // After an injected fault a member may have two clocks to go by, and then takes the later one.
-void Cluster::excuse_late_times() {
-  const ClientSettings& settings = options_.clients;
+void ClusterClients::excuse_late_times() {
+  const ClientSettings& settings = host_.options.clients;
   if (judge_set_.times() != nullptr && settings.wrong_clocks != 0 && settings.clocks_ahead != 0)
     judge_set_.times()->allow_lateness(settings.clock_error.ns());
 }
 
 // Until the faults end.
-void Cluster::watch_clients() {
-  if (world_->now() >= Instant() + world_->options().length) {
+void ClusterClients::watch() {
+  if (faults_have_ended()) {
     conditions_.reset();
-    if (world_->up(clients())) client_pool_->close();
+    if (world_.up(machine())) client_pool_->close();
     return;
   }
-  if (conditions_) conditions_->look(*world_);
-  world_->at(std::min(world_->now() + options_.clients.bound / kLookParts,
-                      Instant() + world_->options().length),
-             [this] { watch_clients(); });
+  if (conditions_) conditions_->look(world_);
+  world_.at(std::min(world_.now() + host_.options.clients.bound / kLookParts,
+                     Instant() + world_.options().length),
+            [this] { watch(); });
 }
 
-std::unique_ptr<Process> Cluster::boot_client_pool(const Ports& ports) {
+std::unique_ptr<Process> ClusterClients::boot(const Ports& ports, std::uint64_t boot) {
   const auto probed = [this](bool acknowledged, bool status_says_yes) {
     if (!conditions_) return;
     // A coordinator whose disk hangs is right to say that it is not ready, also while appends work.
     // They do if no other member has the space to take over, and the others are a quorum.
     const auto is_ready = [&](NodeId id) {
-      if (world_->paused(id)) return false;
-      const SimServer& server = *machine(id).server;
+      if (world_.paused(id)) return false;
+      const SimServer& server = *host_.server(id);
       return acknowledged ? server.is_ready_but_for_silent_disk() : server.is_ready();
     };
-    conditions_->probed(*world_,
-                        {.acknowledged = acknowledged,
-                         .status_says_yes = status_says_yes,
-                         .coordinator_is_ready =
-                             std::ranges::any_of(with_role(sim::Role::kCoordinator), is_ready)});
+    conditions_->probed(
+        world_,
+        {.acknowledged = acknowledged,
+         .status_says_yes = status_says_yes,
+         .coordinator_is_ready = std::ranges::any_of(host_.coordinators(), is_ready)});
   };
   auto client_pool = std::make_unique<ClientPool>(
       ports,
-      options_,
-      notebook_,
-      stacks_,
-      ClientPool::Host{.self = clients(),
-                       .life = life(clients()),
-                       .members = nodes_,
+      host_.options,
+      host_.notebook,
+      host_.stacks,
+      ClientPool::Host{.self = machine(),
+                       .life = boot,
+                       .members = host_.members,
                        .probed = probed,
                        .forgotten = [this] { return judge_set_.facts().chosen().forgotten(); }});
   client_pool_ = client_pool.get();
-  if (world_->now() >= Instant() + world_->options().length) client_pool->close();
+  if (faults_have_ended()) client_pool->close();
   return client_pool;
 }
 
-std::unique_ptr<SimServer> Cluster::make_server(SimServerPorts& ports, Node& node) {
+std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
+                                                       Node& node,
+                                                       std::uint64_t boot) {
   const NodeId id = node.options().self;
   // A program that appends inside a member goes by its own clock, which the manual requires to be
   // right.
   node.log().take_time_from(
-      [this] { return static_cast<std::uint64_t>(kWallAtZeroMs + world_->now().ns() / kNsPerMs); });
+      [this] { return static_cast<std::uint64_t>(kWallAtZeroMs + world_.now().ns() / kNsPerMs); });
   const auto free_bytes = [this, id] {
-    return world_->disk(id).files().free_bytes().value_or(std::numeric_limits<std::int64_t>::max());
+    return world_.disk(id).files().free_bytes().value_or(std::numeric_limits<std::int64_t>::max());
   };
   // Members have the name server of the clients, until the faults end.
   const auto finds_name_of = [this](NodeId other) {
-    return world_->now() >= Instant() + world_->options().length || !world_->up(clients()) ||
-           client_pool_->finds_name_of(other);
+    return faults_have_ended() || !world_.up(machine()) || client_pool_->finds_name_of(other);
   };
   const auto asked = [this](const protocol_client::Request& request) {
     if (judge_set_.times() != nullptr) tell_of_request(*judge_set_.times(), request);
   };
   const auto answered = [this, id](const protocol_client::Response& response) {
     if (judge_set_.times() == nullptr) return;
-    const sim::FaultTable& injected = world_->counters().injected;
+    const sim::FaultTable& injected = world_.counters().injected;
     if (std::ranges::any_of(injected, [](auto count) { return count != 0; })) excuse_late_times();
-    tell_of_answer(*judge_set_.times(), id, response, world_->now());
+    tell_of_answer(*judge_set_.times(), id, response, world_.now());
   };
   return std::make_unique<SimServer>(
       ports,
       node,
-      options_.clients,
-      SimServer::Host{.life = life(id),
-                      .files = world_->disk(id).files(),
+      host_.options.clients,
+      SimServer::Host{.life = boot,
+                      .files = world_.disk(id).files(),
                       .free_bytes = free_bytes,
-                      .clients = clients(),
+                      .clients = machine(),
                       .finds_name_of = finds_name_of,
-                      .end_process = [this, id] { world_->end_process(id); },
+                      .end_process = [this, id] { world_.end_process(id); },
                       .wall_ms = [this, id] { return wall_ms(id); },
                       .asked = asked,
                       .answered = answered});
 }
 
-void Cluster::perform_for_clients(const Operation& operation) {
+void ClusterClients::perform(const Operation& operation) {
   const bool at_member =
       operation.kind == OperationKind::kStop || operation.kind == OperationKind::kBlockLog;
   if (operation.kind == OperationKind::kStop || operation.kind == OperationKind::kBlockName)
     excuse_late_times();
-  const NodeId id = at_member ? operation.node : clients();
-  if (!world_->up(id) || world_->paused(id)) return;
-  world_->step(id, [&] {
+  const NodeId id = at_member ? operation.node : machine();
+  if (!world_.up(id) || world_.paused(id)) return;
+  world_.step(id, [&] {
     if (!at_member) return client_pool_->perform(operation);
-    SimServer& server = *machine(id).server;
+    SimServer& server = *host_.server(id);
     operation.kind == OperationKind::kStop
         ? server.stop()
         : server.block_log(Duration::milliseconds(operation.arg));

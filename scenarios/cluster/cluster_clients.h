@@ -1,0 +1,86 @@
+#pragma once
+
+// The part of a simulated cluster that exists only in runs with clients.  It boots the clients'
+// machine, builds the server of each member, and tells the judges what the clients experience.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "protocol/fiber/stack_pool.h"
+#include "protocol/node.h"
+
+#include "sim/world.h"
+
+#include "properties/judge_set.h"
+#include "scenarios/cluster/application.h"
+#include "scenarios/cluster/conditions.h"
+#include "scenarios/plan/cluster_options.h"
+#include "scenarios/plan/operations.h"
+
+namespace holdfast::scenarios {
+
+class ClientPool;
+class SimServer;
+class SimServerPorts;
+
+class ClusterClients {
+ public:
+  // What this class uses of the cluster.  The references must stay valid while it is in use.
+  struct Host {
+    sim::World& world;
+    const ClusterOptions& options;
+    properties::JudgeSet& judge_set;
+    Notebook& notebook;
+    StackPool& stacks;
+    // The number of machines that are members.  The clients run on the next machine.
+    int members = 0;
+    // Return the node and the server of a member, or null while that member is down.
+    std::function<const Node*(NodeId)> node;
+    std::function<SimServer*(NodeId)> server;
+    // Returns the members that currently act as coordinators.
+    std::function<std::vector<NodeId>()> coordinators;
+  };
+
+  // Must be called before any machine of the world boots.
+  explicit ClusterClients(Host host);
+
+  ClusterClients(const ClusterClients&) = delete;
+  ClusterClients& operator=(const ClusterClients&) = delete;
+
+  // The machine on which all clients run.
+  NodeId machine() const { return sim::node_at(static_cast<unsigned>(host_.members)); }
+
+  // Creates the process of the clients' machine.  `boot` counts that machine's boots, from 1.
+  std::unique_ptr<Process> boot(const Ports& ports, std::uint64_t boot);
+
+  // Creates the server for a member's `node`.  `boot` counts that member's boots, from 1.
+  std::unique_ptr<SimServer> make_server(SimServerPorts& ports, Node& node, std::uint64_t boot);
+
+  // Performs an operation on the clients, or on a member's server.  Does nothing if the machine in
+  // question is down or paused.
+  void perform(const Operation& operation);
+
+  // The cluster passes on what the world reports: a machine booted, paused or went down, or a fault
+  // began or ended.  The judges do not require the cluster to be available just after such events.
+  void on_life(const sim::LifeNote& note);
+  void on_fault(const sim::FaultNote& note);
+
+ private:
+  bool faults_have_ended() const;
+  std::uint64_t wall_ms(NodeId id) const;
+  void excuse_late_times();
+  void watch();
+
+  const Host host_;
+  sim::World& world_;
+  properties::JudgeSet& judge_set_;
+  // The process on the clients' machine.  The pointer is valid only while that machine is up.
+  ClientPool* client_pool_ = nullptr;
+  // Decides when the cluster must be available.  Present in the default profile, until faults end.
+  std::optional<Conditions> conditions_;
+};
+
+}  // namespace holdfast::scenarios

@@ -1,0 +1,59 @@
+#include "scenarios/cluster/membership_tracker.h"
+
+#include <algorithm>
+
+#include "protocol/model/events.h"
+
+namespace holdfast::scenarios {
+
+std::vector<MembershipTracker::List> MembershipTracker::lists_in_use() const {
+  std::vector<List> in_use;
+  for (auto at = lists_.rbegin(); at != lists_.rend(); ++at) {
+    const List& list = at->second;
+    in_use.push_back(list);
+    int stored = 0;
+    for_each_node(list.members & voting_, [&](NodeId id) {
+      const auto found = stored_versions_.find(id);
+      if ((found == stored_versions_.end() ? 0 : found->second) >= at->first) ++stored;
+    });
+    if (stored >= list.quorum) break;
+  }
+  return in_use;
+}
+
+// While a list is proposed, it is not known which list comes next.
+bool MembershipTracker::survives_disk_loss(NodeId id) const {
+  const sim::NodeSet others = voting_ - sim::NodeSet::of(id);
+  return std::ranges::all_of(lists_in_use(), [&](const List& list) {
+    if (!list.members.contains(id)) return true;
+    return lists_proposed_.empty() && (others & list.members).size() >= list.quorum;
+  });
+}
+
+void MembershipTracker::on_disk_lost(NodeId id) {
+  stored_versions_.erase(id);
+  on_stopped_voting(id);
+}
+
+void MembershipTracker::on_event(const sim::TraceEvent& event) {
+  const std::uint64_t* const words = event.words.begin();
+  if (event.kind == EventKind::kMembersChanged) {
+    // A node's number is its bit there.
+    ByteSet ids;
+    std::copy_n(words + 2, ids.words.size(), ids.words.begin());
+    sim::NodeSet members;
+    for_each(ids, [&](std::size_t id) {
+      members = members | sim::NodeSet::of({static_cast<std::uint8_t>(id)});
+    });
+    lists_[words[0]] = {.members = members, .quorum = members.size() / 2 + 1};
+  } else if (event.kind == EventKind::kMembersStored) {
+    std::uint64_t& version = stored_versions_[event.node];
+    version = std::max(version, words[0]);
+  } else if (event.kind == EventKind::kProposed && (words[2] & 4) != 0) {
+    lists_proposed_.insert(words[0]);
+  } else if (event.kind == EventKind::kLearned) {
+    lists_proposed_.erase(words[0]);
+  }
+}
+
+}  // namespace holdfast::scenarios

@@ -1,0 +1,59 @@
+#pragma once
+
+// Follows the members of a simulated cluster from outside: which of them vote, and which member
+// lists are still in use.  The cluster asks it whether the protocol can survive the loss of a disk.
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "sim/observer.h"
+#include "sim/plan/topology.h"
+
+namespace holdfast::scenarios {
+
+class MembershipTracker {
+ public:
+  // A member list, and the size of its quorums.
+  struct List {
+    sim::NodeSet members;
+    int quorum = 0;
+  };
+
+  // At first the only list is `founders`, and no member votes.
+  explicit MembershipTracker(List founders) : lists_{{0, founders}} {}
+
+  const sim::NodeSet& founders() const { return lists_.at(0).members; }
+
+  // The members whose data directories have the status VOTING.
+  sim::NodeSet voting() const { return voting_; }
+
+  // The lists that some member may still be using, newest first.  The last one is the newest list
+  // that a quorum of its voting members has stored.
+  std::vector<List> lists_in_use() const;
+
+  // True if the other members can recover `id` after it loses its disk.  That needs a quorum of
+  // other voting members in every list in use that contains `id`.
+  bool survives_disk_loss(NodeId id) const;
+
+  void on_began_voting(NodeId id) { voting_ = voting_ | sim::NodeSet::of(id); }
+
+  void on_stopped_voting(NodeId id) { voting_ = voting_ - sim::NodeSet::of(id); }
+
+  void on_disk_lost(NodeId id);
+
+  // Takes note of trace events about member lists, and ignores all other events.
+  void on_event(const sim::TraceEvent& event);
+
+ private:
+  sim::NodeSet voting_;
+  // The chosen lists, by version.
+  std::map<std::uint64_t, List> lists_;
+  // For each member, the version of the list on its disk.  A missing entry means version 0.
+  std::map<NodeId, std::uint64_t> stored_versions_;
+  // The positions at which a list was proposed, and at which no member has learned an entry yet.
+  std::set<std::uint64_t> lists_proposed_;
+};
+
+}  // namespace holdfast::scenarios
