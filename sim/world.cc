@@ -22,54 +22,56 @@ std::uint64_t digest_of(const std::string& frame) {
   return checksum + frame.size();
 }
 
-constexpr std::int64_t kDriftLowest = -500'000;
-constexpr std::int64_t kDriftHighest = 1'000'000;
-
 }  // namespace
 
-World::World(const WorldOptions& options, NodeFactory& cast, Observer& observer)
+World::World(const WorldOptions& options, NodeFactory& node_factory, Observer& observer)
     : options_(options),
-      node_factory_(cast),
+      node_factory_(node_factory),
       observer_(observer),
       wants_frames_(observer.wants_frames()),
       context_{observer, Instant()},
       network_(options.network, options.seed, static_cast<int>(options.nodes)),
-      budget_(options),
-      recent_(kRecentEvents) {
+      queue_(options_, context_.now),
+      faults_({.options = options_,
+               .queue = queue_,
+               .recorder = recorder_,
+               .network = network_,
+               .machines = machines_,
+               .node_factory = node_factory,
+               .observer = observer,
+               .host = static_cast<FaultHost&>(*this)}) {
   const std::string problem = validate(options);
   HOLDFAST_REQUIRE(problem.empty(), problem);
-  machines_.resize(static_cast<std::size_t>(options.nodes));
+  machines_.reserve(static_cast<std::size_t>(options.nodes));
   DiskHost& host = *this;
-  const KeyedRandom drifts = KeyedRandom(options.seed).at("clock.drift");
-  for (std::size_t i = 0; i < machines_.size(); ++i) {
+  for (int i = 0; i < options.nodes; ++i) {
     const NodeId node = node_at(static_cast<unsigned>(i));
-    Machine& machine = machines_[i];
-    machine.node = std::make_unique<SimNode>(node, options_, host, context_, disk_stacks_);
-    const std::int64_t most = options.clock.drift_max_ppm;
-    machine.drift_base_ppm = uniform(drifts.draw(node.value), -most, most);
-    change_drift(machine, 0);
+    machines_.emplace_back(
+        std::make_unique<SimNode>(node, options_, host, context_, disk_stacks_), options_, queue_);
   }
 }
 
 World::~World() {
-  for (Machine& machine : machines_) {
-    if (!machine.node->up()) continue;
-    machine.node->disk().crash(CrashChoice{.commit = {}, .bulk = {}, .power = std::nullopt});
-    machine.node->end_life();
+  for (WorldMachine& machine : machines_) {
+    if (!machine.up()) continue;
+    machine.node().disk().crash(CrashChoice{.commit = {}, .bulk = {}, .power = std::nullopt});
+    machine.node().end_life();
   }
 }
 
+template <typename Call>
+void World::run_step(WorldMachine& machine, Call&& call) {
+  HOLDFAST_REQUIRE(!stepping_, machine.id());
+  stepping_ = true;
+  machine.node().begin_step();
+  call();
+  machine.node().end_step();
+  stepping_ = false;
+  ++counted_.steps;
+  finish_step(machine);
+}
+
 // --- What will happen.
-
-std::uint64_t World::tie(WorldEventKind kind, NodeId node, std::uint64_t number) const {
-  const std::uint64_t entity = static_cast<std::uint64_t>(kind) << 8 | node.value;
-  return mix(options_.seed ^ entity << 40, number);
-}
-
-void World::push(Instant at, std::uint64_t tie_draw, Event event) {
-  HOLDFAST_REQUIRE(at >= now(), at, now());
-  queue_.push(at.ns(), static_cast<std::uint32_t>(tie_draw), std::move(event));
-}
 
 void World::at(Instant at, Action action) {
   this->at(at, NodeId{0}, std::move(action));
@@ -84,12 +86,11 @@ void World::at(Instant at, NodeId node, Action action) {
   const std::size_t number = free_actions_.back();
   free_actions_.pop_back();
   actions_[number] = std::move(action);
-  Event event;
+  QueuedEvent event;
   event.kind = node == NodeId{0} ? WorldEventKind::kAction : WorldEventKind::kNodeAction;
   event.word = number;
   event.node = node.value;
-  const std::uint64_t draw = tie(event.kind, node, actions_added_++);
-  push(at, draw, std::move(event));
+  queue_.push_numbered(at, actions_added_++, std::move(event));
 }
 
 World::Action World::take_action(std::size_t number) {
@@ -100,25 +101,12 @@ World::Action World::take_action(std::size_t number) {
 }
 
 void World::disk_wakeup(NodeId node, std::uint64_t ticket, Duration after) {
-  Event event;
+  QueuedEvent event;
   event.kind = WorldEventKind::kDisk;
   event.node = node.value;
   event.word = ticket;
   event.life = node_of(node).life();
-  push(now() + after, tie(WorldEventKind::kDisk, node, ticket), std::move(event));
-}
-
-void World::push_released(std::vector<SimNetwork::Released> released) {
-  for (SimNetwork::Released& each : released) {
-    Event event;
-    event.kind = WorldEventKind::kDelivery;
-    event.node = each.to.value;
-    event.from = each.from.value;
-    event.frame = std::move(each.frame);
-    // A held frame may be a damaged one; its first bytes do not tell.
-    event.damaged = true;
-    push(each.at, each.tie_break, std::move(event));
-  }
+  queue_.push_numbered(now() + after, ticket, std::move(event));
 }
 
 // --- The loop.
@@ -136,7 +124,7 @@ RunEnd World::run_while(const std::function<bool()>& go_on) {
 RunEnd World::run_until(Instant until) {
   HOLDFAST_REQUIRE(until >= now(), until, now());
   stopped_ = false;
-  while (!queue_.empty() && queue_.next_time_ns() <= until.ns()) {
+  while (!queue_.empty() && queue_.next_time() <= until) {
     run_one();
     if (stopped_) return RunEnd::kStopped;
   }
@@ -145,18 +133,18 @@ RunEnd World::run_until(Instant until) {
 }
 
 RunEnd World::run_until(const std::function<bool()>& done, std::uint64_t events_max) {
-  const std::uint64_t last = events_ + events_max;
+  const std::uint64_t last = events() + events_max;
   bool reached = false;
   const RunEnd end = run_while([&] {
     reached = done();
-    return !reached && events_ < last;
+    return !reached && events() < last;
   });
   return end == RunEnd::kReached && !reached ? RunEnd::kBudget : end;
 }
 
 RunEnd World::run_events(std::uint64_t count) {
-  const std::uint64_t last = events_ + count;
-  return run_while([&] { return events_ < last; });
+  const std::uint64_t last = events() + count;
+  return run_while([&] { return events() < last; });
 }
 
 // Chance begins anew; what is a property of a link or a clock stays.
@@ -164,21 +152,20 @@ void World::rekey() {
   options_.seed = options_.rekey_seed;
   options_.rekey_at = Duration();
   network_.rekey(options_.seed);
-  for (Machine& machine : machines_)
-    machine.node->rekey(options_.seed);
+  for (WorldMachine& machine : machines_)
+    machine.node().rekey(options_.seed);
 }
 
 void World::run_one() {
   HOLDFAST_REQUIRE(!stepping_);
-  context_.now = Instant::at(queue_.next_time_ns());
+  context_.now = queue_.next_time();
   const Duration rekey_at = options_.rekey_at;
   if (rekey_at != Duration() && context_.now >= Instant() + rekey_at) rekey();
-  Event event = queue_.pop();
-  if (happen(event)) close_event();
+  QueuedEvent event = queue_.pop();
+  if (happen(event)) recorder_.close();
 }
 
-// False: the event was overtaken by others and means nothing any more.
-bool World::happen(Event& event) {
+bool World::happen(QueuedEvent& event) {
   switch (event.kind) {
     case WorldEventKind::kDelivery:
       return deliver(event);
@@ -191,9 +178,9 @@ bool World::happen(Event& event) {
     case WorldEventKind::kBoot:
       return boot_as_planned(event);
     case WorldEventKind::kFaultBegins:
-      return begin_fault(event);
+      return faults_.begin_fault(event);
     case WorldEventKind::kFaultEnds:
-      return end_fault(event);
+      return faults_.end_fault(event);
     case WorldEventKind::kAction:
       return act(event);
     case WorldEventKind::kNodeAction:
@@ -204,145 +191,89 @@ bool World::happen(Event& event) {
   HOLDFAST_UNREACHABLE("an event of no kind");
 }
 
-void World::open_event(const Event& event, std::uint64_t content) {
-  current_ = {.index = events_++,
-              .time_ns = now().ns(),
-              .content = content,
-              .fingerprint = 0,
-              .life = event.life,
-              .kind = event.kind,
-              .node = event.node,
-              .from = event.from};
-  const auto entity = static_cast<std::uint64_t>(event.kind) << 16 | event.node << 8 | event.from;
-  account(static_cast<std::uint64_t>(now().ns()) ^ entity << 40);
-  account(content);
-}
-
-void World::close_event() {
-  if (!accounts_) return;
-  current_.fingerprint = fingerprint_.value();
-  recent_[current_.index % kRecentEvents] = current_;
-  if (sink_ != nullptr) sink_->on_world_event(current_);
-}
-
 void World::keep_no_account(const Unaccounted& key) {
-  HOLDFAST_REQUIRE(sink_ == nullptr);
-  accounts_ = false;
-  for (Machine& machine : machines_)
-    machine.node->disk().keep_no_account(key);
-}
-
-std::vector<EventRecord> World::recent_events() const {
-  const std::uint64_t count = std::min<std::uint64_t>(events_, kRecentEvents);
-  std::vector<EventRecord> records;
-  records.reserve(count);
-  for (std::uint64_t i = events_ - count; i < events_; ++i) {
-    records.push_back(recent_[i % kRecentEvents]);
-  }
-  return records;
+  recorder_.turn_off();
+  for (WorldMachine& machine : machines_)
+    machine.node().disk().keep_no_account(key);
 }
 
 // --- Events of the loop.
 
-bool World::deliver(Event& event) {
+bool World::deliver(QueuedEvent& event) {
   const NodeId from{event.from};
   const NodeId to{event.node};
-  Machine& machine = machine_of(to);
-  if (machine.pauses > 0) {
-    machine.parked.push_back(std::move(event));
-    return false;
-  }
+  WorldMachine& machine = machine_of(to);
+  if (machine.park_if_paused(event)) return false;
   const Frame frame = event.frame;
   const std::uint64_t digest = event.damaged ? hash_bytes(*frame) : digest_of(*frame);
   const SimNetwork::Arrival arrival = network_.arrive(from, to, event.frame);
   const bool arrived = arrival == SimNetwork::Arrival::kDelivered;
-  event.life = machine.node->life();
-  open_event(event, arrived ? digest : ~digest);
+  event.life = machine.node().life();
+  recorder_.open(now(), event, arrived ? digest : ~digest);
   if (!arrived) {
     const bool held = arrival == SimNetwork::Arrival::kHeld;
     note_frame(held ? FrameMoment::kHeld : FrameMoment::kCut, from, to, frame);
-  } else if (!machine.node->up()) {
+  } else if (!machine.up()) {
     ++counted_.receiver_down;
     note_frame(FrameMoment::kReceiverDown, from, to, frame);
   } else {
     note_frame(FrameMoment::kDelivered, from, to, frame);
-    run_step(machine, [&] { machine.node->process().on_frame(frame); });
+    run_step(machine, [&] { machine.node().process().on_frame(frame); });
   }
   return true;
 }
 
-bool World::ring(const Event& event) {
-  Machine& machine = machine_of(NodeId{event.node});
-  if (event.word != machine.alarm_event) return false;
-  if (machine.pauses > 0) {
-    machine.parked.push_back(event);
-    return false;
-  }
-  machine.alarm_event_at = Instant::never();
-  machine.alarm_seen = Instant::never();
-  if (machine.node->alarm() > machine.node->clock().read(now())) {
-    schedule_alarm(machine);
-    return false;
-  }
-  open_event(event, static_cast<std::uint64_t>(machine.node->alarm().ns()));
-  machine.node->clear_alarm();
-  run_step(machine, [&] { machine.node->process().on_alarm(); });
+bool World::ring(QueuedEvent& event) {
+  WorldMachine& machine = machine_of(NodeId{event.node});
+  if (!machine.take_alarm(event)) return false;
+  recorder_.open(now(), event, static_cast<std::uint64_t>(machine.node().alarm().ns()));
+  machine.node().clear_alarm();
+  run_step(machine, [&] { machine.node().process().on_alarm(); });
   return true;
 }
 
-bool World::finish_job(const Event& event) {
-  Machine& machine = machine_of(NodeId{event.node});
-  if (!machine.node->up() || event.life != machine.node->life()) return false;
-  if (machine.pauses > 0) {
-    machine.parked.push_back(event);
-    return false;
-  }
-  open_event(event, event.word);
-  run_step(machine, [&] { machine.node->disk().complete(event.word); });
-  account(machine.node->disk().digest());
+bool World::finish_job(QueuedEvent& event) {
+  WorldMachine& machine = machine_of(NodeId{event.node});
+  if (!machine.up() || event.life != machine.node().life()) return false;
+  if (machine.park_if_paused(event)) return false;
+  recorder_.open(now(), event, event.word);
+  run_step(machine, [&] { machine.node().disk().complete(event.word); });
+  recorder_.fold(machine.node().disk().digest());
   return true;
 }
 
-bool World::depart(const Event& event) {
-  Machine& machine = machine_of(NodeId{event.node});
-  std::deque<Departure>& departing = machine.departing;
-  if (departing.empty() || departing.front().number != event.word) return false;
-  open_event(event, event.word);
-  Requests requests = std::move(departing.front().requests);
-  departing.pop_front();
-  carry_out(machine, requests);
+bool World::depart(const QueuedEvent& event) {
+  WorldMachine& machine = machine_of(NodeId{event.node});
+  std::optional<Requests> requests = machine.take_delayed(event);
+  if (!requests) return false;
+  recorder_.open(now(), event, event.word);
+  carry_out(machine, *requests);
   return true;
 }
 
-bool World::act(const Event& event) {
-  open_event(event, event.word);
+bool World::act(const QueuedEvent& event) {
+  recorder_.open(now(), event, event.word);
   const Action action = take_action(event.word);
   action();
   return true;
 }
 
-bool World::act_on_node(Event& event) {
-  Machine& machine = machine_of(NodeId{event.node});
-  if (machine.pauses > 0) {
-    machine.parked.push_back(std::move(event));
-    return false;
-  }
-  open_event(event, event.word);
+bool World::act_on_node(QueuedEvent& event) {
+  WorldMachine& machine = machine_of(NodeId{event.node});
+  if (machine.park_if_paused(event)) return false;
+  recorder_.open(now(), event, event.word);
   const Action action = take_action(event.word);
-  if (machine.node->up()) run_step(machine, action);
+  if (machine.up()) run_step(machine, action);
   return true;
 }
 
-bool World::disconnect(Event& event) {
-  Machine& machine = machine_of(NodeId{event.node});
-  if (machine.pauses > 0) {
-    machine.parked.push_back(std::move(event));
-    return false;
-  }
-  if (!machine.node->up()) return false;
-  event.life = machine.node->life();
-  open_event(event, event.word);
-  run_step(machine, [&] { machine.node->process().on_disconnect(NodeId{event.from}); });
+bool World::disconnect(QueuedEvent& event) {
+  WorldMachine& machine = machine_of(NodeId{event.node});
+  if (machine.park_if_paused(event)) return false;
+  if (!machine.up()) return false;
+  event.life = machine.node().life();
+  recorder_.open(now(), event, event.word);
+  run_step(machine, [&] { machine.node().process().on_disconnect(NodeId{event.from}); });
   return true;
 }
 
@@ -353,14 +284,14 @@ void World::plan_disconnect(NodeId from, NodeId to, std::uint64_t key) {
   const KeyedRandom random(key);
   if (courier_ || !network_.open(from, to) || chance(random.draw(1), kUnnoticedPpm)) return;
   const NetworkOptions& network = options_.network;
-  Event event;
+  QueuedEvent event;
   event.kind = WorldEventKind::kDisconnect;
   event.node = to.value;
   event.from = from.value;
   event.word = key;
   const Duration travel =
       network.delay_base + uniform(random.draw(2), Duration(), network.delay_spread * 2);
-  push(now() + travel, random.draw(3), std::move(event));
+  queue_.push(now() + travel, random.draw(3), std::move(event));
 }
 
 // --- Steps.
@@ -370,69 +301,44 @@ void World::step(NodeId node, const Action& action) {
   run_step(machine_of(node), action);
 }
 
-void World::account(const Requests& requests) {
-  if (!accounts_) return;
+void World::record(const Requests& requests) {
+  if (!recorder_.is_on()) return;
   for (const Requests::Send& each : requests.sends) {
-    account(digest_of(*each.frame) ^ static_cast<std::uint64_t>(each.to.value) << 56);
+    recorder_.fold(digest_of(*each.frame) ^ static_cast<std::uint64_t>(each.to.value) << 56);
   }
   for (const Requests::Submit& each : requests.submits) {
-    account(static_cast<std::uint64_t>(each.lane));
+    recorder_.fold(static_cast<std::uint64_t>(each.lane));
   }
 }
 
-void World::finish_step(Machine& machine) {
-  Requests& requests = machine.node->requests();
-  account(requests);
-  if (requests.size() > 0 && strikes(machine)) {
-    const std::size_t fault = machine.armed_fault;
-    const KeyedRandom cuts = KeyedRandom(options_.seed).at("crash.cut");
-    requests.truncate(below(cuts.draw(identity(faults_[fault]->fault)), requests.size() + 1));
+void World::finish_step(WorldMachine& machine) {
+  Requests& requests = machine.node().requests();
+  record(requests);
+  if (requests.size() > 0 && faults_.interrupts_step(machine.id(), requests)) {
     carry_out(machine, requests);
-    crash_by_fault(fault);
-  } else if (machine.lag > Duration() || !machine.departing.empty()) {
-    delay_requests(machine);
+    faults_.finish_crash(machine.id());
+  } else if (machine.delays_requests()) {
+    machine.delay_requests();
   } else {
     carry_out(machine, requests);
   }
-  if (machine.node->up()) schedule_alarm(machine);
+  if (machine.up()) machine.schedule_alarm();
   if (ending_ != NodeSet()) end_processes();
 }
 
-void World::carry_out(Machine& machine, Requests& requests) {
+void World::carry_out(WorldMachine& machine, Requests& requests) {
   for (Requests::Send& each : requests.sends)
-    send(machine.node->id(), each);
+    send(machine.id(), each);
   for (Requests::Submit& each : requests.submits) {
-    machine.node->disk().submit(each.lane, std::move(each.job), std::move(each.done));
+    machine.node().disk().submit(each.lane, std::move(each.job), std::move(each.done));
   }
   requests.clear();
 }
 
-void World::delay_requests(Machine& machine) {
-  Requests& requests = machine.node->requests();
-  if (requests.size() == 0) return;
-  const NodeId node = machine.node->id();
-  const std::uint64_t number = machine.departures++;
-  const KeyedRandom lags = KeyedRandom(options_.seed).at("lag").at(node.value);
-  const Instant wanted = now() + uniform(lags.draw(number), Duration(), machine.lag);
-  machine.last_departure = std::max(machine.last_departure, wanted);
-  machine.departing.push_back({number, std::move(requests)});
-  requests.clear();
-  Event event;
-  event.kind = WorldEventKind::kDeparture;
-  event.node = node.value;
-  event.life = machine.node->life();
-  event.word = number;
-  // The number as tie-break keeps departures of one instant in order.
-  push(machine.last_departure, number, std::move(event));
-}
-
-// A node that is slow no longer catches up at once.
-void World::change_lag(Machine& machine, Duration lag) {
-  machine.lag = lag;
-  if (lag > Duration()) return;
-  machine.last_departure = Instant();
-  for (Departure& each : std::exchange(machine.departing, {}))
-    carry_out(machine, each.requests);
+void World::set_lag(NodeId node, Duration lag) {
+  WorldMachine& machine = machine_of(node);
+  for (Requests& requests : machine.set_lag(lag))
+    carry_out(machine, requests);
 }
 
 void World::send(NodeId from, Requests::Send& send) {
@@ -459,14 +365,14 @@ void World::send(NodeId from, Requests::Send& send) {
     note_frame(moment, from, to, send.frame);
     return;
   }
-  Event event;
+  QueuedEvent event;
   event.kind = WorldEventKind::kDelivery;
   event.node = to.value;
   event.from = from.value;
   if (fate.copies == 2) {
     note_frame(FrameMoment::kDuplicated, from, to, send.frame);
     event.frame = send.frame;
-    push(fate.copy[1].at, fate.copy[1].tie_break, event);
+    queue_.push(fate.copy[1].at, fate.copy[1].tie_break, event);
   }
   event.frame = std::move(send.frame);
   if (fate.damage != 0) {
@@ -474,58 +380,158 @@ void World::send(NodeId from, Requests::Send& send) {
     event.damaged = true;
     note_frame(FrameMoment::kDamaged, from, to, event.frame);
   }
-  push(fate.copy[0].at, fate.copy[0].tie_break, std::move(event));
+  queue_.push(fate.copy[0].at, fate.copy[0].tie_break, std::move(event));
 }
 
 void World::transmit(NodeId from, NodeId to, Frame frame, Duration travel) {
   HOLDFAST_REQUIRE(exists(from) && exists(to), from, to);
   // For the state of the link and its counters; the time drawn does not matter.
   if (network_.send(from, to, now()).copies == 0) return;
-  Event event;
+  QueuedEvent event;
   event.kind = WorldEventKind::kDelivery;
   event.node = to.value;
   event.from = from.value;
   event.frame = std::move(frame);
-  push(now() + travel, network_.counters().sent, std::move(event));
+  queue_.push(now() + travel, network_.counters().sent, std::move(event));
 }
 
 void World::note_frame(FrameMoment moment, NodeId from, NodeId to, const Frame& frame) {
   if (wants_frames_) observer_.on_frame({now(), moment, from, to, frame});
 }
 
-// At most one alarm event per node counts; one that comes too early looks again.
-void World::schedule_alarm(Machine& machine) {
-  const Instant local = machine.node->alarm();
-  if (local == machine.alarm_seen) return;
-  machine.alarm_seen = local;
-  const Instant at = machine.node->clock().reaches(local, now());
-  if (at >= machine.alarm_event_at) return;
-  machine.alarm_event_at = at;
-  Event event;
-  event.kind = WorldEventKind::kAlarm;
-  event.node = machine.node->id().value;
-  event.life = machine.node->life();
-  event.word = ++machine.alarm_event;
-  const std::uint64_t draw = tie(WorldEventKind::kAlarm, machine.node->id(), event.word);
-  push(at, draw, std::move(event));
+// --- Boots, crashes and pauses.
+
+void World::note_life(LifeMoment moment, NodeId node) {
+  recorder_.fold(static_cast<std::uint64_t>(moment) << 8 | node.value);
+  observer_.on_life({now(), moment, node, node_of(node).life()});
 }
 
-void World::change_drift(Machine& machine, std::int64_t more_ppm) {
-  machine.drift_more_ppm += more_ppm;
-  const std::int64_t drift = machine.drift_base_ppm + machine.drift_more_ppm;
-  machine.node->clock().set_drift(now(), std::clamp(drift, kDriftLowest, kDriftHighest));
-  machine.alarm_seen = Instant::never();
-  if (machine.node->up()) schedule_alarm(machine);
+void World::boot(NodeId id) {
+  HOLDFAST_REQUIRE(exists(id) && !up(id) && !stepping_, id);
+  WorldMachine& machine = machine_of(id);
+  SimNode& node = machine.node();
+  faults_.on_boot(id);
+  machine.power_on();
+  ++counted_.boots;
+  note_life(LifeMoment::kBooted, id);
+  run_step(machine, [&] {
+    node.adopt(node_factory_.boot(id, node.ports(), node.disk().files()));
+    HOLDFAST_CHECK(node.up(), id);
+    node.process().start();
+  });
+}
+
+void World::boot_all() {
+  for (const WorldMachine& machine : machines_)
+    boot(machine.id());
+}
+
+void World::crash(NodeId id, const CrashChoice& choice) {
+  HOLDFAST_REQUIRE(exists(id) && up(id) && !stepping_, id);
+  for (const QueuedEvent& event : machine_of(id).crash(choice)) {
+    if (event.kind == WorldEventKind::kDelivery) network_.forget(NodeId{event.from}, id);
+    if (event.kind == WorldEventKind::kNodeAction) take_action(event.word);
+  }
+  recorder_.fold(disk(id).digest());
+  faults_.on_crash(id);
+  ++counted_.crashes;
+  note_life(choice.power ? LifeMoment::kPowerLost : LifeMoment::kKilled, id);
+  if (choice.power) return node_factory_.power_failed(id);
+  // The system closes the connections of a process that ended.
+  const KeyedRandom ends = KeyedRandom(options_.seed).at("disconnect").at(id.value);
+  const KeyedRandom life = ends.at(node_of(id).life());
+  for (const WorldMachine& other : machines_) {
+    const NodeId to = other.id();
+    if (to != id) plan_disconnect(id, to, life.draw(to.value));
+  }
+}
+
+void World::wipe(NodeId node) {
+  disk(node).wipe();
+  note_life(LifeMoment::kWiped, node);
+  node_factory_.wiped(node);
+}
+
+void World::end_processes() {
+  const NodeSet ending = std::exchange(ending_, NodeSet());
+  for_each_node(ending, [&](NodeId id) {
+    if (!up(id)) return;
+    ++counted_.stops;
+    note_life(LifeMoment::kStopped, id);
+    crash(id, CrashChoice{.commit = {}, .bulk = {}, .power = std::nullopt});
+    const KeyedRandom restarts = KeyedRandom(options_.seed).at("restart").at(id.value);
+    const std::uint64_t draw = restarts.draw(node_of(id).life());
+    plan_boot(id, uniform(draw, options_.restart_min, options_.restart_max));
+  });
+}
+
+// After heal(), only the healed nodes boot again.
+void World::plan_boot(NodeId node, Duration after) {
+  if (!healed_ || healed_->contains(node)) machine_of(node).plan_boot(after);
+}
+
+bool World::boot_as_planned(const QueuedEvent& event) {
+  const NodeId id{event.node};
+  if (!machine_of(id).is_due(event)) return false;
+  recorder_.open(now(), event, event.word);
+  boot(id);
+  return true;
+}
+
+void World::begin_pause(NodeId node) {
+  const bool was_paused = paused(node);
+  machine_of(node).add_pause();
+  if (!was_paused) note_life(LifeMoment::kPaused, node);
+}
+
+void World::end_pause(NodeId node) {
+  machine_of(node).remove_pause();
+  if (paused(node)) return;
+  note_life(LifeMoment::kResumed, node);
+  machine_of(node).requeue_parked();
+}
+
+void World::heal(NodeSet core) {
+  HOLDFAST_REQUIRE(!stepping_ &&
+                   (core - NodeSet::first(static_cast<int>(machines_.size()))).empty());
+  faults_.stop();
+  healed_ = core;
+  const auto& words = core.indexes.words;
+  recorder_.fold(words[0]);
+  // Small worlds keep their fingerprints.
+  for (std::size_t i = 1; i < words.size(); ++i)
+    if (words[i] != 0) recorder_.fold(words[i]);
+  observer_.on_heal(now(), core);
+  queue_.push_released(network_.heal(links_between(core, core), now()));
+  for (WorldMachine& machine : machines_)
+    machine.cancel_planned_boot();
+  for_each_node(core, [&](NodeId id) { heal_node(id); });
+}
+
+void World::heal_node(NodeId node) {
+  machine_of(node).remove_drift();
+  set_lag(node, Duration());
+  SimDisk& disk = node_of(node).disk();
+  for (std::size_t i = 0; i < kDiskOperationCount; ++i) {
+    disk.set_errors(static_cast<DiskOperation>(i), 0);
+  }
+  disk.clear_full();
+  disk.clear_stalled();
+  disk.set_slow(1);
+  while (paused(node))
+    end_pause(node);
+  if (!up(node)) boot(node);
 }
 
 WorldCounters World::counters() const {
   WorldCounters counters = counted_;
-  counters.events = events_;
+  faults_.copy_counts_to(counters);
+  counters.events = events();
   counters.trace_events = context_.trace_events;
   counters.network = network_.counters();
-  for (const Machine& machine : machines_) {
+  for (const WorldMachine& machine : machines_) {
     for (std::size_t i = 0; i < kDiskFaultCount; ++i) {
-      counters.disk_faults[i] += machine.node->disk().faults().of(static_cast<DiskFault>(i));
+      counters.disk_faults[i] += machine.disk_faults().of(static_cast<DiskFault>(i));
     }
   }
   return counters;

@@ -1,4 +1,4 @@
-// What goes wrong, and how it ends.
+#include "sim/fault_injector.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,7 +6,6 @@
 #include "protocol/env/check.h"
 
 #include "sim/plan/keyed_random.h"
-#include "sim/world.h"
 
 namespace holdfast::sim {
 namespace {
@@ -95,7 +94,31 @@ bool acts_on_links(FaultKind kind) {
 
 }  // namespace
 
-void World::schedule(std::span<const Fault> faults) {
+FaultInjector::FaultInjector(const Wiring& wiring)
+    : options_(wiring.options),
+      queue_(wiring.queue),
+      recorder_(wiring.recorder),
+      network_(wiring.network),
+      machines_(wiring.machines),
+      node_factory_(wiring.node_factory),
+      observer_(wiring.observer),
+      host_(wiring.host),
+      budget_(options_),
+      active_(static_cast<std::size_t>(options_.nodes)) {}
+
+void FaultInjector::stop() {
+  is_stopped_ = true;
+  for (ActiveFaults& active : active_)
+    active.armed = nullptr;
+}
+
+void FaultInjector::copy_counts_to(WorldCounters& counters) const {
+  counters.injected = injected_;
+  counters.skipped_by_budget = skipped_by_budget_;
+  counters.skipped_for_target = skipped_for_target_;
+}
+
+void FaultInjector::schedule(std::span<const Fault> faults) {
   for (const Fault& fault : faults) {
     const std::string problem = validate(fault, static_cast<int>(options_.nodes));
     HOLDFAST_REQUIRE(problem.empty(), problem, to_string(fault));
@@ -103,39 +126,39 @@ void World::schedule(std::span<const Fault> faults) {
   }
 }
 
-void World::schedule_one(const Fault& fault, FaultOrigin origin) {
+void FaultInjector::schedule_one(const Fault& fault, FaultOrigin origin) {
   const Instant at = Instant() + fault.at;
   if (at < now()) return;
   auto scheduled = std::make_unique<ScheduledFault>();
   scheduled->fault = fault;
   scheduled->origin = origin;
   faults_.push_back(std::move(scheduled));
-  Event event;
+  QueuedEvent event;
   event.kind = WorldEventKind::kFaultBegins;
   event.word = faults_.size() - 1;
-  push(at, mix(options_.seed, identity(fault)), std::move(event));
+  queue_.push(at, mix(options_.seed, identity(fault)), std::move(event));
 }
 
-void World::note_fault(FaultMoment moment, const ScheduledFault& scheduled) {
+void FaultInjector::note_fault(FaultMoment moment, const ScheduledFault& scheduled) {
   if (scheduled.origin == FaultOrigin::kDerived) return;
   const std::size_t index = catalogue_index(scheduled.fault.kind);
   switch (moment) {
     case FaultMoment::kBegan:
-      ++counted_.injected[index];
+      ++injected_[index];
       break;
     case FaultMoment::kEnded:
       break;
     case FaultMoment::kSkippedByBudget:
-      ++counted_.skipped_by_budget[index];
+      ++skipped_by_budget_[index];
       break;
     case FaultMoment::kSkippedForTarget:
-      ++counted_.skipped_for_target[index];
+      ++skipped_for_target_[index];
       break;
   }
   observer_.on_fault({now(), moment, scheduled.fault, scheduled.node});
 }
 
-NodeId World::resolve(const Fault& fault) {
+NodeId FaultInjector::resolve(const Fault& fault) {
   if (const NodeId* node = std::get_if<NodeId>(&fault.target)) {
     return exists(*node) ? *node : NodeId{0};
   }
@@ -147,28 +170,29 @@ NodeId World::resolve(const Fault& fault) {
   return chosen;
 }
 
-bool World::can_suffer(const Fault& fault, NodeId node) {
+bool FaultInjector::can_suffer(const Fault& fault, NodeId node) {
   if (node == NodeId{0}) return false;
-  if (is_crash(fault.kind)) return up(node) && machine_of(node).armed_fault == kNone;
-  if (fault.kind == FaultKind::kPause || fault.kind == FaultKind::kJump) return up(node);
-  return fault.kind != FaultKind::kBitFlip || disk(node).used_bytes() > 0;
+  WorldMachine& machine = machine_of(node);
+  if (is_crash(fault.kind)) return machine.up() && active_on(node).armed == nullptr;
+  if (fault.kind == FaultKind::kPause || fault.kind == FaultKind::kJump) return machine.up();
+  return fault.kind != FaultKind::kBitFlip || machine.node().disk().used_bytes() > 0;
 }
 
-bool World::affordable(const Fault& fault, NodeId node) {
+bool FaultInjector::affordable(const Fault& fault, NodeId node) {
   return budget_.allows(fault.kind, node) && dispensable(fault, node);
 }
 
 // What else was lost since may have made the difference, so it is asked when the disk is lost.
-bool World::dispensable(const Fault& fault, NodeId node) {
+bool FaultInjector::dispensable(const Fault& fault, NodeId node) {
   const bool promised = options_.profile == Profile::kDefault;
   return fault.kind != FaultKind::kWipe || !promised || node_factory_.may_wipe(node);
 }
 
-bool World::begin_fault(const Event& event) {
-  if (faults_over_) return false;
+bool FaultInjector::begin_fault(const QueuedEvent& event) {
+  if (is_stopped_) return false;
   ScheduledFault& scheduled = *faults_[event.word];
   const Fault& fault = scheduled.fault;
-  open_event(event, identity(fault));
+  recorder_.open(now(), event, identity(fault));
   if (info(fault.kind).targeted) {
     const NodeId node = resolve(fault);
     if (!can_suffer(fault, node)) {
@@ -176,25 +200,24 @@ bool World::begin_fault(const Event& event) {
       return true;
     }
     scheduled.node = node;
-    scheduled.life = node_of(node).life();
+    scheduled.life = machine_of(node).node().life();
     if (!affordable(fault, node)) {
       note_fault(FaultMoment::kSkippedByBudget, scheduled);
       return true;
     }
   }
-  current_.node = scheduled.node.value;
-  account(scheduled.node.value);
+  recorder_.set_node(scheduled.node);
   scheduled.links = links_of(fault, scheduled.node);
   note_fault(FaultMoment::kBegan, scheduled);
   begin(event.word);
   return true;
 }
 
-void World::begin(std::size_t number) {
+void FaultInjector::begin(std::size_t number) {
   ScheduledFault& scheduled = *faults_[number];
   const Fault& fault = scheduled.fault;
   if (is_crash(fault.kind)) {
-    begin_crash(number);
+    begin_crash(scheduled);
     return;
   }
   if (fault.kind == FaultKind::kSwizzle) {
@@ -205,19 +228,19 @@ void World::begin(std::size_t number) {
     begin_on_node(scheduled);
   }
   if (!info(fault.kind).lasts) return;
-  Event event;
+  QueuedEvent event;
   event.kind = WorldEventKind::kFaultEnds;
   event.word = number;
   event.node = scheduled.node.value;
-  push(now() + fault.duration, mix(~options_.seed, identity(fault)), std::move(event));
+  queue_.push(now() + fault.duration, mix(~options_.seed, identity(fault)), std::move(event));
 }
 
-bool World::end_fault(const Event& event) {
-  if (faults_over_) return false;
+bool FaultInjector::end_fault(const QueuedEvent& event) {
+  if (is_stopped_) return false;
   ScheduledFault& scheduled = *faults_[event.word];
-  open_event(event, identity(scheduled.fault));
+  recorder_.open(now(), event, identity(scheduled.fault));
   if (scheduled.fault.kind == FaultKind::kStaleCopy && !may_put_back(scheduled)) {
-    --counted_.injected[catalogue_index(scheduled.fault.kind)];
+    --injected_[catalogue_index(scheduled.fault.kind)];
     note_fault(FaultMoment::kSkippedByBudget, scheduled);
     return true;
   }
@@ -232,7 +255,7 @@ bool World::end_fault(const Event& event) {
 
 // --- Links.
 
-LinkSet World::links_of(const Fault& fault, NodeId node) const {
+LinkSet FaultInjector::links_of(const Fault& fault, NodeId node) const {
   const NodeSet everybody = NodeSet::first(static_cast<int>(machines_.size()));
   const NodeSet self = node == NodeId{0} ? NodeSet() : NodeSet::of(node);
   const NodeSet side = fault.group.nodes & everybody;
@@ -257,7 +280,7 @@ LinkSet World::links_of(const Fault& fault, NodeId node) const {
   return LinkSet();
 }
 
-void World::begin_on_links(const ScheduledFault& scheduled) {
+void FaultInjector::begin_on_links(const ScheduledFault& scheduled) {
   const Fault& fault = scheduled.fault;
   if (const auto trouble = trouble_of(fault.kind)) {
     network_.raise(*trouble, scheduled.links, fault.arg);
@@ -271,18 +294,18 @@ void World::begin_on_links(const ScheduledFault& scheduled) {
     const KeyedRandom ends = KeyedRandom(options_.seed).at("disconnect.cut").at(identity(fault));
     for_each_link(scheduled.links, [&](NodeId from, NodeId to) {
       const KeyedRandom link = ends.at(from.value).at(to.value);
-      if (chance(link.draw(1), kNoticedPpm)) plan_disconnect(from, to, link.draw(2));
+      if (chance(link.draw(1), kNoticedPpm)) host_.plan_disconnect(from, to, link.draw(2));
     });
     network_.cut(scheduled.links);
   }
 }
 
-void World::end_on_links(const ScheduledFault& scheduled) {
+void FaultInjector::end_on_links(const ScheduledFault& scheduled) {
   const Fault& fault = scheduled.fault;
   if (const auto trouble = trouble_of(fault.kind)) {
     network_.raise(*trouble, scheduled.links, -fault.arg);
   } else if (fault.kind == FaultKind::kFreeze || fault.kind == FaultKind::kPhase) {
-    push_released(network_.thaw(scheduled.links, now()));
+    queue_.push_released(network_.thaw(scheduled.links, now()));
   } else if (fault.kind == FaultKind::kClog) {
     network_.unclog(scheduled.links);
   } else {
@@ -291,7 +314,7 @@ void World::end_on_links(const ScheduledFault& scheduled) {
 }
 
 // Each member is frozen at a moment of its own in the first half and thaws at one in the second.
-void World::begin_swizzle(const Fault& fault) {
+void FaultInjector::begin_swizzle(const Fault& fault) {
   const KeyedRandom key = KeyedRandom(options_.seed).at("swizzle").at(identity(fault));
   const NodeSet everybody = NodeSet::first(static_cast<int>(machines_.size()));
   for_each_node(fault.group.nodes & everybody, [&](NodeId node) {
@@ -310,146 +333,151 @@ void World::begin_swizzle(const Fault& fault) {
 
 // --- Nodes.
 
-void World::begin_on_node(ScheduledFault& scheduled) {
+void FaultInjector::begin_on_node(ScheduledFault& scheduled) {
   const Fault& fault = scheduled.fault;
-  Machine& machine = machine_of(scheduled.node);
+  WorldMachine& machine = machine_of(scheduled.node);
   using K = FaultKind;
-  if (fault.kind == K::kPause) return pause(machine);
-  if (fault.kind == K::kDrift) return change_drift(machine, fault.arg);
+  if (fault.kind == K::kPause) return host_.begin_pause(scheduled.node);
+  if (fault.kind == K::kDrift) return machine.change_drift(fault.arg);
   if (fault.kind == K::kSlow) {
-    change_lag(machine, machine.lag + Duration::nanoseconds(fault.arg));
+    host_.set_lag(scheduled.node, machine.lag() + Duration::nanoseconds(fault.arg));
   } else if (fault.kind == K::kJump) {
-    machine.node->clock().jump(now(), Duration::nanoseconds(fault.arg));
-    change_drift(machine, 0);
+    machine.node().clock().jump(now(), Duration::nanoseconds(fault.arg));
+    machine.change_drift(0);
   } else if (fault.kind == K::kBitFlip) {
-    machine.node->disk().flip_bit("", fault.group.key);
+    machine.node().disk().flip_bit("", fault.group.key);
   } else if (fault.kind == K::kStaleCopy) {
-    scheduled.image = std::make_unique<FileSystemImage>(machine.node->disk().snapshot());
+    scheduled.image = std::make_unique<FileSystemImage>(machine.node().disk().snapshot());
     node_factory_.copied(scheduled.node, identity(fault));
   } else {
     begin_on_disk(scheduled);
   }
 }
 
-void World::end_on_node(ScheduledFault& scheduled) {
+void FaultInjector::end_on_node(ScheduledFault& scheduled) {
   const Fault& fault = scheduled.fault;
-  Machine& machine = machine_of(scheduled.node);
+  WorldMachine& machine = machine_of(scheduled.node);
   using K = FaultKind;
-  if (fault.kind == K::kDrift) return change_drift(machine, -fault.arg);
+  if (fault.kind == K::kDrift) return machine.change_drift(-fault.arg);
   if (fault.kind == K::kStaleCopy) return restore_stale_copy(scheduled);
   if (fault.kind == K::kSlow) {
-    change_lag(machine, machine.lag - Duration::nanoseconds(fault.arg));
+    host_.set_lag(scheduled.node, machine.lag() - Duration::nanoseconds(fault.arg));
   } else if (fault.kind == K::kPause) {
     // A pause ends with the life it began in.
-    if (machine.node->life() != scheduled.life || machine.pauses == 0) return;
-    if (--machine.pauses == 0) resume(machine);
+    if (machine.node().life() == scheduled.life && machine.paused())
+      host_.end_pause(scheduled.node);
   } else {
     end_on_disk(scheduled);
   }
 }
 
-void World::begin_on_disk(const ScheduledFault& scheduled) {
+void FaultInjector::begin_on_disk(const ScheduledFault& scheduled) {
   const Fault& fault = scheduled.fault;
-  Machine& machine = machine_of(scheduled.node);
-  SimDisk& disk = machine.node->disk();
+  ActiveFaults& active = active_on(scheduled.node);
+  SimDisk& disk = machine_of(scheduled.node).node().disk();
   if (disk_operation_of(fault.kind)) {
     budget_.disk_broke(scheduled.node);
     change_disk_errors(scheduled, fault.arg);
   } else if (fault.kind == FaultKind::kDiskFull) {
     budget_.disk_broke(scheduled.node);
-    ++machine.disks_full;
+    ++active.disks_full;
     disk.set_full(static_cast<std::uint64_t>(fault.arg));
   } else if (fault.kind == FaultKind::kDiskStall) {
-    ++machine.disk_stalls;
+    ++active.disk_stalls;
     disk.set_stalled();
   } else {
     HOLDFAST_CHECK(fault.kind == FaultKind::kDiskSlow, fault.kind);
-    ++machine.disk_slows;
+    ++active.disk_slows;
     disk.set_slow(fault.arg);
   }
 }
 
-void World::end_on_disk(const ScheduledFault& scheduled) {
+void FaultInjector::end_on_disk(const ScheduledFault& scheduled) {
   const Fault& fault = scheduled.fault;
-  Machine& machine = machine_of(scheduled.node);
-  SimDisk& disk = machine.node->disk();
+  ActiveFaults& active = active_on(scheduled.node);
+  SimDisk& disk = machine_of(scheduled.node).node().disk();
   if (disk_operation_of(fault.kind)) {
     budget_.disk_mended(scheduled.node);
     change_disk_errors(scheduled, -fault.arg);
   } else if (fault.kind == FaultKind::kDiskFull) {
     budget_.disk_mended(scheduled.node);
-    if (--machine.disks_full == 0) disk.clear_full();
+    if (--active.disks_full == 0) disk.clear_full();
   } else if (fault.kind == FaultKind::kDiskStall) {
-    if (--machine.disk_stalls == 0) disk.clear_stalled();
+    if (--active.disk_stalls == 0) disk.clear_stalled();
   } else {
     HOLDFAST_CHECK(fault.kind == FaultKind::kDiskSlow, fault.kind);
-    if (--machine.disk_slows == 0) disk.set_slow(1);
+    if (--active.disk_slows == 0) disk.set_slow(1);
   }
 }
 
-bool World::may_put_back(const ScheduledFault& scheduled) {
+bool FaultInjector::may_put_back(const ScheduledFault& scheduled) {
   if (options_.profile != Profile::kDefault) return true;
   return budget_.allows(FaultKind::kRestart, scheduled.node) &&
          node_factory_.may_put_back(scheduled.node, identity(scheduled.fault));
 }
 
-void World::restore_stale_copy(const ScheduledFault& scheduled) {
-  Machine& machine = machine_of(scheduled.node);
+void FaultInjector::restore_stale_copy(const ScheduledFault& scheduled) {
+  WorldMachine& machine = machine_of(scheduled.node);
   const KeyedRandom key = KeyedRandom(options_.seed).at("crash").at(identity(scheduled.fault));
-  if (machine.node->up()) take_down(machine, draw_crash(FaultKind::kRestart, key));
-  machine.node->disk().restore_snapshot(*scheduled.image);
+  if (machine.up()) host_.crash(scheduled.node, draw_crash(FaultKind::kRestart, key));
+  machine.node().disk().restore_snapshot(*scheduled.image);
   node_factory_.put_back(scheduled.node, identity(scheduled.fault));
-  plan_boot(machine, options_.restart_min);
+  host_.plan_boot(scheduled.node, options_.restart_min);
 }
 
-void World::change_disk_errors(const ScheduledFault& scheduled, std::int64_t more_ppm) {
+void FaultInjector::change_disk_errors(const ScheduledFault& scheduled, std::int64_t more_ppm) {
   const auto operation = disk_operation_of(scheduled.fault.kind);
   HOLDFAST_REQUIRE(operation.has_value());
   const auto index = static_cast<std::size_t>(*operation);
-  std::int64_t& sum = machine_of(scheduled.node).disk_errors_ppm[index];
+  std::int64_t& sum = active_on(scheduled.node).disk_errors_ppm[index];
   sum += more_ppm;
   const std::int64_t always = options_.disk.errors_per_million[index];
   const std::int64_t ppm = std::min(always + sum, kWhole);
-  node_of(scheduled.node).disk().set_errors(*operation, static_cast<std::uint32_t>(ppm));
+  machine_of(scheduled.node).node().disk().set_errors(*operation, static_cast<std::uint32_t>(ppm));
 }
 
 // --- Crashes.
 
-void World::begin_crash(std::size_t number) {
-  const ScheduledFault& scheduled = *faults_[number];
-  if (scheduled.fault.arg == 0) {
-    crash_by_fault(number);
-    return;
-  }
-  Machine& machine = machine_of(scheduled.node);
-  machine.armed_fault = number;
-  machine.armed_steps = scheduled.fault.arg;
+void FaultInjector::begin_crash(const ScheduledFault& scheduled) {
+  if (scheduled.fault.arg == 0) return crash(scheduled);
+  ActiveFaults& active = active_on(scheduled.node);
+  active.armed = &scheduled;
+  active.armed_steps = scheduled.fault.arg;
   budget_.went_down(scheduled.node);
 }
 
-bool World::strikes(Machine& machine) {
-  if (machine.armed_fault == kNone || --machine.armed_steps > 0) return false;
-  const ScheduledFault& scheduled = *faults_[machine.armed_fault];
-  if (dispensable(scheduled.fault, scheduled.node)) return true;
-  machine.armed_fault = kNone;
-  budget_.came_up(scheduled.node);
-  --counted_.injected[catalogue_index(scheduled.fault.kind)];
+bool FaultInjector::interrupts_step(NodeId node, Requests& requests) {
+  ActiveFaults& active = active_on(node);
+  if (active.armed == nullptr || --active.armed_steps > 0) return false;
+  const ScheduledFault& scheduled = *active.armed;
+  if (dispensable(scheduled.fault, node)) {
+    const KeyedRandom cuts = KeyedRandom(options_.seed).at("crash.cut");
+    requests.truncate(below(cuts.draw(identity(scheduled.fault)), requests.size() + 1));
+    return true;
+  }
+  active.armed = nullptr;
+  budget_.came_up(node);
+  --injected_[catalogue_index(scheduled.fault.kind)];
   note_fault(FaultMoment::kSkippedByBudget, scheduled);
   return false;
 }
 
-void World::crash_by_fault(std::size_t number) {
-  const ScheduledFault& scheduled = *faults_[number];
+void FaultInjector::finish_crash(NodeId node) {
+  HOLDFAST_REQUIRE(active_on(node).armed != nullptr, node);
+  crash(*active_on(node).armed);
+}
+
+void FaultInjector::crash(const ScheduledFault& scheduled) {
   const Fault& fault = scheduled.fault;
-  Machine& machine = machine_of(scheduled.node);
   const KeyedRandom key = KeyedRandom(options_.seed).at("crash").at(identity(fault));
-  take_down(machine, draw_crash(fault.kind, key));
-  if (fault.kind == FaultKind::kWipe) {
-    machine.node->disk().wipe();
-    note_life(LifeMoment::kWiped, scheduled.node);
-    node_factory_.wiped(scheduled.node);
-  }
-  plan_boot(machine, fault.duration);
+  host_.crash(scheduled.node, draw_crash(fault.kind, key));
+  if (fault.kind == FaultKind::kWipe) host_.wipe(scheduled.node);
+  host_.plan_boot(scheduled.node, fault.duration);
+}
+
+void FaultInjector::on_crash(NodeId node) {
+  active_on(node).armed = nullptr;
+  budget_.went_down(node);
 }
 
 }  // namespace holdfast::sim
