@@ -64,8 +64,12 @@ void Replica::add_state(StateHash& hash) const {
   hash.add(begin_pending_);
   hash.add(reads_in_flight_);
   hash.add(rounds_staged_in_ - std::min(rounds_staged_in_, commits_.durable()));
-  hash.add(erase_bound_);
-  hash.add(std::uint64_t{erase_pending_});
+  eraser_.add_state(hash);
+}
+
+void RecordEraser::add_state(StateHash& hash) const {
+  hash.add(bound_);
+  hash.add(std::uint64_t{is_pending_});
 }
 
 void Peers::add_state(StateHash& hash) const {

@@ -1,6 +1,7 @@
 #include "protocol/replica/replica.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "protocol/model/events.h"
@@ -12,13 +13,6 @@ namespace {
 
 std::uint64_t word(std::optional<Position> p) {
   return p ? p->value : kNoPosition;
-}
-
-// Records below it are garbage.  Whatever carries begin lies at begin - 1 or above, save a TRUNCATE
-// of Mesos, which may name a first position past its own record.
-Position garbage_bound(const Begin& begin) {
-  if (begin.position == Position{0}) return Position{0};
-  return std::min(begin.position.previous(), begin.made_at.value_or(Position::max()));
 }
 
 std::string mismatch(const char* what, std::uint64_t stored, std::uint64_t configured) {
@@ -60,8 +54,19 @@ Replica::Replica(Wiring wiring)
           [this](const StoreError& error) { listener_.on_store_failed(error); },
           options_.fetched_apart_bytes),
       progress_(scheduler_),
-      erase_wanted_(scheduler_),
-      watermark_rose_(scheduler_) {}
+      membership_({.options = options_,
+                   .ports = ports_,
+                   .members = members_,
+                   .peers = peers_,
+                   .image = image_,
+                   .commits = commits_}),
+      eraser_({.ports = ports_,
+               .scheduler = scheduler_,
+               .image = image_,
+               .store = store_,
+               .records_max = options_.erase_records_max,
+               .failed = [this](const StoreError& error) { listener_.on_store_failed(error); }}),
+      watermark_(scheduler_) {}
 
 std::optional<StoreError> Replica::restore(Restored restored) {
   HOLDFAST_REQUIRE(commits_.last_staged() == 0 && !members_.list(), commits_.last_staged());
@@ -91,7 +96,7 @@ std::optional<StoreError> Replica::restore(Restored restored) {
     image_.metadata().log = options_.log;
     image_.metadata().member = options_.self;
     image_.metadata().config = members_.founders();
-    if (options_.newcomer) image_.metadata().directory = draw_directory();
+    if (options_.newcomer) image_.metadata().directory = membership_.draw_directory();
     commits_.stage(image_.metadata());
   } else if (image_.metadata().member != options_.self) {
     image_.metadata().member = options_.self;
@@ -104,15 +109,11 @@ std::optional<StoreError> Replica::restore(Restored restored) {
   peers_.raise_chosen(image_.metadata().settled);
   record_restored();
   if (const Metadata& found = image_.metadata(); found.status == Status::kVoting) {
-    watermark_ = {found.incarnation, found.promised, image_.voting_end()};
+    watermark_.restore({found.incarnation, found.promised, image_.voting_end()});
   }
   // It heard of that under no id, and was started again under the right one.
-  if (is_named()) begin_to_vote();
-  // Also where no record is left: the store may not have given back their space.
-  erase_bound_ = garbage_bound(image_.begin());
-  erase_pending_ = erase_bound_ > Position{};
-  if (first && *first < erase_bound_) ports_.tracer.reach(Point::kEraseResumed);
-  scheduler_.spawn([this] { erase_truncated(); });
+  if (membership_.is_named()) membership_.begin_to_vote();
+  eraser_.start(first);
   return std::nullopt;
 }
 
@@ -126,8 +127,8 @@ void Replica::record_restored() {
                  word(image_.end()),
                  image_.metadata().rounds_reserved,
                  image_.metadata().incarnation.value});
-  record_known();
-  if (members_.list()) record_list();
+  membership_.record_known();
+  if (members_.list()) membership_.record_list();
   for (const Interval& run : image_.learned_intervals()) {
     tracer.record(EventKind::kRestoredLearned, {run.first.value, run.last.value});
   }
@@ -149,16 +150,11 @@ void Replica::record_restored() {
   if (gaps > unlearned.size()) tracer.reach(Point::kRestoredHoles);
 }
 
-void Replica::record_known() {
-  for (const auto& [member, registered, voted] : image_.metadata().known.list())
-    ports_.tracer.record(EventKind::kKnown, {member.value, registered.value, voted.value});
-}
-
 void Replica::begin_commit() {
   commits_.begin([this](const WriteBatch& batch) {
     for (const Action& record : batch.actions)
       image_.became_durable(record);
-    raise_watermark(batch);
+    watermark_.raise(batch);
     if (batch.apart) ports_.tracer.reach(Point::kWrittenApart);
   });
   if (commits_.batch_positions() > 1) ports_.tracer.reach(Point::kBatchShared);
@@ -574,52 +570,11 @@ void Replica::stage_begin(const Action& record) {
 void Replica::begin_is_durable(const Begin& begin) {
   image_.move_begin(begin);
   ports_.tracer.record(EventKind::kBegin, {begin.position.value, word(begin.made_at)});
-  erase_bound_ = std::max(erase_bound_, garbage_bound(begin));
-  erase_pending_ = true;
-  erase_wanted_.notify_all();
+  eraser_.erase_below(begin);
   progress_.notify_all();
 }
 
 // --- the disk
-
-void Replica::erase_truncated() {
-  struct Job {
-    std::size_t erased = 0;
-    std::optional<StoreError> error;
-    bool done = false;
-  };
-
-  while (true) {
-    while (!erase_pending_) {
-      scheduler_.rest("nothing to erase");
-      erase_wanted_.wait();
-    }
-    erase_pending_ = false;
-    HOLDFAST_CHECK(erase_bound_ <= image_.begin().position, erase_bound_, image_.begin().position);
-    auto job = std::make_shared<Job>();
-    ports_.disk.submit(
-        Lane::kBulk,
-        [job, store = store_, bound = erase_bound_, max = options_.erase_records_max] {
-          const auto erased = store->erase_below(bound, max);
-          if (erased) {
-            job->erased = *erased;
-          } else {
-            job->error = erased.error();
-          }
-        },
-        [this, job] {
-          job->done = true;
-          erase_wanted_.notify_all();
-          if (job->error) listener_.on_store_failed(*job->error);
-        });
-    erase_wanted_.await([&] { return job->done; });
-    if (job->error) return;
-    if (job->erased == options_.erase_records_max) {
-      ports_.tracer.reach(Point::kEraseSlices);
-      erase_pending_ = true;
-    }
-  }
-}
 
 std::vector<Action> Replica::read_store(Position from, Position to, std::size_t bytes_max) {
   struct Job {
@@ -723,6 +678,28 @@ void Replica::reserve_rounds(std::uint64_t round) {
   commits_.wait(rounds_staged_in_);
 }
 
+void Replica::take_over(const MemberListPtr& list) {
+  if (membership_.take_over(list)) listener_.on_members_changed();
+}
+
+void Replica::keep_watermarks(const Watermarks& watermarks) {
+  Metadata& metadata = image_.metadata();
+  if (!metadata.list || metadata.watermarks == watermarks) return;
+  metadata.watermarks = watermarks;
+  commits_.stage(metadata);
+}
+
+void Replica::keep_upstreams(std::vector<std::string> upstreams) {
+  image_.metadata().upstreams = std::move(upstreams);
+  commits_.stage(image_.metadata());
+}
+
+void Replica::when_durable(std::function<void()> then) {
+  commits_.when_durable([this, then = std::move(then), under = members_.version()] {
+    if (under == members_.version()) then();
+  });
+}
+
 // --- statuses
 
 // What is known of the others goes with every answer from now on: the first vote of this status may
@@ -730,13 +707,13 @@ void Replica::reserve_rounds(std::uint64_t round) {
 void Replica::enter(Status status) {
   image_.metadata().status = status;
   commits_.stage(image_.metadata());
-  record_known();
+  membership_.record_known();
   peers_.set_known(image_.metadata().known);
   commits_.wait(commits_.last_staged());
   // The members changed meanwhile, and this one's status with them.
   if (image_.metadata().status != status) return;
   peers_.set_incarnation(image_.metadata().incarnation);
-  record_status();
+  membership_.record_status();
   progress_.notify_all();
 }
 
@@ -755,6 +732,15 @@ void Replica::become_recovering(Incarnation incarnation) {
   Metadata& metadata = image_.metadata();
   HOLDFAST_REQUIRE(incarnation >= metadata.incarnation, incarnation, metadata.incarnation);
   metadata.incarnation = incarnation;
+  enter(Status::kRecovering);
+}
+
+// To know itself under a higher number makes it take a new one, also after a restart.
+void Replica::disown() {
+  Metadata& metadata = image_.metadata();
+  const std::uint16_t number = metadata.incarnation.value;
+  HOLDFAST_CHECK(number < std::numeric_limits<std::uint16_t>::max(), number);
+  metadata.known.raise(options_.self, {static_cast<std::uint16_t>(number + 1)});
   enter(Status::kRecovering);
 }
 

@@ -27,9 +27,12 @@
 #include "protocol/fiber/scheduler.h"
 #include "protocol/model/points.h"
 #include "protocol/replica/commit_queue.h"
+#include "protocol/replica/durable_watermark.h"
 #include "protocol/replica/log_image.h"
 #include "protocol/replica/options.h"
 #include "protocol/replica/peers.h"
+#include "protocol/replica/record_eraser.h"
+#include "protocol/replica/replica_members.h"
 
 namespace holdfast {
 
@@ -98,7 +101,7 @@ class Replica {
   void on_truncated(const Begin& begin);
 
   // Another machine of this log said who founded it: a newcomer's configuration may not know.
-  void hear_founders(std::uint64_t digest);
+  void hear_founders(std::uint64_t digest) { membership_.hear_founders(digest); }
 
   // Requires: the list is chosen.  If it is newer than the present one it takes effect at
   // once: no answer that counts leaves before it is durable.
@@ -111,13 +114,13 @@ class Replica {
   void keep_watermarks(const Watermarks& watermarks);
 
   // Of what is durable; none: the disk does not say VOTING.
-  const std::optional<Watermark>& watermark() const { return watermark_; }
+  const std::optional<Watermark>& watermark() const { return watermark_.value(); }
 
-  Event& watermark_rose() { return watermark_rose_; }
+  Event& watermark_rose() { return watermark_.rose(); }
 
   // Whether this directory votes under its id, or may come to do so.  If not, the member was
   // removed or has yet to join.
-  bool has_seat() const;
+  bool has_seat() const { return membership_.has_seat(); }
 
   // Runs `then` once all that was staged so far is durable, unless the members change before.
   void when_durable(std::function<void()> then);
@@ -197,17 +200,11 @@ class Replica {
   // Requires: not image_.on_disk_only(*p).
   AcceptorView view(std::optional<Position> p) const;
   void record_restored();
-  void raise_watermark(const WriteBatch& durable);
   void send(const Asker& asker, Message reply);
   // Sends once all that was staged so far is durable; `said` runs just before.
   template <typename Said>
   void answer(const Asker& asker, Message reply, Said said);
   void register_incarnation(NodeId member, const RecoverRequest& request);
-  void record_known();
-  void record_list();
-  void take_seat(const MemberList& list, const MemberList& before);
-  bool is_named() const;
-  void begin_to_vote();
 
   // An EMPTY directory holds nothing, unless it is a newcomer's.
   bool may_learn() const {
@@ -215,8 +212,6 @@ class Replica {
     return metadata.status != Status::kEmpty || metadata.directory != DirectoryId{};
   }
 
-  DirectoryId draw_directory();
-  void record_status();
   void enter(Status status);
   void answer_promise(const Asker& asker, PromiseStep step, const PromiseRequest& request);
   struct Votes;
@@ -230,7 +225,6 @@ class Replica {
   void learn(const Action& action);
   void stage_begin(const Action& record);
   void begin_is_durable(const Begin& begin);
-  void erase_truncated();
   void record_learned(const Action& action);
   void note_promise(const PromiseStep& step, const PromiseRequest& request);
   void note_write(const AcceptorView& view, const WriteStep& step, const WriteRequest& request);
@@ -252,13 +246,9 @@ class Replica {
   // The batch that carries the last reservation of rounds.
   CommitQueue::Sequence rounds_staged_in_ = 0;
 
-  // Records below it are garbage; `erase_wanted_` wakes the fiber that deletes them.
-  Position erase_bound_;
-  bool erase_pending_ = false;
-  Event erase_wanted_;
-
-  std::optional<Watermark> watermark_;
-  Event watermark_rose_;
+  ReplicaMembers membership_;
+  RecordEraser eraser_;
+  DurableWatermark watermark_;
 };
 
 }  // namespace holdfast

@@ -1,18 +1,25 @@
-// What a new list of members makes of a replica.
+#include "protocol/replica/replica_members.h"
 
 #include <array>
-#include <utility>
 
 #include "protocol/model/events.h"
-#include "protocol/replica/replica.h"
+#include "protocol/model/points.h"
 
 namespace holdfast {
 
-DirectoryId Replica::draw_directory() {
+ReplicaMembers::ReplicaMembers(const Wiring& wiring)
+    : options_(wiring.options),
+      ports_(wiring.ports),
+      members_(wiring.members),
+      peers_(wiring.peers),
+      image_(wiring.image),
+      commits_(wiring.commits) {}
+
+DirectoryId ReplicaMembers::draw_directory() {
   return {ports_.random.draw(RandomStream::kBootNonce) | 1};
 }
 
-bool Replica::has_seat() const {
+bool ReplicaMembers::has_seat() const {
   // A newcomer may have got the id of a founder that left.
   if (!members_.list()) return !options_.newcomer && members_.contains(options_.self);
   const ListedMember* const seat = members_.list()->find(options_.self);
@@ -21,28 +28,17 @@ bool Replica::has_seat() const {
                              seat->first_life <= image_.metadata().incarnation);
 }
 
-void Replica::hear_founders(std::uint64_t digest) {
+void ReplicaMembers::hear_founders(std::uint64_t digest) {
   if (digest == 0 || members_.founders() != 0) return;
   members_.set_founders(digest);
   image_.metadata().config = digest;
   commits_.stage(image_.metadata());
 }
 
-void Replica::keep_upstreams(std::vector<std::string> upstreams) {
-  image_.metadata().upstreams = std::move(upstreams);
-  commits_.stage(image_.metadata());
-}
-
-void Replica::when_durable(std::function<void()> then) {
-  commits_.when_durable([this, then = std::move(then), under = members_.version()] {
-    if (under == members_.version()) then();
-  });
-}
-
-void Replica::take_over(const MemberListPtr& list) {
-  if (!list || list->version <= members_.version()) return;
+bool ReplicaMembers::take_over(const MemberListPtr& list) {
+  if (!list || list->version <= members_.version()) return false;
   // Not one of this log.
-  if (list->founders != members_.founders()) return;
+  if (list->founders != members_.founders()) return false;
   ports_.tracer.reach(Point::kListLearned);
   Metadata& metadata = image_.metadata();
   metadata.list = list;
@@ -59,12 +55,12 @@ void Replica::take_over(const MemberListPtr& list) {
     if (is_news) record_known();
   });
   peers_.set_known(metadata.known);
-  listener_.on_members_changed();
+  return true;
 }
 
 // The directory that the list names begins to vote; one that voted, and is not in the list or
 // belongs to a former holder of its id, never does so again.
-void Replica::take_seat(const MemberList& list, const MemberList& before) {
+void ReplicaMembers::take_seat(const MemberList& list, const MemberList& before) {
   Metadata& metadata = image_.metadata();
   const ListedMember* const seat = list.find(options_.self);
   const ListedMember* const had = before.find(options_.self);
@@ -90,14 +86,14 @@ void Replica::take_seat(const MemberList& list, const MemberList& before) {
 }
 
 // The list is about this very directory, which has never voted.
-bool Replica::is_named() const {
+bool ReplicaMembers::is_named() const {
   const Metadata& metadata = image_.metadata();
   if (metadata.status != Status::kEmpty || metadata.directory == DirectoryId{}) return false;
   const ListedMember* const seat = members_.list() ? members_.list()->find(options_.self) : nullptr;
   return seat != nullptr && seat->directory == metadata.directory;
 }
 
-void Replica::begin_to_vote() {
+void ReplicaMembers::begin_to_vote() {
   HOLDFAST_REQUIRE(is_named(), options_.self);
   ports_.tracer.reach(Point::kBorn);
   Metadata& metadata = image_.metadata();
@@ -110,7 +106,7 @@ void Replica::begin_to_vote() {
   });
 }
 
-void Replica::record_status() {
+void ReplicaMembers::record_status() {
   const Metadata& metadata = image_.metadata();
   ports_.tracer.record(EventKind::kStatus,
                        {static_cast<std::uint64_t>(metadata.status),
@@ -118,7 +114,12 @@ void Replica::record_status() {
                         metadata.promised.value});
 }
 
-void Replica::record_list() {
+void ReplicaMembers::record_known() {
+  for (const auto& [member, registered, voted] : image_.metadata().known.list())
+    ports_.tracer.record(EventKind::kKnown, {member.value, registered.value, voted.value});
+}
+
+void ReplicaMembers::record_list() {
   std::array<std::uint64_t, 4> ids{};
   for (const NodeId id : members_.now().members)
     ids[id.value / 64] |= std::uint64_t{1} << id.value % 64;

@@ -1,0 +1,37 @@
+#pragma once
+
+// Tracks the watermark of a replica's disk: its incarnation, its highest promise and its last
+// position, counting only what is durable.  The other members remember this watermark, so that they
+// notice when the member restarts from an older copy of its disk (protocol/recovery/witness.h).
+
+#include <optional>
+
+#include "protocol/fiber/event.h"
+#include "protocol/fiber/scheduler.h"
+#include "protocol/model/replica_store.h"
+
+namespace holdfast {
+
+class DurableWatermark {
+ public:
+  // `scheduler` must outlive this object.
+  explicit DurableWatermark(Scheduler& scheduler) : rose_(scheduler) {}
+
+  // Sets the watermark that was found on the disk at the start.
+  void restore(const Watermark& found) { watermark_ = found; }
+
+  // Updates the watermark after `durable` has been written to the disk.
+  void raise(const WriteBatch& durable);
+
+  // Empty while the status on the disk is not VOTING.
+  const std::optional<Watermark>& value() const { return watermark_; }
+
+  // Notified each time the watermark rises.
+  Event& rose() { return rose_; }
+
+ private:
+  std::optional<Watermark> watermark_;
+  Event rose_;
+};
+
+}  // namespace holdfast

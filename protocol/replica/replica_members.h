@@ -1,0 +1,66 @@
+#pragma once
+
+// Applies member lists to a replica.  It stores each new list in the replica's metadata, and
+// decides what the list means for this data directory: whether the directory starts to vote, goes
+// on voting, or must never vote again.
+
+#include <cstdint>
+
+#include "protocol/env/process.h"
+
+#include "protocol/replica/commit_queue.h"
+#include "protocol/replica/log_image.h"
+#include "protocol/replica/options.h"
+#include "protocol/replica/peers.h"
+
+namespace holdfast {
+
+class ReplicaMembers {
+ public:
+  // The references must outlive this object.  Of the image, only the metadata is used.
+  struct Wiring {
+    const NodeOptions& options;
+    Ports ports;
+    Members& members;
+    Peers& peers;
+    LogImage& image;
+    CommitQueue& commits;
+  };
+
+  explicit ReplicaMembers(const Wiring& wiring);
+
+  // These two are described at the functions of Replica with the same names.
+  bool has_seat() const;
+  void hear_founders(std::uint64_t digest);
+
+  // Puts a chosen list into effect, and stages it for the disk.  Returns false, and does nothing,
+  // if the list is null, is not newer than the present one, or belongs to another log.
+  bool take_over(const MemberListPtr& list);
+
+  // True if this directory has never voted, and the present list admits exactly this directory.
+  bool is_named() const;
+
+  // Gives the directory the status VOTING.  Requires: is_named().
+  void begin_to_vote();
+
+  // Returns a new random id for a data directory; never zero.
+  DirectoryId draw_directory();
+
+  // These write a trace event for the judges: the replica's status, the present list, and the
+  // incarnations that the replica knows of each member.
+  void record_status();
+  void record_list();
+  void record_known();
+
+ private:
+  void take_seat(const MemberList& list, const MemberList& before);
+
+  const NodeOptions& options_;
+  Ports ports_;
+  Members& members_;
+  Peers& peers_;
+  LogImage& image_;
+  CommitQueue& commits_;
+};
+
+}  // namespace holdfast
