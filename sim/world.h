@@ -1,14 +1,18 @@
 #pragma once
 
-// A world in one thread: machines, the links between them, virtual time, and whatever goes wrong.
+// A simulated world that runs in one thread: machines, the network links between them, virtual
+// time, and faults.
 //
-// Nothing happens but events, taken from one queue in the order of their time: a frame arrives, an
-// alarm rings, a disk job ends, a machine boots, a fault begins or ends, a scenario acts.  Each
-// runs at most one step of one process; what the step asked for leaves when it returns.  A world is
-// a function of its options, its faults, its cast and the actions a scenario adds: the same again
-// gives the same fingerprint.  Time nobody uses costs nothing.
+// The world takes events from one queue in order of time: a frame arrives, an alarm rings, a disk
+// job ends, a machine boots, a fault begins or ends, a scenario acts.  An event runs at most one
+// step of one process.  The frames and disk jobs that the step requests leave when the step
+// returns.  Time jumps from one event to the next, so idle time costs nothing.
 //
-// Node ids are 1 to options.nodes.  Instants below are the world's; a node reads its own clock.
+// A run is deterministic.  The same options, faults, node factory and scenario actions always give
+// the same events, and so the same fingerprint, which is a hash of all events.
+//
+// Node ids run from 1 to options.nodes.  All instants here are in the world's time; each node has
+// its own clock, which may differ.
 
 #include <array>
 #include <cstdint>
@@ -44,88 +48,94 @@ namespace holdfast::sim {
 
 class Unaccounted;
 
-// Why a run function returned.
+// The reason why one of World's run functions returned.
 enum class RunEnd : std::uint8_t {
-  kReached,  // the time, the condition or the number of events asked for
-  kQuiet,    // nothing is left that could happen
-  kBudget,   // the condition did not hold within the events allowed
-  kStopped,  // somebody called stop()
+  kReached,  // the requested time, condition or number of events was reached
+  kQuiet,    // the event queue is empty
+  kBudget,   // the condition did not hold within the allowed number of events
+  kStopped,  // World::stop() was called
 };
 
 class World final : private DiskHost, private FaultHost {
  public:
   using Action = std::function<void()>;
 
-  // Nobody lives yet.  `cast` and `observer` must outlive the world.
-  // Requires: validate(options) found nothing.
+  // Creates a world in which all machines are down.  `node_factory` and `observer` must outlive the
+  // world.  Requires: validate(options) found no problem.
   World(const WorldOptions& options, NodeFactory& node_factory, Observer& observer);
   ~World() override;
 
   World(const World&) = delete;
   World& operator=(const World&) = delete;
 
-  // --- What will happen.
+  // --- Scheduling future events.
 
-  // Each fault fires at its time, if that is still to come.  Requires: each is valid here.
+  // Makes each fault begin at its time.  A fault whose time has passed is ignored.  Requires: each
+  // fault is valid for a world of this size.
   void schedule(std::span<const Fault> faults) { faults_.schedule(faults); }
 
-  // Runs `action` between two steps.  Requires: `at` is not in the past.
+  // Runs `action` at the time `at`, outside any step.  Requires: `at` is not in the past.
   void at(Instant at, Action action);
 
-  // Runs `action` as a step of the process on `node`, as an application living there would; later
-  // if the node is paused then, not at all if it is down.
+  // Runs `action` at the time `at` as a step of the process on `node`, like code of an application
+  // in that process.  If the node is paused then, the action waits until it resumes.  If the node
+  // is down, the action is dropped.
   void at(Instant at, NodeId node, Action action);
 
-  // --- What happens now, between two steps.
+  // --- Acting immediately.  These functions must not be called inside a step.
 
-  // Requires: the node is down.
+  // Starts a new process on `node`.  Requires: the node is down.
   void boot(NodeId node);
   void boot_all();
 
-  // Requires: the node is up.
+  // Ends the process on `node`.  `choice` says whether the power fails too, and what happens to
+  // unfinished disk writes.  Requires: the node is up.
   void crash(NodeId node, const CrashChoice& choice) override;
 
-  // A step of the process on `node`.  Requires: it is up and not paused.
+  // Runs `action` as a step of the process on `node`.  Requires: the node is up and not paused.
   void step(NodeId node, const Action& action);
 
-  // --- For scripts that tell a story frame by frame; nothing else sets a courier.
+  // --- Controlling each frame by hand.  Only scripted scenarios use this.
 
-  // How long a frame travels, or nothing: it stays where it is, and whoever kept a copy may
-  // transmit() that later.
+  // Decides the fate of a frame.  It returns the frame's travel time, or nothing if the world
+  // should not deliver the frame.  A script that keeps a copy of the frame can transmit() it later.
   using Courier = std::function<std::optional<Duration>(NodeId from, NodeId to, const Frame&)>;
 
-  // From now on every frame is handed to `courier` as it is sent, instead of having its fate drawn.
-  // Frames that arrive at the same instant arrive in the order they were sent.
+  // From now on, `courier` decides the fate of each frame that is sent, instead of the random
+  // network model.  Frames that arrive at the same instant arrive in the order in which they were
+  // sent.
   void set_courier(Courier courier) { courier_ = std::move(courier); }
 
-  // A frame sets out now, unseen by the courier.
+  // Sends a frame now, to arrive after `travel`, without asking the courier.
   void transmit(NodeId from, NodeId to, Frame frame, Duration travel);
 
-  // --- From within a step or an observer.
+  // --- Functions that may be called inside a step or from an observer.
 
-  // The process on `node` ends when its step is over, the machine stays; it starts again after a
-  // drawn while (options.restart_min to restart_max).
+  // Makes the process on `node` exit when the current step is over.  The machine keeps its power,
+  // and the process restarts after a random time between options.restart_min and
+  // options.restart_max.
   void end_process(NodeId node) { ending_ = ending_ | NodeSet::of(node); }
 
-  // The run function returns after this event.
+  // Makes the active run function return after the current event.
   void stop() { stopped_ = true; }
 
   // --- Running.
 
-  // Everything up to and including `until`; then it is `until`.
+  // Runs all events up to and including the time `until`, and then advances the time to `until`.
   RunEnd run_until(Instant until);
 
-  // Until `done` holds after an event, for at most so many events.
+  // Runs events until `done` returns true, but at most `events_max` of them.
   RunEnd run_until(const std::function<bool()>& done, std::uint64_t events_max);
 
   RunEnd run_events(std::uint64_t count);
 
-  // The liveness phase: no fault begins or ends any more, for ever.  Among `core` links are whole
-  // and swift, nodes boot or resume, clocks run true, disks work.  Everything else stays as it is:
-  // down, cut, frozen, slow or paused.
+  // Starts the phase in which the cluster must make progress.  From now on no fault begins or ends.
+  // The nodes in `core`, the healed quorum, are repaired: the links between them work without
+  // delay, the nodes boot or resume, their clocks stop drifting, and their disks work.  All other
+  // nodes and links keep their faults for ever.
   void heal(NodeSet core);
 
-  // --- What one may know.
+  // --- Inspecting the world.
 
   Instant now() const { return context_.now; }
 
@@ -133,7 +143,7 @@ class World final : private DiskHost, private FaultHost {
 
   std::uint64_t fingerprint() const { return recorder_.fingerprint(); }
 
-  // The network's and the nodes' figures are up to date.
+  // Returns the counters so far, including those of the network and of all disks.
   WorldCounters counters() const;
 
   std::uint64_t events() const { return recorder_.events(); }
@@ -142,10 +152,10 @@ class World final : private DiskHost, private FaultHost {
 
   bool paused(NodeId node) const { return machine_of(node).paused(); }
 
-  // Neither cut nor frozen, in either direction.
+  // True if the link between the two nodes is neither cut nor frozen, in either direction.
   bool linked(NodeId a, NodeId b) const { return network_.open(a, b) && network_.open(b, a); }
 
-  // What the node's clock shows.
+  // The time that the node's own clock shows now.
   Instant local_time(NodeId node) const { return node_of(node).clock().read(now()); }
 
   SimDisk& disk(NodeId node) { return node_of(node).disk(); }
@@ -155,11 +165,12 @@ class World final : private DiskHost, private FaultHost {
 
   static constexpr std::size_t kRecentEvents = EventRecorder::kRecentEvents;
 
-  // From now on `sink` (nobody, if null) sees every event.
+  // From now on `sink` receives a record of every event.  Null removes the sink.
   void set_event_sink(EventSink* sink) { recorder_.set_sink(sink); }
 
-  // From now on fingerprint(), digests of disks and recent_events() stay as they are.  For
-  // benchmarks only: sim/unaccounted_bench.h.  Requires: nobody set an event sink.
+  // Stops updating fingerprint(), recent_events() and the digests of disks.  Only benchmarks use
+  // this, to measure what the recording costs (sim/unaccounted_bench.h).  Requires: no event sink
+  // is set.
   void keep_no_account(const Unaccounted& key);
 
  private:

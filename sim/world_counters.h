@@ -1,6 +1,6 @@
 #pragma once
 
-// How much happened in a world, and how often it was made to suffer.
+// Statistics of a simulated run: how many events, boots, crashes and faults there were.
 
 #include <array>
 #include <cstdint>
@@ -19,20 +19,22 @@ struct WorldCounters {
   std::uint64_t trace_events = 0;
   std::uint64_t boots = 0;
   std::uint64_t crashes = 0;
-  // Processes that ended by themselves.
+  // The number of processes that exited by themselves.
   std::uint64_t stops = 0;
   std::uint64_t receiver_down = 0;
   NetworkCounters network;
-  // By catalogue_index().
+  // For each kind of fault, indexed by catalogue_index(): how many were injected, how many were
+  // skipped because the fault budget did not allow them, and how many were skipped because no node
+  // was a suitable target.
   FaultTable injected{};
   FaultTable skipped_by_budget{};
   FaultTable skipped_for_target{};
-  // By DiskFault, over all nodes.
+  // For each kind of DiskFault, how often it occurred on any node.
   std::array<std::uint64_t, kDiskFaultCount> disk_faults{};
 
   std::uint64_t injected_of(FaultKind kind) const { return injected[catalogue_index(kind)]; }
 
-  // Sums over runs.
+  // Adds the counters of another run.
   WorldCounters& operator+=(const WorldCounters& other);
 };
 

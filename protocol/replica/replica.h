@@ -1,17 +1,20 @@
 #pragma once
 
-// One replica: acceptor and learner behind their store.  Persists, then replies.
+// The replica of one member: the Paxos acceptor and learner, together with their store.  It makes
+// its state durable before it replies.
 //
-//   message            rules                 durable before the answer
-//   promise            acceptor.h            the promise
-//   write              acceptor.h            the vote
-//   learned, chosen    learner.h             (no answer) the mark rides with a later commit;
-//                                            a TRUNCATE or tombstone is synced before begin moves
-//   fetch              learned actions       nothing: learned is true wherever it stands
-//   recover            status and bounds     all that was said so far, and a registered incarnation
+//   message           rules in      what is durable before the reply
+//   promise           acceptor.h    the promise
+//   write             acceptor.h    the vote
+//   learned, chosen   learner.h     (no reply)
+//   fetch             -             nothing, because a learned entry never changes
+//   recover           -             all earlier changes, and the incarnation that it registers
 //
-// Requests are served inline, as part of the step that brought them, unless they need a record that
-// only the disk holds; then a fiber reads it first.
+// That a position is learned is written with a later commit.  The exceptions are a TRUNCATE and a
+// tombstone, which are synced before the beginning of the log moves.
+//
+// A request is served within the step that delivered it.  If it needs a record that is only on the
+// disk, a fiber reads that record first.
 
 #include <cstdint>
 #include <functional>
@@ -36,32 +39,33 @@
 
 namespace holdfast {
 
-// What the rest of a member wants to hear from its replica.  Called inside the replica's calls:
-// implementations only take note.
+// Receives notifications from the replica for the other parts of the member.  The functions are
+// called from inside the replica's own functions, so an implementation must only record the news
+// and act on it later.
 class ReplicaListener {
  public:
   virtual ~ReplicaListener() = default;
 
-  // An answer to a request that this member asked itself.
+  // Delivers the reply to a request that this member sent to itself.
   virtual void on_own_answer(RequestId request, Message reply) = 0;
 
-  // The replica promised `ballot` implicitly (not yet durable).
+  // The replica has promised `ballot` for all positions at once.  The promise is not durable yet.
   virtual void on_implicit_promise(Ballot ballot) = 0;
 
   virtual void on_learned(const Action& action) = 0;
 
-  // Another list of members took effect.
+  // A new member list has taken effect.
   virtual void on_members_changed() = 0;
 
-  // Storage failed: the replica answers nothing any more.
+  // The store has failed.  The replica sends no more replies.
   virtual void on_store_failed(const StoreError& error) = 0;
 };
 
-// What may still be lost, of what a member knows.
+// The kinds of loss that may still happen in a run of the model checker.
 enum class Losses : std::uint8_t {
   kNone,
-  kMemories,  // by restarts
-  kDisks,     // so that members come back under other numbers, or may have already
+  kMemories,  // members may restart, and lose what is only in memory
+  kDisks,     // members may also lose disks and return as new incarnations, or have done so
 };
 
 class Replica {
@@ -78,88 +82,97 @@ class Replica {
 
   explicit Replica(Wiring wiring);
 
-  // Takes over what the store holds.  Returns what is wrong if the directory is another member's,
-  // cluster's or log's.
+  // Loads the state that was read from the store.  Returns an error if the directory belongs to
+  // another member, cluster or log.
   std::optional<StoreError> restore(Restored restored);
 
-  // At the end of every step.
+  // Starts writing the staged changes to the disk.  The node calls this at the end of every step.
   void begin_commit();
 
-  // Requests.  `asker.node` may be this member itself.
+  // These functions handle requests.  `asker.node` may be this member itself.
   void on_promise(const Asker& asker, const PromiseRequest& request);
   void on_write(const Asker& asker, const WriteRequest& request);
   void on_fetch(const Asker& asker, const FetchRequest& request);
   void on_recover(const Asker& asker, const RecoverRequest& request);
 
-  // Notices.
-  // kFetched: by a catch-up of this member, which says when it is over (end_catch_up()).
+  // on_learned() and on_chosen() handle notices, which get no reply.  The source is kTold if
+  // another member sent the entry unasked.  It is kFetched if a catch-up of this member fetched the
+  // entry; that catch-up must call end_catch_up() when it is over.
   enum class Source : std::uint8_t { kTold, kFetched };
   void on_learned(const Action& action, Source source = Source::kTold);
   void on_chosen(const ChosenUpto& chosen);
 
-  // Another replica said that everything below `begin` is truncated: skips it in one step.
+  // Handles the news that another replica has truncated everything below `begin`.  This replica
+  // skips all those positions at once.
   void on_truncated(const Begin& begin);
 
-  // Another machine of this log said who founded it: a newcomer's configuration may not know.
+  // Stores the digest of the log's founding members, which another machine of this log has sent.  A
+  // newcomer needs this, because its configuration may not name the founders.
   void hear_founders(std::uint64_t digest) { membership_.hear_founders(digest); }
 
-  // Requires: the list is chosen.  If it is newer than the present one it takes effect at
-  // once: no answer that counts leaves before it is durable.
+  // Puts `list` into effect at once, if it is newer than the present list.  No reply that counts
+  // towards a quorum leaves before the list is durable.  Requires: the list is chosen.
   void take_over(const MemberListPtr& list);
 
-  // Metadata::upstreams.
+  // Stores the addresses from which a listener learns (Metadata::upstreams).
   void keep_upstreams(std::vector<std::string> upstreams);
 
-  // Metadata::watermarks, if the directory's format has them.
+  // Stores the watermarks of the other members (Metadata::watermarks).  Does nothing if the
+  // directory's format has no place for them.
   void keep_watermarks(const Watermarks& watermarks);
 
-  // Of what is durable; none: the disk does not say VOTING.
+  // The watermark of what is durable on this replica's disk.  Empty unless the status on the disk
+  // is VOTING.
   const std::optional<Watermark>& watermark() const { return watermark_.value(); }
 
   Event& watermark_rose() { return watermark_.rose(); }
 
-  // Whether this directory votes under its id, or may come to do so.  If not, the member was
-  // removed or has yet to join.
+  // True if this data directory votes under its member id, or may do so after a recovery.  False if
+  // the member was removed, or has not joined yet.
   bool has_seat() const { return membership_.has_seat(); }
 
-  // Runs `then` once all that was staged so far is durable, unless the members change before.
+  // Calls `then` when all changes staged so far are durable.  If the member list changes first,
+  // `then` is never called.
   void when_durable(std::function<void()> then);
 
   const LogImage& image() const { return image_; }
 
-  // The position is learned or truncated, and will be.
+  // True if the position is learned or truncated here.  Unless `losses` is kNone, a learned
+  // position counts only once it is durable.  For the model checker.
   bool knows(Position p, Losses losses) const;
-  // So is every position up to there.
+  // True if knows() holds for every position up to and including `p`.
   bool knows_all_to(Position p, Losses losses) const;
 
-  // All that what it does later depends on (node_state.cc).
+  // Hashes all state that affects future behaviour (protocol/node_state.cc).
   void add_state(StateHash& hash) const;
 
-  // A record that will move begin is on its way to the disk: until then begin is not known.
+  // True while a record that moves the beginning of the log is being written.  Until it is durable,
+  // the beginning is uncertain.
   bool begin_pending() const { return begin_pending_.has_value(); }
 
-  // Stops the node: from `parted` on it has learned another log than the others
-  // (protocol/recovery/comparison.h).
+  // Stops the node, because from position `parted` on its log differs from that of the other
+  // members (protocol/recovery/comparison.h).
   void give_up(Position parted);
 
-  // So much waits for the disk that what others ask for is not taken
-  // (NodeOptions::unwritten_bytes_max).
+  // True if more than NodeOptions::unwritten_bytes_max waits for the disk.  The member then ignores
+  // requests from other members that would add to it.
   bool overloaded() const { return unwritten_bytes() > options_.unwritten_bytes_max; }
 
   std::size_t unwritten_bytes() const { return commits_.waiting_bytes(); }
 
-  // What is to be written now, and what of it is written: where the first lies above what the
-  // second becomes later, the disk does not keep up.
+  // The sequence numbers of the latest staged batch and of the latest durable batch.  If durable()
+  // is still below an earlier value of staged() after some time, the disk is not keeping up.
   CommitQueue::Sequence staged() const { return commits_.last_staged(); }
 
   CommitQueue::Sequence durable() const { return commits_.durable(); }
 
-  // Notified when a position was learned or begin moved.
+  // Notified when a position is learned, and when the beginning of the log moves.
   Event& progress() { return progress_; }
 
-  // For fibers: what is learned of [from, to], ascending, up to about `bytes_max` of payload;
-  // `upto` is the last position spoken for.  Positions truncated meanwhile may be left out: check
-  // begin afterwards.
+  // The result of read_learned(), which blocks the calling fiber.  `actions` are the learned
+  // entries in [from, to] in ascending order, up to about `bytes_max` of payload.  `upto` is the
+  // last position that the result covers.  Positions that were truncated during the call may be
+  // missing, so check the beginning of the log afterwards.
   struct LearnedRange {
     std::vector<Action> actions;
     Position upto;
@@ -167,46 +180,53 @@ class Replica {
 
   LearnedRange read_learned(Position from, Position to, std::size_t bytes_max);
 
-  // For fibers: waits while what was learned comes faster than the disk takes it, so that a
-  // catch-up does not gather the whole log in memory.  False: the deadline came first.
+  // Blocks the calling fiber while too much waits for the disk, so that a catch-up does not collect
+  // the whole log in memory.  Returns false if `deadline` passes first.
   bool make_room(Instant deadline);
 
-  // A catch-up is over: what it fetched is written with whatever comes next.
+  // Reports that a catch-up is over.  The entries that it fetched are written with the next commit.
   void end_catch_up() { commits_.join(); }
 
-  // What was learned goes to the disk now, and not with whatever comes next.
+  // Writes the learned entries to the disk now, instead of waiting for the next commit.
   void write_learned() { commits_.hurry(); }
 
-  // For fibers: returns once no restart will forget that rounds up to `round` are taken.
+  // Blocks the calling fiber until it is durable that all ballot rounds up to `round` are used, so
+  // that no restart can use them again.
   void reserve_rounds(std::uint64_t round);
 
-  // For fibers, each durable when it returns (docs/internals/protocol.md, 9).
+  // The following functions change the replica's status (docs/internals/protocol.md, 9).  Each
+  // blocks the calling fiber until the change is durable.
   //
-  // The first initialisation goes on: EMPTY to STARTING, and to VOTING.
+  // These two are the steps of a log's first initialisation: from EMPTY to STARTING, and on to
+  // VOTING.
   void become_starting();
   void become_voting();
-  // The directory is a new life of its member, or starts over as one.
-  // Requires: incarnation >= the present one.
+  // Starts or restarts recovery, with `incarnation` as the directory's incarnation number.
+  // Requires: `incarnation` is not below the present one.
   void become_recovering(Incarnation incarnation);
-  // The directory is an older copy: it recovers, and its present number never votes again.
+  // Handles the discovery that the directory is an older copy.  The replica starts to recover, and
+  // never votes under its present incarnation again.
   void disown();
-  // A VOTING replica that lost nothing takes a higher number, which others have registered.
+  // Gives a VOTING replica that has lost no data a higher incarnation, which the other members have
+  // already registered.
   void renumber(Incarnation incarnation);
-  // RECOVERING to VOTING, in one batch with all that was learned before: `floor` is the implicit
-  // promise to keep, `known` what the others have registered and this replica's own number.
+  // Ends recovery: the status changes from RECOVERING to VOTING, in one batch with everything
+  // learned before.  The replica promises `floor` for all positions.  `known` holds the
+  // incarnations that the other members have registered, and this replica's own.
   void become_voting_again(Ballot floor, const Incarnations& known);
 
  private:
-  // Requires: not image_.on_disk_only(*p).
+  // Returns the state that the acceptor's rules need for position `p`.  Requires: the record at `p`
+  // is not only on the disk.
   AcceptorView view(std::optional<Position> p) const;
   void record_restored();
   void send(const Asker& asker, Message reply);
-  // Sends once all that was staged so far is durable; `said` runs just before.
+  // Sends `reply` when all changes staged so far are durable, and calls `said` just before sending.
   template <typename Said>
   void answer(const Asker& asker, Message reply, Said said);
   void register_incarnation(NodeId member, const RecoverRequest& request);
 
-  // An EMPTY directory holds nothing, unless it is a newcomer's.
+  // A directory with the status EMPTY stores no entries, unless it belongs to a newcomer.
   bool may_learn() const {
     const Metadata& metadata = image_.metadata();
     return metadata.status != Status::kEmpty || metadata.directory != DirectoryId{};
@@ -243,7 +263,7 @@ class Replica {
   Event progress_;
   std::optional<Position> begin_pending_;
   std::size_t reads_in_flight_ = 0;
-  // The batch that carries the last reservation of rounds.
+  // The batch that contains the latest reservation of ballot rounds.
   CommitQueue::Sequence rounds_staged_in_ = 0;
 
   ReplicaMembers membership_;

@@ -1,12 +1,12 @@
 #pragma once
 
-// Calls the addresses that a change of the members would bring into the list, before the change
-// begins.  A wrong address in the list cuts a member off, and may take the quorum that its
-// correction needs.
+// Checks the addresses that a change of members would put into the member list, by connecting to
+// them before the change starts.  A wrong address in the list cuts a member off, and the cluster
+// may then lack the quorum that it needs to correct the address.
 //
-// The machine in question has to answer at its address for members, and at that for clients.  In
-// some networks members cannot call client addresses at all: where no other member answers at its
-// own, it is enough that the machine's file names the address.
+// The machine that is added or moved must answer at its member address and at its client address.
+// In some networks members cannot reach client addresses at all.  So if no other member answers at
+// its client address either, it is enough that the machine's own configuration names the address.
 
 #include <cstdint>
 #include <functional>
@@ -23,21 +23,24 @@ class AddressGuard {
  public:
   using Handle = std::function<void(Request, Dispatcher::Reply)>;
 
-  // What is given by reference outlives it.  `way.dial` has to reach the members' ports as well.
+  // The references must outlive the guard.  `context.dial` must be able to reach the ports for
+  // members as well as the ports for clients.
   AddressGuard(const Node& node,
                const Dispatcher& dispatcher,
                const ClientConnection::Context& context,
                Handle next);
   ~AddressGuard();
 
-  // Passes the request on to `next`, unless it is a change with an address that fails the check.
-  // kNewcomerWaits: nobody has answered there in time.  kChangeRefused: another machine has.
+  // Passes the request on to `next`, unless it is a change of members with an address that fails
+  // the check.  Such a change is answered with kNewcomerWaits if no machine answered at the address
+  // in time, and with kChangeRefused if the wrong machine answered.
   void handle(Request request, Dispatcher::Reply reply);
 
  private:
   class Check;
 
-  // Adds what a check waits for to a list of members.
+  // Wraps `reply`, so that a member list in the response says which address a running check is
+  // waiting for.
   Dispatcher::Reply with_check_status(Dispatcher::Reply reply) const;
 
   const Node& node_;

@@ -1,8 +1,9 @@
 #pragma once
 
-// The first thing that a member does with a request: it refuses what the client has no role for
-// (protocol/client/roles.h).  This comes before forwarding, since the coordinator sees a forwarded
-// write as a member's.
+// Refuses a request if the client lacks the role that the request needs (protocol/client/roles.h).
+// This is the first thing that a member does with a request.  It must come before forwarding,
+// because the coordinator sees a forwarded write as coming from a member, and members may do
+// everything.
 
 #include <functional>
 #include <optional>
@@ -20,14 +21,15 @@ class Admission {
   using Reply = std::function<void(Response)>;
   using Handle = std::function<void(Request, Reply)>;
 
-  // `loop` and `journal` outlive it.  `next` gets the requests that are allowed.
+  // `loop` and `journal` must outlive this object.  `next` receives the requests that are allowed.
   Admission(Loop& loop, Journal& journal, std::optional<Roles> roles, Handle next);
 
   void handle(Request request, Reply reply);
 
   bool has_roles() const { return roles_.has_value(); }
 
-  // Also for connections that stand.  None: every client may do everything.
+  // Replaces the roles, also for clients that are already connected.  Without roles, every client
+  // may do everything.
   void set_roles(std::optional<Roles> roles) { roles_ = std::move(roles); }
 
  private:

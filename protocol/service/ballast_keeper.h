@@ -1,7 +1,7 @@
 #pragma once
 
-// The ballast is a file of a member's own that is there to be removed: what it takes is free again
-// when somebody has filled the disk.  Votes, truncations and a start need some.
+// The ballast is a file that only reserves disk space.  When the disk fills up, the member deletes
+// the file, and so regains the space that it needs to vote, to truncate the log and to restart.
 
 #include <cstdint>
 #include <functional>
@@ -19,31 +19,34 @@ namespace holdfast::protocol_service {
 struct BallastSizes {
   std::uint64_t bytes = 32 << 20;
 
-  // Where there is room for it.  One compaction of LevelDB copies up to five memtables.
+  // The size of the ballast where the disk has room for it.  One LevelDB compaction copies up to
+  // five memtables, and needs space for the copies.
   constexpr std::uint64_t bytes_max() const { return 2 * bytes; }
 
-  // It is removed when less than this is free.
+  // The ballast is deleted when fewer bytes than this are free.
   constexpr std::uint64_t removed_below() const { return bytes / 2; }
 
-  // It is made when more than this is free.
+  // The ballast is created when more bytes than this are free.
   constexpr std::uint64_t made_above() const { return 4 * bytes; }
 };
 
 class BallastKeeper {
  public:
-  // Has a file, which is created if need be, take so many bytes of the disk.  Returns an errno.
+  // Makes the file at `path` occupy `bytes` of disk space, and creates the file if necessary.
+  // Returns 0 or an errno.
   using Allocate = std::function<int(const std::string& path, std::uint64_t bytes)>;
 
-  // `files` and `journal` outlive it.  A file that is there already, from another life, is this
-  // one.
+  // `files` and `journal` must outlive the keeper.  If an earlier process left a file at `path`,
+  // the keeper takes that file as its ballast.
   BallastKeeper(
       Files& files, Allocate allocate, std::string path, Journal& journal, BallastSizes sizes = {});
 
-  // So many bytes are free now, not counting its own.  Returns how many of them appends may take:
-  // what it gave back is for votes and truncations.
+  // Creates or deletes the ballast, given that `free` bytes of the disk are free, not counting the
+  // ballast.  Returns how many of these bytes appends may use.  Space that came from deleting the
+  // ballast is kept for votes and truncations.
   std::uint64_t balance(std::uint64_t free);
 
-  // Removes the ballast of the data directory in whose store `file` is, if there is one.
+  // Deletes the ballast, if there is one, of the data directory whose store contains `file`.
   static void give_up(Files& files, const std::string& file, BallastSizes sizes = {});
 
   bool is_there() const { return bytes_ > 0; }
@@ -56,22 +59,23 @@ class BallastKeeper {
   const std::string path_;
   Journal& journal_;
   const BallastSizes sizes_;
-  // 0: it is not there.
+  // The size of the ballast file; 0 if there is no such file.
   std::uint64_t bytes_;
-  // By this life, since it was last there.
+  // The bytes that this process freed by deleting the ballast, since the ballast last existed.
   std::uint64_t given_back_ = 0;
-  // The file cannot be made, or not be removed.
+  // True if creating or deleting the file has failed.
   bool cannot_ = false;
 };
 
-// Files whose writes, when they find the disk full, have room made and try once more.  A compaction
-// fills a disk between two calls of BallastKeeper::balance().
+// A file system wrapper: when a write finds the disk full, it calls a function that frees space,
+// and then tries the write once more.  This is needed because a compaction can fill the disk
+// between two calls of BallastKeeper::balance().
 class BallastedFiles final : public Files {
  public:
-  // Is called on the thread that writes to `file`.
+  // Frees disk space.  It is called on the thread that is writing to `file`.
   using MakeRoom = std::function<void(const std::string& file)>;
 
-  // `below` outlives it, and it outlives the files that it opens.
+  // `below` must outlive this object, and this object must outlive the files that it opens.
   BallastedFiles(Files& below, MakeRoom make_room)
       : below_(below),
         make_room_(std::move(make_room)) {}

@@ -1,6 +1,7 @@
 #pragma once
 
-// A connection on which this member is a client of another one.
+// An outgoing connection on which this member acts as a client of another member, for example to
+// forward writes or to read the other member's clock.
 
 #include <cstdint>
 #include <functional>
@@ -22,28 +23,30 @@ class ClientConnection {
 
   struct Context {
     Loop& loop;
-    // Calls a port for clients.
+    // Opens a connection to the client port of a member.
     Dial dial;
-    // The client address of a member; empty: it is not known.
+    // Returns the client address of a member, or "" if that address is not known.
     std::function<std::string(NodeId)> address_of;
-    // The receiver is filled in.
+    // The first message on each connection.  The connection fills in the receiver.
     Hello hello;
     Connection::Limits limits;
-    // Until the welcome.
+    // How long to wait for the other member to answer the hello.
     Duration call_deadline = kCallDeadline;
-    // The same by this member's file, which is called if the first does not answer.  May be empty.
+    // Returns a member's client address as this member's configuration has it.  This address is
+    // tried if the one from `address_of` does not answer.  The function may be left empty.
     std::function<std::string(NodeId)> configured_address_of = {};
   };
 
-  // None is called inside a call of this class; each may destroy the line.
+  // The connection's callbacks.  They are never called from inside a function of this class, and
+  // each of them may destroy the connection.
   struct Events {
     std::function<void()> up;
     std::function<void(Response)> answered;
-    // Last.
+    // The connection has ended.  No callback follows this one.
     std::function<void(const std::string& why)> ended;
   };
 
-  // Calls the member.  The loop outlives it.
+  // Starts to connect to `member`.  `context.loop` must outlive the connection.
   ClientConnection(const Context& context, NodeId member, Events events);
   ~ClientConnection();
 
@@ -52,8 +55,9 @@ class ClientConnection {
 
   bool is_up() const { return welcome_.has_value(); }
 
-  // True: it was sent.  False: too much waits to be sent; try later.  The error: the other member
-  // would not take it.  Requires: is_up().
+  // Returns true if the request was sent, and false if the send queue is full; try again later
+  // then.  Returns an error if the other member could not accept the request, because the request
+  // is too large or too new for it.  Requires: is_up().
   tl::expected<bool, Failed> send(const Request& request);
 
  private:
@@ -61,19 +65,19 @@ class ClientConnection {
   void on_frame(const Frame& frame);
   void end(std::string why);
 
-  // Its hello names the member.
+  // A copy of the context, with the other member as the receiver of the hello.
   Context context_;
-  // Empty: there is none, or it has been called.
+  // The address to try if the first one fails.  Empty if there is none, or if it has been tried.
   std::string fallback_;
   const Events events_;
   ConnectionPtr connection_;
   std::optional<Welcome> welcome_;
-  // Why the line ends when `late_` fires.
+  // The reason to report if the timer `late_` ends the connection.
   std::string problem_;
   Timer late_;
 };
 
-// For Way::address_of.
+// Returns the client address of `member` in `list`, or "" if the member is not listed.
 std::string client_address_in(const ListOfMembers& list, NodeId member);
 
 }  // namespace holdfast::protocol_service

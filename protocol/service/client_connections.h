@@ -1,6 +1,7 @@
 #pragma once
 
-// Where clients connect: their frames become requests, and answers find their way back.
+// Serves the incoming connections of clients.  It decodes their frames into requests, passes each
+// request to a handler, and sends the response back on the same connection.
 
 #include <cstddef>
 #include <cstdint>
@@ -20,50 +21,54 @@
 namespace holdfast::protocol_service {
 
 struct ClientConnectionsOptions {
-  // Of the member: party kClient, and the member as the sender.
+  // The identity against which the hello of a client is checked: the party is kClient, and the
+  // sender is this member.
   Hello hello;
   Connection::Limits limits{.frame_bytes_max = 2 << 20, .queue_bytes_max = 16 << 20};
-  // A caller has this long to say hello, and so many may be about to: of those that come
-  // then, the oldest is sent away.
+  // A new connection is pending until it sends its hello, and is closed if that takes longer than
+  // `hello_deadline`.  At most `strangers_max` connections may be pending; one more closes the
+  // oldest.
   Duration hello_deadline = Duration::seconds(5);
   std::size_t strangers_max = 64;
-  // Of those that said it.  An eighth of the places is never taken by clients that only read: any
-  // member may become the coordinator, which writers must be able to reach.
+  // The maximum number of established connections.  Clients that only read never get the last
+  // eighth of them, because any member may become the coordinator, and writers must be able to
+  // reach it then.
   std::size_t connections_max = 1024;
-  // Requests of one connection that wait for their answers; beyond them nothing more is read from
-  // it.
+  // The maximum number of unanswered requests on one connection.  At this limit, the member stops
+  // reading from that connection.
   std::size_t requests_max = 256;
 };
 
 class ClientConnections {
  public:
-  // Must be called once, with an answer to the request, on the loop's thread.
+  // Sends the response to a request.  It must be called exactly once, on the loop's thread.
   using Reply = std::function<void(const Response&)>;
   using Handle = std::function<void(Request, Reply)>;
 
-  // Everything given by reference outlives it.
+  // `loop` and `journal` must outlive this object.
   ClientConnections(Loop& loop, Journal& journal, ClientConnectionsOptions options, Handle handle);
   ~ClientConnections();
 
   ClientConnections(const ClientConnections&) = delete;
   ClientConnections& operator=(const ClientConnections&) = delete;
 
-  // A client has called; the connection is not yet started, and takes frames of kHelloBytesMax.
+  // Takes over a new connection.  The connection must not be started yet, and its frame limit must
+  // be kHelloBytesMax.
   void accept(ConnectionPtr connection);
 
-  // Takes no more requests: those that come are answered kStopping.  What is under way may end.
+  // From now on, new requests are answered with kStopping.  Requests in progress may still finish.
   void wind_down();
 
-  // Requests that wait for their answers.
+  // The number of requests that wait for their responses.
   std::size_t waiting() const { return waiting_; }
 
-  // Those without a hello included.
+  // The number of open connections, including the pending ones.
   std::size_t connections() const { return callers_.size(); }
 
-  // Connections that were none of a client's, so far.
+  // The number of connections so far that were refused, for example because of an invalid hello.
   std::uint64_t refused() const { return refusals_.count(); }
 
-  // Ends all connections; late replies go nowhere.
+  // Closes all connections.  Responses that are produced later are discarded.
   void close();
 
  protected:
@@ -72,7 +77,7 @@ class ClientConnections {
  private:
   class Caller;
 
-  // Tells replies that come after the end that nobody waits for them.
+  // Shared with each Reply, so that a Reply which is called after this object is gone does nothing.
   struct Owner {
     ClientConnections* port;
   };
@@ -81,7 +86,8 @@ class ClientConnections {
   bool has_place_for(Caller& caller, const Request& request);
   void deliver(std::uint64_t number, const Response& response);
   void make_room_for_pending();
-  // The answer to this caller's hello.  After kWelcome the caller is a client.
+  // Decides whether the connection with this number is accepted, given its hello.  After kWelcome
+  // the connection is established.
   Verdict admit(std::uint64_t number, const std::optional<Hello>& hello);
   void drop(std::uint64_t number);
 
@@ -92,9 +98,9 @@ class ClientConnections {
   LingeringConnections lingering_connections_;
   std::map<std::uint64_t, std::unique_ptr<Caller>> callers_;
   std::uint64_t last_caller_ = 0;
-  // Of these, who was not let in yet.
+  // The numbers of the connections that are still pending.
   std::set<std::uint64_t> pending_;
-  // And who has read, but never written.
+  // The numbers of the connections that have sent reads, but no writes.
   std::set<std::uint64_t> readers_;
   std::size_t waiting_ = 0;
   bool winding_down_ = false;

@@ -1,11 +1,11 @@
 #pragma once
 
-// What the wall clocks of the members say about the present time (docs/operate/retention.md,
+// Estimates the true time from readings of the members' wall clocks (docs/operate/retention.md,
 // Clocks).
 //
-// Safety: assume that the clocks of a quorum are right.  Any q readings then include a right one,
-// because two quorums share a member.  So the q-th highest reading is not after the true time, and
-// the q-th lowest is not before it.
+// The estimate is safe if the clocks of a quorum of q members are right.  Any q readings then
+// include a right one, because two quorums share a member.  So the q-th highest reading is not
+// after the true time, and the q-th lowest reading is not before it.
 
 #include <algorithm>
 #include <cstdint>
@@ -23,16 +23,16 @@ namespace holdfast::protocol_service {
 
 class ClockReadings {
  public:
-  // The time of an entry is at most this far behind the true time.
+  // The time that an entry gets is at most this many milliseconds behind the true time.
   static constexpr std::uint64_t kErrorMaxMs = 1000;
 
-  // Both clocks of this machine at one moment.
+  // The steady clock and the wall clock of this machine, read at the same moment.
   struct Now {
     Instant steady;
     std::uint64_t wall_ms = 0;
   };
 
-  // The true time lies between these Unix times.
+  // An interval that contains the true time, in Unix milliseconds.
   struct Bounds {
     std::uint64_t earliest_ms = 0;
     std::uint64_t latest_ms = 0;
@@ -42,19 +42,23 @@ class ClockReadings {
 
   explicit ClockReadings(NodeId self) : self_(self) {}
 
-  // The clock of `member` showed `shown_ms` between `asked` and now.  False: the answer took too
-  // long or names no time, and is not used.
+  // Records that the clock of `member` showed `shown_ms` at some moment between `asked` and `now`.
+  // Returns false, and ignores the reading, if the answer took too long or contains no time.
   bool note(NodeId member, std::uint64_t shown_ms, Instant asked, Now now);
 
-  // Readings advance with the steady clock.  If the wall clock has moved differently, the machine
-  // may have been suspended, so they are forgotten.  Returns whose readings these were.
+  // Discards the readings that can no longer be trusted, and returns the members that they came
+  // from.  A stored reading is advanced with this machine's steady clock.  If this machine's wall
+  // clock has moved by a different amount, the machine may have been suspended, and the reading
+  // would be wrong.
   std::vector<NodeId> forget_outdated(Now now);
 
-  // None: fewer than a quorum of these members have a reading.
+  // Returns the interval that contains the true time, or nothing if fewer than a quorum of
+  // `members` have a reading.
   std::optional<Bounds> bounds(const Configuration& members, Now now) const;
 
-  // The time for a new entry.  In doubt it is too late rather than too early, because retention
-  // removes an entry with an early time too soon.  Without bounds it is the highest reading.
+  // Returns the time for a new entry.  If the clocks disagree, it prefers a late time, because
+  // retention would remove an entry with an early time too soon.  If there are too few readings for
+  // bounds(), it returns the highest reading.
   std::uint64_t time_for_entry(const Configuration& members, Now now) const;
 
  private:
@@ -64,11 +68,13 @@ class ClockReadings {
     Now answered;
   };
 
-  // What each clock with a reading shows now, this machine's included.
+  // Returns, for each member with a reading and for this machine, the interval in which its clock
+  // is now.
   std::vector<Bounds> clocks_of(const Configuration& members, Now now) const;
 
   const NodeId self_;
-  // Also of members that have stopped answering: their clocks still tell which other one is wrong.
+  // The latest reading of each member.  It is kept when the member stops answering, because it
+  // still helps to tell which other clock is wrong.
   std::map<NodeId, Reading> readings_;
 };
 

@@ -1,8 +1,8 @@
 #pragma once
 
-// Notices that a member's file system is about to be full, while there is still room for what must
-// go on: votes, truncations, and the files that LevelDB writes to get rid of others; and that its
-// disk does not answer any more.
+// Checks a member's disk periodically, for two problems.  The first is a file system that is nearly
+// full; the gauge notices this while there is still room for votes, truncations and LevelDB's
+// compactions.  The second is a disk that has stopped responding.
 
 #include <cstdint>
 #include <functional>
@@ -17,39 +17,42 @@ namespace holdfast::protocol_service {
 
 class DiskGauge {
  public:
-  // Bytes that are free to this user; none: it cannot be known.
+  // Returns the bytes that this user may still write, or nothing if that cannot be determined.
   using FreeBytes = std::function<std::optional<std::uint64_t>()>;
 
-  // Everything given outlives it.  A reserve of 0 is never low.
+  // `loop` and `journal` must outlive the gauge.  Space is low when fewer than `reserve` bytes are
+  // free, so it is never low if `reserve` is 0.
   DiskGauge(Loop& loop, Journal& journal, std::uint64_t reserve, FreeBytes free_bytes);
 
   static constexpr Duration kSilence = Duration::seconds(5);
 
-  // Asks with every look how long the disk has been at the oldest job that others wait for.  From
-  // `limit` on it is said to be silent.
+  // Makes each check call `ask`, which returns how long the oldest unfinished commit has waited for
+  // the disk.  From `limit` on, the disk is reported as silent, which means that it does not
+  // respond.
   void watch_silence(std::function<Duration()> ask, Duration limit = kSilence) {
     ask_silence_ = std::move(ask);
     silence_limit_ = limit;
   }
 
-  // `looked` is called after every look.
+  // Sets a function that is called after each check.
   void tell(std::function<void()> looked) { looked_ = std::move(looked); }
 
-  // Looks now, and then every so often.
+  // Checks the disk now, and periodically from now on.
   void begin();
 
-  // Less than the reserve was free when it looked last, and since then not so much more that it
-  // would be low again at once.
+  // True if space is low.  Space becomes low when less than the reserve is free, and stays low
+  // until clearly more than the reserve is free, so that the state does not change back and forth.
   bool is_low() const { return is_low_; }
 
   std::uint64_t reserve() const { return reserve_; }
 
-  // While it is low: what must be free for it to be well again.
+  // While space is low, returns the number of free bytes at which that state ends.  Otherwise
+  // returns nothing.
   std::optional<std::uint64_t> wanted_bytes() const;
 
   DiskStatus status() const;
 
-  // When it looked last.
+  // The free bytes at the last check.
   std::uint64_t free_bytes() const { return free_; }
 
  private:
@@ -66,7 +69,7 @@ class DiskGauge {
   bool is_low_ = false;
   std::function<Duration()> ask_silence_;
   Duration silence_limit_;
-  // 0: less than that.
+  // How long the disk has been silent; zero while that time is below the limit.
   Duration silent_;
   std::function<void()> looked_;
 };

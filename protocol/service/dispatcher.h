@@ -1,8 +1,9 @@
 #pragma once
 
-// Takes the requests of clients to a member, whose answers come from fibers
-// (protocol/service/request_handler.h): how many are taken, which wait for what is to come, and
-// which begin together.
+// Starts the requests of clients on a member's node, where RequestHandler answers each on a fiber.
+// The dispatcher limits the number of requests in progress, refuses those that the member cannot
+// serve at present, and starts the others in groups.  Appends first wait in an AppendBatcher, and
+// reads of future positions in WaitingReads.
 
 #include <cstddef>
 #include <functional>
@@ -23,61 +24,65 @@
 
 namespace holdfast::protocol_service {
 
-// A member answers when one of this many parts of a client's patience is left, so that the answer
-// arrives in time.
+// A member gives up on a request when 1/kTimeoutParts of the client's timeout is left, so that its
+// response still arrives in time.
 inline constexpr int kTimeoutParts = 8;
 
 class Dispatcher {
  public:
-  // Called once, on the loop's thread, in a step or outside.
+  // Receives the response to a request.  It is called once, on the loop's thread, either inside a
+  // step of the node or outside.
   using Reply = std::function<void(Response)>;
 
   struct Limits {
-    // Under way, each on a fiber with a stack of its own.
+    // The maximum number of requests in progress.  Each of them needs a fiber with its own stack.
     std::size_t requests_max = 8192;
     RequestHandler::Limits answers = {};
-    // Reads that wait for what is not learned.
+    // The maximum number of reads that wait for a position which is not learned yet.
     std::size_t awaiting_max = 4096;
-    // While it is low, and no other member can take over, no appends are taken; null: nobody
-    // watches.
+    // While this gauge reports low space and no other member can take over, appends are refused.
+    // Null if the disk is not watched.
     const DiskGauge* disk = nullptr;
-    // As RequestHandler::World has them.
+    // These two are passed on to RequestHandler::Host, which describes them.
     std::vector<ListedMember> founders = {};
     std::function<void(MemberStatus&)> describe = {};
   };
 
-  // The machine that the node runs on.
+  // What the dispatcher uses of the machine on which the node runs.
   struct Host {
     using Body = std::function<void()>;
 
     // Runs `body` as one step of the node.
     std::function<void(const Body& body)> step;
-    // The wire version of each member that there is a connection to.
+    // Returns the members to which this one is connected, each with its wire version.
     std::function<std::map<NodeId, std::uint16_t>()> connected;
-    // In that step, in place of `begin`, which it calls; empty: nobody writes requests down.
+    // Writes starting requests to a recording.  If set, it is called inside the step that starts
+    // them, and must call `begin`.  It may be left empty.
     std::function<void(std::vector<StartingRequest>&,
                        std::optional<std::uint64_t> wanted_bytes,
                        const Body& begin)>
         record = {};
-    // The machine's clock in Unix milliseconds; empty: entries get no time.
+    // Returns the machine's wall clock in Unix milliseconds.  If it is left empty, entries get no
+    // time.
     std::function<std::uint64_t()> wall_ms = {};
   };
 
-  // All outlive it; the node's fibers end before it.
+  // `node` and `loop` must outlive the dispatcher.  The node's fibers must end before the
+  // dispatcher is destroyed.
   Dispatcher(Node& node, Loop& loop, Host host, Limits limits);
 
   Dispatcher(const Dispatcher&) = delete;
   Dispatcher& operator=(const Dispatcher&) = delete;
 
-  // Requests under way, and reads that wait for what is not learned.
+  // The number of requests in progress, and the number of reads that wait for a future position.
   std::size_t requests() const { return requests_; }
 
   std::size_t awaiting() const { return waiting_reads_.size(); }
 
-  // A term of the member began or ended.
+  // Must be called when this member becomes the coordinator or stops being it.
   void on_term();
 
-  // The member learned something, in a step.
+  // Must be called when this member has learned a position.  It may be called inside a step.
   void on_learned() { waiting_reads_.on_learned(); }
 
   MemberStatus status() const { return handler_.status(); }
@@ -90,16 +95,18 @@ class Dispatcher {
 
   bool has_times() const { return handler_.has_times(); }
 
-  // Entries get their time from `source`; without one, from the machine's clock.  While the source
-  // knows no time, a coordinator keeps appends waiting until on_time().
+  // New entries get their time from this source, or from the machine's clock if no source is set.
+  // While the source returns nothing, a coordinator keeps appends waiting.  Call on_time() when the
+  // source may know the time again.
   using TimeSource = std::function<std::optional<std::uint64_t>()>;
 
   void take_time_from(TimeSource source) { time_source_ = std::move(source); }
 
   void on_time();
 
-  // Not from inside a step.  All that come in one turn of the loop begin in one step, so that their
-  // writes are synced together; appends wait for a moment for others (gathering.h).
+  // Handles a request, and calls `reply` once.  Must not be called inside a step.  All requests
+  // that arrive in one turn of the loop start in one step, so that their writes share a disk sync.
+  // Appends may wait a moment longer for further appends.
   void handle(Request request, Reply reply);
 
  private:
@@ -120,7 +127,7 @@ class Dispatcher {
   TimeSource time_source_;
   RequestHandler handler_;
   Log::Reader reader_;
-  // Begun, or about to begin.
+  // The number of requests that have started or are queued to start, and are not answered yet.
   std::size_t requests_ = 0;
   // The requests other than appends that start at the end of this turn of the loop.
   std::vector<PendingRequest> queued_;

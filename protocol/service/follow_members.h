@@ -7,11 +7,13 @@
 
 namespace holdfast::protocol_service {
 
-// Of the list that `node` goes by, those with an address.  Empty before the first change.
+// Returns the members in the node's present member list that have an address there.  The result is
+// empty before the first change of members, because no list is stored until then.
 std::vector<MemberAddress> listed_members(const Node& node);
 
-// Has `mesh` call the members of that list: where it names no address, at the configured one.  For
-// the callbacks `opened`, `ready` and `members` of the node.
+// Makes `mesh` connect to the members in the node's present list.  A member without an address in
+// the list is reached at its configured address.  Call this from the node's callbacks `opened`,
+// `ready` and `members`.
 void follow_members(const Node& node, Mesh& mesh);
 
 }  // namespace holdfast::protocol_service

@@ -1,13 +1,15 @@
 #pragma once
 
-// Takes writes at any member to the one that coordinates, for clients that follow no redirects.
+// Lets any member accept writes and send them on to the coordinator, for clients that do not follow
+// redirects.
 //
-// Writes that succeed are in the log in the order in which they came here: all go to one member at
-// a time, the next one gets nothing until that has answered them all, and a refused write is sent
-// again only if no later one may have been written.  A write whose outcome is unknown is never sent
-// again; its client decides.  Nothing is passed on twice, so there are no circles.
+// Writes that succeed are in the log in the order in which they arrived here.  Three rules ensure
+// this: all writes go to one member at a time; the next member gets nothing until the previous one
+// has answered them all; and a refused write is sent again only if no later write may have been
+// written.  A write whose outcome is unknown is never sent again; its client decides what to do.  A
+// forwarded write is not forwarded a second time, so there are no cycles.
 //
-// A listener does not hear who coordinates.  It tries the members in turn, and follows their
+// A listener is not told who the coordinator is.  It tries the members in turn, and follows their
 // redirects.
 
 #include <cstddef>
@@ -27,25 +29,27 @@ namespace holdfast::protocol_service {
 
 class Forwarder {
  public:
-  // What is given by reference outlives it; the node's fibers end before it.
+  // The references must outlive the forwarder, and the node's fibers must end before it is
+  // destroyed.  At most `writes_max` writes are in progress at a time.
   Forwarder(const Node& node,
             Dispatcher& dispatcher,
             const ClientConnection::Context& context,
             std::size_t writes_max);
 
-  // As Dispatcher::handle(), which gets all but the writes with Request::forward.
+  // Forwards the request if it is a write with Request::forward set, and otherwise gives it to the
+  // dispatcher.  The rules of Dispatcher::handle() apply.
   void handle(Request request, Dispatcher::Reply reply);
 
-  // The coordinator takes a listener for a member, so a listener that cannot tell what a client may
-  // do must not write for it.  While `is_checked` says no, such clients are sent to the
-  // coordinator.
+  // The coordinator grants a listener the rights of a member.  So a listener that does not check
+  // the roles of its clients must not write on their behalf.  While `checks_roles` returns false, a
+  // listener redirects such clients to the coordinator instead.
   void require_of_listener(std::function<bool()> checks_roles) {
     checks_roles_ = std::move(checks_roles);
   }
 
   std::size_t writes() const { return writes_.size(); }
 
-  // How many were sent to other members so far.
+  // The number of writes that were sent to other members so far.
   std::uint64_t forwarded() const { return forwarded_; }
 
  private:
@@ -54,7 +58,7 @@ class Forwarder {
     Dispatcher::Reply reply;
     Instant deadline;
     bool is_sent = false;
-    // The last one, which the client gets at the deadline.
+    // The most recent refusal of this write.  The client receives it if the deadline passes.
     std::optional<Failed> refusal{};
   };
 
@@ -85,28 +89,34 @@ class Forwarder {
   const ClientConnection::Context& context_;
   const std::size_t writes_max_;
   std::function<bool()> checks_roles_ = [] { return true; };
-  // By the order in which they came.
+  // The unanswered writes, by a number that gives their order of arrival.
   std::map<std::uint64_t, Write> writes_;
   std::uint64_t last_ = 0;
-  // Those below were sent to `target_`, and so many of them are not answered.
+  // The writes with a number below `next_` were sent to `target_`; `unanswered_` of them still wait
+  // for a response.
   std::uint64_t next_ = 1;
   std::size_t unanswered_ = 0;
-  // The last one that may be in the log.
+  // The number of the latest write that may be in the log.
   std::uint64_t last_written_ = 0;
-  // The target has refused one: nothing more is sent until all are answered.
+  // True if the target has refused a write.  Nothing more is sent until all sent writes are
+  // answered.
   bool is_refused_ = false;
   Instant resume_at_;
-  // 0: the dispatcher.  A removed member's own id may be another machine's.
+  // The member to which writes go.  0 stands for this member's own dispatcher; its own id cannot
+  // serve for that, because the id of a removed member may belong to another machine.
   NodeId target_;
-  // Whom a listener takes for the coordinator.
+  // On a listener, the member that is presumed to be the coordinator.
   NodeId guess_;
   std::unique_ptr<ClientConnection> connection_;
-  // When the target last answered, or began to owe an answer.
+  // When the target last responded, or when it was sent a write while none was unanswered.
   Instant heard_at_;
-  // The same, but writes whose time is up count as well, and so many answers are owed on the line.
+  // The same as `heard_at_`, but writes that have timed out here still count as unanswered.
+  // `responses_due_` is the number of responses that are outstanding on the connection in this
+  // sense.
   Instant silent_since_;
   std::size_t responses_due_ = 0;
-  // Of the calls in a row that did not get through: the first, the last, and why.
+  // For the present series of failed attempts to connect: when the first and the last attempt
+  // began, and the last error.
   std::optional<Instant> calling_since_;
   Instant called_at_;
   std::string last_error_;

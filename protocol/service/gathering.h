@@ -1,11 +1,11 @@
 #pragma once
 
-// How long appends wait for others to begin with: a frame and a sync at each member cost the same
-// for one entry as for fifty.
+// Decides how long appends wait for further appends, so that they can be written as one batch.  The
+// frame and the disk sync at each member cost about the same for one entry as for fifty.
 //
-// Clients that were answered together come back one after the other.  So what has come waits until
-// most of those are back that were there lately, and no longer than they would take.  Who is alone
-// waits for nobody.
+// Clients that were answered together send their next appends shortly after each other.  So a batch
+// waits until it has most of the appends that were recently in progress at once, but no longer than
+// those would take to arrive.  A single client never waits.
 
 #include <algorithm>
 #include <array>
@@ -19,33 +19,35 @@ namespace holdfast::protocol_service {
 
 class Gathering {
  public:
-  // What a frame and a sync cost is small for each of so many.
+  // A batch of this size never waits, because the cost of a frame and a sync is small for each of
+  // its appends.
   static constexpr std::size_t kEnough = 64;
   static constexpr Duration kPatienceMax = Duration::milliseconds(2);
-  // For each that is expected.
+  // The waiting time that is allowed for each expected append.
   static constexpr Duration kPatienceEach = Duration::microseconds(32);
 
-  // So many appends wait or are under way now.
+  // Reports how many appends are waiting or in progress now.
   void note(std::size_t appends) { most_.front() = std::max(most_.front(), appends); }
 
-  // So many that have come are enough to begin with.
+  // True if a batch of `gathered` appends is large enough to start.
   bool is_enough(std::size_t gathered) const {
     return gathered >= kEnough || gathered * 10 >= expected() * 7;
   }
 
-  // How long the first that came waits at most.
+  // The longest time that the oldest append of a batch may wait.
   Duration patience() const {
     return std::min(kPatienceEach * static_cast<std::int64_t>(expected()), kPatienceMax);
   }
 
-  // Those that had gathered begin.
+  // Reports that the waiting batch has started.
   void begin() { most_ = {0, most_[0], most_[1]}; }
 
  private:
   std::size_t expected() const { return std::ranges::max(most_); }
 
-  // The most appends there were since the last ones began, and before that.  Two groups may be
-  // under way in turns, and neither sees all.
+  // The highest number given to note() since the last batch started, and in the two periods before.
+  // Three periods are kept because two groups of clients may take turns, so that one period does
+  // not show all clients.
   std::array<std::size_t, 3> most_{};
 };
 

@@ -1,7 +1,8 @@
 #pragma once
 
-// Through whom the clients of this member write: through itself while it coordinates, else through
-// whom it takes for the coordinator.  Who that is, the members' elector decides.
+// Decides where a client's write goes.  If this member is the coordinator, it writes itself;
+// otherwise it redirects the client to the coordinator.  This class starts no elections: the node's
+// elector does that.
 
 #include <cstdint>
 #include <optional>
@@ -14,21 +15,24 @@ namespace holdfast::protocol_service {
 
 class Leadership {
  public:
-  // `node` outlives it.
+  // `node` must outlive this object.
   explicit Leadership(Node& node);
 
-  // For fibers.  Waits until somebody coordinates, or `deadline`: nothing when it is this member,
-  // else what to tell a client.  Calls that wait return in the order in which they came, so that
-  // the appends of a stream keep theirs through an election.
+  // Blocks the calling fiber until there is a coordinator, or until `deadline`.  Returns nothing if
+  // this member is the coordinator, and otherwise the error for the client.  Blocked calls return
+  // in the order in which they were made, so that the appends of a stream keep their order across
+  // an election.
   std::optional<Failed> lead(Instant deadline);
 
-  // Writes in the present term.  Requires of what is written: lead() has succeeded.
+  // Returns a writer for the present term.  Requires: lead() has succeeded for the request that
+  // will be written.
   Log::Writer writer() { return node_.log().current_writer(); }
 
-  // For fibers.  Waits until this member knows of a coordinator; false at `deadline`.
+  // Blocks the calling fiber until this member knows of a coordinator.  Returns false if `deadline`
+  // passes first.
   bool await_coordinator(Instant deadline);
 
-  // A term of this member began or ended.
+  // Must be called when this member becomes the coordinator or stops being it.
   void on_term() { changed_.notify_all(); }
 
  private:
@@ -36,11 +40,11 @@ class Leadership {
 
   Node& node_;
   Event changed_;
-  // Of those who wait for a coordinator.
+  // The sequence numbers of the fibers that wait for a coordinator.
   std::set<std::uint64_t> waiters_;
 };
 
-// The failed election or write, as a client is told.
+// Converts the failure of an election or a write into the error that a client receives.
 Failed failed_write(Failure failure);
 
 }  // namespace holdfast::protocol_service

@@ -1,9 +1,10 @@
 #pragma once
 
-// Reads the wall clocks of the other members at their client addresses, and gives the dispatcher
-// the time for new entries (docs/operate/retention.md, Clocks).
+// Reads the wall clocks of the other members, through their client addresses, and gives the
+// dispatcher the time for new entries (docs/operate/retention.md, Clocks).
 //
-// Every member does so once entries have times, so that a new coordinator has readings at once.
+// Once the log's entries carry times, every member does this, so that a newly elected coordinator
+// already has readings.
 
 #include <cstdint>
 #include <map>
@@ -21,7 +22,8 @@ namespace holdfast::protocol_service {
 
 class QuorumClock {
  public:
-  // What is given by reference outlives it.  Clocks that disagree are read every `interval`.
+  // The references must outlive this object.  While the clocks disagree, they are read once per
+  // `interval`; while they agree, less often.
   QuorumClock(const Node& node,
               Dispatcher& dispatcher,
               const ClientConnection::Context& context,
@@ -32,13 +34,13 @@ class QuorumClock {
   QuorumClock(const QuorumClock&) = delete;
   QuorumClock& operator=(const QuorumClock&) = delete;
 
-  // None: the clocks of too few members are known.
+  // Returns an interval that contains the true time, or nothing if too few clocks have been read.
   std::optional<ClockReadings::Bounds> bounds();
 
  private:
   struct ClockRequest {
     std::unique_ptr<ClientConnection> connection;
-    // When the call began; once the line is up, when the request left.
+    // When the request was sent; until the connection is up, when the attempt to connect began.
     Instant asked;
   };
 
@@ -59,12 +61,13 @@ class QuorumClock {
   const Duration interval_;
   ClockReadings readings_;
   std::map<NodeId, ClockRequest> requests_;
-  // Unless a quorum of clocks agrees, entries wait until all other members are in this set: those
-  // with a reading, and those for which the wait has ended.
+  // The other members that either have a reading or were waited for long enough.  Unless the clocks
+  // of a quorum agree, appends wait until all other members are in this set.
   std::set<NodeId> settled_;
-  // Ticks of that wait during which this member knew a coordinator, so that a quorum was up.
+  // The number of timer ticks for which appends have waited.  Only ticks with a known coordinator
+  // count, because a quorum was up then.
   int ticks_waited_ = 0;
-  // The timer is set for a tick of that wait.
+  // True while appends wait for readings, and the timer therefore ticks at a shorter interval.
   bool is_polling_fast_ = false;
   Instant next_round_;
   Instant next_warning_;

@@ -1,7 +1,8 @@
 #pragma once
 
-// What a member answers to a request, on a fiber of its node: a function of the node, the request
-// and the little that `World` tells, so that a recorded life answers again as it did.
+// Computes a member's response to each client request, on a fiber of its node.  The response
+// depends only on the node, the request and what `Host` returns.  So replaying a recording gives
+// the same responses.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,61 +23,67 @@ struct PendingRequest {
   std::function<void(Response)> reply;
 };
 
-// A request that is about to get its fiber.
+// A request that is about to start on its own fiber.
 struct StartingRequest {
-  // As `wall_ms` of an append: the member has yet to compare its clock with those of the others.
+  // The `wall_ms` of an append if the member has not yet compared its clock with those of the other
+  // members.
   static constexpr std::uint64_t kTimeUnknown = ~std::uint64_t{0};
 
   Request request;
   Instant deadline;
   std::function<void(Response)> reply;
-  // The time when it began, in Unix milliseconds; 0: there is none.
+  // The time at which the request started, in Unix milliseconds; 0 if the machine provides no time.
   std::uint64_t wall_ms = 0;
 };
 
 class RequestHandler {
  public:
   struct Limits {
-    // Reads take memory of several entries each.
+    // The maximum number of reads in progress.  Each of them holds several entries in memory.
     std::size_t reads_max = 8;
-    // An answer holds entries of about so many bytes, and at least one.
+    // The response to a read holds about this many bytes of entries at most, but always at least
+    // one entry.
     std::size_t page_bytes = 1 << 20;
     std::size_t page_positions = 4096;
   };
 
   struct Host {
-    // How many other members there is a connection to.
+    // Returns the number of other members to which this member is connected.
     std::function<std::uint32_t()> connected;
-    // So much must be free on the disk, and is not; none: it is.
+    // While disk space is low, returns the number of bytes that must be free.  Otherwise returns
+    // nothing.
     std::function<std::optional<std::uint64_t>()> wanted_bytes;
-    // May be empty: nobody watches it.
+    // Returns the state of the disk for status responses.  It may be left empty if the disk is not
+    // watched.
     std::function<std::optional<DiskStatus>()> disk = {};
-    // Those that founded the log, as the configuration has them.
+    // The members that founded the log, with the addresses from this member's configuration.
     std::vector<ListedMember> founders = {};
-    // Adds what only the process knows: version, certificate, clock.  May be empty.
+    // Adds to a status what only the process knows: its version, its certificate's expiry and its
+    // clock.  It may be left empty.
     std::function<void(MemberStatus&)> describe = {};
   };
 
-  // The node outlives it, and the node's fibers end before it.
+  // `node` must outlive the handler, and the node's fibers must end before the handler is
+  // destroyed.
   RequestHandler(Node& node, const Limits& limits, Host host);
 
-  // A term of the member began or ended.
+  // Must be called when this member becomes the coordinator or stops being it.
   void on_term() { leadership_.on_term(); }
 
-  // In a step: a fiber for each.
+  // Starts a fiber for each request.  Must be called inside a step of the node.
   void begin(std::vector<StartingRequest> starting);
 
   MemberStatus status() const;
   ListOfMembers members() const;
   Branch branch() const;
 
-  // New entries get a time.
+  // True if new entries of this log are stamped with a time.
   bool has_times() const { return node_.members().list() || node_.image().last_stamp(); }
 
  private:
   using Answer = decltype(Response::body);
 
-  // Most need no clock.
+  // Most kinds of request need only the deadline, and not the time at which they started.
   template <typename Body>
   Answer answer(const Body& request, const StartingRequest& starting) {
     return answer(request, starting.deadline);
@@ -96,14 +103,16 @@ class RequestHandler {
   Answer answer(const KickListenerRequest& request, Instant deadline);
   Answer answer(const ResetUpstreamsRequest& request, Instant deadline);
 
-  // Requires: this member coordinates.
+  // True if appends must be refused for lack of disk space.  Requires: this member is the
+  // coordinator.
   bool refuses_appends(std::optional<std::uint64_t> wanted_bytes) const;
 
   template <typename Write>
   Answer write(Instant deadline, const Write& write);
   Answer read(Position from, Position to);
 
-  // The present list; where it has no addresses, with those of the configuration.
+  // Returns the present member list.  Founders without an address in the list get the one from the
+  // configuration.
   MemberList present_list() const;
 
   Retention retention() const;

@@ -1,9 +1,11 @@
 #pragma once
 
-// Carries the log's retention out while this member coordinates (docs/operate/retention.md).
+// Truncates the log according to its retention limits, while this member is the coordinator
+// (docs/operate/retention.md).
 //
-// One wrong clock must not empty the log.  So its QuorumClock gives entries their times, and they
-// go by their age only at a time that the clocks of a quorum have reached.
+// One wrong clock must not empty the log.  So the keeper owns a QuorumClock, which gives new
+// entries their times, and it removes entries for their age only by a time that the clocks of a
+// quorum have reached.
 
 #include <cstdint>
 #include <optional>
@@ -20,14 +22,16 @@ class RetentionKeeper {
  public:
   static constexpr Duration kInterval = Duration::seconds(1);
 
-  // What is given by reference outlives it; the node's fibers end before it.
+  // The references must outlive the keeper, and the node's fibers must end before it is destroyed.
+  // The limits are checked once per `interval`.
   RetentionKeeper(const Node& node,
                   Dispatcher& dispatcher,
                   const ClientConnection::Context& context,
                   Journal& journal,
                   Duration interval);
 
-  // Of its last look; none: this member does not coordinate, or the log has no limit.
+  // The result of the last check.  Empty if this member is not the coordinator, or if the log has
+  // no limit.
   const std::optional<RetentionReport>& report() const { return report_; }
 
   std::uint64_t removed_bytes() const { return removed_bytes_; }

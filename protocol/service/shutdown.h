@@ -1,9 +1,11 @@
 #pragma once
 
-// How a member ends when it is told to.  A planned end is no failover: the coordinator finishes
-// what is in flight and hands over, and appends that come meanwhile are sent on.
+// Shuts a member down in an orderly way, so that clients see no failover.  The shutdown has three
+// stages, each with a time limit:
 //
-//     handing over ---> draining ---> farewell ---> over
+//   handing over   a coordinator finishes its writes and passes its role to another member
+//   draining       new requests are refused, and the requests in progress finish
+//   flushing       the last responses leave the machine
 
 #include <cstddef>
 #include <cstdint>
@@ -17,22 +19,22 @@ namespace holdfast::protocol_service {
 
 class Shutdown {
  public:
-  // All ways by which clients come.
+  // Access to all endpoints at which clients connect, taken together.
   struct Endpoints {
     std::function<void(Request, Dispatcher::Reply)> handle;
-    // From now on requests are refused.
+    // Makes the endpoints refuse all new requests.
     std::function<void()> wind_down;
-    // Requests that wait for their answers.
+    // Returns the number of requests that wait for their responses.
     std::function<std::size_t()> waiting;
   };
 
-  // Everything given outlives it, and the node's fibers end before it.
+  // The references must outlive this object, and the node's fibers must end before it is destroyed.
   Shutdown(Loop& loop, const Node& node, const Dispatcher& dispatcher, Endpoints endpoints);
 
-  // Once.  Not from inside a step.
+  // Starts the shutdown.  Call it at most once, and not inside a step of the node.
   void begin();
 
-  // The process may end.
+  // True once the shutdown is complete and the process may exit.
   bool is_over() const { return stage_ == Stage::kOver; }
 
  private:
@@ -47,9 +49,9 @@ class Shutdown {
   const Dispatcher& dispatcher_;
   Endpoints endpoints_;
   Stage stage_ = Stage::kNotBegun;
-  // Of the stage.
+  // When the present stage ends at the latest.
   Instant deadline_;
-  // A request to hand over is under way.
+  // True while a request to hand over the coordinator's role is in progress.
   bool is_asking_ = false;
   Timer timer_;
 };

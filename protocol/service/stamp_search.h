@@ -1,10 +1,10 @@
 #pragma once
 
-// Finds positions by the stamps of entries (protocol/model/action.h), in a number of reads that
-// grows with the logarithm of the log's length.
+// Finds log positions by binary search over the stamps of entries.  A stamp
+// (protocol/model/action.h) holds an entry's time and the total size of the log up to that entry.
 //
-// Entries without a stamp come before all others.  Nothing is known of their age but that they are
-// older than the first stamped entry, so they go with that one.
+// Entries without a stamp come before all stamped ones.  Their age is unknown, except that they are
+// older than the first stamped entry, so they are removed together with that entry.
 
 #include <cstdint>
 #include <functional>
@@ -19,17 +19,19 @@ struct LearnedLog {
   Position begin;
   // The first position that is not learned.
   Position end;
-  // Of the last stamped entry.
+  // The stamp of the last entry that has one.
   Stamp last;
-  // As Log::Reader::read(); what follows the first entry may be left out.
+  // Reads entries as Log::Reader::read() does, but may return only the first entry of the range.
   std::function<ReadResult<std::vector<Entry>>(Position from, Position to)> read;
 };
 
-// The position behind the last entry that is known to be older than `since_ms`.
+// Returns the position after the last entry that is known to be older than the Unix time
+// `since_ms`.
 ReadResult<Position> find_since(const LearnedLog& log, std::uint64_t since_ms);
 
-// What `retention` removes at `now_ms`; 0: nothing goes by its age.  A truncation is due once a
-// limit is exceeded by a part in kRetentionSlack, so that each removes many entries.
+// plan_retention() computes what `retention` would remove at the Unix time `now_ms`.  If `now_ms`
+// is 0, no entry is removed for its age.  A truncation is due only when a limit is exceeded by
+// 1/kRetentionSlack, so that each truncation removes many entries.
 inline constexpr std::uint64_t kRetentionSlack = 64;
 ReadResult<RetentionReport> plan_retention(const LearnedLog& log,
                                            const Retention& retention,

@@ -1,6 +1,7 @@
 #pragma once
 
-// What operators ask of the members, as the goal of a change.
+// Translates an operator's request to add, remove or move members into the member list that the
+// change should reach.
 
 #include <string>
 #include <vector>
@@ -12,9 +13,9 @@
 
 namespace holdfast::protocol_service {
 
-// The members that are wanted when the present ones are `now`.  `founders`: those of the
-// configuration, with their addresses.  The error says what is wrong with the request, and what to
-// do.
+// Returns the members that the log should have after `request`, given the present list `now`.
+// `founders` are the members in the configuration, with their addresses.  The error says what is
+// wrong with the request, and what the operator should do.
 tl::expected<std::vector<ListedMember>, std::string> wanted_members(
     const MemberList& now,
     const ChangeMembersRequest& request,

@@ -6,11 +6,12 @@
 
 namespace holdfast::protocol_service {
 
-// `holdfast restore` adds this hold, so that an age limit does not empty an old backup at once.  It
-// ends when a limit is set.
+// The hold that `holdfast restore` adds, so that an age limit does not empty an old backup at once.
+// The hold is removed when an operator next sets a limit.
 Retention::Hold restored_hold();
 
-// Changes `retention` as `request` asks.  Returns why it does not; empty: it has.
+// Changes `retention` as `request` asks.  Returns "" on success, and otherwise the reason for
+// refusing the request.
 std::string apply(const RetentionRequest& request, Retention& retention);
 
 }  // namespace holdfast::protocol_service

@@ -1,7 +1,7 @@
 #pragma once
 
-// The last events of a member, in its directory, for when its process dies: `holdfast-sim flight
-// FILE` prints them.
+// The flight record is a file in a member's data directory that holds the member's most recent
+// events.  After the process has died, `holdfast-sim flight FILE` prints them.
 
 #include <cstdint>
 #include <memory>
@@ -17,27 +17,30 @@ namespace holdfast::real {
 
 class FlightRecord {
  public:
-  // Looks at what a former life left in `folder`, and changes nothing.
+  // Reads the record that the previous process left in `folder`.  Changes no file.
   explicit FlightRecord(const std::string& folder);
   FlightRecord(FlightRecord&&) noexcept;
   ~FlightRecord();
 
-  // How many lives before this one aborted, one after the other and each within ten minutes.
+  // The number of processes before this one that crashed in a row, each within ten minutes of its
+  // start.
   std::uint64_t crashes() const { return crashes_; }
 
-  // From now on events are recorded.  The record of a former life that was killed or aborted is
-  // kept beside, and told of in `journal`: of crashes in a row the first one's and the last one's.
-  // Without space for one there is none, which is said.
+  // Starts to record events.  If the previous process was killed or crashed, its record is kept
+  // under another name, and `journal` is told where.  Of several crashes in a row, the first and
+  // the last record are kept.  If the disk has no space for a record, this is logged and nothing is
+  // recorded.
   void begin(TraceHead head, Journal& journal);
 
-  // Never waits for the disk: the file gets it within a second, or when the process crashes.
+  // Adds an event without waiting for the disk.  The event reaches the file within a second, or
+  // when the process crashes.
   void record(const TracedEvent& event);
 
-  // Ended by itself, with that code.
+  // Marks in the record that the process exits normally, with this exit code.
   void end(int exit_code);
 
-  // From now on a signal that ends the process for a fault of its own is noted in the record.  For
-  // the one record of a program; never undone.
+  // Installs handlers for signals such as SIGSEGV and SIGABRT, which note the crash in the record
+  // and save it.  Only one record in a program can use this, and the handlers are never removed.
   void catch_crashes();
 
  private:
@@ -47,14 +50,15 @@ class FlightRecord {
   std::string keep_crashed(std::error_code& error) const;
 
   std::string path_;
-  // How the former life ended; none: there was none.
+  // How the previous process ended; empty if there was none.
   std::optional<LifeEnd> former_;
   std::uint64_t crashes_ = 0;
   std::unique_ptr<Saver> saver_;
 };
 
-// What a member waits before it starts after so many crashes in a row: nothing after the first,
-// then a second, and twice as long after each, up to a minute.
+// Returns how long a member waits before it starts, after this many crashes in a row.  It does not
+// wait after the first crash.  It waits one second after the second, and then twice as long each
+// time, up to a minute.
 Duration pause_after(std::uint64_t crashes);
 
 }  // namespace holdfast::real

@@ -1,6 +1,7 @@
 #pragma once
 
-// What a recording says of calls of the store (recording.proto), and what comes of a step.
+// Converts store calls and the outputs of a step into the form in which a recording holds them
+// (recording.proto).  The recorder and the replay both use these functions.
 
 #include <cstdint>
 #include <initializer_list>
@@ -22,12 +23,13 @@
 
 namespace holdfast::real {
 
-// What a call was given, by its hash.
+// These return a hash of the arguments of a store call.
 std::uint64_t given_to_write(Codec& codec, const WriteBatch& batch);
 std::uint64_t given_to_read(Position from, Position to, std::size_t bytes_max);
 std::uint64_t given_to_erase(Position bound, std::size_t records_max);
 
-// What it returned.  Reading: what is no result of such a call is an error in words.
+// The set_ functions put the result of a store call into `call`, and the _in functions read it
+// back.  Reading returns an error message if `call` does not hold a valid result of that kind.
 void set_error(recording::Call& call, const StoreError& error);
 void set_restored(recording::Call& call, Codec& codec, const Restored& restored);
 void set_records(recording::Call& call, Codec& codec, const std::vector<Action>& actions);
@@ -37,7 +39,9 @@ tl::expected<Restored, std::string> restored_in(const recording::Call& call, Cod
 tl::expected<std::vector<Action>, std::string> records_in(const recording::Call& call,
                                                           Codec& codec);
 
-// As a step has them.
+// A recording holds one digest for each output of a step: a trace event, a frame to a member, or an
+// action on a connection of a non-voter.  These functions compute the digests, and extract the kind
+// or the receiver from a digest.
 std::uint64_t digest_of_event(EventKind kind,
                               std::initializer_list<std::uint64_t> words,
                               std::string_view bytes);
@@ -47,7 +51,8 @@ enum class LineDeed : std::uint8_t { kCalled, kSaid, kHungUp };
 std::uint64_t digest_of_line(LineDeed deed, ConnectionId line, std::string_view bytes);
 std::string_view deed_on_line(std::uint64_t digest);
 NodeId receiver_of_send(std::uint64_t digest);
-// But for what is not of the node: to how many others there is a connection, and how the disk is.
+// Returns the digest of a response.  It leaves out the fields that do not come from the node, such
+// as the number of connected members and the state of the disk.
 std::uint64_t digest_of_answer(const Response& response);
 
 }  // namespace holdfast::real

@@ -1,11 +1,11 @@
 #pragma once
 
-// Writes down all that reaches a member and what it does with it, so that `holdfast-sim replay` can
-// run the same life through the same code again (replay.h): frames, alarms, draws, requests and
-// what the store answered.  The store itself is not needed for that.
+// Records all inputs and outputs of a member's process, so that `holdfast-sim replay` can run the
+// same inputs through the same code again (replay.h).  The inputs are frames, alarms, random
+// numbers, client requests and the results of store calls.  So a replay does not need the store.
 //
-// What a step is given is in the file before the step begins, and what came of it when it ends,
-// however the process ends after that.
+// The input of a step is written to the file before the step begins, and its outputs when it ends.
+// They stay in the file however the process ends after that.
 
 #include <cstdint>
 #include <functional>
@@ -25,19 +25,19 @@
 
 namespace holdfast::real {
 
-// Who writes a recording.
+// Identifies the program that writes a recording.
 struct Build {
   std::string version;
-  // Of the sources of the protocol and its worlds, which is most of what decides what a member
-  // does.
+  // The source hash: a hash of the sources of the protocol and the simulator, which determine most
+  // of a member's behaviour.
   std::string core;
 };
 
 class Recording {
  public:
-  // The error says what to do: the file is there already, or cannot be made.  `config` and
-  // `journal` outlive it; that the file can not grow any more ends the recording, and is told to
-  // `journal`.
+  // Creates the file.  If it exists already or cannot be created, the error tells the operator what
+  // to do.  `config` and `journal` must outlive the recording.  If a later write to the file fails,
+  // the recording ends and says so in `journal`.
   static tl::expected<std::unique_ptr<Recording>, std::string> create(const std::string& file,
                                                                       const Build& build,
                                                                       const Config& config,
@@ -48,19 +48,21 @@ class Recording {
   Recording(const Recording&) = delete;
   Recording& operator=(const Recording&) = delete;
 
-  // What the member is to be given instead: each once, in this order, before its first step.  What
-  // they stand for outlives it.
+  // These return recording wrappers, which the member must use in place of the originals.  Call
+  // each function once, in this order, before the member's first step.  The originals must outlive
+  // the recording.
   Ports wrap(Ports ports);
   std::shared_ptr<ReplicaStore> wrap(std::shared_ptr<ReplicaStore> store);
   Process& wrap(Process& process);
 
-  // Around a step that begins requests, or one that an application does.
-  // The answers are written down as they are given.
+  // requests() records a step that starts client requests, and other() records a step that an
+  // application runs.  Both call `body`, which does the work of the step.  Each response is
+  // recorded when it is given.
   void requests(std::vector<StartingRequest>& asked,
                 std::optional<std::uint64_t> wanted_bytes,
                 const std::function<void()>& body);
   void other(const std::function<void()>& body);
-  // Around Node::set_short_of_space().
+  // Records a step that calls Node::set_short_of_space().  `body` makes that call.
   void space(bool is_short, const std::function<void()>& body);
 
  private:

@@ -1,6 +1,7 @@
 #pragma once
 
-// Recordings as files (recording.proto).
+// Writes and reads the file of a recording, which is a sequence of Protobuf messages
+// (recording.proto).
 
 #include <cstdint>
 #include <fstream>
@@ -18,7 +19,7 @@ namespace holdfast::real {
 
 class RecordingWriter {
  public:
-  // A new file.  The error says what to do.
+  // Creates a new file.  The error tells the operator what to do.
   static tl::expected<std::unique_ptr<RecordingWriter>, std::string> create(
       const std::string& path);
 
@@ -27,7 +28,8 @@ class RecordingWriter {
   RecordingWriter(const RecordingWriter&) = delete;
   RecordingWriter& operator=(const RecordingWriter&) = delete;
 
-  // False: it is not in the file, which has no more than before; errno says why.
+  // Appends a message.  On failure it returns false and sets errno, and the file keeps its earlier
+  // contents.
   bool add(const google::protobuf::MessageLite& message);
 
  private:
@@ -42,14 +44,15 @@ class RecordingReader {
  public:
   static tl::expected<RecordingReader, std::string> open(const std::string& path);
 
-  // False: there are no more, or the file is damaged there, which problem() says then.
+  // Reads the next message.  Returns false at the end of the file, and also if the file is damaged
+  // here; problem() then describes the damage.
   bool next(google::protobuf::MessageLite& message);
 
-  // Names the file and the place.
+  // A description of the damage, with the file name and the offset; empty if no damage was found.
   const std::string& problem() const { return problem_; }
 
-  // It ends in the middle of a message, as when the process or the machine died while it was
-  // written.
+  // True if the file ends in the middle of a message.  That happens when the process or the machine
+  // dies during a write.
   bool torn() const { return torn_; }
 
  private:
@@ -67,7 +70,7 @@ class RecordingReader {
   bool torn_ = false;
 };
 
-// It begins as recordings do.
+// True if the file begins like a recording.
 bool is_recording(const std::string& path);
 
 }  // namespace holdfast::real

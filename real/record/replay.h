@@ -1,7 +1,7 @@
 #pragma once
 
-// Runs the life of a member that a recording (recording.h) tells of through the code of this
-// program, and says where it does something else.
+// Runs the inputs of a recording (recording.h) through this program's code, and reports the first
+// step whose outputs differ from the recorded ones.
 
 #include <cstdint>
 #include <functional>
@@ -20,54 +20,57 @@
 namespace holdfast::real {
 
 struct ReplayReport {
-  // Who wrote it, and of which member.
+  // The version and the source hash of the program that wrote the recording, and the member that it
+  // ran.
   std::string version;
   std::string core;
   std::string config_file;
   NodeId member;
-  // Seconds since 1970.
+  // When the recording began, in Unix seconds.
   std::uint64_t started = 0;
 
-  // Steps by what they were given, and what came of all of them.
+  // The number of inputs of each kind, followed by the totals of steps, trace events, sent frames
+  // and store writes.
   std::uint64_t frames = 0;
   std::uint64_t alarms = 0;
   std::uint64_t disconnects = 0;
   std::uint64_t jobs = 0;
-  std::uint64_t requests = 0;  // not steps: several begin in one
+  std::uint64_t requests = 0;  // counts requests, of which several may start in one step
   std::uint64_t steps = 0;
   std::uint64_t events = 0;
   std::uint64_t sent = 0;
   std::uint64_t writes = 0;
-  // From the birth of the node to the last step.
+  // The time from the creation of the node to the last step.
   Duration span;
 
-  // Nothing is written of what came of the last step: the process died in it, or the file could not
-  // grow.  It was done again, with zeros for what it drew, and what came of it is not compared.
+  // True if the outputs of the last step are missing, because the process died in that step or the
+  // file could not grow.  The replay ran that step with zeros as its random numbers, and did not
+  // compare its outputs.
   bool died = false;
 
-  // Where the member did something else, if it did: nothing was tried after it.
+  // The first step in which the replay differed from the recording.  The replay stops there.
   struct Divergence {
-    std::uint64_t step = 0;  // from 1
-    Duration after;          // the birth
-    std::string given;       // "a frame of 87 bytes"
-    std::string text;        // "event 3 was learned, and is accepted"
+    std::uint64_t step = 0;  // the first step has the number 1
+    Duration after;          // the time since the creation of the node
+    std::string given;       // the input, such as "a frame of 87 bytes"
+    std::string text;        // the difference, such as "event 3 was learned, and is accepted"
   };
 
   std::optional<Divergence> divergence;
 };
 
 struct ReplayOptions {
-  // Told of each event as it happens again; the time is since the birth.
+  // Called for each trace event of the replay.  `at` is the time since the creation of the node.
   std::function<void(Duration at,
                      EventKind kind,
                      std::initializer_list<std::uint64_t> words,
                      std::string_view bytes)>
       watch = {};
-  // Asked now and then; false ends it.
+  // Called periodically with the report so far.  If it returns false, the replay stops.
   std::function<bool(const ReplayReport&)> go_on = {};
 };
 
-// The error names the file and says what is wrong with it.
+// Replays the recording in `file`.  The error names the file and says what is wrong with it.
 tl::expected<ReplayReport, std::string> replay_recording(const std::string& file,
                                                          const ReplayOptions& options = {});
 

@@ -13,18 +13,18 @@
 namespace holdfast::real {
 
 struct DaemonOptions {
-  // At SIGHUP certificates are read again, and this is given what the configuration's file says
-  // now, if it is sound.
+  // On SIGHUP the daemon reads its configuration file and its certificates again.  If the file is
+  // valid, this function is called with the new configuration.
   std::function<void(const Config&)> reread = nullptr;
-  // A further way in for clients; none: there is none.
+  // Opens an additional endpoint for clients, such as gRPC.  It may be null.
   OpenEndpoint open_endpoint = nullptr;
-  // See Member::trace_to; empty: none.
+  // The file to which the member writes its trace (Member::trace_to), or "" for no trace.
   std::string trace_file;
   MemberExtras extras;
 };
 
-// Runs the member that `config` is for until SIGTERM or SIGINT, or until its storage fails.  Says
-// everything an operator needs to `journal`.  Requires: config.self.
+// Runs the member that `config` describes until SIGTERM or SIGINT arrives, or until its storage
+// fails.  All messages for the operator go to `journal`.  Requires: config.self is set.
 ExitCode run_daemon(const Config& config, Journal& journal, const DaemonOptions& options = {});
 
 }  // namespace holdfast::real

@@ -1,6 +1,7 @@
 #pragma once
 
-// A way in for clients besides the clients' port, which speaks another protocol.
+// An additional endpoint at which clients connect with another protocol than the native one, such
+// as gRPC.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,28 +17,30 @@
 
 namespace holdfast::real {
 
-// Everything is called on the loop's thread.
+// All functions are called on the thread of the event loop.
 class ClientEndpoint {
  public:
   virtual ~ClientEndpoint() = default;
 
-  // As ClientPort's.
+  // wind_down(), waiting() and close() behave like the functions of ClientPort with the same names.
   virtual void wind_down() = 0;
   virtual std::size_t waiting() const = 0;
-  // What it complained of so far: callers that were none of ours, and the like.
+  // The number of connections so far that the endpoint refused, for example because they did not
+  // speak its protocol.
   virtual std::uint64_t refused() const = 0;
   virtual void close() = 0;
 
-  // Certificates that passed the member's checks, for new connections: before the first one, and
-  // after each renewal.
+  // Sets the certificates for new connections; the member has already validated them.  It is called
+  // before the first connection, and after each renewal.
   virtual void use_certificates(TlsPtr checked) = 0;
 
-  // What it tells those who ask for the member's health; at first: not ready.
+  // Sets the answer to health checks.  Until the first call, the endpoint reports that the member
+  // is not ready.
   virtual void set_ready(bool is_ready) = 0;
 };
 
-// Opens it where the configuration says; null: nowhere.  What is given outlives it; the error says
-// what to do.
+// Opens the endpoint at the configured address, or returns null if the configuration has no such
+// address.  The arguments must outlive the endpoint.  The error tells the operator what to do.
 using OpenEndpoint = std::function<tl::expected<std::unique_ptr<ClientEndpoint>, std::string>(
     EventLoop& loop, Journal& journal, const Config& config, ClientPort::Handle handle)>;
 

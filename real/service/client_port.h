@@ -1,6 +1,6 @@
 #pragma once
 
-// Where clients connect: a listening socket in front of a ClientConnections.
+// The TCP port at which clients connect: a ClientConnections together with a listening socket.
 
 #include <cstddef>
 #include <memory>
@@ -12,12 +12,13 @@
 
 namespace holdfast::real {
 
-// As ClientConnectionsOptions, and where to listen.
+// The address and the TLS settings of the port.  The other fields are described in
+// ClientConnectionsOptions.
 struct ClientPortOptions {
   Address address;
   Hello hello;
   Connection::Limits limits = ClientConnectionsOptions().limits;
-  // With it clients are listened to by TLS only.
+  // If set, clients connect with TLS.
   TlsPtr tls;
   Duration hello_deadline = ClientConnectionsOptions().hello_deadline;
   std::size_t strangers_max = ClientConnectionsOptions().strangers_max;
@@ -27,13 +28,14 @@ struct ClientPortOptions {
 
 class ClientPort : public ClientConnections {
  public:
-  // Everything given by reference outlives it.
+  // `loop` and `journal` must outlive the port.
   ClientPort(EventLoop& loop, Journal& journal, ClientPortOptions options, Handle handle);
 
-  // The error says what to do.
+  // Starts to listen.  The error tells the operator what to do.
   tl::expected<void, std::string> open();
 
-  // As those of ClientConnections, and no more connections are taken.
+  // These two close the listening socket, and then call the function of ClientConnections with the
+  // same name.
   void wind_down();
   void close();
 

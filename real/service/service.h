@@ -1,6 +1,7 @@
 #pragma once
 
-// The dispatcher of a member on this machine.
+// Connects a Dispatcher to a real machine: its steps, its connections, its wall clock and its
+// recording.
 
 #include <cstddef>
 #include <functional>
@@ -21,19 +22,19 @@ Dispatcher::Host dispatcher_host(Machine& machine, Recording* recording);
 
 class Service : public Dispatcher {
  public:
-  // As Dispatcher::Limits.
+  // All fields but `recording` are described in Dispatcher::Limits.
   struct Limits {
     std::size_t requests_max = Dispatcher::Limits().requests_max;
     RequestHandler::Limits answers = {};
     std::size_t awaiting_max = Dispatcher::Limits().awaiting_max;
     const DiskWatch* disk = nullptr;
-    // Hears of every request that begins; null: nobody writes it down.
+    // Each request that starts is written to this recording, unless it is null.
     Recording* recording = nullptr;
     std::vector<ListedMember> founders = {};
     std::function<void(MemberStatus&)> describe = {};
   };
 
-  // All outlive it; the node's fibers end before it.
+  // The references must outlive the service, and the node's fibers must end before it is destroyed.
   Service(Node& node, EventLoop& loop, Machine& machine, Limits limits);
 };
 

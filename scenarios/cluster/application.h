@@ -1,7 +1,8 @@
 #pragma once
 
-// The application on one node, for one life of the node: does what the operations say and records
-// what it asked for and what it was told (the kinds k...Called and k...Returned).
+// The simulated application on one node, from the node's boot to the end of its process.  It
+// performs the plan's operations, and records each call and each result for the judges, as trace
+// events of the kinds k...Called and k...Returned.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,7 +18,7 @@
 
 namespace holdfast::scenarios {
 
-// Numbers the operations of a run; each number is used once, by whichever node.
+// Hands out the ids of operations.  Each id is unique within a run, across all nodes.
 class OperationIds {
  public:
   std::uint64_t next() { return ++last_; }
@@ -28,35 +29,36 @@ class OperationIds {
   std::uint64_t last_ = 0;
 };
 
-// What the clients of a run know together, wherever they are: one that lost its member goes on with
-// another.
+// The knowledge that all clients of a run share.  It lets a client whose member has crashed
+// continue at another member, for example by retrying an append there.
 class Notebook {
  public:
-  // An append that somebody may want to do again.
+  // An append that a client may retry with the same key.
   struct Attempt {
     IdempotencyKey key;
     Payload bytes;
-    // The outcome of its last call; kUnknown as long as there is none.
+    // The outcome of the latest call with this key; kUnknown until that call returns.
     Outcome outcome = Outcome::kUnknown;
   };
 
   OperationIds& ids() { return ids_; }
 
-  // An append is called, or has returned.
+  // Records that an append was called or has returned.
   void note(const IdempotencyKey& key, const Payload& bytes, Outcome outcome);
   void acknowledged(Position p);
 
-  // One of the latest appends, mostly one whose outcome nobody knows; none if there are none.
+  // Picks one of the recent appends by the random number `draw`, preferring those whose outcome is
+  // unknown.  Returns nothing if there was no append yet.
   std::optional<Attempt> pick(std::uint64_t draw) const;
 
-  // The highest position that any client was told.
+  // The highest position that was acknowledged to any client.
   std::optional<Position> last_acknowledged() const { return last_acknowledged_; }
 
  private:
   static constexpr std::size_t kAttemptsMax = 64;
 
   OperationIds ids_;
-  // The oldest first.
+  // The most recent appends, oldest first.
   std::deque<Attempt> attempts_;
   std::optional<Position> last_acknowledged_;
 };
@@ -64,42 +66,46 @@ class Notebook {
 class Application {
  public:
   struct Settings {
-    // Bytes of an entry are drawn in [1, entry_bytes_max].
+    // The size of each entry is chosen at random between 1 and this many bytes.
     std::size_t entry_bytes_max = 1024;
-    // How long a catch-up may take.
+    // The timeout of a catch-up.
     Duration patience = Duration::seconds(5);
-    // Goes on with its writer after a write failed, until it is told that it is not elected.
+    // If true, the application keeps using its writer after a failed write, until the writer
+    // reports that it is not elected.
     bool careless = false;
-    // Appends come with the time of the node's clock (Log::Writer::append_at).
+    // If true, each append carries the time of the node's clock (Log::Writer::append_at).
     bool gives_times = false;
-    // The machine is up, and never was a member.
+    // Returns true if that machine is up and has never been a member.
     std::function<bool(NodeId)> is_newcomer = [](NodeId) { return false; };
   };
 
-  // All of them outlive it.  The node calls nothing of it after the node is gone.
+  // The references must outlive the application.  The node must not run its fibers after the
+  // application is destroyed.
   Application(Node& node, Ports ports, Notebook& notebook, const Settings& settings);
 
-  // Within a step of the node: begins an operation, on fibers of its own.
+  // Starts an operation on new fibers.  Must be called inside a step of the node.
   void perform(const Operation& operation);
 
-  // Within a step: begins to catch up and to read all of it, as OperationKind::kCatchUp does, and
-  // calls `done` afterwards, whatever came of it.
+  // Starts to catch up and then to read the log, as OperationKind::kCatchUp does.  Calls `done`
+  // afterwards, whether or not that succeeded.  Must be called inside a step.
   void catch_up_then(std::function<void()> done);
 
-  // Within a step: begins an append of exactly so many bytes, for load that is the same every time.
+  // Starts an append of exactly `bytes` bytes, for tests that need a constant load.  Must be called
+  // inside a step.
   void append_sized(std::size_t bytes);
 
-  // Fibers that operations have begun and that have not ended.
+  // The number of fibers that operations have started and that are still running.
   std::size_t running() const { return running_; }
 
-  // For whoever writes an application of its own on this node (scenarios/script).
+  // Access to the node and its tracer, for code that acts as its own application
+  // (scenarios/script).
   Node& node() { return node_; }
 
   Tracer& tracer() { return ports_.tracer; }
 
-  // Within a step: elects this node, or waits until it is elected where members elect by
-  // themselves, with back-off, however long it takes, and then appends once; starts over when that
-  // fails.  `done` is called when an append was acknowledged.
+  // Keeps trying, with back-off and without a time limit, until one append on this node is
+  // acknowledged; then calls `done`.  Each attempt first elects this node, or waits for its
+  // election if the members elect by themselves.  Must be called inside a step.
   void persist_until_appended(std::function<void(std::uint64_t op)> done);
 
  private:

@@ -1,7 +1,7 @@
 #pragma once
 
-// What stands for TLS in a simulated cluster: the port that a caller names says which certificate
-// it shows.  Each client has the least role that its work needs.
+// The substitute for TLS in a simulated cluster.  The port number to which a client connects stands
+// for the certificate that the client presents.  Each client has only the role that its work needs.
 
 #include <cstdint>
 #include <string>

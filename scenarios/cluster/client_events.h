@@ -1,6 +1,7 @@
 #pragma once
 
-// What the application of a run records of its operations (protocol/model/events.h).
+// Helpers with which a simulated application records its operations as trace events
+// (protocol/model/events.h).
 
 #include <cstdint>
 #include <vector>
@@ -22,7 +23,8 @@ inline void record_refusal(Tracer& tracer, std::uint64_t op, const ReadError& er
                 {op, static_cast<std::uint64_t>(error.kind), error.position.value});
 }
 
-// Reads [from, to] in one step, with all that it sees.
+// Reads the positions [from, to], and records the call, each entry that it returns, and the
+// outcome.
 inline ReadResult<std::vector<Entry>> recorded_read(
     Tracer& tracer, std::uint64_t op, Log::Reader& reader, Position from, Position to) {
   tracer.record(EventKind::kReadCalled, {op, from.value, to.value});

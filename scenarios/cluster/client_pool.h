@@ -1,9 +1,10 @@
 #pragma once
 
-// One life of the machine on which all simulated clients run, each on a fiber and with the code of
-// the client library.  They record what they call and what they are told.
+// The process in which all simulated clients run.  Each client is a fiber that uses the real client
+// library.  The clients record their calls and the results as trace events for the judges.
 //
-// One of them is the probe: it appends and asks for the status in turns, each time as a new client.
+// One client is the probe.  It repeatedly appends an entry and then asks all members for their
+// status, each time over new connections.
 
 #include <cstdint>
 #include <functional>
@@ -28,13 +29,15 @@ class ClientPool final : public Process {
     NodeId self;
     std::uint64_t life = 0;
     int members = 0;
-    // After each turn of the probe.
+    // Called after each round of the probe, with whether its append was acknowledged, and whether
+    // the members' statuses say that appends work.
     std::function<void(bool acknowledged, bool status_says_yes)> probed;
-    // Reads below it are no longer judged.
+    // Returns the position below which the judges have discarded the log, so that reads there are
+    // not recorded.
     std::function<Position()> forgotten;
   };
 
-  // Everything given by reference outlives it.
+  // The references must outlive the pool.
   ClientPool(const Ports& ports,
              const ClusterOptions& options,
              Notebook& notebook,
@@ -48,9 +51,9 @@ class ClientPool final : public Process {
   void on_alarm() override;
   void on_disconnect(NodeId member) override;
 
-  // Each is a step.
+  // Starts the clients that perform `operation`.  Must be called as a step of this process.
   void perform(const Operation& operation);
-  // The probe and all readers go.
+  // Makes the probe and all readers stop after their current round.
   void close();
 
   bool finds_name_of(NodeId member) const;
@@ -58,7 +61,7 @@ class ClientPool final : public Process {
  private:
   class Client;
 
-  // An append of which the client has not been told the outcome.
+  // An append whose client has not received the outcome yet.
   struct Append {
     std::uint64_t op = 0;
     IdempotencyKey key;
@@ -98,12 +101,13 @@ class ClientPool final : public Process {
   Scheduler scheduler_;
   ClientMachine machine_;
   bool is_closed_ = false;
-  // Readers are numbered as they come; those below `readers_gone_` go.
+  // Readers are numbered in the order in which they start.  Those with a number below
+  // `readers_gone_` must stop.
   std::uint64_t readers_ = 0;
   std::uint64_t readers_gone_ = 0;
-  // For each append under way, a position that its entry is not below.
+  // For each append in progress, by operation id, the lowest position that its entry can get.
   std::map<std::uint64_t, Position> floors_;
-  // The judges know that retention may truncate to any position up to this one.
+  // The judges have been told that retention may truncate the log to any position up to this one.
   Position released_;
 };
 

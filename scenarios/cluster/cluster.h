@@ -1,10 +1,12 @@
 #pragma once
 
-// A cluster of members in a simulated world, with an application on each and all judges watching.
+// A cluster of members in a simulated world, with an application on each member, and with all
+// judges watching.
 //
-// It casts the world's processes (sim::NodeFactory), passes on what nodes record to the judges
-// (sim::Observer), and knows what the world may not: who coordinates, who catches up, what a wipe
-// costs.
+// The cluster creates the world's processes (as its sim::NodeFactory), and passes their trace
+// events to the judges (as its sim::Observer).  The world knows nothing about the protocol, so the
+// cluster also answers its questions: which member is the coordinator, which is catching up, and
+// whether a disk may be wiped.
 
 #include <array>
 #include <cstdint>
@@ -36,25 +38,27 @@
 
 namespace holdfast::scenarios {
 
-// Counts, indexed by Point.
+// How often each coverage point was reached, indexed by Point.
 using PointCounts = std::array<std::uint64_t, static_cast<std::size_t>(Point::kCount)>;
 
 class Guests;
 class Rollout;
 
-// Who takes part in a run besides today's members and their applications; either may be null.
+// Optional participants of a run, besides the members of this release and their applications.
+// Either pointer may be null.
 struct Visitors {
-  // guest.h
+  // A user's state machines, which run on the members (guest.h).
   Guests* guests = nullptr;
-  // rollout.h
+  // Members that run an earlier release (rollout.h).
   Rollout* rollout = nullptr;
 };
 
 class Cluster final : private sim::NodeFactory, private sim::Observer {
  public:
-  // Every directory is initialised (unless the members do that), every member boots at once.
-  // `stacks`, `watcher` (who sees what the judges see; may be null) and the visitors outlive it.
-  // Requires: validate() of both options found nothing.
+  // Initialises the data directories, unless the options say that members do that themselves, and
+  // boots all machines.  `watcher` may be null; otherwise it sees everything that the judges see.
+  // `stacks`, `watcher` and the visitors must outlive the cluster.  Requires: validate() found no
+  // problem in either set of options.
   Cluster(const sim::WorldOptions& world_options,
           const ClusterOptions& options,
           StackPool& stacks,
@@ -70,37 +74,40 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
 
   const PointCounts& points() const { return points_; }
 
-  // The member that runs on `node`, or none while it is down or runs an earlier release.
+  // Returns the node on machine `id`, or null while that machine is down or runs an earlier
+  // release.
   Node* node(NodeId id);
 
-  // What is on the disk of `node`, where the stores are in memory.
+  // Returns the disk contents of machine `id`, in runs that use the in-memory store.
   const storage::MemoryImage& image(NodeId id) { return machine(id).image; }
 
-  // Counts the lives of the member on `node`, from 1; 0 before the first.
+  // Returns how often machine `id` has booted.
   std::uint64_t life(NodeId id) { return machine(id).life; }
 
-  // Operations happen at their times, each on its node's application if that is up then.
+  // Schedules each operation for its time.  An operation is skipped if its node is down then.
   void schedule(std::span<const Operation> operations);
 
-  // The same now, between two steps; nothing if the node is down.
+  // Performs an operation now, unless its node is down.  Must not be called inside a step.
   void perform(const Operation& operation);
 
-  // Runs `action` with the application on `id`, as a step; nothing if the node is down.
+  // Calls `action` with the application on `id`, as a step of that node.  Does nothing if the node
+  // is down or paused.
   void with_application(NodeId id, const std::function<void(Application&)>& action);
 
-  // The first so many nodes are, or may become, members.
+  // The number of machines that are members or may become members.  They have the lowest ids.
   int members() const { return nodes_; }
 
-  // Members whose directories vote.
+  // The members whose data directories have the status VOTING.
   sim::NodeSet voting() const { return membership_.voting(); }
 
   using List = MembershipTracker::List;
 
-  // The lists that some members may still go by: from the latest that a quorum of its members has
-  // on its disks.
+  // The member lists that some member may still be using, newest first.  The last one is the newest
+  // list that a quorum of its members has stored.
   std::vector<List> lists_in_use() const { return membership_.lists_in_use(); }
 
-  // Why the run has gone beyond what the cluster promises to survive; empty: it has not.
+  // If the faults of this run have exceeded what the protocol promises to survive, returns the
+  // reason.  Otherwise returns "".
   const std::string& beyond_promise() const { return beyond_promise_; }
 
   std::uint64_t operations() { return notebook_.ids().last(); }
@@ -108,10 +115,10 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
  private:
   class Member;
 
-  // One machine, over all lives of its process.
+  // The state of one machine that outlasts the restarts of its process.
   struct Machine {
     Member* member = nullptr;
-    // Of that member, if it has clients.
+    // The server of that member; null in runs without clients.
     SimServer* server = nullptr;
     storage::MemoryImage image;
     bool catching_up = false;
@@ -142,7 +149,8 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   std::unique_ptr<Process> boot_earlier(NodeId id, const Ports& ports, Files& files);
   void install(const Operation& operation);
   void lose_disk(NodeId id);
-  // With `linked_to`, only those that it can reach now.
+  // Returns the members that are up and have opened their directories.  With `linked_to`, returns
+  // only the other members that this node can reach now.
   std::vector<OlderCopies::Other> open_members(std::optional<NodeId> linked_to = std::nullopt);
   void on_ready(NodeId id);
   NodeId redirect(const Operation& operation);
@@ -172,7 +180,8 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   std::string beyond_promise_;
   // Present in runs with clients.
   std::optional<ClusterClients> clients_;
-  // Last: its destruction ends the processes, which still use what is above.
+  // Declared last, so that it is destroyed first: that ends the processes, which still use the
+  // fields above.
   std::unique_ptr<sim::World> world_;
 };
 

@@ -1,7 +1,8 @@
 #pragma once
 
-// Tells the judges `available` and `truthful` when they apply: what the world does to members and
-// clients is known here, and not to them.
+// Tells the judges `available` and `truthful` when their properties must hold.  That depends on the
+// faults which affect members and clients at the moment, and the judges cannot see those faults
+// themselves.
 
 #include <cstdint>
 #include <functional>
@@ -21,24 +22,27 @@ class Conditions {
   struct Host {
     int members = 0;
     NodeId clients;
-    // Null while it is down.
+    // Returns the node of a member, or null while that member is down.
     std::function<const Node*(NodeId)> node;
-    // Requires: the machine of the clients is up.
+    // Returns true if the clients can resolve that member's name.  Requires: the clients' machine
+    // is up.
     std::function<bool(NodeId)> finds_name_of;
   };
 
-  // `judge set` outlives it, and judges the default profile.
+  // `judge_set` must outlive this object, and must be for the default profile.  `bound` is how long
+  // the cluster may take to become available.
   Conditions(properties::JudgeSet& judge_set, Duration bound, Host host);
 
   void on_fault(const sim::FaultNote& note);
 
-  // Something has begun or ended.
+  // Reports that conditions have changed, so the judges start their waiting time again.
   void disturb(Instant now);
 
-  // At short intervals.
+  // Determines whether the cluster must be available now, and tells the judges.  Call it at short
+  // intervals.
   void look(const sim::World& world);
 
-  // After a turn of the probe.
+  // Reports the result of one round of the probe (client_pool.h).
   void probed(const sim::World& world, const properties::Truthful::Turn& turn);
 
  private:
@@ -50,11 +54,11 @@ class Conditions {
   properties::Available& available_;
   properties::Truthful& truthful_;
   Host host_;
-  // Faults that make something slow or unreliable.
+  // The number of active faults that make something slow or unreliable, without cutting it off.
   int blurs_ = 0;
-  // Faults of each disk that make it full or silent.
+  // For each node, the number of active faults that fill or stall its disk.
   std::map<NodeId, int> disk_faults_;
-  // When it looked last.
+  // The members that were healthy and reachable at the last call of look().
   sim::NodeSet well_;
 };
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// The canary: a disk that says "durable" when a commit is submitted, not when it is.  A node on it
-// answers before its sync, which is the bug a testbed for replicated logs must never miss.
+// The canary, a deliberate bug: a disk that reports a commit as done without waiting until it is
+// durable.  A node on this disk replies before its sync.  The simulator must never miss that bug.
 
 #include <utility>
 
@@ -15,7 +15,7 @@ class EagerDisk final : public Disk {
 
   void submit(Lane lane, Job job, Done done) override {
     if (lane == Lane::kBulk || !opened_) {
-      // Everything but the early answer stays in order, so that the node notices nothing itself.
+      // Only the early report is out of order, so that the node's own assertions notice nothing.
       opened_ = true;
       disk_.submit(Lane::kCommit, std::move(job), std::move(done));
       return;

@@ -1,7 +1,8 @@
 #pragma once
 
-// A frame that reaches a member from somewhere it does not belong to: another cluster on the same
-// network, another log, another member list, or a process that is no member at all.
+// Builds foreign frames, which a member must reject.  Such a frame comes from another cluster on
+// the same network, from another log, from a member with another member list, or from a process
+// that is no member.
 
 #include <cstdint>
 
@@ -12,10 +13,10 @@
 
 namespace holdfast::scenarios {
 
-// A well-formed frame as a member of `options` would send it, but for one thing that makes it
-// foreign; `draw` chooses which, and what it says of a position `near` the end.  What it says would
-// do harm where it is believed: a promise of the highest ballot, a value that nobody chose,
-// everything truncated.
+// Returns a well-formed frame like one that a member with `options` would send, except for one
+// field that makes it foreign.  The random number `draw` chooses that field and the message, which
+// is about a position close to `near`.  The message would do harm if it were believed: it promises
+// the highest ballot, announces a value that was never chosen, or truncates the whole log.
 Frame strange_frame(const NodeOptions& options, Position near, std::uint64_t draw);
 
 }  // namespace holdfast::scenarios

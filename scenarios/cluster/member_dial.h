@@ -1,6 +1,7 @@
 #pragma once
 
-// What the connections of a simulated member (protocol/link/mesh.h) stand on.
+// Addresses, dialing and options for the connections between simulated members
+// (protocol/link/mesh.h).
 
 #include <functional>
 
@@ -11,16 +12,18 @@
 
 namespace holdfast::scenarios {
 
-// Its host is what Connection::remote_host() says of that machine.
+// Returns the address of a simulated machine.  Its host equals Connection::remote_host() on
+// connections from that machine.
 protocol_link::Address member_address_of(NodeId machine);
 
-// Connects by `streams`, which outlives it.  A call to a machine whose name is not found at that
-// moment is never answered.
+// Returns a function that opens connections through `streams`, which must outlive the function.  If
+// `finds_name_of` returns false for the target at that moment, the attempt hangs for ever.
 protocol_link::Dial member_dial(sim::Streams& streams,
                                 std::function<bool(NodeId)> finds_name_of,
                                 std::uint8_t port = 0);
 
-// The hello and the founders of a member with these options.
+// Returns the mesh options for a member with the options `node`: its hello, and the addresses of
+// the founding members.
 protocol_link::NetworkOptions mesh_options(const NodeOptions& node);
 
 }  // namespace holdfast::scenarios

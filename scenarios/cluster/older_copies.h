@@ -1,7 +1,9 @@
 #pragma once
 
-// Copies of simulated disks, and when a cluster promises to survive that one is put back: while a
-// member that remembers more can be reached (protocol/recovery/witness.h).
+// Keeps copies of simulated disks, for the fault in which a disk is replaced by an older copy.  It
+// also decides whether the cluster must survive that fault.  The cluster must survive it if the
+// affected member can reach a witness: another member that remembers a later state of the disk
+// (protocol/recovery/witness.h).
 
 #include <cstdint>
 #include <map>
@@ -15,19 +17,21 @@ namespace holdfast::scenarios {
 
 class OlderCopies {
  public:
-  // A member that is up, and that the one in question has a link to.
+  // Another member that is up and can be reached, and the number of its present boot.
   struct Other {
     const Node* node;
     std::uint64_t life;
   };
 
-  // `node`: null while it is down.
+  // Stores a copy of a disk under the id `copy`.  `node` is the member that uses the disk, or null
+  // while that member is down.
   void take(std::uint64_t copy, const Node* node, const storage::MemoryImage& image);
 
-  // Whether one of `others` remembers more of the member than the copy shows.
+  // True if one of `others` remembers a later state of member `id` than the copy holds.
   bool would_be_noticed(NodeId id, std::uint64_t copy, const std::vector<Other>& others) const;
 
-  // Puts the records of the copy into `image`.  The member is suspect until clear().
+  // Replaces the contents of `image` by the copy.  Member `id` then counts as suspect until clear()
+  // is called.
   void put_back(NodeId id,
                 std::uint64_t copy,
                 const std::vector<Other>& others,
@@ -37,23 +41,25 @@ class OlderCopies {
 
   void clear(NodeId id) { suspects_.erase(id); }
 
-  // Its wait for the answers of the others has ended without all of them.
+  // Reports that member `id` stopped waiting for the other members before all of them had answered.
   void gave_up_waiting(NodeId id);
 
-  // Of a suspect that begins to vote: nobody could tell it.  `up` are all members that are up.
+  // True if a suspect member may vote without that being a bug, because no witness could tell it
+  // about the older copy.  `up` lists all members that are up.
   bool is_excused(NodeId id, const std::vector<Other>& up) const;
 
  private:
   struct Copy {
     storage::MemoryImage image;
-    // At least what it shows.
+    // An upper bound on the watermark that the copy holds.
     Watermark watermark;
-    // Whom it would ask; empty: it is of no voter.
+    // The members that this member would ask after a restart.  Empty if the copy is of a member
+    // that did not vote.
     std::vector<NodeId> members;
   };
 
   struct Suspect {
-    // The lives of those that remember more.
+    // The witnesses when the copy was put back, each with the number of its boot at that time.
     std::map<NodeId, std::uint64_t> witnesses;
     bool gave_up_waiting = false;
   };

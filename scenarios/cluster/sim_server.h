@@ -1,7 +1,8 @@
 #pragma once
 
-// What surrounds the node of a simulated member that has clients: the code of protocol/service
-// and protocol/link, wired as holdfastd wires it.
+// The server of a simulated member, in runs with clients.  It runs the same
+// protocol_service::Server and protocol_link::Mesh as holdfastd, over simulated connections, disks
+// and clocks.
 
 #include <deque>
 #include <functional>
@@ -24,11 +25,13 @@
 
 namespace holdfast::scenarios {
 
-// The store that `make` opens, with writes that give up the ballast when they find the disk full.
+// Returns the store that `make` opens.  When one of its writes finds the disk full, it deletes the
+// ballast and tries again.
 std::shared_ptr<ReplicaStore> store_with_ballast(
     Files& files, const std::function<std::shared_ptr<ReplicaStore>(Files&)>& make);
 
-// Stands between the world and the node, as real::Machine does.
+// The ports that a node with a server uses.  As real::Machine does, they send the node's frames
+// over the server's connections, and let the server observe the node's commits and events.
 class SimServerPorts final : private Network, private Disk, private Tracer {
  public:
   explicit SimServerPorts(const Ports& world) : world_(world), loop_(world.clock) {}
@@ -41,13 +44,14 @@ class SimServerPorts final : private Network, private Disk, private Tracer {
 
   sim::StepLoop& loop() { return loop_; }
 
-  // How long the disk has been at the oldest commit.
+  // How long the oldest unfinished commit has been waiting for the disk.
   Duration commit_waits() const;
 
-  // Called when the node has learned something.
+  // Sets a function that is called each time the node learns a position.
   void tell_learned(std::function<void()> learned) { learned_ = std::move(learned); }
 
-  // Takes the node's frames from now on.  Null: they are lost.
+  // From now on the node's frames are sent through `members`.  While that is null, they are
+  // dropped.
   void send_by(Network* members) { members_ = members; }
 
  private:
@@ -62,37 +66,39 @@ class SimServerPorts final : private Network, private Disk, private Tracer {
   Ports world_;
   sim::StepLoop loop_;
   Network* members_ = nullptr;
-  // When the commits that are not done were submitted.
+  // The submission times of the unfinished commits, oldest first.
   std::deque<Instant> commits_;
   std::function<void()> learned_;
 };
 
 class SimServer final : private protocol_link::Journal, private protocol_link::LogOutput {
  public:
-  // What it is told by the world, and tells it.
+  // What the server uses of the simulated world.
   struct Host {
     std::uint64_t life = 0;
     Files& files;
     std::function<std::uint64_t()> free_bytes;
-    // The machine of all clients.
+    // The machine on which all clients run.
     NodeId clients;
-    // Whether the name server answers for that member.
+    // Returns true if the simulated name server resolves that member's name now.
     std::function<bool(NodeId)> finds_name_of;
     std::function<void()> end_process;
-    // The machine's wall clock, in Unix milliseconds.
+    // Returns the machine's wall clock in Unix milliseconds.
     std::function<std::uint64_t()> wall_ms;
-    // For the judges: each request of a client, and each answer.
+    // These two show each client request and each response to the judges.
     std::function<void(const protocol_client::Request&)> asked;
     std::function<void(const protocol_client::Response&)> answered;
   };
 
-  // Everything given by reference outlives it.  It ends the node's fibers.
+  // The references must outlive the server.  The server's destructor ends the node's fibers.
   SimServer(SimServerPorts& ports, Node& node, const ClientSettings& settings, Host host);
   ~SimServer() override;
 
-  // The calls of the process go through here to the node; each is followed by end_step().
+  // The member's process passes the world's calls to the following functions, and calls end_step()
+  // at the end of its steps.
   void start();
-  // False: it is for the node.
+  // Handles a frame that belongs to one of the server's connections.  Returns false for any other
+  // frame, which the caller must give to the node.
   bool on_frame(const Frame& frame);
   void on_alarm();
 
@@ -105,17 +111,17 @@ class SimServer final : private protocol_link::Journal, private protocol_link::L
   // Makes the connections between members follow the node's member list, as real::Member does.
   void follow_members();
 
-  // As SIGTERM.
+  // Starts an orderly shutdown, as SIGTERM does in holdfastd.
   void stop();
   void block_log(Duration time);
 
-  // As /readyz.
+  // True if the member can serve clients, which is what /readyz reports in holdfastd.
   bool is_ready() const { return server_.is_ready(); }
 
-  // The same, if it had not found that its disk does not answer.
+  // The same as is_ready(), but an unresponsive disk does not count against the member.
   bool is_ready_but_for_silent_disk() const;
 
-  // Which limit is exceeded; empty: none.
+  // Returns a description of a resource limit that the server exceeds, or "" if it exceeds none.
   std::string excess() const;
 
  private:

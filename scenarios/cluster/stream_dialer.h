@@ -1,7 +1,7 @@
 #pragma once
 
-// The ports of a simulated client (protocol/client/dialer.h): it blocks its fiber, and connects by
-// simulated streams.
+// The network and the clock of a simulated client (protocol/client/dialer.h).  Waiting blocks the
+// client's fiber, and connections are simulated streams.
 
 #include <cstdint>
 #include <deque>
@@ -19,26 +19,26 @@
 
 namespace holdfast::scenarios {
 
-// Of the client port of a member.
+// Returns the address of a member's client port.
 protocol_link::Address client_address_of(NodeId member);
 
-// What the clients of one machine share.
+// The resources that all clients on one machine share.
 struct ClientMachine {
   Scheduler& scheduler;
   sim::Streams& streams;
   Random& random;
-  // Until when the name server does not answer for a member.
+  // For each member, the time until which the name server does not resolve that member's name.
   std::map<NodeId, Instant> names_hang = {};
 };
 
 class StreamChannel final : public protocol_client::Channel {
  public:
-  // `machine` outlives it.
+  // Starts to connect to member `to`.  `machine` must outlive the channel.
   StreamChannel(ClientMachine& machine, NodeId to, Certificate certificate);
 
   ~StreamChannel() override { connection_->close(); }
 
-  // For fibers: says hello, and waits for the welcome.
+  // Sends the hello, and blocks the calling fiber until the member's welcome arrives.
   protocol_client::ClientResult<void> greet(const protocol_link::Hello& hello, Instant deadline);
 
   std::uint16_t version() const override { return welcome_.version; }
@@ -50,7 +50,7 @@ class StreamChannel final : public protocol_client::Channel {
   Error send_frame(std::string_view body, Instant deadline) const override;
   Error receive_frame(Frame& frame, Instant deadline) override;
 
-  // For fibers.  False: the deadline came first.
+  // Blocks the calling fiber until is_readable() holds.  Returns false if `deadline` passes first.
   bool await_readable(Instant deadline);
 
   void pause_reading() { connection_->pause_reading(); }
@@ -58,7 +58,7 @@ class StreamChannel final : public protocol_client::Channel {
  private:
   Event stirred_;
   std::deque<Frame> frames_;
-  // Why it has ended; empty: it has not.
+  // The reason why the connection ended; empty while it is open.
   std::string ended_;
   protocol_link::Welcome welcome_;
   protocol_link::ConnectionPtr connection_;
@@ -66,7 +66,7 @@ class StreamChannel final : public protocol_client::Channel {
 
 class StreamDialer final : public protocol_client::Dialer {
  public:
-  // `machine` outlives it.
+  // `machine` must outlive the dialer.
   StreamDialer(ClientMachine& machine, Certificate certificate)
       : machine_(machine),
         certificate_(certificate) {}
@@ -87,7 +87,7 @@ class StreamDialer final : public protocol_client::Dialer {
   protocol_client::ClientResult<std::unique_ptr<StreamChannel>> open_stream(
       const protocol_link::Address& to, const protocol_link::Hello& hello, Instant deadline);
 
-  // Connections that were welcomed.
+  // The number of connections so far that a member has accepted.
   std::uint64_t opened() const { return opened_; }
 
  private:

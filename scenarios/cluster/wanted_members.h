@@ -1,7 +1,8 @@
 #pragma once
 
-// The goal of a change of members (protocol/members/changer.h) in a world where the id of a machine
-// is that of its node, and its address that of a node on lines between frames.
+// Builds the goal of a change of members (protocol/members/changer.h) in a simulated world.  There,
+// a machine's member id equals its node id, and its address is the one that SimNonVoterNetwork
+// gives the node.
 
 #include <vector>
 
@@ -12,7 +13,8 @@
 
 namespace holdfast::scenarios {
 
-// Those that are neither members nor newcomers are left out.
+// Returns the list entries for the nodes in `wanted`.  Nodes that are neither members nor newcomers
+// are left out.
 template <typename IsNewcomer>
 std::vector<ListedMember> wanted_members(const MemberList& now,
                                          const sim::NodeSet& wanted,
