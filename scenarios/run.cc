@@ -79,7 +79,8 @@ class Run {
   void make_last_calls() {
     guests_->begin_last_calls(core_);
     const auto over = [&] { return guests_->last_calls_are_over(); };
-    if (!run_until(over, plan_.events_max)) undecided("the events of the last calls ran out");
+    if (!run_until(over, plan_.events_max))
+      undecided("the run reached the limit on events during its final calls");
   }
 
   // Runs events until `done` or so many more; false: they ran out, or somebody ended the run.
@@ -136,7 +137,7 @@ class Run {
     bool over = false;
     world_.at(end, [&] { over = true; });
     if (run_until([&] { return over; }, plan_.events_max)) return true;
-    return undecided("the events of the first phase ran out");
+    return undecided("the run reached the limit on events in its first phase");
   }
 
   // A random set of members, a quorum of which vote; everybody, while the log is being initialised.
@@ -192,7 +193,7 @@ class Run {
   // Phase 2.
   bool recover() {
     core_ = draw_core();
-    if (core_.size() == 0) return undecided("more disks were lost than a quorum survives");
+    if (core_.size() == 0) return undecided("more disks were lost than a quorum can tolerate");
     std::vector<NodeId> ids;
     for (int i = 0; i < plan_.world.nodes; ++i) {
       const NodeId id = sim::node_at(static_cast<unsigned>(i));
@@ -296,7 +297,7 @@ class Run {
     };
     if (run_until(explained, plan_.liveness_events_max) || !silent || undecided_) return;
     cluster_.judge_set().progress()->object(
-        *silent, "a change of the members does not go on, and it does not say what it waits for");
+        *silent, "a membership change makes no progress, and does not report what it waits for");
   }
 
   // Every machine of the core without a vote gets what the others have now.

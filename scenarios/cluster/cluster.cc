@@ -351,7 +351,7 @@ std::unique_ptr<Process> Cluster::boot(NodeId id, const Ports& ports, Files& fil
 
 std::unique_ptr<Process> Cluster::boot_earlier(NodeId id, const Ports& ports, Files& files) {
   if (copies_.is_suspect(id)) {
-    beyond_promise_ = "an older copy came back, and an earlier release started on it";
+    beyond_promise_ = "a member restarted from an old disk copy, running an earlier release";
   }
   return rollout_->boot({options_,
                          nodes_,
@@ -447,7 +447,8 @@ void Cluster::on_ready(NodeId id) {
   if (!copies_.is_suspect(id)) return;
   const bool votes = node(id)->image().metadata().status == Status::kVoting;
   if (votes && copies_.is_excused(id, open_members())) {
-    beyond_promise_ = "an older copy came back, and nobody who remembered more could tell it";
+    beyond_promise_ =
+        "a member restarted from an old disk copy, and no reachable member could detect it";
   }
   copies_.clear(id);
 }

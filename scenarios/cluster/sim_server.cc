@@ -245,7 +245,7 @@ std::string SimServer::excess() const {
   const auto over = [](std::size_t count, std::size_t max, const char* what) {
     return std::to_string(count) + " " + what + "; the limit is " + std::to_string(max);
   };
-  if (log_has_blocked_) return "it waits for the reader of its log";
+  if (log_has_blocked_) return "the member is blocked by the process that reads its log output";
   const std::size_t connections =
       connection_options_.connections_max + kPendingMax + kMemberConnectionsMax;
   if (client_connections_.connections() > connections) {

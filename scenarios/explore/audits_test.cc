@@ -146,7 +146,7 @@ TEST(Audits, FindAGlobal) {
   const auto result =
       search_toys([&](const Ports& ports) { return std::make_unique<WithGlobal>(ports, global); });
   ASSERT_EQ(result.ending, explore::Ending::kViolation);
-  EXPECT_THAT(result.violation.text, HasSubstr("node 1 did something else"));
+  EXPECT_THAT(result.violation.text, HasSubstr("node 1 behaved differently"));
 }
 
 // It goes through a set in the order of addresses, which an allocator may hand out in any.
@@ -171,7 +171,7 @@ TEST(Audits, FindAnOrderOfAddresses) {
   const auto result = search_toys(
       [&](const Ports& ports) { return std::make_unique<WithAddresses>(ports, ++lives % 3 == 0); });
   ASSERT_EQ(result.ending, explore::Ending::kViolation);
-  EXPECT_THAT(result.violation.text, HasSubstr("node 1 did something else"));
+  EXPECT_THAT(result.violation.text, HasSubstr("node 1 behaved differently"));
 }
 
 // What it tells at an alarm depends on the order in which things were done, and it does not say so.
@@ -195,7 +195,7 @@ TEST(Audits, FindAStateThatIsNotDeclared) {
   const auto result =
       search_toys([](const Ports& ports) { return std::make_unique<WithUndeclared>(ports); });
   ASSERT_EQ(result.ending, explore::Ending::kViolation);
-  EXPECT_THAT(result.violation.text, HasSubstr("two histories that they are one state"));
+  EXPECT_THAT(result.violation.text, HasSubstr("the same state for two histories"));
 }
 
 // It says what is on the stacks of its fibers, and forgets what it was asked for.
@@ -236,7 +236,7 @@ TEST(Audits, FindALocalThatIsNotNoted) {
   const auto result =
       search_toys([](const Ports& ports) { return std::make_unique<WithForgottenLocal>(ports); });
   ASSERT_EQ(result.ending, explore::Ending::kViolation);
-  EXPECT_THAT(result.violation.text, HasSubstr("two histories that they are one state"));
+  EXPECT_THAT(result.violation.text, HasSubstr("the same state for two histories"));
 }
 
 // The log itself, with every merge tried.

@@ -66,9 +66,8 @@ void add_lost_disks(std::vector<Configuration>& all) {
   lost.where.operations[static_cast<std::size_t>(LogOperation::kElect)] = 0b01000;
   lost.where.operations[static_cast<std::size_t>(LogOperation::kAppend)] = 0b01000;
   all.push_back({.name = "lost-vote",
-                 .text =
-                     "five members, of which member 1 coordinates; it appends, and member 5, the "
-                     "only one that hears of it, votes and loses its disk; 4 may be elected",
+                 .text = "five members; member 1 coordinates and appends; only member 5 receives "
+                         "the write, votes, and loses its disk; member 4 may be elected",
                  .node_factory = {.members = 5},
                  .script = lost_vote,
                  .bounds = lost});
@@ -79,7 +78,7 @@ void add_lost_disks(std::vector<Configuration>& all) {
   few.where = lost.where;
   few.where.boots = 0b10000;
   all.push_back({.name = "ghost-vote",
-                 .text = "as 'lost-vote'; then 1 goes down, and stays down",
+                 .text = "as 'lost-vote'; then member 1 goes down and stays down",
                  .node_factory = {.members = 5},
                  .script = ghost_vote,
                  .bounds = few});
@@ -102,7 +101,7 @@ void add_lost_disks(std::vector<Configuration>& all) {
   ghost_votes.push_back(command(What::kCrash, 0));
   few.where.boots = 0b00100;
   all.push_back({.name = "ghost-votes",
-                 .text = "as 'lost-votes'; then 1 goes down, and stays down",
+                 .text = "as 'lost-votes'; then member 1 goes down and stays down",
                  .node_factory = {.members = 5},
                  .script = std::move(ghost_votes),
                  .bounds = few});
@@ -127,8 +126,8 @@ void add_older_copy(std::vector<Configuration>& all) {
   second.where.operations[static_cast<std::size_t>(LogOperation::kAppend)] = 0b100;
   second.where.crashes = 0b010;
   all.push_back({.name = "older-copy",
-                 .text = "members 1 and 2 have an entry of which 3 has heard nothing yet; the disk "
-                         "of 2 goes back to before it, and 3 may be elected",
+                 .text = "members 1 and 2 have an entry that member 3 has not received; member 2's "
+                         "disk reverts to a copy without it, and member 3 may be elected",
                  .node_factory = {.older_copies = true},
                  .script = std::move(script),
                  .bounds = second});
@@ -137,7 +136,7 @@ void add_older_copy(std::vector<Configuration>& all) {
 // The gaps of Mesos, each with its repair out, and the same with it in.
 void add_gaps(std::vector<Configuration>& all) {
   all.push_back({.name = "mesos_g1",
-                 .text = "as 'elected', but a vote raises no promise (gap G1; D1)",
+                 .text = "as 'elected', but a vote does not raise the promise (gap G1; D1)",
                  .node_factory = {.compat = {.d1 = true}},
                  .script = run(3, 0),
                  .bounds = bounds(1, 2, 1)});
@@ -154,14 +153,13 @@ void add_gaps(std::vector<Configuration>& all) {
   two_terms.push_back(perform(LogOperation::kElect, 1));
   two_terms.push_back(command(What::kSettle));
   all.push_back({.name = "mesos_g3",
-                 .text =
-                     "member 1 was elected, then member 2; a refused coordinator goes on under the "
-                     "winner's ballot, and so does its client (gap G3; D3)",
+                 .text = "member 1 was elected, then member 2; a refused coordinator continues "
+                         "with the winner's ballot, and so does its client (gap G3; D3)",
                  .node_factory = {.careless = true, .compat = {.d3 = true}},
                  .script = two_terms,
                  .bounds = bounds(0, 3)});
   all.push_back({.name = "two-terms",
-                 .text = "as 'mesos_g3', with the repair in",
+                 .text = "as 'mesos_g3', with the bug fixed",
                  .node_factory = {.careless = true},
                  .script = std::move(two_terms),
                  .bounds = bounds(0, 3)});
@@ -174,7 +172,7 @@ void add_special(std::vector<Configuration>& all) {
   given_up.where.alarms = 0b001;
   all.push_back(
       {.name = "impatient",
-       .text = "as 'running'; a write is given up after a few alarms, and its client goes on",
+       .text = "as 'running'; a write times out after a few alarms, and its client continues",
        .node_factory = {.careless = true, .impatient = true},
        .script = run(3, 1),
        .bounds = given_up});
@@ -183,7 +181,7 @@ void add_special(std::vector<Configuration>& all) {
     trimmed.budget.operations[static_cast<std::size_t>(operation)] = 1;
   trimmed.where.operations[static_cast<std::size_t>(LogOperation::kRead)] = 0b010;
   all.push_back({.name = "pieces",
-                 .text = "as 'running', with three entries; what is read is one entry at a time",
+                 .text = "as 'running', with three entries; reads fetch one entry at a time",
                  .node_factory = {.in_pieces = true},
                  .script = run(3, 3),
                  .bounds = trimmed});
@@ -201,8 +199,8 @@ void add_special(std::vector<Configuration>& all) {
   late.where.operations[static_cast<std::size_t>(LogOperation::kCatchUp)] = 0b100;
   late.where.crashes = 0b100;
   all.push_back({.name = "truncated",
-                 .text = "as 'running'; then member 1 appended, truncated and appended, of which 3 "
-                         "has heard nothing yet",
+                 .text = "as 'running'; then member 1 appended, truncated and appended, and member "
+                         "3 has received none of this yet",
                  .node_factory = {},
                  .script = std::move(truncated),
                  .bounds = late});
@@ -275,7 +273,7 @@ void add_changes(std::vector<Configuration>& all) {
        .bounds = changes(0, 0, 1)});
   std::vector<Command> script = two_lists();
   all.push_back({.name = "two-lists",
-                 .text = "three members, of which 3 has left the log, as only member 1 knows",
+                 .text = "three members; member 3 has been removed, which only member 1 knows",
                  .node_factory = {.wanted = 0b011},
                  .script = script,
                  .bounds = bounds(2, 1)});

@@ -24,7 +24,7 @@ void FileStore::refuse_next(bool done) {
 void FileStore::expect(bool same, const char* asked) const {
   if (same || !kept_.problem.empty()) return;
   kept_.problem =
-      fmt::format("{}: LevelDB does not say what the checker takes its disks for", asked);
+      fmt::format("{}: LevelDB's contents differ from the checker's model of the disk", asked);
 }
 
 // The power fails, and all that was not synced is gone.  Deletions may be undone by that in the

@@ -106,16 +106,17 @@ class Trial {
   std::string finish() {
     if (found_ && self().version < self().stored_version) {
       return about("monotonic",
-                   fmt::format("came back with list {} of the members, after it had stored {}",
+                   fmt::format("restarted with member list {}, after it had stored {}",
                                self().version,
                                self().stored_version));
     }
     for (std::size_t i = 0; found_ && i < found_->size(); ++i) {
       if ((*found_)[i] >= self().stored[i]) continue;
-      return about("monotonic",
-                   fmt::format("came back without the number {} of member {}, for which it vouched",
-                               self().stored[i],
-                               i + 1));
+      return about(
+          "monotonic",
+          fmt::format("restarted without incarnation {} of member {}, which it had confirmed",
+                      self().stored[i],
+                      i + 1));
     }
     return {};
   }
@@ -156,7 +157,8 @@ class Trial {
     if (w[1] >= acceptor().promised) return reserves(w[5]);
     return about(
         "monotonic",
-        fmt::format("came back with promise {}, after it had said {}", w[1], acceptor().promised));
+        fmt::format(
+            "restarted with promise {}, after it had reported {}", w[1], acceptor().promised));
   }
 
   // A ballot of this disk that others have heard of is one that it will not make again.
@@ -181,7 +183,7 @@ class Trial {
     return about(
         "monotonic",
         fmt::format(
-            "came back with rounds reserved up to {}, after it had used round {}", rounds, used));
+            "restarted with rounds reserved up to {}, after it had used round {}", rounds, used));
   }
 
   // A TRUNCATE that was stored may not have been said before the restart.
@@ -189,7 +191,7 @@ class Trial {
     if (begin < self().begin) {
       return about(
           "truncation",
-          fmt::format("came back with begin {}, after it had said {}", begin, self().begin));
+          fmt::format("restarted with begin {}, after it had reported {}", begin, self().begin));
     }
     self().begin = begin;
     const auto maker = memory_.chosen.find(made_at);
@@ -206,7 +208,7 @@ class Trial {
     }
     if (begin > memory_.begin) {
       return about("truncation",
-                   fmt::format("moved begin to {}, which no chosen TRUNCATE does", begin));
+                   fmt::format("moved begin to {}, which no chosen TRUNCATE allows", begin));
     }
     self().begin = begin;
     return {};
@@ -251,8 +253,8 @@ class Trial {
           for (const auto& [booth, vote] : spot.votes) {
             if (is_safe(position, booth.ballot, vote.value)) continue;
             return about("voting",
-                         fmt::format("begins to vote, and could do away with what was voted for "
-                                     "position {} at ballot {}",
+                         fmt::format("begins to vote, although that could overwrite the value "
+                                     "accepted for position {} at ballot {}",
                                      position,
                                      booth.ballot));
           }
@@ -270,7 +272,11 @@ class Trial {
     const auto [known, is_new] = memory_.lists.try_emplace(version, list);
     if (!is_new) {
       if (known->second == list) return {};
-      return about("lists", fmt::format("has another list of version {} than there is", version));
+      return about(
+          "lists",
+          fmt::format(
+              "has a member list of version {} that differs from another list of that version",
+              version));
     }
     const auto before = memory_.lists.find(version - 1);
     if (before == memory_.lists.end()) return {};
@@ -392,7 +398,8 @@ class Trial {
                        Memory::Digest value) {
     const Memory::Version version = self().version;
     if (!is_in(memory_.lists.at(version), member_)) {
-      return about("lists", fmt::format("votes under list {}, and is no member", version));
+      return about("lists",
+                   fmt::format("votes under list {}, of which it is not a member", version));
     }
     if (memory_.chosen.contains(position)) return accepted_chosen(position, ballot, value);
     Memory::Spot& mine = spot(position);
@@ -584,8 +591,9 @@ class Trial {
     for (const auto& [other, before] : memory_.chosen) {
       // Keys of what is truncated are forgotten.
       if (before.value == value && other >= memory_.begin) {
-        return about("exactly_once",
-                     fmt::format("made one append chosen at {} and at {}", other, position));
+        return about(
+            "exactly_once",
+            fmt::format("caused one append to be chosen twice, at {} and at {}", other, position));
       }
     }
     // What failed may happen all the same once it is tried again.
@@ -593,7 +601,7 @@ class Trial {
     for (const auto& [op, call] : memory_.calls) {
       if (call.failed && call.value == value) {
         return about("exactly_once",
-                     fmt::format("made an append chosen at {} that had failed", position));
+                     fmt::format("caused a failed append to be chosen at {}", position));
       }
     }
     return {};
@@ -603,7 +611,7 @@ class Trial {
     const auto chosen = memory_.chosen.find(position);
     if (chosen != memory_.chosen.end() && chosen->second.value == value) return {};
     return about("learned_is_chosen",
-                 fmt::format("counted a quorum at position {} that there is not", position));
+                 fmt::format("counted a quorum at position {} that does not exist", position));
   }
 
   std::string learned(const std::vector<std::uint64_t>& w) {
@@ -615,7 +623,7 @@ class Trial {
     const auto chosen = memory_.chosen.find(w[0]);
     if (chosen == memory_.chosen.end() || chosen->second.value != w[2]) {
       return about("learned_is_chosen",
-                   fmt::format("learned at position {} what no quorum accepted", w[0]));
+                   fmt::format("learned at position {} a value that no quorum accepted", w[0]));
     }
     if (type_of(w[1]) == ValueType::kTruncate) return truncated(w[0], w[3]);
     return {};
@@ -641,7 +649,7 @@ class Trial {
       call.failed = true;
       const bool retried = memory_.retried.contains(call.value);
       if (retried || std::ranges::none_of(memory_.chosen, is_it)) return {};
-      return about("exactly_once", "was told that an append failed which is chosen");
+      return about("exactly_once", "reported an append as failed, although it is chosen");
     }
     if (outcome == Outcome::kUnknown) memory_.calls.erase(op);
     if (outcome != Outcome::kOk) return {};
@@ -681,7 +689,8 @@ class Trial {
         return about("no_holes",
                      fmt::format("read at position {} {}",
                                  position,
-                                 wanted ? "not what is chosen" : "an entry that is none"));
+                                 wanted ? "a value other than the chosen one"
+                                        : "an entry, although the chosen value is not an append"));
       }
     }
     return {};

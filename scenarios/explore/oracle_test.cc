@@ -94,7 +94,7 @@ class Retried : public OracleTest {
 };
 
 TEST_F(Retried, WhatIsInTheLogIsNotChosenAgain) {
-  EXPECT_THAT(choose_again(), HasSubstr("made one append chosen at 1 and at 3"));
+  EXPECT_THAT(choose_again(), HasSubstr("caused one append to be chosen twice, at 1 and at 3"));
 }
 
 TEST_F(Retried, WhatIsTruncatedMay) {
@@ -114,7 +114,7 @@ TEST_F(OracleTest, WhatFailedMayHappenOnceItIsTriedAgain) {
               IsEmpty());
   const std::string before = memory_;
   vote(1, 5, 7);
-  EXPECT_THAT(vote(2, 5, 7), HasSubstr("that had failed"));
+  EXPECT_THAT(vote(2, 5, 7), HasSubstr("a failed append to be chosen"));
   memory_ = before;
   say(1, EventKind::kAppendCalled, {op_of(LogOperation::kRetry), 7, 1, 1});
   vote(1, 5, 7);
@@ -199,7 +199,7 @@ TEST_F(OracleTest, PromisesAreKeptOverARestart) {
   EXPECT_THAT(say(1, EventKind::kRestored, {voting, 5, 0, kNoPosition, kNoPosition, 0, 0}),
               IsEmpty());
   EXPECT_THAT(say(1, EventKind::kRestored, {voting, 4, 0, kNoPosition, kNoPosition, 0, 0}),
-              HasSubstr("came back with promise 4, after it had said 5"));
+              HasSubstr("restarted with promise 4, after it had reported 5"));
 }
 
 TEST_F(OracleTest, OnlyWhatIsChosenIsLearned) {
@@ -207,7 +207,7 @@ TEST_F(OracleTest, OnlyWhatIsChosenIsLearned) {
   promise(2, 5);
   vote(1, 5, 7);
   EXPECT_THAT(say(3, EventKind::kLearned, {1, kAppend | 1, 7, 0}),
-              HasSubstr("learned at position 1 what no quorum accepted"));
+              HasSubstr("learned at position 1 a value that no quorum accepted"));
 }
 
 TEST_F(OracleTest, TombstonesStandBelowAChosenTruncation) {
@@ -237,7 +237,7 @@ TEST_F(OracleTest, WhatFailedDoesNotHappen) {
   promise(1, 5);
   promise(2, 5);
   EXPECT_THAT(vote(1, 5, 7), IsEmpty());
-  EXPECT_THAT(vote(2, 5, 7), HasSubstr("an append chosen at 1 that had failed"));
+  EXPECT_THAT(vote(2, 5, 7), HasSubstr("a failed append to be chosen at 1"));
 }
 
 TEST_F(OracleTest, ElectionsFindWhatWasAcknowledged) {
@@ -275,7 +275,7 @@ TEST_F(OracleTest, ANewDiskKeepsWhatTheOldOneHadPromised) {
   const std::string before = memory_;
   EXPECT_THAT(become_voting(3, 1, 5), IsEmpty());
   memory_ = before;
-  EXPECT_THAT(become_voting(3, 1, 4), HasSubstr("could do away with what was voted for"));
+  EXPECT_THAT(become_voting(3, 1, 4), HasSubstr("could overwrite the value accepted for"));
 }
 
 // As gap G2(b) has it: member 1 may still count the vote of member 3 that is lost.
@@ -340,7 +340,7 @@ TEST_F(Changing, votes_are_counted_by_the_list_under_which_they_were_said) {
   change(kAll, {1, 2, 3});
   for (const std::uint32_t member : {1u, 2u})
     EXPECT_THAT(vote(member, 5, 7), IsEmpty());
-  EXPECT_THAT(count_quorum(), HasSubstr("counted a quorum at position 1 that there is not"));
+  EXPECT_THAT(count_quorum(), HasSubstr("counted a quorum at position 1 that does not exist"));
   EXPECT_THAT(vote(3, 5, 7), IsEmpty());
   EXPECT_THAT(count_quorum(), IsEmpty());
 }
@@ -381,7 +381,8 @@ TEST_F(Changing, a_list_takes_effect_after_a_quorum_has_confirmed) {
 
 TEST_F(Changing, there_is_one_list_of_each_version) {
   change(kOneAndTwo, {1});
-  EXPECT_THAT(have_list(2, 1, kAll, 2), HasSubstr("lists: member 2 has another list of version 1"));
+  EXPECT_THAT(have_list(2, 1, kAll, 2),
+              HasSubstr("lists: member 2 has a member list of version 1 that differs"));
 }
 
 TEST_F(Changing, lists_that_follow_each_other_differ_by_one_member) {
@@ -392,7 +393,8 @@ TEST_F(Changing, lists_that_follow_each_other_differ_by_one_member) {
 
 TEST_F(Changing, only_members_vote) {
   change(kOneAndTwo, {3});
-  EXPECT_THAT(vote(3, 5, 7), HasSubstr("lists: member 3 votes under list 1, and is no member"));
+  EXPECT_THAT(vote(3, 5, 7),
+              HasSubstr("lists: member 3 votes under list 1, of which it is not a member"));
 }
 
 TEST_F(Changing, who_confirms_votes_in_no_lower_ballot_wherever_it_voted_before) {
@@ -435,8 +437,7 @@ TEST_F(Changing, a_list_that_was_stored_is_there_after_a_restart) {
   Observed start{.node = 0, .life = 2, .what = Observed::What::kStep, .seen = {restored, list}};
   EXPECT_THAT(tell(start), IsEmpty());
   start.seen.pop_back();
-  EXPECT_THAT(tell(start),
-              HasSubstr("came back with list 0 of the members, after it had stored 1"));
+  EXPECT_THAT(tell(start), HasSubstr("restarted with member list 0, after it had stored 1"));
 }
 
 // --- truncation
@@ -473,7 +474,7 @@ TEST_F(Truncated, GoesNoFurtherThanWhatIsDecided) {
 }
 
 TEST_F(Truncated, BeginIsMovedByWhatIsChosenAndNotBack) {
-  EXPECT_THAT(say(1, EventKind::kBegin, {1, 2}), HasSubstr("which no chosen TRUNCATE does"));
+  EXPECT_THAT(say(1, EventKind::kBegin, {1, 2}), HasSubstr("which no chosen TRUNCATE allows"));
   EXPECT_THAT(learn_truncate(2, 2), IsEmpty());
   EXPECT_THAT(say(1, EventKind::kBegin, {2, 2}), IsEmpty());
   EXPECT_THAT(say(1, EventKind::kBegin, {1, 2}), HasSubstr("moved begin back to 1, from 2"));
@@ -483,7 +484,7 @@ TEST_F(Truncated, BeginStaysOverRestarts) {
   learn_truncate(2, 2);
   say(1, EventKind::kBegin, {2, 2});
   EXPECT_THAT(restart(1, 2, 2), IsEmpty());
-  EXPECT_THAT(restart(1, 1, 2), HasSubstr("came back with begin 1, after it had said 2"));
+  EXPECT_THAT(restart(1, 1, 2), HasSubstr("restarted with begin 1, after it had reported 2"));
   wipe(1);
   EXPECT_THAT(restart(1, 0, kNoPosition), IsEmpty());
 }
@@ -518,7 +519,7 @@ TEST_F(OracleTest, WhatWasVouchedForIsThereAfterARestart) {
   Observed start{.node = 0, .life = 2, .what = Observed::What::kStep, .seen = {restored, known}};
   EXPECT_THAT(tell(start), IsEmpty());
   start.seen.pop_back();
-  EXPECT_THAT(tell(start), HasSubstr("came back without the number 1 of member 3"));
+  EXPECT_THAT(tell(start), HasSubstr("restarted without incarnation 1 of member 3"));
 }
 
 TEST_F(OracleTest, RoundsThatOthersHaveHeardOfStayReserved) {
@@ -567,12 +568,14 @@ class Reads : public OracleTest {
 TEST_F(Reads, HaveEveryEntryThatIsChosen) {
   EXPECT_THAT(read(1, 2, {{1, 7}}), IsEmpty());
   EXPECT_THAT(read(2, 2, {}), IsEmpty());
-  EXPECT_THAT(read(1, 2, {}), HasSubstr("read at position 1 not what is chosen"));
-  EXPECT_THAT(read(1, 2, {{1, 8}}), HasSubstr("read at position 1 not what is chosen"));
+  EXPECT_THAT(read(1, 2, {}), HasSubstr("read at position 1 a value other than the chosen one"));
+  EXPECT_THAT(read(1, 2, {{1, 8}}),
+              HasSubstr("read at position 1 a value other than the chosen one"));
 }
 
 TEST_F(Reads, HaveNothingElse) {
-  EXPECT_THAT(read(1, 2, {{1, 7}, {2, 8}}), HasSubstr("read at position 2 an entry that is none"));
+  EXPECT_THAT(read(1, 2, {{1, 7}, {2, 8}}),
+              HasSubstr("read at position 2 an entry, although the chosen value is not an append"));
   EXPECT_THAT(read(1, 3, {{1, 7}}), HasSubstr("read over position 3, where nothing is chosen"));
 }
 

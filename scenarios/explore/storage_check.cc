@@ -137,7 +137,7 @@ class Check {
     machine->port().begin_life();
     const auto found = machine->contents();
     if (!found || !wanted.is_after(*found)) {
-      complain(place, "nothing failed, and it is not what the checker takes it for", found);
+      complain(place, "nothing failed, but the contents differ from the checker's model", found);
     }
     return changes;
   }
@@ -201,12 +201,13 @@ class Check {
     static constexpr const char* kKinds[] = {"open", "write", "erase"};
     const StoreTrace::Step& step = trace_.step(place);
     checked_.problem =
-        fmt::format("step {} of the trace (change {} of its life: {}): {}: {}",
+        fmt::format("step {} of the trace (change {} since the boot: {}): {}: {}",
                     place,
                     step.depth,
                     kKinds[static_cast<std::size_t>(step.change.kind)],
                     how,
-                    found ? fmt::format("{} records are there, neither as before nor as after",
+                    found ? fmt::format("{} records are there, which match neither the state "
+                                        "before the change nor the state after it",
                                         found->records.size())
                           : "it does not open: " + found.error().text);
   }

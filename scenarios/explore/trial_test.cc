@@ -133,7 +133,7 @@ TEST(FileStore, SaysWhereLevelDbIsAnotherDisk) {
                 [](const auto& file) { return file.first.ends_with(".log"); });
   FileStore second(left, kept);
   (void)second.open();
-  EXPECT_EQ(kept.problem, "open: LevelDB does not say what the checker takes its disks for");
+  EXPECT_EQ(kept.problem, "open: LevelDB's contents differ from the checker's model of the disk");
 }
 
 TEST(FileStore, KeepsItsFilesFromLifeToLife) {

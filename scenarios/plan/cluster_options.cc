@@ -32,9 +32,14 @@ constexpr Knob time(std::string_view name, std::int64_t min, std::string_view he
 
 template <typename Options, typename Visit>
 void visit_compat(Options& o, Visit& visit) {
-  visit(count("compat.d1", 0, 1, "1: votes raise no promise, as in Mesos (a planted bug)"), o.d1);
+  visit(
+      count("compat.d1", 0, 1, "1: a vote does not raise the promise, as in Mesos (a planted bug)"),
+      o.d1);
   visit(count("compat.d2", 0, 1, "1: wiped members rejoin as in Mesos (a planted bug)"), o.d2);
-  visit(count("compat.d3", 0, 1, "1: refused coordinators stay, as in Mesos (a planted bug)"),
+  visit(count("compat.d3",
+              0,
+              1,
+              "1: refused coordinators do not step down, as in Mesos (a planted bug)"),
         o.d3);
   visit(count("compat.d8", 0, 1, "1: ballots for all catch-up, as in Mesos (slow, not unsafe)"),
         o.d8);
@@ -44,29 +49,39 @@ void visit_compat(Options& o, Visit& visit) {
 
 template <typename Options, typename Visit>
 void visit_clients(Options& o, Visit& visit) {
-  visit(count("service.on", 0, 1, "1: the last node has clients, and members serve them"), o.on);
-  visit(count("service.connections_max", 8, 4096, "clients of a member"), o.connections_max);
-  visit(count("service.requests_max", 1, 8192, "requests under way at a member"), o.requests_max);
-  visit(count("service.awaiting_max", 1, 4096, "reads that wait at a member"), o.awaiting_max);
-  visit(count("service.queue_bytes_max", 1, 1 << 30, "answers that wait for a client"),
+  visit(count("service.on", 0, 1, "1: the last node runs clients, and members serve them"), o.on);
+  visit(
+      count("service.connections_max", 8, 4096, "maximum number of clients connected to a member"),
+      o.connections_max);
+  visit(
+      count("service.requests_max", 1, 8192, "maximum number of requests in progress at a member"),
+      o.requests_max);
+  visit(count("service.awaiting_max", 1, 4096, "maximum number of waiting reads at a member"),
+        o.awaiting_max);
+  visit(count("service.queue_bytes_max", 1, 1 << 30, "limit on the replies queued for one client"),
         o.queue_bytes_max);
-  visit(count("service.reserve_bytes", 0, 1 << 30, "a disk with less free is low"),
-        o.reserve_bytes);
+  visit(
+      count(
+          "service.reserve_bytes", 0, 1 << 30, "a disk with less free space counts as nearly full"),
+      o.reserve_bytes);
   visit(count("service.even_key_positions",
               0,
               65'536,
-              "key_positions in the files of even members; 0: as the others"),
+              "key_positions of the members with even ids; 0: the same as the others"),
         o.even_key_positions);
-  visit(
-      time(
-          "service.bound", 100'000'000, "longest time without an append, or with an untrue status"),
-      o.bound);
-  visit(count("service.wrong_clocks", 0, 7, "the first so many members have wrong wall clocks"),
+  visit(time("service.bound",
+             100'000'000,
+             "longest allowed time without an acknowledged append, or with a wrong status"),
+        o.bound);
+  visit(count("service.wrong_clocks",
+              0,
+              7,
+              "how many members, counted from the first, have wrong wall clocks"),
         o.wrong_clocks);
   visit(count("service.clocks_ahead", 0, 1, "1: wrong clocks are ahead; 0: behind"),
         o.clocks_ahead);
-  visit(time("service.clock_error", 0, "by how much they are wrong"), o.clock_error);
-  visit(time("service.clocks_wrong_from", 0, "when they become wrong"), o.clocks_wrong_from);
+  visit(time("service.clock_error", 0, "by how much the wrong clocks are off"), o.clock_error);
+  visit(time("service.clocks_wrong_from", 0, "when the clocks become wrong"), o.clocks_wrong_from);
 }
 
 // The catalogue of members (protocol/replica/options.cc).
@@ -94,34 +109,36 @@ template <typename Options, typename Visit>
 void visit_options(Options& o, Visit&& visit) {
   visit(Knob{"store", KnobUnit::kName, 0, 1, "where members keep their records", kStoreNames},
         o.store);
-  visit(count("store.write_buffer_bytes", 64 << 10, 64 << 20, "LevelDB's memtable"),
+  visit(count("store.write_buffer_bytes", 64 << 10, 64 << 20, "size of LevelDB's memtable"),
         o.write_buffer_bytes);
   visit(count("store.compact_after_erased", 1, 1 << 30, "records erased between compactions"),
         o.compact_after_erased);
-  visit(count("store.compact_after_bytes", 1, 1 << 30, "bytes of erased records between them"),
+  visit(count("store.compact_after_bytes", 1, 1 << 30, "bytes erased between compactions"),
         o.compact_after_bytes);
   visit(count("store.directory_sync", 0, 1, "0: directories are not synced (a planted fault)"),
         o.directory_sync);
   visit(count("canary", 0, 1, "1: replies leave before their sync (a planted bug)"), o.canary);
   visit_compat(o.mesos_compat, visit);
-  visit(count("clients.careless", 0, 1, "1: clients go on after a refused write"),
+  visit(count("clients.careless", 0, 1, "1: clients continue after a refused write"),
         o.careless_clients);
-  visit(count("log.first_position", 0, 1'000'000'000'000'000, "where the log starts"),
+  visit(count("log.first_position", 0, 1'000'000'000'000'000, "the first position of the log"),
         o.first_position);
   visit(count("log.newcomers",
               0,
               sim::kMaxNodes - 1,
-              "so many of the last nodes are no members at first"),
+              "how many nodes, counted from the last, start as non-members"),
         o.newcomers);
   visit(count("log.auto_initialise", 0, 1, "1: an empty log is initialised by its members"),
         o.auto_initialise);
   visit_members(o, visit);
   visit(count("log.preferred", 0, 7, "the member that should coordinate; 0: any"), o.preferred);
-  visit(count("judge.elections_max", 0, 1'000'000, "more elections are churn; 0: never"),
-        o.elections_max);
-  visit(time("judge.leaderless_max", 0, "longer without a coordinator is too long; 0: never"),
+  visit(
+      count(
+          "judge.elections_max", 0, 1'000'000, "maximum number of elections in a run; 0: no limit"),
+      o.elections_max);
+  visit(time("judge.leaderless_max", 0, "longest allowed time without a coordinator; 0: no limit"),
         o.leaderless_max);
-  visit(count("judge.disks", 0, 1, "1: what waits for a disk and what is left on it has a limit"),
+  visit(count("judge.disks", 0, 1, "1: check the limits on queued disk writes and on disk usage"),
         o.judges_disks);
   visit(count("judge.conflicts", 0, 1, "1: different learned values must be noticed"),
         o.judges_conflicts);

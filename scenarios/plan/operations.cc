@@ -255,7 +255,7 @@ std::optional<Operation> parse_operation(std::string_view line, std::string& err
     return std::nullopt;
   }
   if (operation.members.empty() == (operation.kind == OperationKind::kChange)) {
-    error = "members= belongs to change, and change needs it: say who the members are to be";
+    error = "members= belongs to change, and change needs it: list the new members";
     return std::nullopt;
   }
   const bool asks = operation.kind == OperationKind::kAsk;

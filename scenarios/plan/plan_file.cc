@@ -174,8 +174,8 @@ class ScenarioLines {
     const bool outcome = !outcome_.property.empty() || !outcome_.trail.empty();
     if (!core_ && !fingerprint_ && !digest_ && !outcome) return "";
     if (!core_ || !digest_) {
-      return "of recorded.core and recorded.plan one is missing; take all lines 'scenario "
-             "recorded...' out, or none";
+      return "of recorded.core and recorded.plan one is missing; remove all lines 'scenario "
+             "recorded...', or none";
     }
     file.recording = outcome_;
     file.recording->core = *core_;
@@ -274,7 +274,7 @@ tl::expected<PlanFile, std::string> parse_plan_file(std::string_view text, Subje
     return text.find(line) != std::string_view::npos;
   };
   if (has(kAnnounced) && !has(kEnd)) {
-    return Error("the file is not whole, its end is missing; copy it again");
+    return Error("the file is truncated, its end is missing; copy it again");
   }
   tl::expected<sim::Plan, std::string> in = sim::parse_plan(text);
   if (!in) return Error(in.error());

@@ -38,7 +38,7 @@ std::string validate(const RunPlan& plan) {
   if (std::string wrong = sim::validate(plan.world); !wrong.empty()) return wrong;
   if (std::string wrong = validate(plan.cluster); !wrong.empty()) return wrong;
   if (plan.cluster.newcomers >= plan.world.nodes) {
-    return "log.newcomers must be below nodes, since somebody has to found the log";
+    return "log.newcomers must be below nodes, since the log needs at least one initial member";
   }
   if (plan.cluster.clients.on != 0) {
     const bool fits = plan.world.nodes >= 2 && plan.world.nodes <= 8 &&

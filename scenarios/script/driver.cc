@@ -174,9 +174,9 @@ tl::expected<Play, std::string> play(std::string_view text) {
 std::string describe(const Play& play, std::string_view name) {
   std::string text;
   for (const std::string& violation : play.violations)
-    text += fmt::format("{}: a judge objects: {}\n", name, violation);
+    text += fmt::format("{}: a judge found a violation: {}\n", name, violation);
   for (const Mismatch& each : play.mismatches) {
-    text += fmt::format("{}:{}: `{}` went otherwise than expected (- expected, + came):\n{}",
+    text += fmt::format("{}:{}: `{}` differs from the golden trace (- expected, + actual):\n{}",
                         name,
                         each.line,
                         each.command,

@@ -131,7 +131,7 @@ TEST(ScriptTest, TheJudgesObjectWhateverIsExpected) {
       "----\n");
   ASSERT_TRUE(played.has_value()) << played.error();
   EXPECT_FALSE(played->violations.empty()) << played->text;
-  EXPECT_THAT(describe(*played, "x"), HasSubstr("x: a judge objects: "));
+  EXPECT_THAT(describe(*played, "x"), HasSubstr("x: a judge found a violation: "));
 }
 
 }  // namespace

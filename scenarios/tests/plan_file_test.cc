@@ -138,7 +138,7 @@ TEST(PlanFile, HalfAFileIsNone) {
   const std::string text = save_plan_file(small_plan(), std::nullopt);
   EXPECT_TRUE(parse_plan_file("\xef\xbb\xbf" + text).has_value());
   const std::string half = text.substr(0, text.rfind("\noperation") + 1);
-  EXPECT_THAT(error_of(half), HasSubstr("not whole"));
+  EXPECT_THAT(error_of(half), HasSubstr("is truncated"));
   // Earlier releases wrote no end.
   EXPECT_TRUE(parse_plan_file(replaced(half, "# A whole file", "# ")).has_value());
 }
