@@ -58,14 +58,14 @@ tl::expected<EventLog, std::string> EventLog::load(std::string_view bytes) {
 }
 
 std::string to_string(const Divergence& divergence) {
-  std::string text = "the two runs part here:\n";
+  std::string text = "the two runs diverge here:\n";
   text += "  first   " + describe(divergence.first) + '\n';
   text += "  second  " + describe(divergence.second) + '\n';
-  text += "after, in both:\n";
+  text += "preceding events, the same in both:\n";
   for (const EventRecord& record : divergence.before)
     text += "  " + to_string(record) + '\n';
   text +=
-      "usual suspects: uninitialised memory, containers ordered by pointer or hash, a static that "
+      "likely causes: uninitialised memory, containers ordered by pointer or hash, a static that "
       "outlives a run, a clock or random source of the machine, a thread\n";
   return text;
 }

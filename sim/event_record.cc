@@ -44,7 +44,7 @@ std::string to_string(const EventRecord& record) {
   char text[192];
   std::snprintf(text,
                 sizeof text,
-                "#%" PRIu64 " %" PRId64 ".%09" PRId64 "s %s%s life %u content %016" PRIx64
+                "#%" PRIu64 " %" PRId64 ".%09" PRId64 "s %s%s boot %u content %016" PRIx64
                 " fingerprint %016" PRIx64,
                 record.index,
                 record.time_ns / 1'000'000'000,

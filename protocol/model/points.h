@@ -13,26 +13,26 @@ namespace holdfast {
 
 // name, text, rare
 #define HOLDFAST_POINTS(X)                                                                        \
-  X(kFillNop, "fill: no value anywhere, a NOP is written", false)                                 \
+  X(kFillNop, "fill: no member has a value, so a NOP is written", false)                          \
   X(kFillAdopts, "fill: adopts the value of the highest ballot", false)                           \
   X(kFillLearned, "fill: a promise answer says the position is learned", false)                   \
   X(kFillTruncated, "fill: the position turns out to be truncated", false)                        \
   X(kFillRejected, "fill: refused, tries again under a higher ballot", false)                     \
   X(kFetchLearns, "catch-up: positions fetched without a ballot", false)                          \
-  X(kFetchUnanswered, "catch-up: nobody answers a question in time", false)                       \
+  X(kFetchUnanswered, "catch-up: no member answers a fetch in time", false)                       \
   X(kFetchCut, "catch-up: an answer was cut at its size bound", false)                            \
-  X(kWrittenApart, "catch-up: a voter writes what it fetched apart from its votes", false)        \
+  X(kWrittenApart, "catch-up: a voter writes what it fetched separately from its votes", false)   \
   X(kFetchTombstone, "catch-up: a truncated prefix is skipped in one step", false)                \
   X(kElectRejected, "elect: refused", false)                                                      \
   X(kElectIgnored, "elect: too many replicas do not vote", true)                                  \
-  X(kElectTimedOut, "elect: deadline", false)                                                     \
+  X(kElectTimedOut, "elect: the deadline passes", false)                                          \
   X(kElectFills, "elect: positions are missing", false)                                           \
   X(kElectOvertaken, "elect: superseded between its fill and its settling", true)                 \
   X(kSettleRefused, "acceptor: an election that settles was overtaken", true)                     \
   X(kFillVoid, "fill: a vote that a later election made void is not adopted", true)               \
   X(kStepDownRejected, "coordinator: steps down on a refused write", false)                       \
   X(kStepDownPromise, "coordinator: steps down on a higher implicit promise", false)              \
-  X(kStepDownPair, "coordinator: steps down on the pair of a higher ballot", true)                \
+  X(kStepDownPair, "coordinator: steps down on a chosen mark of a higher ballot", true)           \
   X(kStepDownDeadline, "coordinator: steps down on a missed deadline", false)                     \
   X(kStepDownTruncated, "coordinator: steps down on TRUNCATED", true)                             \
   X(kStepDownLearned, "coordinator: a window position was learned from elsewhere", true)          \
@@ -43,14 +43,14 @@ namespace holdfast {
   X(kWriteResent, "coordinator: a write is sent again", false)                                    \
   X(kWriteResendAccepted, "acceptor: a resent write is answered from its vote", false)            \
   X(kWriteOnLearned, "acceptor: a write to a learned position is answered", false)                \
-  X(kWriteOnLearnedOther, "acceptor: ... performed under another ballot", true)                   \
+  X(kWriteOnLearnedOther, "acceptor: a write to a position learned under another ballot", true)   \
   X(kWriteOnTruncated, "acceptor: a write below begin", false)                                    \
   X(kPromiseOnLearned, "acceptor: an explicit promise on a learned position", false)              \
   X(kPromiseOnTruncated, "acceptor: an explicit promise below begin", false)                      \
   X(kPromiseResent, "acceptor: an equal ballot is a resend", false)                               \
   X(kPromiseRaisedByWrite, "acceptor: a write raises the position's promise", false)              \
   X(kReplyHeld, "replica: an answer waits for an earlier commit", false)                          \
-  X(kDiskBehind, "replica: a request is not taken, too much waits for the disk", true)            \
+  X(kDiskBehind, "replica: a request is dropped, too much is queued for the disk", true)          \
   X(kBatchShared, "replica: a commit carries several positions", false)                           \
   X(kLearnedByMark, "learner: learned by chosen_upto without the value", false)                   \
   X(kLearnedLate, "learner: a learned message for a truncated position is dropped", true)         \
@@ -70,23 +70,23 @@ namespace holdfast {
   X(kCopyRetried, "reader: a truncation overtook a copy, which is read again", false)             \
   X(kBarrierWaits, "reader: a barrier waits for what is chosen elsewhere", false)                 \
   X(kBarrierFails, "reader: a barrier misses its deadline", false)                                \
-  X(kBarrierCloses, "reader: a barrier has the coordinator decide up to its end", false)          \
-  X(kAwaitWaits, "reader: a position is waited for", false)                                       \
+  X(kBarrierCloses, "reader: a barrier asks the coordinator to decide up to its end", false)      \
+  X(kAwaitWaits, "reader: a read waits for a position", false)                                    \
   X(kTruncateInvalid, "writer: truncate refused by validation", false)                            \
   X(kAppendTooLarge, "writer: an entry over the limit", true)                                     \
   X(kAppendKnown, "writer: an append is answered from its key", false)                            \
   X(kAppendJoined, "writer: an append joins one of the same key in flight", false)                \
-  X(kStaleAnswer, "node: an answer to an earlier life or a closed request", false)                \
+  X(kStaleAnswer, "node: an answer to an earlier boot or a closed request", false)                \
   X(kDuplicateAnswer, "node: a second answer of one member", false)                               \
   X(kFrameCorrupt, "node: a frame that does not decode", false)                                   \
   X(kFrameForeign, "node: a frame of another cluster, log or member list", true)                  \
-  X(kNonVoterAsked, "node: a replica that does not vote is asked to", false)                      \
+  X(kNonVoterAsked, "node: a replica that does not vote is asked to vote", false)                 \
   X(kDisconnected, "elector: the connection to the coordinator ended", false)                     \
   X(kCanvassWon, "elector: a quorum would support an election", false)                            \
   X(kCanvassRefused, "elector: others hear a coordinator, no election", false)                    \
-  X(kCanvassOvertaken, "elector: a coordinator turned up during the canvass", true)               \
+  X(kCanvassOvertaken, "elector: a coordinator appeared during the canvass", true)                \
   X(kCanvassUnanswered, "elector: too few members answer a canvass", false)                       \
-  X(kElectionForgone, "elector: a rival turned up before anybody was asked", true)                \
+  X(kElectionForgone, "elector: a rival appeared before any member was asked", true)              \
   X(kHeartbeatRefused, "elector: steps down, a heartbeat's answer names a higher promise", false) \
   X(kUnreachable, "elector: steps down, no quorum answers its heartbeats", false)                 \
   X(kHandedOver, "elector: the coordinator hands over to another member", true)                   \
@@ -94,32 +94,32 @@ namespace holdfast {
   X(kFormerIncarnation, "node: a vote of a member's former incarnation is not counted", false)    \
   X(kVoteForgotten, "coordinator: a vote it held is of a former incarnation", true)               \
   X(kRangeClosed, "coordinator: closes a range for a recovering member", false)                   \
-  X(kStartingAll, "recovery: everybody is EMPTY, and twice in the same boots", true)              \
+  X(kStartingAll, "recovery: all members are EMPTY in two rounds without a reboot", true)         \
   X(kStartingRaced, "recovery: a member booted between the two rounds", true)                     \
   X(kVotingFirst, "recovery: all are STARTING, the first becomes VOTING", true)                   \
   X(kVotingFollows, "recovery: a STARTING member hears a VOTING one", true)                       \
   X(kRecoveryBegins, "recovery: a lost disk is noticed", false)                                   \
   X(kRecoveryResumed, "recovery: restarted while RECOVERING", false)                              \
-  X(kRecoveryRenumbered, "recovery: the number is taken, a higher one is used", true)             \
+  X(kRecoveryRenumbered, "recovery: the incarnation is taken, a higher one is used", true)        \
   X(kRecoveryCloses, "recovery: asks the coordinator to close the range", false)                  \
-  X(kRecoveryBallots, "recovery: nobody closes the range, runs ballots there", false)             \
+  X(kRecoveryBallots, "recovery: no coordinator closes the range, so it runs ballots", false)     \
   X(kRecoveryDone, "recovery: VOTING again", false)                                               \
   X(kRecoveryEmptyLog, "recovery: nothing but a truncated prefix was missing", true)              \
-  X(kRenumberedVoting, "recovery: a voter takes a higher number and goes on voting", true)        \
+  X(kRenumberedVoting, "recovery: a voter takes a higher incarnation and keeps voting", true)     \
   X(kStaleDirectory, "recovery: the directory is an old copy, starts over", true)                 \
-  X(kOutnumbered, "node: its own id under a higher incarnation", true)                            \
+  X(kOutnumbered, "node: a frame has its own id with a higher incarnation", true)                 \
   X(kStoreFull, "storage: the disk is full and the node stops", false)                            \
   X(kStoreError, "storage: an I/O error stops the node", false)                                   \
   X(kListLearned, "members: a new list takes effect", true)                                       \
   X(kListTold, "members: a member whose list is older is told the present one", true)             \
-  X(kListAskedFor, "members: a frame under a newer list; asks for it", true)                      \
-  X(kFenced, "members: a question under another list is not served", true)                        \
+  X(kListAskedFor, "members: a frame names a newer list, which is requested", true)               \
+  X(kFenced, "members: a request under another list is not served", true)                         \
   X(kBorn, "members: a newcomer begins to vote", true)                                            \
   X(kRetired, "members: a member that was removed votes no more", true)                           \
   X(kSummaryIncomplete, "members: no confirmation, entries are missing or not on the disk", true) \
   X(kChangeGivenUp, "members: no quorum confirms in time, the change is tried again", true)       \
-  X(kFeedRefused, "listeners: a member refuses to feed one", true)                                \
-  X(kListenerFed, "listeners: one was fed", true)                                                 \
+  X(kFeedRefused, "listeners: a member refuses to serve a listener", true)                        \
+  X(kListenerFed, "listeners: a listener received entries", true)                                 \
   X(kWitnessMissing, "start: a member does not say in time what it remembers of this one", true)  \
   X(kOlderCopy, "start: a member remembers more than the directory shows", true)
 

@@ -182,9 +182,9 @@ void Members::audit_event(LocalState local, OtherWay way, LocalEvent event) {
   if (effects == effects_[index] && name_of(*life, local, event) == next.name && same_standing) {
     return;
   }
-  problem_ =
-      fmt::format("node {} says of two histories that they are one state, and goes on otherwise",
-                  before.node + 1);
+  problem_ = fmt::format(
+      "node {} reports the same state for two histories, but behaves differently after them",
+      before.node + 1);
 }
 
 Members::Deaf Members::deaf_to(const Life& life, LocalEvent event) const {
@@ -269,8 +269,8 @@ std::unique_ptr<Life> Members::live_again(LocalState local) {
     at = next;
   }
   if (problem_.empty() && !(same && life->standing() == now.standing)) {
-    problem_ =
-        fmt::format("node {} did something else when the same happened to it again", now.node + 1);
+    problem_ = fmt::format("node {} behaved differently when it was given the same inputs again",
+                           now.node + 1);
   }
   return life;
 }
