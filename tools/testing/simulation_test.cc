@@ -173,7 +173,7 @@ TEST_F(Plays, ACrashAtAMomentTakesWhatWasNotSynced) {
   };
   EXPECT_TRUE(holds(play(true)));
   const Result lost = play(false);
-  EXPECT_THAT(lost.text, HasSubstr("member 2 loses power at the moment \"saved\""));
+  EXPECT_THAT(lost.text, HasSubstr("member 2 loses power at the crash point \"saved\""));
   EXPECT_THAT(lost.text, HasSubstr("member 2 stops: \"the file is gone\""));
 }
 

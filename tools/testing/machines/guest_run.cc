@@ -269,7 +269,7 @@ void GuestRun::strike(NodeId id, std::string_view moment) {
       sim::chance(key.draw(0), 500'000) ? sim::UnsyncedData::kLost : sim::UnsyncedData::kPrefix,
       static_cast<sim::UnsyncedEntries>(sim::below(key.draw(1), 4))};
   const std::string text =
-      fmt::format("member {} loses power at the moment {}, and is down for {} ms",
+      fmt::format("member {} loses power at the crash point {}, and is down for {} ms",
                   id.value,
                   in_quotes(moment),
                   kDown.ns() / 1'000'000);
@@ -362,7 +362,7 @@ std::string GuestRun::laggard() const {
     most = std::max(most.value_or(here), here);
   });
   if (!down.empty() || least->first == most->first) return down;
-  return fmt::format("member {} has not applied position {}, while member {} has come to {}",
+  return fmt::format("member {} has not applied position {}, while member {} has reached {}",
                      least->second.value,
                      least->first.value,
                      most->second.value,
@@ -396,7 +396,7 @@ std::vector<PropertyInfo> properties_of(const Definition& definition) {
     all.push_back({.name = check.name, .statement = check.statement, .reference = kPage});
   for (const Invariant& invariant : definition.invariants) {
     all.push_back({.name = invariant.name,
-                   .statement = "holds for the live instances after every step",
+                   .statement = "the condition holds for the running instances after every step",
                    .reference = kPage});
   }
   all.push_back({.name = kStandbysAgree,

@@ -23,7 +23,7 @@ Texts judges_of(const testing::Definition& definition) {
   for (const testing::Invariant& invariant : definition.invariants)
     names.push_back(invariant.name);
   if (definition.applied) names.emplace_back("standbys_agree");
-  names.insert(names.end(), {"no_stop", "no_exception", "the log's referee"});
+  names.insert(names.end(), {"no_stop", "no_exception", "the log's oracle"});
   return names;
 }
 
@@ -35,7 +35,8 @@ Texts coverage_of(const guest::Setup& setup) {
   for (std::size_t i = 0; i < setup.script.size(); ++i)
     start += (i == 0 ? " and has served " : ", ") + setup.name_of(setup.script[i]);
   Texts all{start};
-  all.emplace_back("calls for the coordinator go to any member that has been it since its boot");
+  all.emplace_back(
+      "calls for the coordinator go to any member that has been coordinator since its boot");
   all.emplace_back(setup.bounds.links == explore::Links::kConnections
                        ? "frames keep their order on each connection, which may stall forever"
                        : "any frame may overtake any other, or be lost");
@@ -43,9 +44,11 @@ Texts coverage_of(const guest::Setup& setup) {
                        ? "anything may happen while a job on files waits; commits take no time"
                        : "jobs on files and commits of the log take no time");
   if (budget.crashes > 0) {
-    all.emplace_back("a crash falls between steps, at a moment, or before or within a job");
+    all.emplace_back(
+        "a crash happens between steps, at a crash point, or before or within a disk job");
     all.push_back(fmt::format(
-        "it leaves any unsynced changes of names, and unsynced writes whole, undone or cut {}",
+        "a crash keeps any subset of unsynced directory changes, and leaves unsynced writes whole, "
+        "undone or cut {}",
         setup.tears == 1 ? "in the middle" : fmt::format("at one of {} places", setup.tears)));
   }
   if (budget.operations[guest::kElect] == 0) {
@@ -88,11 +91,13 @@ Texts arguments_of(const ExploreModel& model) {
 }  // namespace
 
 Texts assumptions_of(const guest::Setup& setup) {
-  return {"the digest names all that the machine's object holds and points to",
-          setup.trusts_digest
-              ? "local variables across a wait for the log follow from the digest and the call"
-              : "of the node, local variables keep only results of calls, bounds, roles and time",
-          "checks do not depend on the order of two beginnings, or of two answers, in a row",
+  return {"the digest covers everything that the state machine's object holds or points to",
+          setup.trusts_digest ? "local variables that live across a wait for the log are "
+                                "determined by the digest and the call"
+                              : "local variables keep nothing from the node except results of "
+                                "calls, bounds, roles and time",
+          "checks do not depend on the order of two consecutive call starts, or of two consecutive "
+          "answers",
           "members are elected by events of the budget, not by their elector"};
 }
 

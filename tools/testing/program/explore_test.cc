@@ -360,10 +360,10 @@ TEST_F(ExploreOwn, CrashesAtAMomentBeforeTheAnswer) {
                       return is_wrong ? std::optional(testing::Objection{"no"}) : std::nullopt;
                     }});
   EXPECT_EQ(explore(simulation, "--members 1 --budget marked=1,get=1,elect=1"), 0) << said_;
-  EXPECT_THAT(said_, HasSubstr("moments reached: before_answer"));
+  EXPECT_THAT(said_, HasSubstr("crash points reached: before_answer"));
   EXPECT_EQ(explore(simulation, "--members 1 --budget marked=1,get=1,elect=1,crash=1"), 12)
       << said_;
-  EXPECT_THAT(said_, HasSubstr("member 1 crashes at the moment 'before_answer'"));
+  EXPECT_THAT(said_, HasSubstr("member 1 crashes at the crash point 'before_answer'"));
 }
 
 TEST_F(ExploreOwn, RepeatsAWriteUnderItsId) {
@@ -393,7 +393,9 @@ TEST_F(ExploreOwn, FindsAStandbyThatDiffers) {
     if (l.text == "<1>" && l.has_led) l.text += "!";
   });
   EXPECT_EQ(explore(simulation, "--members 2 --budget append=2"), 12) << said_;
-  EXPECT_THAT(said_, HasSubstr(R"(holds "<1>", but an instance that had come as far held "<1>!")"));
+  EXPECT_THAT(
+      said_,
+      HasSubstr(R"(holds "<1>", but an instance that had applied the same positions held "<1>!")"));
 }
 
 // Whichever of the two values the search meets first, the other one must not pass for it.

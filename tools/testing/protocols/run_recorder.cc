@@ -90,7 +90,7 @@ void RunRecorder::on_life(const sim::LifeNote& note) {
     add({.at = note.at,
          .node = note.node,
          .what = std::string(name_of(note.moment)),
-         .text = fmt::format("life {}", note.life),
+         .text = fmt::format("boot {}", note.life),
          .detail = note});
   }
   if (note.moment == Moment::kPowerLost || note.moment == Moment::kKilled)

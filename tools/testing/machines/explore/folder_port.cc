@@ -86,7 +86,7 @@ int FolderPort::refuse(const std::string& what) {
 }
 
 int FolderPort::answer(int error, std::string_view data) {
-  if (!done_) return refuse("uses its files outside a job of the disk");
+  if (!done_) return refuse("uses its files outside a disk job");
   done_->answers.add(static_cast<std::uint64_t>(error));
   done_->answers.add(data);
   return error;

@@ -251,7 +251,7 @@ class NodeFactory::Member final : public explore::Actor,
     tell_applied();
     if (!files_.unmodelled().empty()) unmodelled(files_.unmodelled());
     if (outlet_.jobs_in_step() > kJobsInStepMax && !has_stopped_) {
-      unmodelled("passes moments or starts jobs of the disk without end");
+      unmodelled("passes crash points or starts disk jobs without end");
       node_.act([&] { node_.fail({.kind = StoreError::Kind::kIo, .text = "without end"}); });
     }
     if (!outlet_.is_busy()) tell_instance();

@@ -218,7 +218,7 @@ struct Oracle::Memory {
     if (known == state) return {};
     return fmt::format(
         "standbys_agree: member {} has applied everything before position {} and holds {}, but an "
-        "instance that had come as far held {}",
+        "instance that had applied the same positions held {}",
         member.value,
         next,
         shown(state),

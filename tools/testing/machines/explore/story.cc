@@ -27,7 +27,7 @@ class Teller {
     for (const Seen& seen : happened.observed.seen)
       tell(seen);
     if (event.kind == Kind::kCrashAtDelivery || event.kind == Kind::kCrashAtOperation) {
-      say(moment_ ? fmt::format("crashes at the moment '{}'", *moment_) : "crashes");
+      say(moment_ ? fmt::format("crashes at the crash point '{}'", *moment_) : "crashes");
     }
   }
 
