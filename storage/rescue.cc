@@ -306,14 +306,14 @@ StoreResult<std::optional<Rescued>> Rescue::take(Position position) {
     if (action.learned && learned != nullptr && *learned->action->value != *action.value) {
       return tl::unexpected(StoreError{
           StoreError::Kind::kConflict,
-          fmt::format("position {}: {} says that {} was chosen, and {} says {}; one of them is an "
-                      "old copy of a directory, or of a log that went its own way: merge without "
-                      "it",
-                      position.value,
-                      learned->survivor.name,
-                      value_text(*learned->action->value),
-                      reader.survivor.name,
-                      value_text(*action.value))});
+          fmt::format(
+              "position {}: {} says that {} was chosen, and {} says {}; one of them is an old copy "
+              "of a directory, or belongs to a log that diverged: merge without it",
+              position.value,
+              learned->survivor.name,
+              value_text(*learned->action->value),
+              reader.survivor.name,
+              value_text(*action.value))});
     }
     if (action.learned) learned = &reader;
     if (is_void(action)) continue;

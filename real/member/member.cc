@@ -206,9 +206,10 @@ void Member::on_event(const TracedEvent& event) {
   if (callbacks_.watch) callbacks_.watch(event);
   if (event.kind == EventKind::kOlderCopy) {
     Journal::Fields fields = event_fields(event);
-    fields.push_back({"next",
-                      "that member remembers more of this one than its directory has, as after a "
-                      "snapshot was put back; this member recovers as after a lost disk"});
+    fields.push_back(
+        {"next",
+         "that member has seen a newer state of this member than its directory holds, as after a "
+         "snapshot was restored; this member recovers as after a lost disk"});
     journal_.say(Level::kError, "older_copy", fields);
   } else if (is_for_operators(event.kind)) {
     journal_.say(Level::kInfo, event_name(event.kind), event_fields(event));

@@ -33,8 +33,8 @@ std::string given_text(const recording::Given& step) {
   if (step.has_short_of_space()) return "a change of the free space on its disk";
   if (step.has_line()) {
     return step.line().has_ended()
-               ? "a line that ended"
-               : fmt::format("a frame of {} bytes on a line", step.line().frame().size());
+               ? "a closed connection"
+               : fmt::format("a frame of {} bytes on a connection", step.line().frame().size());
   }
   if (step.has_disconnected())
     return fmt::format("a connection to {} that ended", step.disconnected());
@@ -208,7 +208,7 @@ class RecordedWorld final : public Clock,
     comparison_.lists("frame", step.sent(), sent_, [](std::uint64_t digest) {
       return fmt::format("to {}", receiver_of_send(digest).value);
     });
-    comparison_.lists("deed on a line", step.lines(), lines_, [](std::uint64_t digest) {
+    comparison_.lists("action on a connection", step.lines(), lines_, [](std::uint64_t digest) {
       return std::string(deed_on_line(digest));
     });
     comparison_.lists("job", step.submitted(), submitted_, [](std::uint64_t lane) {
@@ -401,7 +401,7 @@ class Replay {
 
   void give(const recording::Given& step) {
     if (step.has_start() != (report_.steps == 1)) {
-      return comparison_.differs("a life has one start, which is its first step");
+      return comparison_.differs("a recording has one start, which is its first step");
     }
     if (step.has_start()) return node_->start();
     if (step.has_frame()) {

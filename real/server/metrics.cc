@@ -102,7 +102,7 @@ void add_network_counters(prometheus::Registry& moment,
   refused.Add({{"port", "grpc"}}).Increment(static_cast<double>(now.grpc_refused));
   auto& refused_frames = prometheus::BuildCounter()
                              .Name("holdfast_refused_frames_total")
-                             .Help("Frames of members that were discarded, by reason")
+                             .Help("Frames from members that were discarded, by reason")
                              .Labels(labels)
                              .Register(moment);
   const auto count = [&](const char* reason, std::uint64_t number) {
@@ -125,13 +125,14 @@ void add_members(const AddGauge& gauge, const MetricsMoment& now) {
         "1 while a change of the members is under way",
         now.members_change ? 1 : 0);
   gauge("holdfast_listeners",
-        "Machines without a vote that learn the log from this one",
+        "Listeners that learn the log from this machine",
         static_cast<double>(now.branch.listeners.size()));
   gauge("holdfast_listening_depth",
-        "Machines from a member to this one, which has no vote; 0: it votes, or learns from nobody",
+        "Hops from a member to this listener; 0: this machine votes, or has no upstream",
         now.branch.depth);
   gauge("holdfast_listening_age_seconds",
-        "How long ago a member that heard its coordinator said what this machine knows",
+        "Staleness: time since a member in contact with the coordinator sent this machine's newest "
+        "information",
         now.branch.depth == 0 ? 0 : static_cast<double>(now.branch.age.ns()) / 1e9);
 }
 
@@ -150,7 +151,7 @@ void add_disk(const AddGauge& gauge, const MetricsMoment& now) {
         "1 while this member coordinates but refuses appends, since its disk is nearly full",
         status.refuses_appends ? 1 : 0);
   gauge("holdfast_disk_jobs_pending",
-        "Disk jobs that wait or run",
+        "Disk jobs that are queued or running",
         static_cast<double>(now.jobs_pending));
 }
 
@@ -180,7 +181,8 @@ void add_retention(prometheus::Registry& moment,
         "How many bytes of entries the log keeps; 0: no limit",
         static_cast<double>(now.retention.bytes));
   gauge("holdfast_retention_held",
-        "1 while this member coordinates, and a reader holds back entries that would go",
+        "1 while this member coordinates, and a reader's hold keeps entries that retention would "
+        "delete",
         now.kept && !now.kept->held_by.empty() ? 1 : 0);
   auto& holds = prometheus::BuildGauge()
                     .Name("holdfast_hold_position")
@@ -191,10 +193,11 @@ void add_retention(prometheus::Registry& moment,
     holds.Add({{"reader", hold.name}}).Set(static_cast<double>(hold.from.value));
   if (!now.kept) return;
   gauge("holdfast_log_bytes",
-        "Bytes of the entries that have a time; at the coordinator of a log with a limit",
+        "Bytes of the entries that have a time; reported by the coordinator if the log has a limit",
         static_cast<double>(now.kept->bytes));
   gauge("holdfast_oldest_entry_seconds",
-        "The earliest time of an entry, in seconds since 1970; 0: none; at that coordinator",
+        "The earliest time of an entry, in seconds since 1970; 0: none; reported by the "
+        "coordinator if the log has a limit",
         static_cast<double>(now.kept->oldest_ms) / 1e3);
 }
 
@@ -220,12 +223,12 @@ void add_links(prometheus::Registry& moment,
                const std::map<NodeId, LinkState>& links) {
   auto& up = prometheus::BuildGauge()
                  .Name("holdfast_link_up")
-                 .Help("1 while this member is connected to that one")
+                 .Help("1 while this member is connected to the member in the label")
                  .Labels(labels)
                  .Register(moment);
   auto& queued = prometheus::BuildGauge()
                      .Name("holdfast_link_queued_bytes")
-                     .Help("Bytes in memory that wait to be sent to that member")
+                     .Help("Bytes in memory that wait to be sent to the member in the label")
                      .Labels(labels)
                      .Register(moment);
   for (const auto& [member, link] : links) {
@@ -331,7 +334,7 @@ Metrics::Metrics(std::string_view cluster, NodeId member, const Build& build)
           {"cluster", std::string(cluster)}, {"member", std::to_string(int{member.value})}})) {
   prometheus::BuildGauge()
       .Name("holdfast_build_info")
-      .Help("Always 1; the labels name the release and the hash of the core's sources")
+      .Help("Always 1; the labels name the release and the source hash")
       .Labels(impl_->labels)
       .Register(impl_->registry)
       .Add({{"version", build.version}, {"core", build.core}})

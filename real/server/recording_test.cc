@@ -309,7 +309,7 @@ TEST_F(RecordingTest, SaysWhereSomethingElseHappens) {
          given.set_start(true);
          return true;
        },
-       "a life has one start"},
+       "a recording has one start"},
       {"another error",
        [&](recording::Given& given, recording::Came&) {
          return given.has_job() && job(given, recording::Call::WRITE, [](recording::Call& call) {

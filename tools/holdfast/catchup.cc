@@ -23,7 +23,8 @@ using real::Client;
 using real::ExitCode;
 
 constexpr const char* kCatchupFooter =
-    "A machine that is far behind may need a longer --deadline; it goes on learning anyway.\n"
+    "A machine that is far behind may need a longer --deadline; it keeps learning after the "
+    "command ends.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no member answered in time,\n"
     "11 the disk of standard output is full, 141 broken pipe on standard output.";
 

@@ -267,11 +267,10 @@ void add_append(CLI::App& app, Output& output, const std::function<void(int)>& d
                       "CLIENT:SEQUENCE: append only if the log has no entry with this key; further "
                       "lines use the next sequence numbers");
   command
-      ->add_option(
-          "--in-flight",
-          arguments->in_flight,
-          "How many lines may be under way at once.  More than 1 is much faster, but lines "
-          "that have to be sent again may change places in the log")
+      ->add_option("--in-flight",
+                   arguments->in_flight,
+                   "How many lines may be in flight at once.  More than 1 is much faster, but "
+                   "lines that have to be sent again may change places in the log")
       ->check(CLI::Range(1, 1024))
       ->capture_default_str()
       ->excludes(entry)
@@ -279,9 +278,11 @@ void add_append(CLI::App& app, Output& output, const std::function<void(int)>& d
   entry->excludes(lines)->excludes(file);
   lines->excludes(file);
   add_place(*command, *arguments);
-  command->footer(std::string(kWriteFooter) +
-                  "\nWith several lines, 2, 6 and 7 speak of the line at which it stopped and of "
-                  "those\nbehind it; the lines whose positions were printed are in the log.");
+  command->footer(
+      std::string(kWriteFooter) +
+      "\n"
+      "With several lines, 2, 6 and 7 refer to the line at which the command stopped and to\n"
+      "later lines; the lines whose positions were printed are in the log.");
   command->callback([=, &output] { done(run_append(*arguments, *command, output)); });
 }
 
@@ -303,8 +304,8 @@ void add_hand_over(CLI::App& app, const std::function<void(int)>& done) {
                                   *arguments);
   command->add_option("--to",
                       arguments->to,
-                      "The new coordinator (default: of the voting members that answer the most "
-                      "preferred one, then the one that has learned most)");
+                      "The new coordinator (default: the most preferred voting member that "
+                      "answers; among equals, the one that has learned most)");
   command->footer(kHandOverFooter);
   command->callback([=] { done(hand_over(*arguments, *command)); });
 }
@@ -316,7 +317,7 @@ void add_status(CLI::App& app, Output& output, const std::function<void(int)>& d
       add_command(app, "status", "Say whether appends work, and show every member", *arguments);
   command->add_flag("--json", arguments->json, "Print one JSON object (docs/operate/deploy.md)");
   const CLI::Option* const watch =
-      command->add_flag("--watch")->description("Show it again every second, until Ctrl-C");
+      command->add_flag("--watch")->description("Refresh the status every second, until Ctrl-C");
   command->footer(
       "Exit codes: 0 a quorum votes and appends are accepted, 2 bad usage or configuration, 6\n"
       "appends are refused, 7 no quorum of voting members answered.");

@@ -112,7 +112,7 @@ void add_doctor_command(CLI::App& app, const std::function<void(int)>& done) {
   CLI::App* command =
       add_command(app,
                   "doctor",
-                  "Say what is wrong with this machine and the cluster, or soon will be",
+                  "Find present and upcoming problems of this machine and the cluster",
                   *arguments);
   command->add_flag("--json", arguments->json, "Print one JSON object");
   command->footer(kDoctorFooter);

@@ -38,10 +38,10 @@ struct ListenerArguments : CommonArguments {
 };
 
 constexpr const char* kListenersFooter =
-    "Shows for each machine how many positions it lacks, and how long ago a member that heard its\n"
-    "coordinator said what it knows.  Exit codes: 0 done, 2 bad usage or configuration, 6 "
-    "refused,\n"
-    "7 no answer in time, or `reset` has set the upstreams and found no place yet.";
+    "Shows for each listener how many positions it lacks, and its staleness: the time since a\n"
+    "member in contact with the coordinator sent its newest information.\n"
+    "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no answer in time, or\n"
+    "`reset` has set the upstreams but the listener is not connected to one yet.";
 
 // For one machine: a dead one holds nothing else up.
 constexpr Duration kBranchAnswer = Duration::seconds(1);
@@ -64,7 +64,7 @@ class Forest {
     Machine machine{
         .address = std::move(address),
         .branch = tl::unexpected(real::Failed{.kind = real::ErrorKind::kUnreachable,
-                                              .text = "it does not say where clients reach it"})};
+                                              .text = "it does not report a client address"})};
     const auto at = Address::parse(client_address);
     // What changes while it is looked at may be met twice.
     if (!at || !seen_.insert(client_address).second) return machine;
@@ -98,7 +98,7 @@ std::string machine_text(const Machine& machine, const Forest& forest) {
     text = fmt::format("member {}", branch.member.value);
   } else if (!branch.upstream) {
     text = "learns from nobody: " +
-           (branch.waits_for.empty() ? "it is looking for a place" : branch.waits_for);
+           (branch.waits_for.empty() ? "it is looking for an upstream" : branch.waits_for);
   } else {
     text = fmt::format("depth {}, {:.1f} s old, {} behind",
                        branch.depth,
@@ -234,7 +234,7 @@ int reset(Client& client, const ListenerArguments& arguments, Duration patience)
   if (!branch) return complain({.kind = branch.error().kind, .text = set + branch.error().text});
   if (!branch->upstream) {
     return complain(set + arguments.listener +
-                        " has found no place yet, and goes on looking: " + branch->waits_for,
+                        " has found no upstream yet, and keeps looking: " + branch->waits_for,
                     ExitCode::kNoAnswer);
   }
   std::puts(real::terminal_text(arguments.listener + " learns from " + *branch->upstream).c_str());
@@ -245,21 +245,26 @@ int reset(Client& client, const ListenerArguments& arguments, Duration patience)
 
 void add_listener_commands(CLI::App& app, const std::function<void(int exit_code)>& done) {
   const auto arguments = std::make_shared<ListenerArguments>();
-  CLI::App* const command = add_command(
-      app, "listeners", "Show from whom machines without a vote learn the log", *arguments);
+  CLI::App* const command =
+      add_command(app,
+                  "listeners",
+                  "Show the listeners, and the upstream from which each learns the log",
+                  *arguments);
   command->add_option("--at", arguments->at, "Begin with the machine at this client_address");
   command->add_flag("--json", arguments->json, "Print one JSON object");
   command->footer(kListenersFooter);
   // The flags above may follow these.
   CLI::App* const kicking =
-      command->add_subcommand("kick", "Have a machine learn from another one than now");
-  kicking->add_option("HOST:PORT", arguments->listener, "Its member.address")->required();
+      command->add_subcommand("kick", "Make a listener switch to another upstream");
+  kicking->add_option("HOST:PORT", arguments->listener, "The listener's member.address")
+      ->required();
   CLI::App* const resetting = command->add_subcommand(
-      "reset", "Name the machines that one may learn from; without any, it finds a place itself");
+      "reset", "Set the upstreams that a listener may use; without any, it chooses one itself");
   resetting
-      ->add_option("HOST:PORT",
-                   arguments->listener,
-                   "Its member.address; if it has found no place, its member.client_address")
+      ->add_option(
+          "HOST:PORT",
+          arguments->listener,
+          "The listener's member.address; if it has no upstream, its member.client_address")
       ->required();
   resetting->add_option("UPSTREAM", arguments->upstreams, "Addresses of members or listeners");
   for (CLI::App* const each : {kicking, resetting})

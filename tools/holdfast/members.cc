@@ -51,17 +51,17 @@ struct MemberArguments : CommonArguments {
 };
 
 constexpr const char* kChangeFooter =
-    "The command waits until the change is done, and says for what it waits; --deadline is how\n"
-    "long nothing may happen.  A change begins when every machine answers at its new addresses,\n"
-    "and then goes on by itself; after Ctrl-C the command says whether it has begun.  Appends go\n"
-    "on meanwhile.  Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no answer in\n"
+    "The command waits until the change is done, and says what it waits for; --deadline limits\n"
+    "the time without progress.  A change begins when every machine answers at its new addresses,\n"
+    "and then continues by itself; after Ctrl-C the command says whether it has begun.  Appends\n"
+    "keep working.  Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no answer in\n"
     "time (nothing was changed after these three), 8 not done, but the members may have changed:\n"
     "see `holdfast member list`.";
 
 constexpr const char* kUpgradeFooter =
     "Until --finish the members write what release 0.1.0 understands, and can go back to it.\n"
-    "Changes of the members need --finish.  Exit codes: 0 done, or nothing stands in the way,\n"
-    "2 bad usage or configuration, 6 something does, 7 no answer in time, 8 outcome unknown:\n"
+    "Changes of the members need --finish.  Exit codes: 0 done, or nothing blocks --finish,\n"
+    "2 bad usage or configuration, 6 something blocks it, 7 no answer in time, 8 outcome unknown:\n"
     "repeat the command.";
 
 // How often a change that is under way is looked at.
@@ -435,9 +435,11 @@ int check_upgrade(const MemberArguments& arguments) {
     std::printf(
         "member %d: %s\n", int{member.id.value}, answer ? "ready" : answer.error().text.c_str());
   }
-  std::puts(stands_in_the_way
-                ? "--finish needs every member, of this release; the way back to 0.1.0 is open"
-                : "every member is ready for --finish; until then the way back to 0.1.0 is open");
+  std::puts(
+      stands_in_the_way
+          ? "--finish needs every member to be up and to run this release; a downgrade to 0.1.0 is "
+            "still possible"
+          : "every member is ready for --finish; until then a downgrade to 0.1.0 is possible");
   return static_cast<int>(stands_in_the_way ? ExitCode::kRefused : ExitCode::kDone);
 }
 
@@ -463,9 +465,8 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
     return std::pair(command, arguments);
   };
   const auto add_choices = [](const auto& made) {
-    made.first->add_flag("--two", made.second->two, "Also if two members remain");
-    made.first->add_flag(
-        "--instead", made.second->instead, "In place of a change that is under way");
+    made.first->add_flag("--two", made.second->two, "Allow a change that leaves only two members");
+    made.first->add_flag("--instead", made.second->instead, "Replace a change that is under way");
   };
   const auto changes = [&](const char* name, const char* what) {
     const auto made = add(name, what, [](const MemberArguments& arguments) {
@@ -478,28 +479,32 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
   const auto list = add("list", "Show the members, and the change that is under way", show_list);
   list.first->add_flag("--json", list.second->json, "Print one JSON object");
 
-  const auto adding = changes("add", "Let machines join that run without a member id");
-  adding.first->add_option("HOST:PORT", adding.second->add, "Their member.address")->required();
+  const auto adding = changes("add", "Add machines that run without a member id as members");
+  adding.first->add_option("HOST:PORT", adding.second->add, "The member.address of each machine")
+      ->required();
 
   const auto place = [&](const char* name, const char* what, auto&& run, const char* which) {
     const auto made = add(name, what, run);
-    made.first->add_option("ID", made.second->id, "The member, dead or alive")->required();
+    made.first->add_option("ID", made.second->id, "The id of the member, which may be up or down")
+        ->required();
     made.first->add_option("HOST:PORT", made.second->address, which)->required();
     made.first->footer(kChangeFooter);
     return made;
   };
-  const auto replacing = place("replace",
-                               "Let a machine take the place of a member",
-                               replace,
-                               "The machine's member.address");
+  const auto replacing = place(
+      "replace", "Replace a member with another machine", replace, "The machine's member.address");
   add_choices(replacing);
-  const auto moving = place(
-      "move", "List the new addresses at which a member runs", move, "Where members reach it");
+  const auto moving = place("move",
+                            "Record the new addresses of a member that has moved",
+                            move,
+                            "The address at which other members reach the member");
   moving.first
-      ->add_option("CLIENTS-HOST:PORT", moving.second->client_address, "Where clients reach it")
+      ->add_option("CLIENTS-HOST:PORT",
+                   moving.second->client_address,
+                   "The address at which clients reach the member")
       ->required();
 
-  const auto removing = changes("remove", "Let members leave");
+  const auto removing = changes("remove", "Remove members");
   removing.first->add_option("ID", removing.second->remove, "Their ids")->required();
 
   const auto cancelling =
@@ -509,14 +514,17 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
   cancelling.first->footer(
       "Exit codes: 0 no change is under way any more, 2 bad usage or configuration, 6 refused,\n"
       "7 no answer in time, 8 outcome unknown: see `holdfast member list`.");
-  cancelling.first->add_flag("--two", cancelling.second->two, "Also if two members remain");
-  add("config", "Print today's [[members]] for configuration files", show_config);
+  cancelling.first->add_flag(
+      "--two", cancelling.second->two, "Cancel even if only two members remain");
+  add("config", "Print the current [[members]] for configuration files", show_config);
 
   const auto arguments = std::make_shared<MemberArguments>();
   CLI::App* const command =
-      add_command(app, "upgrade", "Finish an upgrade, or see what stands in the way", *arguments);
-  command->add_flag("--check", arguments->check, "Change nothing");
-  command->add_flag("--finish", arguments->finish, "Give up the formats of release 0.1.0");
+      add_command(app, "upgrade", "Finish an upgrade, or check what blocks it", *arguments);
+  command->add_flag("--check", arguments->check, "Only check whether --finish is possible");
+  command->add_flag("--finish",
+                    arguments->finish,
+                    "Switch to the current formats, which release 0.1.0 cannot read");
   command->footer(kUpgradeFooter);
   command->callback([=] { done(upgrade(*arguments)); });
 }

@@ -342,7 +342,7 @@ int make(const NewClusterArguments& arguments) {
   for (const File& file : files) {
     const auto config = real::parse_config(file.text, file.path.string());
     if (!config)
-      return complain("these hosts make no cluster: " + config.error().front().text,
+      return complain("these hosts do not form a valid cluster: " + config.error().front().text,
                       ExitCode::kUsage);
   }
   if (arguments.tls) {

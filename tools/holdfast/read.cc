@@ -133,11 +133,10 @@ real::ClientResult<Position> find_start(Client& client,
 // After --from.
 void add_times(CLI::App& command, TimeArguments& time) {
   command
-      .add_option(
-          "--since",
-          time.since,
-          "Begin with what was appended then: 90m (ago), 02:10, yesterday or \"2026-03-01 02:10\" "
-          "(local time), 2026-03-01T02:10:00Z, or @ and Unix seconds")
+      .add_option("--since",
+                  time.since,
+                  "Begin with the entries appended at this time: 90m (ago), 02:10, yesterday or "
+                  "\"2026-03-01 02:10\" (local time), 2026-03-01T02:10:00Z, or @ and Unix seconds")
       ->excludes("--from");
   command.add_flag("--times", time.shown, "Print the time of each entry after its position");
 }
@@ -150,7 +149,7 @@ int complain_of(Client& client, const Address& at, const Call& call, const Faile
   if (failed.kind != ErrorKind::kTruncated) return code;
   if (const auto status = client.status(at, call.patience)) {
     std::fprintf(stderr,
-                 "holdfast: the log now begins at %" PRIu64 ": go on with --from %" PRIu64 "\n",
+                 "holdfast: the log now begins at %" PRIu64 ": continue with --from %" PRIu64 "\n",
                  status->begin.value,
                  status->begin.value);
   }

@@ -77,10 +77,10 @@ std::string identity_beside(const std::string& log) {
 }
 
 std::string name_of(const Metadata& metadata) {
-  if (metadata.member == NodeId{}) return "a machine without a vote";
+  if (metadata.member == NodeId{}) return "a listener";
   const std::string name = "member " + std::to_string(int{metadata.member.value});
   if (metadata.status == Status::kVoting) return name;
-  return name + fmt::format(" ({}, without a vote)", status_name(metadata.status));
+  return name + fmt::format(" ({}, listener)", status_name(metadata.status));
 }
 
 // Positions from begin on.
@@ -231,7 +231,7 @@ int merge(const MergeArguments& arguments) {
       ids += (ids.empty() ? "" : ", ") + std::to_string(int{id.value});
     return tools::complain(
         "members " + ids +
-            " are a quorum: nothing is lost. Start them with their directories; they go on by "
+            " are a quorum: nothing is lost. Start them with their directories; they continue by "
             "themselves, and the others recover with empty directories",
         ExitCode::kRefused);
   }
@@ -262,15 +262,17 @@ void add_rescue_commands(CLI::App& app, const std::function<void(int)>& done) {
 
   const auto from = std::make_shared<RescueReadArguments>();
   CLI::App* command =
-      rescue->add_subcommand("read", "Copy what one directory knows of the log into a file");
-  command->add_option("DIR", from->directory, "A member's data directory; nobody may have it open")
+      rescue->add_subcommand("read", "Copy one data directory's entries and votes into a file");
+  command
+      ->add_option("DIR", from->directory, "A member's data directory; no process may have it open")
       ->required();
   command->add_option("--output", from->output, "The file to create")->required();
   command->footer(kRescueReadFooter);
   command->callback([=] { done(read_remains(*from)); });
 
   const auto merged = std::make_shared<MergeArguments>();
-  command = rescue->add_subcommand("merge", "Make a backup from the files of all that is left");
+  command =
+      rescue->add_subcommand("merge", "Merge the files of all surviving directories into a backup");
   command->add_option("FILE", merged->files, "Files that `rescue read` wrote")->required();
   command->add_option("--output", merged->output, "The backup to create")->required();
   command->add_flag("--json", merged->json, "Print one JSON object");

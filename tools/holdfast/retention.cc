@@ -69,9 +69,9 @@ std::string retention_text(const RetentionReport& report, bool dry_run) {
     text += fmt::format("The positions below {} ({}) {}.\n",
                         report.keep_from.value,
                         real::size_text(report.bytes_to_go),
-                        dry_run ? "would go" : "are about to go");
+                        dry_run ? "would be deleted" : "are about to be deleted");
   } else if (report.retention.has_limit()) {
-    text += dry_run ? "Nothing would go now.\n" : "Nothing is to go now.\n";
+    text += dry_run ? "Nothing would be deleted now.\n" : "Nothing is due for deletion now.\n";
   }
   for (const Retention::Hold& hold : report.retention.holds) {
     text += wrapped(
@@ -251,10 +251,10 @@ void add_retention_commands(CLI::App& app, const std::function<void(int)>& done)
     return command;
   };
   add("show",
-      "The limits and holds, and what is to go",
+      "Show the limits and holds, and what is due for deletion",
       [](const RetentionArguments& given, const Call& call) { return ask(given, call, {}); });
   CLI::App* const setting =
-      add("set", "Set the limits; what exceeds them goes within seconds", set);
+      add("set", "Set the limits; entries that exceed them are deleted within seconds", set);
   // Bound to an optional, CLI11 would take an empty value for a missing one.
   setting->add_option_function<std::string>(
       "--age",
@@ -264,13 +264,15 @@ void add_retention_commands(CLI::App& app, const std::function<void(int)>& done)
       "--size",
       [=](const std::string& size) { arguments->size = size; },
       "How many bytes of entries are kept, like 50GiB; or none");
-  setting->add_flag("--yes", arguments->yes, "Do not ask or warn when most of the log would go");
-  setting->add_flag("--dry-run", arguments->dry_run, "Only say what would go");
+  setting->add_flag(
+      "--yes", arguments->yes, "Do not ask or warn when most of the log would be deleted");
+  setting->add_flag("--dry-run", arguments->dry_run, "Only show what would be deleted");
   CLI::App* const holding =
       add("hold", "Keep what a reader still needs, whatever the limits are", hold);
   holding->add_option("NAME", arguments->name, "The reader")->required();
-  holding->add_option("--from", arguments->from, "The first position that it needs")->required();
-  add("release", "End a reader's hold", release)
+  holding->add_option("--from", arguments->from, "The first position that the reader needs")
+      ->required();
+  add("release", "Release a reader's hold", release)
       ->add_option("NAME", arguments->name, "The reader")
       ->required();
 }

@@ -162,7 +162,7 @@ std::string summary_of(const Survey& found, const std::string& cluster) {
                        found.next.value - 1);
   }
   if (const std::size_t count = found.listeners.size(); count > 0) {
-    text += fmt::format("{}{} {} the log without a vote; see `holdfast listeners`.",
+    text += fmt::format("{}{} {} the log; see `holdfast listeners`.",
                         found.has_more_listeners ? "At least " : "",
                         count,
                         count == 1 ? "listener learns" : "listeners learn");

@@ -70,10 +70,10 @@ void examine_member(const Survey::Row& row, std::size_t answering, Findings& fin
     findings.push_back({level, "members", fmt::format("member {}: {}", id, text), std::move(step)});
   };
   if (!row.status && row.status.error().kind == real::ErrorKind::kNotReady)
-    return add(kWarning, row.status.error().text, "Look again in a minute.");
+    return add(kWarning, row.status.error().text, "Check again in a minute.");
   if (!row.status) return add(kProblem, row.status.error().text, "Read its log, and start it.");
   const real::MemberStatus& status = *row.status;
-  if (!status.waits_for.empty()) add(kWarning, status.waits_for, "Look again in a minute.");
+  if (!status.waits_for.empty()) add(kWarning, status.waits_for, "Check again in a minute.");
   if (const std::string trouble = status.disk ? real::trouble_of(*status.disk) : "";
       !trouble.empty())
     add(kProblem, trouble, "Run `holdfast doctor` on that machine.");
@@ -113,7 +113,7 @@ Finding examine_own_clock(const Survey::Row& middle) {
   if (difference.empty()) return {kFine, "clock", fmt::format("agrees with that of member {}", id)};
   return {kWarning,
           "clock",
-          fmt::format("this machine's is {} that of member {}", difference, id),
+          fmt::format("this machine's clock is {} that of member {}", difference, id),
           "Run a time service on both, such as systemd-timesyncd or chrony."};
 }
 
@@ -137,12 +137,12 @@ void compare_members(const Survey& found, Findings& findings) {
   if (const Survey::Row* const middle = real::middle_clock(found)) {
     findings.push_back(examine_own_clock(*middle));
     if (!has_topic(notices, "clock"))
-      findings.push_back({kFine, "clock", "those of the members that answer agree"});
+      findings.push_back({kFine, "clock", "the clocks of the members that answer agree"});
   }
   if (first != nullptr && !has_topic(notices, "certificate")) {
     findings.push_back({kFine,
                         "certificate",
-                        "those of the members that answer are valid until " +
+                        "the certificates of the members that answer are valid until " +
                             real::date_text(*first->certificate_expires) + " or later"});
   }
 }
@@ -171,12 +171,12 @@ void examine_answers(const real::Config& config, const Survey& found, Findings& 
          "members",
          fmt::format(
              "{} survive no more failures than {}", found.rows.size(), found.rows.size() - 1),
-         "Add one: `holdfast member add`."});
+         "Add a member: `holdfast member add`."});
   }
   if (!lists_same_members(config, found)) {
     findings.push_back({kWarning,
                         "file",
-                        config.file + " does not list today's members",
+                        config.file + " does not list the current members",
                         "Update it from `holdfast member config`."});
   }
 }
@@ -190,7 +190,7 @@ Findings examine_cluster(const real::Config& config, Duration patience) {
         {kWarning,
          "file",
          "cluster.id is 1, as in the example, so nothing keeps two such clusters apart",
-         "Make the next cluster with `holdfast new-cluster`, which draws an id."});
+         "Make the next cluster with `holdfast new-cluster`, which generates a random id."});
   }
   examine_names(config, findings);
   const auto options = config.client_options();

@@ -82,14 +82,14 @@ void examine_modes(const real::Config& config, Findings& findings) {
     findings.push_back({kWarning,
                         "permissions",
                         "every user can read the key " + config.tls->files.key,
-                        "Take that right away: chmod o-rwx."});
+                        "Remove that permission: chmod o-rwx."});
   }
   for (const std::string& path : {config.file, config.self ? config.self->data_directory : ""}) {
     if (!others_may(path, S_IWOTH)) continue;
     findings.push_back({kProblem,
                         "permissions",
                         "every user can change " + path,
-                        "Take that right away: chmod o-w."});
+                        "Remove that permission: chmod o-w."});
   }
 }
 
@@ -156,7 +156,7 @@ Finding examine_speed(const real::Config& config,
   return {kWarning,
           "disk",
           text,
-          "Every append waits for one. Use an SSD that nothing else keeps busy."};
+          "Every append waits for a sync. Use an SSD that nothing else keeps busy."};
 }
 
 std::uint64_t bytes_below(const std::string& folder) {
