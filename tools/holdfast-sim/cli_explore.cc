@@ -67,7 +67,7 @@ void add_walks(CLI::App& explore, ExploreCommand& command) {
         command.options.walks.walks = count_of(flag, text);
       },
       "take this many random walks instead of exploring all schedules; with --engine replay the "
-      "code runs at each step, which is faster where hardly a state is met twice")
+      "code runs at each step, which is faster if states rarely repeat")
       ->type_name("N");
   add(
       explore,
@@ -85,7 +85,8 @@ void add_walks(CLI::App& explore, ExploreCommand& command) {
             command.options.walks.choice = explore::Choice::kPriorities;
             command.options.walks.bug_depth = depth;
           },
-          "walk by priorities of links and members, which change D - 1 times on the way")
+          "choose each step of a walk by random priorities of links and members, which change D - "
+          "1 times per walk")
       ->type_name("D")
       ->transform(decimal())
       ->check(CLI::Range(1u, 100u));
@@ -130,13 +131,15 @@ void add_files(CLI::App& explore, ExploreCommand& command) {
   explore.add_option("--junit", command.junit, "write the result to this file, as JUnit XML")
       ->type_name("FILE");
   explore
-      .add_option("--html", command.html, "draw the events of a violation as a page in this file")
+      .add_option(
+          "--html", command.html, "write the events of a violation as an HTML page to this file")
       ->type_name("FILE");
   explore.add_option("--save", command.save, "write the events of a violation to this file")
       ->type_name("FILE");
   explore
-      .add_option(
-          "--replay", command.replay, "play the events of such a file, which may have been edited")
+      .add_option("--replay",
+                  command.replay,
+                  "replay the events of a file that --save wrote, which may have been edited")
       ->type_name("FILE");
 }
 
@@ -193,8 +196,9 @@ std::function<int()> add_explore(CLI::App& app, Explorables subjects, std::strin
 
 void add_calibrate(CLI::App& app, CalibrateCommand& command) {
   CLI::App& calibrate = *app.add_subcommand(
-      "calibrate", "count the states of models whose figures are published, and compare");
-  calibrate.footer("exit codes: 0 every figure is exact, 2 bad usage, 16 one is not");
+      "calibrate",
+      "count the states of well-known models, and compare with their published figures");
+  calibrate.footer("exit codes: 0 every figure is exact, 2 bad usage, 16 a figure differs");
   calibrate.add_option("NAME", command.names, "models (default: all)");
   calibrate.add_option("--json", command.json, "write the report to this file, as JSON")
       ->type_name("FILE");

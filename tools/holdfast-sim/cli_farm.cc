@@ -40,7 +40,7 @@ void take_shard(Seeds& seeds, const std::string& flag, const std::string& text) 
 void add_soak(CommandLine& line, SoakCommand& command) {
   CLI::App& soak = *line.app.add_subcommand(
       "soak",
-      "play seeds that this build of the core has not played yet, and record them in the ledger");
+      "run seeds that have not been run with this source hash, and record them in the ledger");
   soak.footer(kExitCodes);
   Campaign& campaign = command.campaign;
   campaign.seeds.count = std::numeric_limits<std::uint64_t>::max();
@@ -48,21 +48,21 @@ void add_soak(CommandLine& line, SoakCommand& command) {
   soak.add_flag_callback(
       "--resume",
       [&command] { command.resume = Resume::kYes; },
-      "continue after the seeds that the ledger lists for this core");
+      "continue after the seeds that the ledger lists for this source hash");
   add(
       soak,
       "--seeds",
       [&campaign](const auto& flag, const auto& text) {
         campaign.seeds.count = count_of(flag, text);
       },
-      "how many (default: until the budget is used up, or Ctrl-C)")
+      "the number of seeds (default: until the budget is used up, or Ctrl-C)")
       ->type_name("N");
   soak.add_flag("--in-order",
                 command.in_order,
-                "do not steer the second half of --seeds or --budget to the points that the first "
-                "has missed");
+                "do not steer the second half of --seeds or --budget toward the coverage points "
+                "that the first half missed");
   add_failures(soak, campaign);
-  soak.add_option("--ledger", command.ledger, "the file to continue")
+  soak.add_option("--ledger", command.ledger, "the ledger file to add to")
       ->type_name("FILE")
       ->capture_default_str();
 }
@@ -73,7 +73,7 @@ void add_sweep(CommandLine& line, SweepCommand& command) {
   sweep.footer(
       "exit codes: 0 the shard is finished (merge reports its failures), 2 bad usage, or the\n"
       "folder cannot be read or written, 14 unfinished: the budget is used up, 130 interrupted;\n"
-      "after all but 2 the same command goes on where it was.  See docs/ci/README.md.");
+      "after all but 2 the same command continues where it stopped.  See docs/ci/README.md.");
   Campaign& campaign = command.campaign;
   Seeds& seeds = campaign.seeds;
   campaign.failures_max = std::numeric_limits<std::uint64_t>::max();
@@ -108,7 +108,8 @@ void add_sweep(CommandLine& line, SweepCommand& command) {
         command.shrink.reset();
         if (text != "0s") command.shrink = duration_of(flag, text);
       },
-      "real time to make an example of each class of failures small (default 60s; 0s: leave them)")
+      "limit on the real time spent shrinking one example of each class of failures (default 60s; "
+      "0s: do not shrink)")
       ->type_name("T");
   add_settings(sweep, campaign.choice);
 }
@@ -117,12 +118,12 @@ void add_merge(CommandLine& line, MergeCommand& command) {
   CLI::App& merge =
       *line.app.add_subcommand("merge", "combine the reports of all shards of a sweep");
   merge.footer(
-      "exit codes: 0 all seeds were played and passed, 2 bad usage, 10 to 13 as of run, 14 seeds "
+      "exit codes: 0 all seeds were played and passed, 2 bad usage, 10 to 13 as for run, 14 seeds "
       "are\n"
-      "missing; a failure counts more than missing seeds.  See docs/ci/README.md.");
+      "missing; a failure takes precedence over missing seeds.  See docs/ci/README.md.");
   merge
       .add_option(
-          "DIR", command.folders, "the --out folder of the sweep; several are added together")
+          "DIR", command.folders, "the --out folder of the sweep; several folders are combined")
       ->required();
   add_reports(merge, command.files);
   command.subjects = line.subjects;

@@ -78,8 +78,10 @@ Duration duration_of(const std::string& flag, const std::string& text) {
 sim::Profile profile_of(const std::string& flag, const std::string& text) {
   for (std::size_t i = 0; i < sim::kProfileNames.size(); ++i)
     if (text == sim::kProfileNames[i]) return static_cast<sim::Profile>(i);
-  refuse(
-      flag, text, "is not a profile; use default (the fault budget holds) or beyond (it does not)");
+  refuse(flag,
+         text,
+         "is not a profile; use default (faults stay within the fault budget) or beyond (they "
+         "exceed it)");
 }
 
 std::pair<std::string, std::string> setting_of(const std::string& flag, const std::string& text) {
@@ -120,7 +122,8 @@ void add_settings(CLI::App& app, Choice& choice) {
       app,
       "--sim-time",
       [&choice](const auto& flag, const auto& text) { choice.sim_time = duration_of(flag, text); },
-      "how long faults begin and clients act, in simulated time, instead of what is drawn")
+      "for how long faults start and clients send requests, in simulated time (default: drawn from "
+      "the seed)")
       ->type_name("T");
   app.add_option_function<std::vector<std::string>>(
          "--set",
@@ -128,7 +131,7 @@ void add_settings(CLI::App& app, Choice& choice) {
            for (const std::string& text : all)
              choice.settings.push_back(setting_of("--set", text));
          },
-         "a setting instead of what is drawn, such as nodes=5 (repeat the flag for more)")
+         "override a setting that the seed would draw, such as nodes=5 (repeat the flag for more)")
       ->type_name("NAME=VALUE")
       ->allow_extra_args(false);
 }
@@ -143,7 +146,7 @@ void add_jobs(CLI::App& app, unsigned& jobs) {
         if (count > kJobsMax) refuse(flag, text, fmt::format("is too many; use 1 to {}", kJobsMax));
         jobs = static_cast<unsigned>(count);
       },
-      fmt::format("worker processes (default {}: one per core)", jobs))
+      fmt::format("worker processes (default {}: one per processor)", jobs))
       ->type_name("J");
 }
 

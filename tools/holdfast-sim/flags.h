@@ -31,9 +31,8 @@ std::pair<std::string, std::string> setting_of(const std::string& flag, const st
 // What the help of commands that judge runs ends with.
 inline constexpr const char* kExitCodes =
     "exit codes: 0 passed, 2 bad usage, 10 a process crashed or asserted, 11 liveness, 12 safety,\n"
-    "13 not deterministic, 15 points missed, 130 interrupted; of several failures safety counts "
-    "first, then 13, 11, "
-    "10.\n"
+    "13 not deterministic, 15 coverage points missed, 130 interrupted.\n"
+    "If several runs fail, the exit code is the first of 12, 13, 11 and 10 that applies.\n"
     "See docs/test/simulator.md.";
 
 // A flag whose value `take(name, text)` makes something of.

@@ -37,10 +37,10 @@ def clean(folder):
 def violation(folder):
     """A gap of Mesos: the events are few, and all members from their boots on confirm them."""
     done, found = certificate(folder, "mesos_g3", code=12)
-    check("another value of position 1" in done.stdout and "say the same" in done.stdout, "it says what is wrong", done)
+    check("another value of position 1" in done.stdout and "confirms the violation" in done.stdout, "it says what is wrong", done)
     check("   3  append at 2\n" in done.stdout and "   4  " not in done.stdout, "the events are listed", done)
     check(found["violation"]["confirmed"] and len(found["violation"]["events"]) > 3, "the JSON has them, too", done)
-    check("on LevelDB and simulated files, judged as simulated runs are: after event" in done.stdout, "it was tried", done)
+    check("on LevelDB and simulated files, with the simulator's judges: after event" in done.stdout, "it was tried", done)
     tried = found["violation"]["tried"]
     check(tried["violations"][0].startswith("monotonic: ") and tried["wrong_after"] == tried["events"] == len(found["violation"]["events"])
           and not tried["problem"], f"the simulator says the same: {tried}")
@@ -67,7 +67,7 @@ def schedule(folder):
     again = call("explore", "--replay", path, cwd=folder)
     expect_exit(again, 12)
     check("another value of position 1" in again.stdout, "the same is wrong again", again)
-    check("judged as simulated runs are: after event" in again.stdout, "and is tried again", again)
+    check("with the simulator's judges: after event" in again.stdout, "and is tried again", again)
     as_capsule = call("replay", path, "--html", "page.html", cwd=folder)
     expect_exit(as_capsule, 12)
     check(as_capsule.stdout.startswith(again.stdout) and (folder / "page.html").stat().st_size > 1000, "replay plays it, too", as_capsule)
@@ -79,7 +79,7 @@ def schedule(folder):
     fine = call("explore", "--replay", path, cwd=folder)
     expect_exit(fine, 0)
     check("events, and nothing is wrong" in fine.stdout, "without the last event nothing is", fine)
-    check("judged as simulated runs are: nothing is wrong" in fine.stdout, "nor to the simulator", fine)
+    check("with the simulator's judges: nothing is wrong" in fine.stdout, "nor to the simulator", fine)
     for wrong, words in (("deliver 9.9.9", "'deliver 9.9.9' is not possible at this point"), ("fly 1", "'fly 1' is not an event"),
                          ("boot 0", "'boot 0' is not an event"), ("error 1", "'error 1' is not an event"), ("crash 1", "'crash 1' is not an event")):
         path.write_text("\n".join([*lines[:-1], wrong]) + "\n")
@@ -131,13 +131,13 @@ def walks(folder):
     check(again.stdout == done.stdout, "the same seed walks the same", again)
     found = call("explore", "mesos_g3", "--walks", 1000, cwd=folder)
     expect_exit(found, 12)
-    check("say the same" in found.stdout, "what a walk finds is confirmed", found)
+    check("confirms the violation" in found.stdout, "what a walk finds is confirmed", found)
     ordered, by = certificate(folder, "running", *budget, "--walks", 100, "--bug-depth", 3)
     check("by priorities, which change 2 times" in ordered.stdout and by["walks"]["bug_depth"] == 3, "says how", ordered)
     found = call("explore", "mesos_g3", "--walks", 1000, "--bug-depth", 2, cwd=folder)
     expect_exit(found, 12)
-    check("say the same" in found.stdout, "priorities find it as well", found)
-    check("of those that are left none can be left out" in found.stdout, "what can be left out is", found)
+    check("confirms the violation" in found.stdout, "priorities find it as well", found)
+    check("none of the remaining events can be removed" in found.stdout, "what can be left out is", found)
     alive = ["explore", "mesos_g3", "--from-boot", "--walks", 10_000, "--bug-depth", 3, "--engine", "replay"]
     found = call(*alive, "--save", "g3.schedule", cwd=folder)
     expect_exit(found, 12)
@@ -153,7 +153,7 @@ def resume(folder):
     _, whole = certificate(folder, *what)
     done = call("explore", *what, "--resume", "kept", "--memory", "4", cwd=folder)
     expect_exit(done, 14)
-    check("kept in 'kept': " in done.stdout and "the same command goes on" in done.stdout, "it says so", done)
+    check("saved in 'kept': " in done.stdout and "the same command continues" in done.stdout, "it says so", done)
     kept = (folder / "kept").read_bytes()
     done, rest = certificate(folder, *what, "--resume", "kept")
     check("in 2 sessions; 'kept' is not needed any more" in done.stdout and rest["sessions"] == 2, "and ends", done)
@@ -163,7 +163,7 @@ def resume(folder):
     time.sleep(1)
     program.send_signal(signal.SIGINT)
     out, _ = program.communicate(timeout=60)
-    check(program.returncode == 130 and "kept in 'more'" in out, f"Ctrl-C keeps it: exit {program.returncode}: {out}")
+    check(program.returncode == 130 and "saved in 'more'" in out, f"Ctrl-C keeps it: exit {program.returncode}: {out}")
     for content, words in ((kept[:-1], "is damaged or cut off"), (kept[:100] + b"?" + kept[101:], "kept"),
                            (kept[:-9] + bytes([kept[-9] ^ 1]) + kept[-8:], "is damaged"),
                            (b"hello", "is not a saved exploration"), (b"", "is not a saved exploration")):
@@ -175,7 +175,7 @@ def resume(folder):
     (folder / "kept").write_bytes(kept)
     other = call("explore", "running", "--budget", "elect=1,crash=2", "--order", "depth", "--resume", "kept", cwd=folder)
     expect_exit(other, 2)
-    check('of another exploration: it has budget "elect=1 crash=1", not "elect=1 crash=2"' in other.stderr, "named", other)
+    check('to another exploration: it has budget "elect=1 crash=1", not "elect=1 crash=2"' in other.stderr, "named", other)
     nowhere = call("explore", *what, "--resume", "/dev/null/kept", "--memory", "4", cwd=folder)
     expect_exit(nowhere, 2)
     check("'/dev/null/kept" in nowhere.stderr, "a file that cannot be written is named", nowhere)
@@ -188,7 +188,7 @@ def storage(folder):
     tried = found["storage"]
     check(tried["tried"] == tried["changes"] > 50 and tried["problem"] == "", "all were tried", done)
     check(tried["losses"] > tried["images"] > tried["kept"] > 0, "in many ways", done)
-    check("each is there whole or not at all" in done.stdout, "it says so", done)
+    check("each change is complete or absent" in done.stdout, "it says so", done)
     stopped = call("explore", "running", "--budget", "append=2,truncate=1", "--storage", "--time", "1s", cwd=folder)
     expect_exit(stopped, 14)
     check("storage: " in stopped.stdout and " of 344 opens" in stopped.stdout, "a limit ends it in order", stopped)
@@ -218,12 +218,12 @@ def usage(folder):
                               (["running", "--where", "cut=1"], "'cut' cannot be limited to members; use one of elect"),
                               (["running", "--bug-depth", "2"], "give --walks N as well"),
                               (["grow", "--liveness"], "--liveness expects every machine to vote, and the members of 'grow' change"),
-                              (["running", "--storage", "--engine", "replay"], "--storage and --liveness go with the engine memo"),
-                              (["running", "--fewest-faults", "--walks", "3"], "--fewest-faults is for searches"),
+                              (["running", "--storage", "--engine", "replay"], "--storage and --liveness need --engine memo"),
+                              (["running", "--fewest-faults", "--walks", "3"], "--fewest-faults needs a breadth-first search"),
                               (["running", "--fewest-faults", "--budget", "crash=100,wipe=100,cut=100"],
                                "--fewest-faults would be more than 1000 explorations"),
-                              (["running", "--resume", "kept"], "--resume goes with --order depth"),
-                              (["running", "--order", "depth", "--liveness", "--resume", "kept"], "goes with none of"),
+                              (["running", "--resume", "kept"], "--resume needs --order depth"),
+                              (["running", "--order", "depth", "--liveness", "--resume", "kept"], "cannot be combined with"),
                               (["running", "--engine", "steam"], "'steam' is none of memo, replay"),
                               (["running", "--time", "soon"], "'soon' is not a duration")):
         wrong = call("explore", *arguments, cwd=folder)
@@ -244,12 +244,12 @@ def limits(folder):
     """A limit ends it in order, with what is left to do."""
     for limit in (["--time", "1s"], ["--memory", "4"]):
         done, part = certificate(folder, "empty", "--budget", "elect=2,crash=1", *limit, code=14)
-        check("unfinished: empty" in done.stdout and "were met and not gone on from" in done.stdout, "partial", done)
+        check("unfinished: empty" in done.stdout and "were reached but not expanded" in done.stdout, "partial", done)
         check(part["ending"] == "unfinished" and part["states"] > part["expanded"], "the JSON says so, too", done)
         check(part["frontier"]["states"] == part["states"] - part["expanded"] and part["frontier"]["ways"] == 0, "with a frontier", done)
     deep, part = certificate(folder, "empty", "--budget", "elect=2,crash=1", "--order", "depth", "--time", "1s", code=14)
     frontier = part["frontier"]
-    check("ways out of" in deep.stdout and "were not taken" in deep.stdout, "partial, depth first", deep)
+    check("states on the current path" in deep.stdout and "were not explored" in deep.stdout, "partial, depth first", deep)
     check(frontier["ways"] >= frontier["ways_out_of"] > 0 and 0 < frontier["from_depth"] <= part["depth"], f"its frontier: {frontier}")
     program = start("explore", "empty", "--budget", "elect=2,crash=1", cwd=folder)
     time.sleep(1)

@@ -62,7 +62,7 @@ def past(folder):
     found = run("wipes", "--seed", 1, "--seeds", 3, "--first", "capsules", "--json", "run.json", "--junit", "run.xml",
                 cwd=folder)
     expect_exit(found, 12)
-    check(found.stdout.index(f"past capsule {capsule.name} FAILED: safety") < found.stdout.index("summary"),
+    check(found.stdout.index(f"saved plan file {capsule.name} FAILED: safety") < found.stdout.index("summary"),
           "it comes before the seeds", found)
     check("1 played: 0 passed, 1 failed" in found.stdout, "past capsules are counted", found)
     account = json.loads((folder / "run.json").read_text())
@@ -85,7 +85,7 @@ def past(folder):
     capsule.write_text(re.sub(r"(recorded.core) 0x\S+", r"\1 0x1", text) + "option tea_time 5\n")
     foreign = run("wipes", "--seed", 1, "--first", "capsules", cwd=folder)
     expect_exit(foreign, 12)
-    check(re.search(r"past capsule mesos_g1-1.plan: left out: .*tea_time", foreign.stdout), "it says so", foreign)
+    check(re.search(r"saved plan file mesos_g1-1.plan: left out: .*tea_time", foreign.stdout), "it says so", foreign)
     missing = run("wipes", "--seed", 1, "--first", "nowhere", cwd=folder)
     expect_exit(missing, 2)
     check("--first" in missing.stderr and "'nowhere'" in missing.stderr, "the folder is named", missing)
@@ -122,7 +122,7 @@ def quarantine(folder):
     check("**Quarantined**" in (folder / "summary.md").read_text(), "the summary has them apart", known)
     # By the name of the decision file, of a seed and of a past capsule.
     by_name = with_entries("capsule mesos_g1-1.plan issue=#7 x y\n", *FAILING, "--first", "holdfast-failures")
-    check(by_name.returncode == 12 and "past capsule mesos_g1-10.plan FAILED" in by_name.stdout,
+    check(by_name.returncode == 12 and "saved plan file mesos_g1-10.plan FAILED" in by_name.stdout,
           "others still count", by_name)
     for extra in (folder / "holdfast-failures").glob("*.plan"):
         if extra.name != "mesos_g1-1.plan":
@@ -140,7 +140,7 @@ def quarantine(folder):
                          "--seeds", 50, "--first", "holdfast-failures")
     expect_exit(stale, 12)
     check("known.txt:1: none of 50 runs of wipes broke agreement" in stale.stdout, "what no longer fails is stale", stale)
-    check("known.txt:2: no decision file gone.plan" in stale.stdout, "so is what is not there", stale)
+    check("known.txt:2: no plan file gone.plan" in stale.stdout, "so is what is not there", stale)
     account = json.loads((folder / "run.json").read_text())
     check(len(account["quarantine_stale"]) == 2, "the account has both", stale)
 

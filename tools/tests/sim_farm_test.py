@@ -66,7 +66,7 @@ def shrinking(folder):
     """Of each class one example is made small, in each shard; equal ones are one story."""
     for shard in range(2):
         expect_exit(small := sweep(f"{shard}/2", *FAILING, "--seeds", 20, "--out", "a", cwd=folder), 0)
-        check("made small: " in small.stdout, "it says so", small)
+        check(re.search(r"seed \d+ shrunk: ", small.stdout), "it says so", small)
     failures = merged("a", cwd=folder, code=12)["failures"]
     check(len(failures) == 1 and failures[0]["seeds"] == 20, "one class")
     stories = failures[0]["stories"]
@@ -75,7 +75,7 @@ def shrinking(folder):
     check(all(len(story["faults"]) <= 5 for story in stories), "and few of them")
     expect_exit(call("merge", "a", "--summary-markdown", "summary.md", cwd=folder), 12)
     summary = (folder / "summary.md").read_text()
-    check(summary.count("what happens") == len(stories) and "**At stake**" in summary, "the summary tells them")
+    check(summary.count("what happens") == len(stories) and "**Impact**" in summary, "the summary tells them")
     for story in stories:
         check(story["file"].endswith(".small.plan"), f"the small file is shown: {story['file']}")
         replayed = call(*story["replay"].split()[1:], cwd=folder)

@@ -34,8 +34,8 @@ def shrink(folder):
                   "the nearest run that passes: "):
         check(words in found.stdout, f"'{words}' is in the explanation", found)
     summary = (folder / "summary.md").read_text()
-    story = summary[summary.index("**The story of seed 132**"):]
-    claim = re.search(r"(\d+\.\d+\.\d+) was said at #(\d+)\n  at stake: ", story)
+    story = summary[summary.index("**Timeline of seed 132**"):]
+    claim = re.search(r"(\d+\.\d+\.\d+) was sent at #(\d+)\n  impact: ", story)
     check(claim, "the summary names the claim and the stake:\n" + summary)
     said = re.search(rf" (\d)  (?:promised|accepted) +#{claim[2]} .*ballot {re.escape(claim[1])}", story)
     check(said, "the claim is an answer in the story:\n" + story)
@@ -53,7 +53,7 @@ def shrink(folder):
     check((folder / "alone.plan").read_text() == small.read_text(), "one worker finds the same as two", alone)
     hasty = call("shrink", large, "--budget", "20ms", "--out", "hasty.plan", cwd=folder)
     expect_exit(hasty, 0)
-    check("ended before nothing was left to try" in hasty.stdout, "it says that it was cut short", hasty)
+    check("stopped early, so a smaller run may exist" in hasty.stdout, "it says that it was cut short", hasty)
     expect_exit(call("replay", "hasty.plan", "--quiet", cwd=folder), 12)
     passing = call("shrink", 1, cwd=folder)
     expect_exit(passing, 2)
@@ -70,7 +70,7 @@ def foreign(folder):
     (folder / "other.plan").write_text(other)
     same = call("replay", "other.plan", cwd=folder)
     expect_exit(same, 12)
-    check("recorded by core 0000000000000001" in same.stdout, "it says whose file it is", same)
+    check("recorded with source hash 0000000000000001" in same.stdout, "it says whose file it is", same)
     check("the failure that was recorded" in same.stdout and "differs" not in same.stdout, "nothing differs", same)
     (folder / "strange.plan").write_text(other + "fault haunt at=1ms\noption world.colour red\n")
     strange = call("replay", "strange.plan", cwd=folder)
@@ -86,11 +86,12 @@ def foreign(folder):
     (folder / "slow.plan").write_text(slow)
     stretched = call("replay", "slow.plan", cwd=folder)
     named = "the first event that differs from the recorded run is" in stretched.stdout
-    check("that was recorded" in stretched.stdout or named, "the same property, or where they part", stretched)
+    again = "that was recorded" in stretched.stdout or "the recorded property fails again" in stretched.stdout
+    check(again or named, "the same property, or where they part", stretched)
     (folder / "calm.plan").write_text(re.sub(r"^fault .*\n", "", other, flags=re.M))
     calm = call("replay", "calm.plan", cwd=folder)
     expect_exit(calm, 0)
-    check(re.search(r"recorded was a failure of \w+ at event \d+; this run does not fail", calm.stdout),
+    check(re.search(r"records a failure of \w+ at event \d+, but this run does not fail", calm.stdout),
           "it says that the failure is gone", calm)
     check("the first event that differs from the recorded run is\n  #" in calm.stdout, "and where they part", calm)
 

@@ -69,7 +69,7 @@ def longer(_):
         named = DIFFERS.search(there.stdout)
         parted += named is not None
         same = there.returncode == 12 and ("the failure that was recorded\n" in there.stdout or
-                                           "the property that was recorded, then at" in there.stdout)
+                                           "the recorded property fails again" in there.stdout)
         check(same or named, f"{path.name} fails {property_} there, too, or says where it parts", there)
         print(f"{path.name}: {property_} {'again' if same else 'not again'}, "
               f"{'first differs at event #' + (named[1] or named[2]) if named else 'the same events'}")

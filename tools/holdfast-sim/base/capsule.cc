@@ -41,7 +41,7 @@ std::string write_capsule(const std::string& path,
                            first.check);
   } else {
     const auto name = name_of(record);
-    comment += (name ? to_string(*name) : "the run was not the same twice") + "\n";
+    comment += (name ? to_string(*name) : "two runs of the same seed differed") + "\n";
   }
   comment += "written by " + program_line(digest) + "\n" + std::string(about);
   return write_file(path, scenarios::save_plan_file(plan, recording, comment));
@@ -51,19 +51,21 @@ std::string compared_with(const scenarios::Recording& recorded, const SeedRecord
   if (recorded.property.empty()) return "";
   const auto name = name_of(record);
   if (!name) {
-    return fmt::format("recorded was a failure of {} at event {}; this run does not fail\n",
+    return fmt::format("the file records a failure of {} at event {}, but this run does not fail\n",
                        recorded.property,
                        recorded.event);
   }
   if (name->property != recorded.property) {
-    return fmt::format("another failure than the recorded one, which was {} at event {}\n",
+    return fmt::format("this failure differs from the recorded one, which was {} at event {}\n",
                        recorded.property,
                        recorded.event);
   }
   const std::uint64_t event = record.found.empty() ? 0 : record.found.front().event;
   if (event == recorded.event) return "the failure that was recorded\n";
   return fmt::format(
-      "the property that was recorded, then at event {}, now at {}\n", recorded.event, event);
+      "the recorded property fails again, but was recorded at event {} and fails here at {}\n",
+      recorded.event,
+      event);
 }
 
 }  // namespace holdfast::tools

@@ -21,8 +21,8 @@ bool is_set(const Choice& choice, std::string_view name) {
 
 // What is wrong with a setting, or nothing.
 std::string apply(RunPlan& plan, const std::string& name, const std::string& value) {
-  if (name == "seed") return "the seed keys everything drawn; use --seed instead";
-  if (name == "profile") return "the profile decides what is drawn; use --profile instead";
+  if (name == "seed") return "the seed decides every random choice; use --seed instead";
+  if (name == "profile") return "the profile decides which faults are drawn; use --profile instead";
   return scenarios::set_option(plan.world, plan.cluster, name, value);
 }
 
@@ -62,7 +62,7 @@ tl::expected<RunPlan, std::string> plan_of(const Choice& choice, std::uint64_t s
   if (!(plan.world == drawn.world)) choice.subject->redraw(drawn, plan);
   if (const std::string problem = validate(plan); !problem.empty()) {
     return Error("seed " + std::to_string(seed) + " of " + plan.scenario +
-                 " does not go with these settings: " + problem);
+                 " cannot be combined with these settings: " + problem);
   }
   return plan;
 }

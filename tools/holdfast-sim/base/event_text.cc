@@ -445,8 +445,8 @@ std::string frame_text(Codec& codec, std::string_view frame) {
   if (const auto said = sim::SimNonVoterNetwork::payload_of(frame)) {
     const auto message = codec.decode_line(*said);
     if (!message) return unreadable(message.error());
-    return "on a line: " + std::visit(any_body, message->body) + known_text(message->chosen) +
-           list_text(message->list);
+    return "on a listener's connection: " + std::visit(any_body, message->body) +
+           known_text(message->chosen) + list_text(message->list);
   }
   const auto envelope = codec.decode(frame);
   if (!envelope) return unreadable(envelope.error());

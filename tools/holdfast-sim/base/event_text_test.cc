@@ -57,9 +57,10 @@ TEST(EventText, has_what_is_said_on_lines) {
   lines.call({1}, "2");
   const MemberListPtr list(MemberList{.version = 3, .members = {{.id = {1}}, {.id = {4}}}});
   lines.send({1}, codec.encode(LineMessage{.list = list, .body = StandingRequest{.id = {4}}}));
-  EXPECT_EQ(frame_text(codec, *outbox.sent), "on a line: standing? to join as 4, list 3: 1 4");
+  EXPECT_EQ(frame_text(codec, *outbox.sent),
+            "on a listener's connection: standing? to join as 4, list 3: 1 4");
   lines.send({1}, codec.encode(LineMessage{.body = FeedReply{.refusal = FeedRefusal::kFull}}));
-  EXPECT_EQ(frame_text(codec, *outbox.sent), "on a line: feed! no: full");
+  EXPECT_EQ(frame_text(codec, *outbox.sent), "on a listener's connection: feed! no: full");
 }
 
 TEST(EventText, KnowsWhatAnEventIsAbout) {

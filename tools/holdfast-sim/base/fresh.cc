@@ -88,7 +88,7 @@ tl::expected<std::string, std::string> output_of(const std::vector<std::string>&
   while (::waitpid(*pid, &status, 0) < 0 && errno == EINTR) {
   }
   if (WIFSIGNALED(status)) {
-    return Error("the new process died of signal " + std::to_string(WTERMSIG(status)));
+    return Error("the new process was killed by signal " + std::to_string(WTERMSIG(status)));
   }
   return text;
 }

@@ -97,7 +97,7 @@ std::string Player::explain(const RunPlan& plan) {
     std::string difference = compare(plan, log);
     if (!difference.empty()) return difference;
   }
-  return fmt::format("{} further pairs of runs were equal: whatever differs is rare", kLooks);
+  return fmt::format("{} further pairs of runs were equal: the difference occurs rarely", kLooks);
 }
 
 std::string Player::repeat_afresh(const RunPlan& plan, const SeedRecord& record) {
@@ -105,20 +105,20 @@ std::string Player::repeat_afresh(const RunPlan& plan, const SeedRecord& record)
   const auto fingerprint = fingerprint_afresh(fresh);
   if (fingerprint && *fingerprint == record.figures.fingerprint) return "";
   std::string text =
-      fingerprint
-          ? fmt::format("a run in a new process has fingerprint {} instead of {}\n",
-                        hex16(*fingerprint),
-                        hex16(record.figures.fingerprint))
-          : "a run in a new process did not end as the one here: " + fingerprint.error() + "\n";
+      fingerprint ? fmt::format("a run in a new process has fingerprint {} instead of {}\n",
+                                hex16(*fingerprint),
+                                hex16(record.figures.fingerprint))
+                  : "a run in a new process ended differently from the run in this process: " +
+                        fingerprint.error() + "\n";
   if (!fingerprint) return text;
   for (int i = 0; i < kLooks; ++i) {
     const auto log = events_afresh(fresh);
-    if (!log) return text + "its events cannot be had: " + log.error();
+    if (!log) return text + "its events cannot be read: " + log.error();
     const std::string difference = compare(plan, *log);
     if (!difference.empty()) return text + difference;
   }
   return text +
-         fmt::format("{} further pairs of runs were equal: whatever differs is rare", kLooks);
+         fmt::format("{} further pairs of runs were equal: the difference occurs rarely", kLooks);
 }
 
 }  // namespace holdfast::tools

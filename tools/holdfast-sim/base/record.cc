@@ -203,7 +203,7 @@ SeedRecord record_of_death(std::uint64_t seed,
     record.figures.exit_code = heavier_exit(record.figures.exit_code, exit_of(found.kind));
   record.found.push_back({.property = std::string(properties::kNoAbort.name),
                           .kind = std::string(exit_name(kExitCrash)),
-                          .text = "the process that played the run died",
+                          .text = "the process that ran the seed died",
                           .check = "the process"});
   return record;
 }

@@ -155,7 +155,7 @@ std::string account_of(const SeedRecord& record, int exit_code) {
   if (others > kShown) text += fmt::format("  and {} more violations\n", others - kShown);
   if (!record.note.empty()) text += indented(record.note, "  ");
   if (!record.story.empty())
-    text += "  the story (* shows the failure)\n" + indented(record.story, "  ");
+    text += "  timeline (* marks the failure)\n" + indented(record.story, "  ");
   return text;
 }
 

@@ -66,7 +66,7 @@ void Trace::on_life(const sim::LifeNote& note) {
   line(note.at,
        node_text(note.node),
        std::string(name_of(note.moment)),
-       fmt::format("life {}", note.life));
+       fmt::format("boot {}", note.life));
 }
 
 void Trace::on_fault(const sim::FaultNote& note) {
@@ -106,7 +106,7 @@ std::string_view moment_text(sim::FaultMoment moment) {
 std::string state_text(scenarios::Cluster& cluster) {
   sim::World& world = cluster.world();
   std::string text = fmt::format(
-      "at {}, after {} events of the world\n", seconds_text(world.now().ns()), world.events());
+      "at {}, after {} simulator events\n", seconds_text(world.now().ns()), world.events());
   for (unsigned i = 0; i < static_cast<unsigned>(world.options().nodes); ++i) {
     const NodeId id = sim::node_at(i);
     const MemberState state = state_of(cluster, id);

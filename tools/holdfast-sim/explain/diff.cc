@@ -25,7 +25,7 @@ std::string_view content_of(const std::string& line, bool ignore_times) {
 }
 
 std::string line_or_end(const std::vector<std::string>& lines, std::size_t at) {
-  return at < lines.size() ? lines[at] : "  (its end)";
+  return at < lines.size() ? lines[at] : "  (end of the run)";
 }
 
 void print_parting(const DiffCommand& command,
@@ -59,12 +59,12 @@ int diff_command(const DiffCommand& command) {
   }
   for (std::size_t i = 0; i < records.size(); ++i) {
     if (records[i].crash.empty()) continue;
-    return complain(
-        "diff",
-        fmt::format("the process that played {} died, so that there is nothing to compare; "
-                    "replay --trace shows it up to there\n{}",
-                    i == 0 ? command.first : command.second,
-                    records[i].crash));
+    return complain("diff",
+                    fmt::format("the process that played {} died, so that there is nothing to "
+                                "compare; replay --trace shows the run up to that event\n"
+                                "{}",
+                                i == 0 ? command.first : command.second,
+                                records[i].crash));
   }
   const std::vector<std::string> first = split_lines(records[0].telling);
   const std::vector<std::string> second = split_lines(records[1].telling);

@@ -77,9 +77,12 @@ class Explanation {
     const auto whole = failures(plan_, Duration());
     if (!whole) return;
     text_ += fmt::format(
-        "what it needs: of {} runs with other chance {} fail in the same way\n", kSamples, *whole);
+        "what the failure needs: of {} runs with other random choices, {} fail in the same way\n",
+        kSamples,
+        *whole);
     is_frequent_ = *whole >= kSamples / 4;
-    if (!is_frequent_) text_ += "  that is too rare to tell what is necessary\n";
+    if (!is_frequent_)
+      text_ += "  the failure is too rare to tell which faults and operations it needs\n";
     const std::vector<std::string> items = item_lines(plan_);
     for (std::size_t i = 0; i < items.size(); ++i) {
       RunPlan less = plan_;
@@ -116,7 +119,9 @@ class Explanation {
     told_ = split_lines(played->telling);
     times_ = times_of(told_);
     if (times_.empty()) return;
-    text_ += "when it was decided: failures when chance is drawn again from a moment on\n";
+    text_ +=
+        "when the failure became inevitable: runs that still fail when the random choices change "
+        "from a given time on\n";
     std::size_t surely = times_.size();
     std::size_t perhaps = 0;
     for (std::size_t i = 0; i < kMoments; ++i) {
@@ -140,7 +145,7 @@ class Explanation {
     const auto failed = failures(plan_, times_[at], &passing);
     if (passing) {
       passing_.push_back({*passing,
-                          fmt::format("chance drawn again from {} (rekey.seed {})",
+                          fmt::format("random choices changed from {} (rekey.seed {})",
                                       seconds_text(times_[at].ns()),
                                       passing->world.rekey_seed)});
     }
@@ -150,11 +155,11 @@ class Explanation {
   // Between a moment from which it may pass and one from which it never did.
   void decide(std::size_t perhaps, std::size_t surely) {
     if (surely == 0) {
-      text_ += "  chance has no part in it: faults and operations alone decide\n";
+      text_ += "  random choices play no part: the faults and operations alone cause the failure\n";
       return;
     }
     if (surely == times_.size()) {
-      text_ += "  it is never certain: chance decides up to the end\n";
+      text_ += "  the failure is never inevitable: it depends on random choices until the end\n";
       return;
     }
     while (surely - perhaps > 1) {
@@ -220,7 +225,7 @@ class Explanation {
     if (best == records.size()) return;
     text_ += "the nearest run that passes: " + passing_[best].how + "\n";
     const auto at = [&](const std::vector<std::string>& all) {
-      return longest < all.size() ? all[longest] : std::string("  (its end)");
+      return longest < all.size() ? all[longest] : std::string("  (end of the run)");
     };
     text_ += "  fails: " + at(told_) + "\n  passes:" + at(lines) + "\n";
   }

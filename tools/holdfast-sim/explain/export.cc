@@ -98,7 +98,7 @@ int export_command(const ExportCommand& command) {
   if (!problem.empty()) return complain("export", problem);
   print_text("wrote {}\n", path);
   if (file->plan.faults.size() + file->plan.operations.size() > 30) {
-    print_text("it is large: {} shrink {} makes it smaller\n",
+    print_text("the plan is large: {} shrink {} makes it smaller\n",
                shell_word(simulator_name()),
                shell_word(command.file));
   }

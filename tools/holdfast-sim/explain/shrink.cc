@@ -42,7 +42,7 @@ PlanSize size_of(const RunPlan& plan, const SeedRecord& record) {
 }
 
 std::string to_string(const PlanSize& size) {
-  std::string text = fmt::format("{} members, {} faults, {} operations, {} unusual settings",
+  std::string text = fmt::format("{} members, {} faults, {} operations, {} non-default settings",
                                  size.members,
                                  size.faults,
                                  size.operations,
@@ -115,7 +115,7 @@ std::string story_of(const Shrunk& shrunk) {
                      to_string(shrunk.after),
                      grouped(shrunk.runs),
                      seconds_text(shrunk.real_ns),
-                     shrunk.complete ? "" : "; ended before nothing was left to try") +
+                     shrunk.complete ? "" : "; stopped early, so a smaller run may exist") +
          small_run_text(shrunk);
 }
 
@@ -128,7 +128,7 @@ std::string small_run_text(const Shrunk& shrunk) {
   const bool of_the_log = !properties::impact_of(shrunk.name.property).empty();
   if (!shrunk.events.empty() && (of_the_log || calls.empty()))
     text += "what happens\n" + shrunk.events;
-  if (!calls.empty()) text += "the story (* shows the failure)\n";
+  if (!calls.empty()) text += "timeline (* marks the failure)\n";
   for (const std::string& line : split_lines(calls))
     text += "  " + line + "\n";
   if (!shrunk.record.found.empty()) text += "  " + shrunk.record.found.front().text + "\n";
@@ -137,7 +137,7 @@ std::string small_run_text(const Shrunk& shrunk) {
 
 std::string where_text(const std::string& program, const std::string& path) {
   return fmt::format(
-      "  decisions: {}\n  replay:    {} replay {}\n", path, program, shell_word(path));
+      "  plan file: {}\n  replay:    {} replay {}\n", path, program, shell_word(path));
 }
 
 int shrink_command(const ShrinkCommand& command) {

@@ -74,14 +74,14 @@ std::string walks_text(const ExploreReport& report) {
         "  {}: {} were asked for\n", report.stopped_by, grouped(report.options.walks.walks));
   }
   if (report.options.walks.choice == explore::Choice::kPriorities) {
-    text += fmt::format("  by priorities, which change {} times on the way\n",
+    text += fmt::format("  steps are chosen by priorities, which change {} times per walk\n",
                         report.options.walks.bug_depth - 1);
   }
   text += fmt::format("  {} steps, the longest walk has {}; {} local states\n",
                       grouped(walked.steps),
                       grouped(walked.longest),
                       grouped(report.explored.locals.count));
-  text += "  this is no certificate: what was met is a sample\n";
+  text += "  this is no certificate: the walks visit only a sample of the states\n";
   return text;
 }
 
@@ -89,11 +89,12 @@ std::string walks_text(const ExploreReport& report) {
 std::string frontier_text(const explore::Progress& progress) {
   const explore::Unfinished& unfinished = progress.unfinished;
   if (unfinished.ways == 0) {
-    return fmt::format("{} states were met and not gone on from",
+    return fmt::format("{} states were reached but not expanded",
                        grouped(progress.states - progress.expanded));
   }
   return fmt::format(
-      "{} ways out of {} states on the path were not taken, the first of them at depth {}",
+      "{} transitions from {} states on the current path were not explored, the first of them at "
+      "depth {}",
       grouped(unfinished.ways),
       grouped(unfinished.states),
       unfinished.depth);
@@ -127,15 +128,15 @@ std::string certificate_text(const ExploreReport& report) {
                       progress.depth,
                       grouped(result.terminals));
   if (memo) {
-    text +=
-        fmt::format("  {} local states, {} frames; {} reactions of the code, found in {} steps\n",
-                    grouped(report.explored.locals.count),
-                    grouped(report.explored.messages),
-                    grouped(report.explored.first_runs),
-                    grouped(report.explored.steps_run));
+    text += fmt::format(
+        "  {} local states, {} frames; {} distinct member steps, computed in {} executed steps\n",
+        grouped(report.explored.locals.count),
+        grouped(report.explored.messages),
+        grouped(report.explored.first_runs),
+        grouped(report.explored.steps_run));
   }
   if (report.options.liveness) {
-    text += fmt::format("  from {} states fair runs were tried, in {} steps\n",
+    text += fmt::format("  fair runs were tried from {} states, in {} steps\n",
                         grouped(report.explored.fair_runs),
                         grouped(report.explored.fair_steps));
   }
@@ -143,14 +144,14 @@ std::string certificate_text(const ExploreReport& report) {
     text += fmt::format("  {} events tried at other histories of a state\n",
                         grouped(report.explored.audits));
   }
-  text += fmt::format("  sums {} of states, {} of terminal states\n",
+  text += fmt::format("  checksums: {} of states, {} of terminal states\n",
                       sum_text(result.states_sum),
                       sum_text(result.terminals_sum));
-  text += fmt::format("  two states were taken for one with odds below 2^{}\n",
+  text += fmt::format("  the probability that a hash collision merged two states is below 2^{}\n",
                       explore::collision_exponent(progress.states));
   const auto left_out = reductions_of(report.model);
   text += fmt::format(
-      "  engine {}, {} first, {} disks, links: {}, one local state is one {}; left out: {}\n",
+      "  engine {}, {} first, {} disks, links: {}, one local state per {}; left out: {}\n",
       engine_text(report.options.engine),
       order_text(report.options.order),
       disks_text(report.model.terms.disks),
@@ -158,14 +159,14 @@ std::string certificate_text(const ExploreReport& report) {
       identity_text(report.model.terms.identity),
       left_out.empty() ? "nothing" : fmt::format("{}", fmt::join(left_out, ", ")));
   const double seconds = static_cast<double>(report.real_ns) / 1e9;
-  text += fmt::format(
-      "  {:.2f} s, {} transitions/s, {:.1f} bytes for a state that was met, {} MB in all\n",
-      seconds,
-      grouped(static_cast<std::uint64_t>(
-          ratio_of(static_cast<double>(progress.transitions), report.real_ns) * 1e9)),
-      static_cast<double>(progress.visited_bytes) /
-          static_cast<double>(std::max<std::uint64_t>(progress.states, 1)),
-      grouped(progress.bytes / 1'000'000));
+  text +=
+      fmt::format("  {:.2f} s, {} transitions/s, {:.1f} bytes per visited state, {} MB in all\n",
+                  seconds,
+                  grouped(static_cast<std::uint64_t>(
+                      ratio_of(static_cast<double>(progress.transitions), report.real_ns) * 1e9)),
+                  static_cast<double>(progress.visited_bytes) /
+                      static_cast<double>(std::max<std::uint64_t>(progress.states, 1)),
+                  grouped(progress.bytes / 1'000'000));
   return text;
 }
 
@@ -179,22 +180,23 @@ std::string counterexample_text(const ExploreReport& report, bool trace) {
     text += "new members do not repeat what the search found\n" + model.hidden_state;
   } else if (explored.is_stuck && explored.agreed()) {
     text += fmt::format(
-        "{} events lead there, after {} of the script; a fair run from there does not reach the "
-        "goal\n",
+        "{} events lead to this state, after {} of the script; a fair run from it does not reach "
+        "the goal\n",
         explored.counterexample.size() - explored.script_events,
         explored.script_events);
   } else if (explored.agreed()) {
     const std::size_t events = explored.counterexample.size() - explored.script_events;
     if (explored.found_events > 0) {
-      text += fmt::format("found after {} events; of those that are left none can be left out\n",
+      text += fmt::format("found after {} events; none of the remaining events can be removed\n",
                           explored.found_events);
     }
     text += fmt::format(
-        "{} events, after {} of the script; all members from their boots on say the same\n",
+        "{} events, after {} of the script; a replay with freshly booted members confirms the "
+        "violation\n",
         events,
         explored.script_events);
   } else {
-    text += "THE REFERENCE SAYS OTHERWISE, which is a bug of the checker: " +
+    text += "THE REFERENCE ENGINE DISAGREES, which is a bug in the checker: " +
             (explored.confirmed.empty() ? "nothing is wrong" : explored.confirmed) + "\n";
   }
   return text + model.timeline(explored, trace);

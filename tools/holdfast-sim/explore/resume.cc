@@ -185,7 +185,8 @@ tl::expected<std::unique_ptr<ExplorationReader>, std::string> ExplorationReader:
     return damaged();
   }
   if (const std::string other = difference(file.what, what); !other.empty()) {
-    return tl::unexpected(fmt::format("'{}' is of another exploration: it has {}", path, other));
+    return tl::unexpected(
+        fmt::format("'{}' belongs to another exploration: it has {}", path, other));
   }
   auto reader = std::make_unique<Reader>(std::move(stream), std::move(file));
   if (!reader->is_whole()) return damaged();
@@ -220,9 +221,10 @@ void Resumed::attach(explore::Limits& limits, const ExploreWatch& watch) {
 
 std::string Resumed::last_line(explore::Ending ending) const {
   if (kept_) {
-    return fmt::format("  kept in '{}': {} states are closed; the same command goes on\n",
-                       path_,
-                       grouped(file_.closed.states));
+    return fmt::format(
+        "  saved in '{}': {} states are fully explored; the same command continues\n",
+        path_,
+        grouped(file_.closed.states));
   }
   if (reader_ && ending == explore::Ending::kExhausted) {
     return fmt::format("  in {} sessions; '{}' is not needed any more\n", sessions(), path_);

@@ -28,7 +28,7 @@ std::string expected_text(const explore::Progress& progress) {
 
 std::string frontier_in_short(const explore::Progress& progress) {
   if (progress.unfinished.ways > 0) {
-    return fmt::format("{} ways to take from depth {} on",
+    return fmt::format("{} transitions left from depth {} on",
                        grouped(progress.unfinished.ways),
                        progress.unfinished.depth);
   }

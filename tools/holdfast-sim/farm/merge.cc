@@ -67,8 +67,8 @@ tl::expected<Folder, std::string> load_folder(const std::string& path, Merged& m
       const SeedRange range = range_of(shard->sweep, shard->shard);
       folder.results.push_back({.path = file, .shard = std::move(*shard), .range = range});
     } else {
-      merged.refused.push_back(
-          fmt::format("'{}' is of another sweep than its folder: {}; remove it", file, difference));
+      merged.refused.push_back(fmt::format(
+          "'{}' belongs to another sweep than its folder: {}; remove it", file, difference));
     }
   }
   return folder;
@@ -81,7 +81,7 @@ std::string incomparable(const Folder& a, const Folder& b) {
   const std::string difference = difference_of(a.sweep, like);
   if (difference.empty()) return "";
   return fmt::format(
-      "'{}' and '{}' do not add up: {}; merge them apart", a.path, b.path, difference);
+      "'{}' and '{}' do not add up: {}; merge them separately", a.path, b.path, difference);
 }
 
 class Merger {
@@ -136,7 +136,7 @@ class Merger {
       const bool same = result.range == last_->range && result.shard.finished;
       if (same && account.digest != last_->shard.account.digest) {
         merged_.contradictions.push_back(
-            fmt::format("'{}' and '{}' are the same seeds, and came out differently",
+            fmt::format("'{}' and '{}' cover the same seeds, but have different results",
                         last_->path,
                         result.path));
       }

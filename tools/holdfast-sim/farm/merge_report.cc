@@ -58,7 +58,7 @@ std::string class_text(const Merged& merged,
 }
 
 Rows rows_of(const Merged& merged) {
-  return {{"played by core", merged.sweep.core},
+  return {{"source hash", merged.sweep.core},
           {"arguments", joined(merged.sweep.arguments)},
           {"shards",
            fmt::format("{} of {} finished, {} of {} seeds",
@@ -128,7 +128,7 @@ Report report_of(const Merged& merged, std::string_view program) {
                 .notes = notes_of(merged),
                 .unreached = suspect_points(merged.account),
                 .json = json_of(merged)};
-  report.rows.emplace_back("came out", outcome_text(merged.account));
+  report.rows.emplace_back("result", outcome_text(merged.account));
   for (auto& row : figures_of(merged.account, kRealTime))
     report.rows.push_back(std::move(row));
   for (const auto& [what, count] : merged.account.classes) {

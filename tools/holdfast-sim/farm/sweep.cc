@@ -132,8 +132,7 @@ class Shard {
     const std::string difference = difference_of(result_.sweep, there->sweep);
     if (difference.empty() && there->shard == result_.shard) return there;
     return Error(
-        fmt::format("'{}' is of another sweep or shard ({}); remove it, or use another "
-                    "--out",
+        fmt::format("'{}' belongs to another sweep or shard ({}); remove it, or use another --out",
                     path,
                     difference.empty() ? fmt::format("shard {}", there->shard) : difference));
   }
@@ -201,7 +200,7 @@ class Shard {
         continue;
       }
       failed = std::move(small);
-      print_text("seed {} made small: {} to {}: {}\n",
+      print_text("seed {} shrunk: {} to {}: {}\n",
                  failed.seed,
                  to_string(shrunk->before),
                  to_string(shrunk->after),

@@ -286,12 +286,12 @@ class Controls {
   }
 
   fillHelp(dialog) {
-    const keys = [["→ ←", "next, previous event"], ["Shift + → ←, n N", "the same, of the same node"], ["Alt + → ←, p P", "of the same position"],
-      ["o O", "of the same operation"], ["m", "to the other end of a frame"], ["f", "to the failure; again: to the next"], ["Home End", "first, last event"],
+    const keys = [["→ ←", "next, previous event"], ["Shift + → ←, n N", "next, previous event of the same node"], ["Alt + → ←, p P", "next, previous event of the same position"],
+      ["o O", "next, previous event of the same operation"], ["m", "to the other end of a frame"], ["f", "to the failure; again: to the next"], ["Home End", "first, last event"],
       ["wheel, + -", "zoom"], ["drag, Shift + wheel, a d", "move"], ["0", "the whole run"], ["t", "order or time"], ["/", "search"],
       ["Esc", "no cursor"], ["Alt + click on a chip", "only this one"]];
-    const ends = [["→", "arrived"], ["✕", "lost"], ["═", "cut off by the link"], ["□", "overflowed the queue"], ["○", "nobody was up to receive it"],
-      ["‖ ┄", "held by a frozen link, then let go"], ["┈", "dotted: damaged; dashed and dotted: a second copy"]];
+    const ends = [["→", "arrived"], ["✕", "lost"], ["═", "cut off by the link"], ["□", "overflowed the queue"], ["○", "the receiver was down"],
+      ["‖ ┄", "held by a frozen link, then released"], ["┈", "dotted: damaged; dashed and dotted: a second copy"]];
     const bands = [["plain", "VOTING"], ["stripes", "RECOVERING, or opening its directory"], ["dots", "STARTING or EMPTY"], ["bars", "paused"],
       ["a dotted line", "down"], ["a bar above", "coordinates; hollow: is being elected"], ["a line at its foot", "catches up"]];
     const table = (rows, tag) => element("table", {}, ...rows.map(([a, b]) => element("tr", {},

@@ -10,11 +10,11 @@ const GROUPS = {
   election: "elections",
   recovery: "recovery and catch-up",
   truncation: "begin moved (truncation)",
-  life: "lives: boots, crashes, wipes, pauses",
+  life: "boots, crashes, wipes, pauses",
   client: "clients",
   fault: "faults",
   frame: "frames",
-  point: "points: rare paths",
+  point: "coverage points",
 };
 
 let palette = {};

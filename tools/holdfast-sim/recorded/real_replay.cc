@@ -38,15 +38,15 @@ const char* asked_in_vain(const ReplayCommand& command) {
 
 void print_report(const ReplayReport& report) {
   if (report.config_file.empty()) return print_text("the process died before the member started\n");
-  print_text("member {} of {}, holdfastd {}, core {}{}\n",
+  print_text("member {} of {}, holdfastd {}, source hash {}{}\n",
              report.member.value,
              report.config_file,
              report.version,
              report.core,
-             report.core == hex16(source_hash()) ? "" : ", which is not this program's");
+             report.core == hex16(source_hash()) ? "" : ", which differs from this program's");
   print_text(
-      "{} steps in {} of the member's time: {} frames, {} alarms, {} ends of disk jobs, {} "
-      "ends of connections, {} requests\n",
+      "{} steps in {} of the member's time: {} frames, {} alarms, {} completed disk jobs, {} "
+      "closed connections, {} requests\n",
       grouped(report.steps),
       seconds_text(report.span.ns()),
       grouped(report.frames),
@@ -60,8 +60,8 @@ void print_report(const ReplayReport& report) {
              grouped(report.writes));
   if (report.died) {
     print_text(
-        "the recording ends in the last step, as when the process dies in it; that has been done "
-        "again, what came of it then is not known\n");
+        "the recording ends in the last step, as when the process dies in it; that step was "
+        "replayed, but its original result is not known\n");
   }
 }
 
@@ -94,7 +94,7 @@ int replay_recording_command(const ReplayCommand& command) {
     options.go_on = [&](const ReplayReport& sofar) {
       if (line.is_due()) {
         line.show(fmt::format(
-            "{} steps, {} of the life", grouped(sofar.steps), seconds_text(sofar.span.ns())));
+            "{} steps, {} since the boot", grouped(sofar.steps), seconds_text(sofar.span.ns())));
       }
       return interrupt_signal() == 0;
     };
@@ -112,7 +112,7 @@ int replay_recording_command(const ReplayCommand& command) {
   }
   if (const auto& other = report->divergence) {
     if (!quiet)
-      print_text("step {}, {} after the birth of the node, at {}: {}\n",
+      print_text("step {}, {} after the node started, at {}: {}\n",
                  grouped(other->step),
                  seconds_text(other->after.ns()),
                  other->given,

@@ -50,7 +50,7 @@ std::string time_text(std::uint64_t seconds) {
 std::string end_text(const LifeEnd& end) {
   switch (end.kind) {
     case LifeEnd::Kind::kNone:
-      return "goes on, or was killed";
+      return "still running, or killed";
     case LifeEnd::Kind::kEnded:
       return fmt::format("ended at {} with exit code {}", time_text(end.at), end.number);
     case LifeEnd::Kind::kAborted:
@@ -373,8 +373,10 @@ int flight_command(const FlightCommand& command) {
              head.log,
              time_text(head.started),
              end_text((*reader)->end()));
-  if (head.crashes > 0) print_text("{} lives before it crashed as well\n", head.crashes);
-  print_text("{} events, the last {}; times to the last one\n", grouped(events), last.size());
+  if (head.crashes > 0) print_text("{} earlier boots crashed as well\n", head.crashes);
+  print_text("{} events, the last {}; times are relative to the last event\n",
+             grouped(events),
+             last.size());
   for (const TracedEvent& event : last) {
     const std::string time = "-" + seconds_text((last.back().at - event.at).ns());
     print_text("{}\n", event_line(time, event.kind, event.words, event.bytes));

@@ -141,8 +141,10 @@ class Loop {
         death.in_run || campaign_.guide == nullptr
             ? seed_of(death.index)
             : campaign_.guide->first_seed_of(before_stretch_ + death.index, range_.first);
-    SeedRecord record = record_of_death(
-        seed, death.in_run ? death.text : "while its plan was drawn: " + death.text, death.found);
+    SeedRecord record =
+        record_of_death(seed,
+                        death.in_run ? death.text : "while its plan was generated: " + death.text,
+                        death.found);
     record.has_plan = death.in_run;
     return record;
   }
@@ -223,7 +225,7 @@ class Loop {
     if (!plan) return;
     failed.faults = fault_set(*plan);
     const std::string about = fmt::format(
-        "{0} replay [--trace] THIS_FILE plays it again; this seed was drawn by\n"
+        "{0} replay [--trace] THIS_FILE repeats this run, and so does\n"
         "{0} replay {1} {2}\n",
         shell_word(simulator_name()),
         failed.seed,

@@ -144,7 +144,7 @@ std::string Guide::summary() const {
   std::string text = fmt::format(
       "{} seeds were steered toward {}", grouped(steered()), to_string(course_.targets));
   if (steered() == 0 || plain_.events == 0) return text;
-  return text + fmt::format(": {:.1f} visits in a million events, {:.1f} in the other seeds",
+  return text + fmt::format(": {:.1f} visits per million events, {:.1f} in the other seeds",
                             rate(chosen_),
                             rate(plain_));
 }

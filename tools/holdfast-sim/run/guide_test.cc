@@ -123,7 +123,7 @@ TEST(Strikes, ACrashCountsWhenItsMemberIsDown) {
     worker.on_fault({Instant(), moment, crash, NodeId{2}});
     all.add(worker.take());
     EXPECT_THAT(all.missed(duel, sim::Profile::kDefault),
-                HasSubstr("crashes aimed at recovering (never struck)"));
+                HasSubstr("crashes aimed at recovering (never injected)"));
   }
   worker.on_fault({Instant(), sim::FaultMoment::kBegan, crash, NodeId{2}});
   worker.on_life({Instant(), sim::LifeMoment::kPowerLost, NodeId{2}, 1});

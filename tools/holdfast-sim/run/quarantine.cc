@@ -46,7 +46,7 @@ std::string read_target(std::string_view& line,
   const std::string what = take_word(line);
   if (what == "capsule") {
     entry.capsule = take_word(line);
-    if (entry.capsule.empty()) return "capsule needs the name of a decision file";
+    if (entry.capsule.empty()) return "capsule needs the name of a plan file";
     if (entry.capsule.find('/') == std::string::npos) return "";
     return fmt::format("'{}' has folders in it; use the name of the file alone", entry.capsule);
   }
@@ -160,8 +160,8 @@ std::vector<std::string> Quarantine::stale(const Played& played) const {
     };
     if (expired) {
       note(
-          fmt::format("expired after {}: what it names counts again; remove the line, or give it "
-                      "a later date",
+          fmt::format("expired after {}: its failures fail the run again; remove the line, or give "
+                      "it a later date",
                       entry.until));
     } else if (used) {
       continue;
@@ -169,9 +169,9 @@ std::vector<std::string> Quarantine::stale(const Played& played) const {
       if (played.capsules.empty()) continue;
       note(played.capsules.contains(entry.capsule)
                ? fmt::format("capsule {} passes now; remove the line", entry.capsule)
-               : fmt::format("no decision file {} was played or written; remove the line, or "
-                             "correct the name",
-                             entry.capsule));
+               : fmt::format(
+                     "no plan file {} was played or written; remove the line, or correct the name",
+                     entry.capsule));
     } else if (const auto runs = played.runs.find(entry.scenario); runs != played.runs.end()) {
       note(fmt::format("none of {} runs of {} broke {}; remove the line if the bug is fixed",
                        grouped(runs->second),

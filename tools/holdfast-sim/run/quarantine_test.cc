@@ -74,7 +74,7 @@ TEST(Quarantine, ExpiresAndGoesStale) {
   EXPECT_THAT(quarantine.stale(played),
               ElementsAre(HasSubstr("known.txt:1: expired after 2026-11-25"),
                           HasSubstr("known.txt:2: capsule fixed.plan passes now"),
-                          HasSubstr("known.txt:3: no decision file gone.plan"),
+                          HasSubstr("known.txt:3: no plan file gone.plan"),
                           HasSubstr("known.txt:5: none of 1,200 runs of swarm broke durability")));
   EXPECT_THAT(Quarantine().stale(played), IsEmpty());
 }

@@ -158,8 +158,11 @@ std::string stories_section(const Report& report) {
       impacts.push_back(impact);
     if (incident.story.empty()) continue;
     stories += fmt::format(
-        "\n**The story of {}**\n\nIf it was shrunk, its members, calls and positions are not those "
-        "of the table.\n\n{}",
+        "\n"
+        "**Timeline of {}**\n\n"
+        "If the run was shrunk, its members, calls and positions differ from those in the "
+        "table.\n\n"
+        "{}",
         markdown_cell(incident.who),
         fenced(incident.story));
   }

@@ -39,7 +39,7 @@ std::string seeds_line(const Summary& account) {
   std::string text =
       to_text({{"seeds", fmt::format("{} ({})", grouped(account.seeds), outcome_text(account))}});
   if (account.quarantined != 0) {
-    text += fmt::format("    quarantined: {} of those that failed\n", grouped(account.quarantined));
+    text += fmt::format("    quarantined: {} of the failed seeds\n", grouped(account.quarantined));
   }
   for (const auto& [reason, count] : account.undecided_reasons)
     text += fmt::format("    undecided: {} of them because {}\n", grouped(count), reason);
@@ -89,13 +89,13 @@ Rows short_figures_of(const Summary& account) {
   }
   Rows rows{
       {"simulated time",
-       fmt::format("{} in {}, {} times as fast",
+       fmt::format("{} in {}, {} times as fast as real time",
                    seconds_text(account.simulated_ns),
                    seconds_text(account.real_ns),
                    speed(account))},
       {"events",
        fmt::format(
-           "{}, {} messages among them", grouped(account.events), grouped(account.messages_sent))},
+           "{}, including {} messages", grouped(account.events), grouped(account.messages_sent))},
       {"faults",
        fmt::format(
            "{} of {} kinds, {} crashes", grouped(injected), kinds, grouped(account.crashes))}};

@@ -246,7 +246,7 @@ class Session {
                      : fmt::format("{} of the seeds from {} on", seeds.count, seeds.first));
     if (!seeds.commit.empty()) print_text("seeds drawn from commit {}\n", seeds.commit);
     if (campaign_.guide == nullptr && !command_.changed.empty()) {
-      print_text("no file in {} has points: no seed is steered\n", command_.changed);
+      print_text("no file in {} has coverage points: no seed is steered\n", command_.changed);
     }
   }
 
@@ -256,7 +256,7 @@ class Session {
         play_past(std::move(capsules_), campaign_.jobs, [this](PastRun& run) { tell(run); });
     if (!past) return false;
     past_ = std::move(*past);
-    print_text("past capsules of {}: {}\n", command_.first, past_text(past_));
+    print_text("saved plan files of {}: {}\n", command_.first, past_text(past_));
     std::fflush(stdout);
     return true;
   }
@@ -267,11 +267,11 @@ class Session {
     ++played_.runs[scenario];
     print_error("{}", run.record.output);
     for (const std::string& line : run.capsule.file.skipped)
-      print_text("past capsule {}: left out: {}\n", run.capsule.name, line);
+      print_text("saved plan file {}: left out: {}\n", run.capsule.name, line);
     if (!run.record.failed()) return;
     run.quarantined = quarantine_.excuse(
         {.scenario = scenario, .capsule = run.capsule.name, .record = run.record});
-    print_text("past capsule {} {}",
+    print_text("saved plan file {} {}",
                run.capsule.name,
                account_with_impact(run.record, subject_of(run.capsule.file.plan)));
     if (!run.quarantined.empty()) print_text("  quarantined: {}\n", run.quarantined);
@@ -305,7 +305,7 @@ class Session {
     }
     if (campaign_.guide != nullptr) print_text("{}\n", guide_.summary());
     print_text("{}", summary_text(account, command_.detail));
-    if (!missed.empty()) print_text("points missed, which is a failure:\n{}", missed);
+    if (!missed.empty()) print_text("coverage points missed, which is a failure:\n{}", missed);
     if (!idle.empty()) print_text("faults missed, which is a failure:\n{}", idle);
     if (code == kExitPassed && campaign_.seeds.count > 1 &&
         choice.subject->kind() == scenarios::Subject::Kind::kLog && ::isatty(STDOUT_FILENO) == 1) {

@@ -161,14 +161,14 @@ Rows rows_of(const RunResult& result) {
   Rows rows{{"program", program_line(campaign.choice.subject->code_digest())},
             {"arguments", line_of(campaign.choice)},
             {"seeds", std::move(seeds)},
-            {"came out",
+            {"result",
              fmt::format("{} passed, {} failed ({} of them quarantined), {} undecided",
                          grouped(account.passed),
                          grouped(account.failed),
                          grouped(account.quarantined),
                          grouped(account.undecided))}};
   if (result.guide != nullptr) rows.emplace_back("steering", result.guide->summary());
-  if (!result.past.empty()) rows.emplace_back("past capsules", past_text(result.past));
+  if (!result.past.empty()) rows.emplace_back("saved plan files", past_text(result.past));
   rows.emplace_back("simulated time", seconds_text(account.simulated_ns));
   rows.emplace_back("real time", seconds_text(account.real_ns));
   rows.emplace_back("fingerprint", hex16(account.fingerprint));

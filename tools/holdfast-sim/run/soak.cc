@@ -98,8 +98,8 @@ class Soak {
     const SoakTotal done = before_.total(range_);
     if (done.seeds != 0 && command_.resume == Resume::kNo) {
       return complain("soak",
-                      fmt::format("{} has {} seeds of core {}, {} and profile {} already; add "
-                                  "--resume to go on after them",
+                      fmt::format("{} has {} seeds of source hash {}, {} and profile {} already; "
+                                  "add --resume to continue after them",
                                   command_.ledger,
                                   grouped(done.seeds),
                                   hex16(range_.core),
@@ -119,7 +119,7 @@ class Soak {
       result.account = *first_half_ += result.account;
       result.account.fingerprint = fingerprint;
     }
-    print_text("{}this core, {}, profile {}, in all: {}\n",
+    print_text("{}this source hash, {}, profile {}, in all: {}\n",
                summary_text(result.account, Detail::kWhole),
                range_.scenario,
                range_.profile,
@@ -173,7 +173,7 @@ class Soak {
     if (account.seeds < seeds_to_reach(scenario)) return true;
     const std::string missed = missed_points(account.points, scenario);
     if (missed.empty()) return true;
-    print_text("points that {} seeds did not reach, rare ones included:\n{}",
+    print_text("coverage points that {} seeds did not reach, rare ones included:\n{}",
                grouped(account.seeds),
                missed);
     return false;

@@ -86,7 +86,7 @@ std::string Strikes::missed(const scenarios::Scenario& scenario, sim::Profile pr
   for (const auto& [sort, struck] : all) {
     if (struck) continue;
     text +=
-        fmt::format("  {} ({})\n", sort, struck_.contains(sort) ? "never struck" : "never drawn");
+        fmt::format("  {} ({})\n", sort, struck_.contains(sort) ? "never injected" : "never drawn");
   }
   return text;
 }

@@ -80,16 +80,17 @@ tl::expected<Targets, std::string> find_target(std::string_view name) {
   if (const auto point = point_named(name)) return Targets{*point};
   if (name.find_first_of("./") == std::string_view::npos) {
     return tl::unexpected<std::string>(
-        "is no point and no file; use a point that the command list shows, such as kFillAdopts, "
-        "or a file such as protocol/recovery/recovery.cc");
+        "is neither a coverage point nor a file; use a coverage point that the command `list` "
+        "shows, such as kFillAdopts, or a file such as protocol/recovery/recovery.cc");
   }
   Targets targets = points_of_file(name);
   if (targets.empty() && name.find('/') == std::string_view::npos) {
     targets = points_of_file("protocol/" + std::string(name));
   }
   if (!targets.empty()) return targets;
-  return tl::unexpected(fmt::format("is no file with points; use a point, or one of {}",
-                                    fmt::join(files_with_points(), ", ")));
+  return tl::unexpected(
+      fmt::format("is not a file with coverage points; use a coverage point, or one of {}",
+                  fmt::join(files_with_points(), ", ")));
 }
 
 std::vector<Point> neighbours_of(Point point) {
@@ -113,7 +114,7 @@ std::vector<Point> neighbours_of(Point point) {
 
 std::string to_string(const Targets& targets) {
   constexpr std::size_t kNamedMax = 4;
-  if (targets.size() > kNamedMax) return fmt::format("{} points", targets.size());
+  if (targets.size() > kNamedMax) return fmt::format("{} coverage points", targets.size());
   std::vector<std::string_view> names;
   for (const Point point : targets)
     names.push_back(points()[static_cast<std::size_t>(point)].name);

@@ -26,7 +26,7 @@ def story_of(text):
     return [
         line.strip()
         for line in re.findall(
-            r"^ +\d+\.\d{6}s [ *] [a-z].*", text.rpartition("(* shows the failure)")[2], re.M
+            r"^ +\d+\.\d{6}s [ *] [a-z].*", text.rpartition("(* marks the failure)")[2], re.M
         )
     ]
 

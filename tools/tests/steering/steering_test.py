@@ -66,9 +66,9 @@ def soak(folder):
 
 def refusals(folder):
     for arguments, words in (
-        (("--toward", "kNowhere"), "'kNowhere' is no point and no file"),
-        (("--toward", ""), "is no point and no file"),
-        (("--toward", "protocol/nothing.cc"), "is no file with points; use a point, or one of pro"),
+        (("--toward", "kNowhere"), "'kNowhere' is neither a coverage point nor a file"),
+        (("--toward", ""), "is neither a coverage point nor a file"),
+        (("--toward", "protocol/nothing.cc"), "is not a file with coverage points; use a coverage point, or one of pro"),
         (("--toward", "kFillNop", "--seeds", 99), "use --seeds 100 or more"),
         (("--toward", "kFillNop", "--seed", 2**64 - 2000), "would go beyond the last"),
         (("--changed", "missing"), "--changed: "),
@@ -85,7 +85,7 @@ def gate(folder):
     expect_exit(call(*command, cwd=folder), 0)
     spared = call(*command, "--set", "down_max=0", cwd=folder)
     expect_exit(spared, 15)
-    check("crashes aimed at coordinator (never struck)" in spared.stdout, "they are named", spared)
+    check("crashes aimed at coordinator (never injected)" in spared.stdout, "they are named", spared)
 
 
 CASES = {f.__name__: f for f in (toward, changed, soak, refusals, gate)}

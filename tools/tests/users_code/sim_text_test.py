@@ -33,7 +33,7 @@ def checks(folder):
     check(re.search(r"^::error .*größer", found.stdout, re.M), "our own command stays one", found)
     failure = ElementTree.parse(folder / "sim.xml").find(".//failure")
     check("größer \\x1b[2J\\xff" in failure.text, f"JUnit keeps the text: {failure.text}")
-    file = re.search(r"decisions: (\S+)", found.stdout)[1]
+    file = re.search(r"plan file: (\S+)", found.stdout)[1]
     expect_text(traced := call("replay", file, "--trace", cwd=folder, env=env))
     check(re.search(r" noted .*\\n::warning::forged$", traced.stdout, re.M), "a note is one line",
           traced)

@@ -55,7 +55,7 @@ def seeds(folder):
     for deed in OVERFLOWS:
         expect_exit(found := simulate(deed), 10)
         check(SAID in found.stdout, f"{deed} is named", found)
-        file = re.search(r"decisions: (\S+)", found.stdout)[1]
+        file = re.search(r"plan file: (\S+)", found.stdout)[1]
         expect_exit(again := run("simulation", deed, "replay", file, folder=folder), 10)
         check(SAID in again.stdout, f"{deed} replays", again)
     expect_exit(other := simulate("bad_address"), 10)
