@@ -71,7 +71,7 @@ jobs:
         with:
           path: holdfast-failures
           key: holdfast-failures-${{ matrix.scenario }}-${{ github.ref }}-${{ github.run_id }}-${{ github.run_attempt }}
-      - name: Keep the account, and the decision files of failures
+      - name: Keep the report, and the plan files of failures
         if: always()
         uses: actions/upload-artifact@v4
         with:
@@ -138,7 +138,7 @@ jobs:
         run: |
           "$SIM" merge shards/* --junit holdfast-night.xml --json holdfast-night.json \
             --summary-markdown "$GITHUB_STEP_SUMMARY"
-      - name: Keep the account, and the decision files of failures
+      - name: Keep the report, and the plan files of failures
         if: always()
         uses: actions/upload-artifact@v4
         with:

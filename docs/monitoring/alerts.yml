@@ -1,5 +1,5 @@
 # Rules of Prometheus for a holdfast cluster.  "page": appends do not work, or soon will not; "ticket": within days.
-# Prometheus must scrape every member.  Machines without a vote have member="0".  Each runbook names a page of the
+# Prometheus must scrape every member.  Listeners have member="0".  Each runbook names a page of the
 # manual and a section of it.
 groups:
   - name: holdfast
@@ -41,7 +41,7 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "a machine without a vote in {{ $labels.cluster }} ({{ $labels.instance }}) learns from nobody, or is over 15 s behind"
+          summary: "a listener in {{ $labels.cluster }} ({{ $labels.instance }}) learns from nobody, or is over 15 s behind"
           runbook: "operate/deploy.md, Readers without a vote; holdfast listeners shows from whom it learns"
       - alert: HoldfastMemberRestarts
         expr: resets(holdfast_uptime_seconds[30m]) > 2
