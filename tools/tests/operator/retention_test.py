@@ -178,7 +178,8 @@ def size_and_holds(folder):
             == (3 << 20, 2 << 20, positions[2047] + 1),
             f"{tried}",
         )
-        run(cluster, "retention", "set", "--size", "1MiB", "--dry-run", says="(2 MiB) would be deleted")
+        run(cluster, "retention", "set", "--size", "1MiB", "--dry-run",
+            says="(2 MiB) would be deleted")
         check(report(cluster)["size_bytes"] is None, "a dry run changes nothing")
 
         held = positions[1000]

@@ -68,7 +68,8 @@ def refusals(folder):
     for arguments, words in (
         (("--toward", "kNowhere"), "'kNowhere' is neither a coverage point nor a file"),
         (("--toward", ""), "is neither a coverage point nor a file"),
-        (("--toward", "protocol/nothing.cc"), "is not a file with coverage points; use a coverage point, or one of pro"),
+        (("--toward", "protocol/nothing.cc"),
+         "is not a file with coverage points; use a coverage point, or one of pro"),
         (("--toward", "kFillNop", "--seeds", 99), "use --seeds 100 or more"),
         (("--toward", "kFillNop", "--seed", 2**64 - 2000), "would go beyond the last"),
         (("--changed", "missing"), "--changed: "),
@@ -85,7 +86,8 @@ def gate(folder):
     expect_exit(call(*command, cwd=folder), 0)
     spared = call(*command, "--set", "down_max=0", cwd=folder)
     expect_exit(spared, 15)
-    check("crashes aimed at coordinator (never injected)" in spared.stdout, "they are named", spared)
+    check("crashes aimed at coordinator (never injected)" in spared.stdout,
+          "they are named", spared)
 
 
 CASES = {f.__name__: f for f in (toward, changed, soak, refusals, gate)}
