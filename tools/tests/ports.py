@@ -49,3 +49,11 @@ def free_ports(count: int) -> list[int]:
         if take(port):
             ports.append(port)
     return ports
+
+
+def free_block(offsets: list[int]) -> int:
+    """A port for which the ports at all these offsets from it are ours."""
+    while True:
+        first = random.SystemRandom().choice(RANGE[:len(RANGE) - max(offsets)])
+        if all(take(first + offset) for offset in offsets):
+            return first

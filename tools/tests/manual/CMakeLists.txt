@@ -1,0 +1,10 @@
+# The pages of the manual: their commands are typed, and their tables compared with the programs.
+function(add_manual_test name script)
+  add_test(NAME manual_${name}
+    COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${ARGN})
+  set_tests_properties(manual_${name} PROPERTIES
+    LABELS "real;${once}" TIMEOUT 600 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
+endfunction()
+
+add_manual_test(first_cluster tutorial_test.py first-cluster.md)
+add_manual_test(first_client tutorial_test.py first-client.md)

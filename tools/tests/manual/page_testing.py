@@ -1,0 +1,116 @@
+"""Types the commands of a page of the manual into one bash, and compares what they print."""
+
+import contextlib
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+
+import ports
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+TIMEOUT = 60  # seconds for one command: for a busy machine
+# Commands that change nothing.  A reader repeats them until the cluster has come that far.
+REPEATABLE = re.compile(r"cat |holdfast (status|read|member list)\b")
+# Bash reports a killed job in the output of whichever command comes next.
+KILLED_JOB = re.compile(r"^bash: .*\d+ Killed .*\n", re.M)
+# The ports that pages use: those of up to four machines, for members, clients, HTTP and gRPC.
+PORTS = [7001 + 100 * kind + machine for kind in range(4) for machine in range(4)]
+PORT = re.compile(rf"\b(?:{'|'.join(map(str, PORTS))})\b")
+
+
+def check(condition, what):
+    if not condition:
+        sys.exit(f"FAILED: {what}")
+
+
+def blocks_of(text):
+    """Each fenced block, as the line of prose before it, its language and its content."""
+    return re.findall(r"^([^\n]*)\n\n```(\w*)\n(.*?)^```$", text, re.S | re.M)
+
+
+def commands_of(block):
+    """Pairs of a command, without its prompt, and the output that the page shows."""
+    parts = re.split(r"^(?:\$|\w+#) ((?:.*\\\n)*.*)\n", block, flags=re.M)
+    check(parts[0] == "", f"the block begins with a prompt: {block}")
+    return list(zip(parts[1::2], parts[2::2]))
+
+
+def shows(shown, printed):
+    """Whether a page's output describes the printed one.
+
+    `...` is any text, and the width of columns is free.  If the page shows no output, any will do.
+    """
+    if not shown:
+        return True
+    pattern = re.escape(re.sub(" +", " ", shown.strip())).replace(r"\.\.\.", ".*")
+    return re.fullmatch(pattern, re.sub(" +", " ", printed.strip()), re.S) is not None
+
+
+class Shell:
+    """A bash in a folder that looks like the root of a built repository."""
+
+    def __init__(self, programs, folder):
+        self.folder = folder
+        self.shift = ports.free_block([port - PORTS[0] for port in PORTS]) - PORTS[0]
+        (folder / "build/release").mkdir(parents=True)
+        (folder / "build/release/bin").symlink_to(pathlib.Path(programs).resolve())
+        (folder / "real").symlink_to(ROOT / "real")
+        self.bash = subprocess.Popen(
+            ["bash", "--norc"], cwd=folder, stdin=subprocess.PIPE, text=True,
+            env={"PATH": "/usr/bin:/bin", "TMPDIR": str(folder)}, start_new_session=True)
+
+    def on_free_ports(self, text):
+        return PORT.sub(lambda port: str(int(port[0]) + self.shift), text)
+
+    def run(self, command):
+        """The exit code, and what the command printed."""
+        output, code = self.folder / "output", self.folder / "code"
+        for file in (output, code):
+            file.unlink(missing_ok=True)
+        self.bash.stdin.write(f"{{ {self.on_free_ports(command)}\n}} </dev/null >{output} 2>&1\n"
+                              f"echo $? >{code}.new; mv {code}.new {code}\n")
+        self.bash.stdin.flush()
+        end = time.monotonic() + TIMEOUT
+        while not code.exists():
+            if self.bash.poll() is not None or time.monotonic() > end:
+                self.fail(f"this command ends: {command}")
+            time.sleep(0.01)
+        return int(code.read_text()), KILLED_JOB.sub("", output.read_text())
+
+    def must(self, command, shown=""):
+        """Runs a command that has to succeed, and to print what the page shows."""
+        end = time.monotonic() + TIMEOUT
+        while True:
+            code, printed = self.run(command)
+            if code == 0 and shows(self.on_free_ports(shown), printed):
+                return printed
+            if not REPEATABLE.match(command) or time.monotonic() > end:
+                self.fail(f"$ {command}\nexit code {code}\n--- the page shows\n{shown}"
+                          f"--- it printed\n{printed}")
+            time.sleep(0.1)
+
+    def save(self, name, text):
+        here = pathlib.Path(self.must("pwd").strip())
+        (here / name).write_text(self.on_free_ports(text))
+
+    def fail(self, what):
+        for log in sorted([*self.folder.glob("*.log"), *self.folder.glob("tmp.*/*.log")]):
+            print(f"--- {log.name}\n{log.read_text()[-2000:]}")
+        check(False, what)
+
+
+@contextlib.contextmanager
+def new_shell(programs):
+    with tempfile.TemporaryDirectory(prefix="holdfast-manual-") as folder:
+        shell = Shell(programs, pathlib.Path(folder))
+        try:
+            yield shell
+        finally:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(shell.bash.pid, signal.SIGKILL)
+            shell.bash.wait()
