@@ -19,7 +19,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} does not vote: one more and there may be no quorum"
-          runbook: "operate/deploy.md, What each status means"
+          runbook: "operate/monitor.md, What each status means"
       - alert: HoldfastMemberMissed
         expr: >-
           count by (cluster, to) (holdfast_link_up == 0
@@ -28,7 +28,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "member {{ $labels.to }} of {{ $labels.cluster }} is out of reach for {{ $value }} others: it is down, or the network is partitioned"
-          runbook: "operate/deploy.md, Log lines: member_unreachable"
+          runbook: "reference/log-events.md, Events: member_unreachable"
       - alert: HoldfastMembersChangeStuck
         expr: group by (cluster) (holdfast_members_changing == 1 and changes(holdfast_members_version[2m]) == 0)
         for: 5m
@@ -42,13 +42,13 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "a listener in {{ $labels.cluster }} ({{ $labels.instance }}) learns from nobody, or is over 15 s behind"
-          runbook: "operate/deploy.md, Readers without a vote; holdfast listeners shows from whom it learns"
+          runbook: "operate/deploy.md, Listeners; holdfast listeners shows from whom it learns"
       - alert: HoldfastMemberRestarts
         expr: resets(holdfast_uptime_seconds[30m]) > 2
         labels: {severity: page}
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} starts again and again"
-          runbook: "operate/deploy.md, A member crashes"
+          runbook: "operate/monitor.md, A member crashes"
       - alert: HoldfastAppendsRefused
         expr: holdfast_appends_refused == 1
         labels: {severity: page}
@@ -66,7 +66,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "the disk of member {{ $labels.member }} of {{ $labels.cluster }} has not answered for {{ $value }} s"
-          runbook: "operate/deploy.md, A disk does not answer"
+          runbook: "operate/monitor.md, A disk does not answer"
       - alert: HoldfastDiskFillsUp
         expr: predict_linear(holdfast_disk_free_bytes[6h], 86400) < 0
         for: 1h
@@ -88,7 +88,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "one of a hundred syncs of member {{ $labels.member }} of {{ $labels.cluster }} takes over 250 ms"
-          runbook: "operate/deploy.md, Watching: holdfast_disk_seconds"
+          runbook: "reference/metrics.md, Labels: holdfast_disk_seconds"
       - alert: HoldfastDiskLost
         expr: holdfast_incarnation > min_over_time(holdfast_incarnation[1d])
         labels: {severity: ticket}
@@ -101,19 +101,19 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} has {{ $value }} positions to learn"
-          runbook: "operate/deploy.md, What each status means: lag"
+          runbook: "operate/monitor.md, What each status means: lag"
       - alert: HoldfastDoesNotCatchUp
         expr: min_over_time(holdfast_lag[15m]) > 4096
         labels: {severity: ticket}
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} learns entries more slowly than they are appended"
-          runbook: "operate/deploy.md, Configuration: fetch_pause, fetches_in_flight, fetch_bytes_max"
+          runbook: "reference/configuration.md, Tunables that you may have to change: fetch_pause, fetches_in_flight, fetch_bytes_max"
       - alert: HoldfastElections
         expr: sum by (cluster) (increase(holdfast_election_seconds_count{outcome="won"}[1h])) > 6
         labels: {severity: ticket}
         annotations:
           summary: "the coordinator of {{ $labels.cluster }} changed {{ $value | humanize }} times within an hour"
-          runbook: "operate/deploy.md, Log lines: stepped_down says why"
+          runbook: "reference/log-events.md, Events: stepped_down says why"
       - alert: HoldfastAppendsFail
         expr: >-
           sum by (cluster, member) (rate(holdfast_request_seconds_count{kind="append",outcome=~"deadline|unknown|too_few_voters|overloaded"}[5m])) > 0.1
@@ -121,13 +121,13 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "appends fail at member {{ $labels.member }} of {{ $labels.cluster }}"
-          runbook: "operate/deploy.md, Exit codes; holdfast status"
+          runbook: "program/grpc.md, Failures: the label outcome is the kind; holdfast status"
       - alert: HoldfastFramesRefused
         expr: sum by (cluster, member, reason) (increase(holdfast_refused_frames_total{reason=~"corrupt|foreign"}[10m])) > 0
         labels: {severity: ticket}
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} is sent frames that are {{ $labels.reason }}"
-          runbook: "operate/deploy.md, Watching: holdfast_refused_frames_total"
+          runbook: "reference/metrics.md, Labels: holdfast_refused_frames_total"
       - alert: HoldfastStrangers
         expr: sum by (cluster, member, port) (increase(holdfast_refused_connections_total[10m])) > 20
         labels: {severity: ticket}

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What holdfast.proto and docs/program/cpp.md promise gRPC clients: grpc_contract_test.py BIN CASE"""
+"""What holdfast.proto and docs/program/grpc.md promise: grpc_contract_test.py BIN CASE"""
 
 import pathlib
 import re

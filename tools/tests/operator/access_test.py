@@ -218,7 +218,7 @@ class Writer:
 
 
 def tls_change(folder):
-    """From clear text to TLS in three rounds, as docs/operate/access.md has them, while clients append."""
+    """From clear text to TLS in the three rounds of docs/operate/access.md, under appends."""
     members = Authority(folder / "m", "members")
     with cluster_in(folder) as cluster:
         start(cluster)

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Types every command of docs/operate/maintenance.md on machines with the package's unit: day2_test.py BIN
+"""Types every command of docs/operate/maintenance.md: day2_test.py BIN
 
-What the page says in prose, such as copying a file, is done here; commands come from the page.
+The machines run the package's unit.  What the page says in prose, such as copying a file, is done
+here; commands come from the page.
 """
 
 import json

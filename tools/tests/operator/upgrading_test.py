@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Types every command of docs/operate/upgrading.md, with the packages of both releases, while a program of
-0.1.0 appends: upgrading_test.py BUILD-DIRECTORY"""
+"""Types every command of docs/operate/upgrading.md, with the packages of both releases, while a
+program of 0.1.0 appends: upgrading_test.py BUILD-DIRECTORY"""
 
 import json
 import pathlib

@@ -1,0 +1,50 @@
+#!/usr/bin/env python3
+"""docs/program/grpc.md agrees with holdfast.proto, and its code runs: grpc_page_test.py BIN"""
+
+import re
+import sys
+
+from page_testing import ROOT, blocks_of, check, new_shell
+
+PAGE = (ROOT / "docs/program/grpc.md").read_text()
+PROTO = (ROOT / "real/service/grpc/holdfast.proto").read_text()
+
+
+def rows_of(heading):
+    """The cells of the rows that begin with code, in the table below a heading."""
+    section = PAGE.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    return [row.split(" | ") for row in re.findall(r"^\| (`.*) \|$", section, re.M)]
+
+
+def check_tables():
+    calls = {row[0].strip("`") for row in rows_of("Calls")}
+    check(calls == set(re.findall(r"rpc (\w+)\(", PROTO)), f"the page has all calls: {calls}")
+    on_page = {kind: row[1] for row in rows_of("Failures") for kind in re.findall(r"\w+", row[0])}
+    table = re.search(r"kind +status +what to do\n(.*?)\n//\n", PROTO, re.S)[1]
+    rows = re.findall(r"^//   (\w+(?:,(?: |\n//   )\w+)*) +([A-Z_]+) ", table, re.M)
+    in_proto = {kind: status for kinds, status in rows for kind in re.findall(r"\w+", kinds)}
+    check(on_page == in_proto, f"the page has the kinds and statuses {in_proto}, not {on_page}")
+
+
+def check_code(shell):
+    shell.must('export PATH="$PWD/build/release/bin:$PATH" HOLDFAST_CONFIG=orders/client')
+    shell.must("mkdir data")
+    shell.must('holdfast new-cluster --name orders --tls --port 7001 --data "$PWD/data" 127.0.0.1')
+    shell.must("""echo 'grpc_address = "127.0.0.1:7301"' >> orders/member1/orders.toml""")
+    shell.must("holdfast init --config orders/member1/orders.toml")
+    shell.must("holdfastd --config orders/member1/orders.toml 2> member.log &")
+    shell.must("holdfast status", "Appends work...")
+    shell.must("holdfast upgrade --finish")
+    shell.must("protoc -I real/service/grpc --python_out=. --grpc_python_out=. "
+               "--plugin=protoc-gen-grpc_python=/usr/bin/grpc_python_plugin holdfast.proto")
+    shell.save("page.py", "".join(code for _, _, code in blocks_of(PAGE)))
+    printed = shell.must("/usr/bin/python3 page.py")
+    expected = r"(\d+)\n(\d+)\n\d+ one\n\1 two\n\2 three\ntruncated \1\n"
+    check(re.fullmatch(expected, printed), f"the code appends, reads and truncates:\n{printed}")
+    shell.must("holdfast retention show", "...billing...")
+
+
+if __name__ == "__main__":
+    check_tables()
+    with new_shell(sys.argv[1]) as opened:
+        check_code(opened)
