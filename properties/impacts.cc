@@ -31,17 +31,18 @@ constexpr std::pair<std::string_view, std::string_view> kImpacts[] = {
      "a client can give up on entries that are there, or retry a read that will never succeed"},
     {"truncation", "entries that nobody truncated can be deleted, or truncated ones can come back"},
     {"monotonic",
-     "other members rely on what this one said, so a later coordinator can choose another value "
-     "and replace an entry that was acknowledged"},
+     "other members rely on this member's promises and votes, so a later coordinator can choose "
+     "another value and replace an entry that was acknowledged"},
     {"no_abort",
      "clients lose this member although its disk works, and the whole log if a quorum stops in "
      "the same way"},
     {"history",
-     "clients have seen what no single log explains: an entry was lost, repeated or out of order"},
-    {"progress", "clients can wait forever although enough members are well"},
+     "clients have seen results that no single log explains: an entry was lost, repeated or out of "
+     "order"},
+    {"progress", "clients can wait forever although enough members are healthy"},
     {"steady", "appends are refused or end with an unknown outcome more often than they need to"},
     {"bounded", "a member can run out of memory, connections or disk space, and stop serving"},
-    {"available", "clients cannot append although enough members are well and within reach"},
+    {"available", "clients cannot append although enough members are healthy and reachable"},
     {"truthful",
      "clients are sent to a member that cannot serve them, or an outage raises no alarm"},
     {"conflict", "members keep serving different entries at the same position, and nobody is told"},

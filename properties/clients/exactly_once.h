@@ -14,8 +14,8 @@ inline constexpr PropertyInfo kExactlyOnce{
     .order = Order::kTotal,
     .beyond = Beyond::kHolds,
     .statement =
-        "the value of an append is chosen at no more positions than it was appended times; "
-        "one that failed is chosen nowhere",
+        "the value of an append is chosen at most once per call; an append that failed is never "
+        "chosen",
     .reference = "docs/internals/protocol.md 8.1, I12",
 };
 

@@ -15,9 +15,9 @@ inline constexpr PropertyInfo kHistory{
     .modality = Modality::kAlways,
     .order = Order::kTotal,
     .statement =
-        "what clients saw fits one log: one value per position, appended by somebody, in "
-        "real-time order; what was acknowledged or read is in every later read that covers "
-        "it, unless a truncate that covers it was called",
+        "the results that clients saw are consistent with one log: each position has one value, "
+        "which a client appended, in real-time order; an entry that was acknowledged or read "
+        "appears in every later read that covers it, unless a truncate that covers it was called",
     .reference = "docs/internals/protocol.md 8; Herlihy and Wing, Linearizability",
 };
 

@@ -14,9 +14,9 @@ inline constexpr PropertyInfo kRealTimeOrder{
     .modality = Modality::kAlways,
     .order = Order::kTotal,
     .statement =
-        "an append that begins after another was acknowledged lands above it; a node's "
-        "appends land in the order of the calls; nothing is acknowledged above a position "
-        "that is not chosen",
+        "an append that begins after another was acknowledged gets a higher position; a node's "
+        "appends land in the order of the calls; nothing is acknowledged above a position that is "
+        "not chosen",
     .reference = "docs/internals/protocol.md 8.1, I15; Herlihy and Wing, Linearizability",
 };
 

@@ -102,17 +102,17 @@ std::string Refusals::objection(const Event& e, const Call& call) const {
     case Kind::kPastEnd:
     case Kind::kPending:
     case Kind::kMissing:
-      if (call.called != EventKind::kReadCalled) return "which is a reason of reads only";
+      if (call.called != EventKind::kReadCalled) return "which applies only to reads";
       return objection_to_read(e, call);
     case Kind::kNotVoting:
-      if (call.called == EventKind::kReadCalled) return "which is no reason of reads";
+      if (call.called == EventKind::kReadCalled) return "which does not apply to reads";
       if (facts().replica(e.node).status != Status::kVoting) return "";
       return "but it was VOTING" + at_event(said_[e.node.value].status);
     case Kind::kNoQuorum:
     case Kind::kNotCaughtUp:
-      return call.called == EventKind::kReadCalled ? "which is no reason of reads" : "";
+      return call.called == EventKind::kReadCalled ? "which does not apply to reads" : "";
   }
-  return "which is no documented reason";
+  return "which is not a documented reason";
 }
 
 std::string Refusals::objection_to_read(const Event& e, const Call& call) const {
@@ -121,7 +121,7 @@ std::string Refusals::objection_to_read(const Event& e, const Call& call) const 
   const bool within = at >= call.range.first && at <= call.range.last;
   switch (static_cast<Kind>(e.word(1))) {
     case Kind::kBadRange:
-      return call.range.last < call.range.first ? "" : "but the range is none";
+      return call.range.last < call.range.first ? "" : "but the range is invalid";
     case Kind::kTruncated:
       // What is on its way to the disk as a tombstone may show in a read before begin moves.
       return at < view.begin || at < facts().chosen().truncated() ? "" : "but it is not truncated";
@@ -136,7 +136,7 @@ std::string Refusals::objection_to_read(const Event& e, const Call& call) const 
     case Kind::kNotCaughtUp:
       break;
   }
-  return "which is no reason of reads";
+  return "which does not apply to reads";
 }
 
 }  // namespace holdfast::properties

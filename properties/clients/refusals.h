@@ -14,8 +14,7 @@ inline constexpr PropertyInfo kRefusals{
     .name = "refusals",
     .modality = Modality::kAlways,
     .order = Order::kTotal,
-    .statement =
-        "a read is refused for a documented reason only, and for one that holds at its replica",
+    .statement = "a read is refused only for a documented reason that is true at its replica",
     .reference = "docs/program/cpp.md, Errors",
 };
 

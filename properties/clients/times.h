@@ -14,7 +14,8 @@ inline constexpr PropertyInfo kTimes{
     .order = Order::kTotal,
     .statement =
         "whatever a minority of clocks shows, retention removes no entry before it is as old as "
-        "the limit, and the time of an entry is that of its append and never falls along the log",
+        "the limit, and the time of an entry is that of its append and never decreases along the "
+        "log",
     .reference = "docs/operate/retention.md, Clocks",
 };
 

@@ -14,8 +14,8 @@ inline constexpr PropertyInfo kTruthful{
     .order = Order::kTotal,
     .failure = FailureClass::kLiveness,
     .statement =
-        "what the status and the coordinator's readiness say of appends does not differ from what "
-        "a client gets for longer than a bound",
+        "the status and the coordinator's readiness report correctly whether appends work, except "
+        "for a bounded time",
     .reference = "docs/test/simulator.md, Clients",
 };
 

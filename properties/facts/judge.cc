@@ -12,7 +12,7 @@ namespace {
 // Reports look up the stakes of the catalog (stakes.h); that of another judge travels in its text.
 std::string with_stake(std::string text, const PropertyInfo& info) {
   if (info.impact.empty()) return text;
-  return fmt::format("{}; at stake: {}", text, info.impact);
+  return fmt::format("{}; impact: {}", text, info.impact);
 }
 
 }  // namespace

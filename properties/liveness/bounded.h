@@ -10,9 +10,9 @@ inline constexpr PropertyInfo kBounded{
     .order = Order::kPerNode,
     .failure = FailureClass::kLiveness,
     .statement =
-        "what waits for a disk, and the connections, requests and waiting reads of clients keep "
-        "their limits; nothing waits for the reader of the log; truncated entries leave the disk "
-        "without further writes",
+        "queued disk writes and clients' connections, requests and waiting reads stay within their "
+        "limits; a member never blocks on its log output; truncated entries are deleted from the "
+        "disk without further writes",
     .reference =
         "docs/operate/maintenance.md, A disk is full; docs/operate/deploy.md, A disk does not "
         "answer",

@@ -14,9 +14,9 @@ inline constexpr PropertyInfo kNoHoles{
     .modality = Modality::kAlways,
     .order = Order::kTotal,
     .statement =
-        "a successful read of [from, to] returned exactly the chosen appends of the range, "
-        "in order, from a replica that has learned all of it and truncated none; a call that says "
-        "how far a read may go has learned all up to there",
+        "a successful read of [from, to] returned exactly the chosen appends of the range, in "
+        "order, from a replica that has learned all of it and truncated none; when a call returns "
+        "how far a read may go, the replica has learned every position up to there",
     .reference = "docs/internals/protocol.md 8.3, I17",
 };
 

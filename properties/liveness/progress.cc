@@ -129,8 +129,10 @@ std::optional<std::string> Progress::cannot_recover() const {
   }
   const std::size_t quorum = list.quorum;
   if (voting >= quorum) return std::nullopt;
-  return fmt::format(
-      "only {} of the {} members needed vote in the core; not voting:{}", voting, quorum, others);
+  return fmt::format("only {} of the {} members needed vote in the healed quorum; not voting:{}",
+                     voting,
+                     quorum,
+                     others);
 }
 
 void Progress::finish() {

@@ -17,8 +17,8 @@ inline constexpr PropertyInfo kProgress{
     .order = Order::kTotal,
     .failure = FailureClass::kLiveness,
     .statement =
-        "once a core that can decide is healed and nothing else goes wrong, what is asked "
-        "of it completes within a bounded number of events",
+        "once a quorum is healed and no further fault occurs, every request to it completes within "
+        "a bounded number of events",
     .reference =
         "docs/internals/proofs.md 1; Dwork, Lynch and Stockmeyer, Consensus in the Presence of "
         "Partial Synchrony",

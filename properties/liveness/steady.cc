@@ -42,7 +42,7 @@ void Steady::on_crash(NodeId node) {
 void Steady::check_absence(NodeId node, std::int64_t until_ns) {
   if (limits_.leaderless_ns_max == 0 || until_ns - since_ns_ <= limits_.leaderless_ns_max) return;
   violated(node,
-           fmt::format("nobody coordinated for {} ms; the scenario allows {} ms",
+           fmt::format("there was no coordinator for {} ms; the scenario allows {} ms",
                        (until_ns - since_ns_) / 1'000'000,
                        limits_.leaderless_ns_max / 1'000'000));
 }

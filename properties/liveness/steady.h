@@ -14,7 +14,8 @@ inline constexpr PropertyInfo kSteady{
     .order = Order::kTotal,
     .failure = FailureClass::kLiveness,
     .statement =
-        "coordinators change no more often, and are missed no longer, than the scenario allows",
+        "the number of elections and the time without a coordinator stay within the scenario's "
+        "limits",
     .reference = "docs/internals/protocol.md 10",
 };
 

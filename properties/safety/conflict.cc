@@ -29,8 +29,8 @@ void Conflict::finish() {
       if (!first) first.emplace(node, value);
       if (first->second.digest == value.digest) continue;
       return violated(node,
-                      fmt::format("position {}: it has learned {} and node {} has learned {}, and "
-                                  "nobody has noticed",
+                      fmt::format("position {}: this node has learned {} and node {} has learned "
+                                  "{}, and neither has detected the conflict",
                                   position.value,
                                   show(value),
                                   first->first.value,

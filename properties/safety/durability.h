@@ -11,8 +11,8 @@ inline constexpr PropertyInfo kDurability{
     .modality = Modality::kAlways,
     .order = Order::kTotal,
     .statement =
-        "what a client was told is in the log is chosen at that position by then, no node "
-        "ever learns anything else there, and a copy is left at the end",
+        "an acknowledged entry is chosen at its position before the acknowledgement, no node ever "
+        "learns another value there, and a copy exists at the end of the run",
     .reference = "docs/internals/proofs.md 5, I13",
 };
 

@@ -71,7 +71,7 @@ void ElectionCompleteness::check_learned(const Event& e, Position last) {
   const Position missing = std::max(view.learned.frontier(), view.begin);
   if (missing > last) return;
   violated(e,
-           fmt::format("elected with end {}, but the replica beside it has not learned position {} "
+           fmt::format("elected with end {}, but its local replica has not learned position {} "
                        "(its begin is {})",
                        last.value,
                        missing.value,

@@ -15,7 +15,8 @@ void Feeds::on_event(const Event& e) {
   } else if (e.kind == EventKind::kListening) {
     moved(e);
   } else if (e.word(0) > e.word(1)) {
-    violated(e, fmt::format("it feeds {} machines, and has {} places", e.word(0), e.word(1)));
+    violated(
+        e, fmt::format("this node serves {} listeners, but its limit is {}", e.word(0), e.word(1)));
   }
   if (!circles_.empty()) look_at_circles();
 }
@@ -42,7 +43,7 @@ void Feeds::learned(const Event& e) {
   const Position before = learning.position.previous();
   if (view.learned.contains(before)) return;
   violated(e,
-           fmt::format("it learned position {}, and has never had the one before it",
+           fmt::format("this listener learned position {}, but never had the position before it",
                        learning.position.value));
 }
 
@@ -76,7 +77,7 @@ void Feeds::look_at_circles() {
     if (lasts <= longest_ns_) continue;
     violated(
         node,
-        fmt::format("it has learned from itself, through others, for {} ms", lasts / 1'000'000));
+        fmt::format("this listener has been in a cycle of upstreams for {} ms", lasts / 1'000'000));
     // Said once.
     since = facts().time_ns() + longest_ns_ * 1000;
   }

@@ -14,8 +14,8 @@ inline constexpr PropertyInfo kFeeds{
     .order = Order::kTotal,
     .beyond = Beyond::kNotPromised,
     .statement =
-        "a machine that never voted learns the log from its beginning on, without gaps; none feeds "
-        "more others than it has places for; and none learns from itself for long, through others",
+        "a listener that never voted learns the log from its beginning, without gaps; no machine "
+        "serves more listeners than its limit; and no cycle of upstreams lasts long",
     .reference = "docs/internals/protocol.md 12",
 };
 

@@ -78,8 +78,8 @@ void LearnedIsChosen::said_chosen(const Event& e, const Vote& chosen) {
   if (votes != nullptr && log.decides(*votes)) [[likely]]
     return;
   violated(e,
-           fmt::format("position {}: {} is said to be chosen at ballot {}, but no {} members said "
-                       "ACCEPT at that ballot in lives that count; votes: {}",
+           fmt::format("position {}: {} is reported as chosen at ballot {}, but no {} members "
+                       "answered ACCEPT at that ballot in incarnations that still count; votes: {}",
                        chosen.position.value,
                        show(chosen.value),
                        show(chosen.ballot),

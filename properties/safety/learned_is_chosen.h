@@ -10,8 +10,8 @@ inline constexpr PropertyInfo kLearnedIsChosen{
     .order = Order::kTotal,
     .beyond = Beyond::kHolds,
     .statement =
-        "a value that is learned, or said to be chosen, was accepted by a quorum at one "
-        "ballot; a tombstone lies below a chosen TRUNCATE",
+        "a value that is learned, or reported as chosen, was accepted by a quorum at one ballot; a "
+        "tombstone lies below a chosen TRUNCATE",
     .reference = "Paxos Made Simple 2.2 (a value is chosen when a quorum accepts one proposal)",
 };
 

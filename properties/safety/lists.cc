@@ -36,8 +36,8 @@ void Lists::confirmed(const Event& e) {
   const Position missing = std::max(view.learned.frontier(), view.begin);
   if (missing > upto) return;
   violated(e,
-           fmt::format("it confirmed that it has everything up to position {}, and has not learned "
-                       "position {}",
+           fmt::format("this node confirmed that it has everything up to position {}, but has not "
+                       "learned position {}",
                        upto.value,
                        missing.value));
 }
@@ -116,7 +116,7 @@ void Lists::written(const Event& e) {
   const int count = (confirmed & list.members).size();
   violated(e,
            fmt::format("a list is written at position {} after {} members confirmed that they have "
-                       "everything{}; it takes {}",
+                       "everything{}; {} are needed",
                        vote.position.value,
                        count,
                        std::cmp_less(count, list.quorum)
@@ -132,9 +132,10 @@ void Lists::voted(const Event& e) {
   const auto member = facts().member(e.node);
   if (member && facts().chosen().lists().at(version).members.contains(*member)) return;
   violated(e,
-           fmt::format("it votes under list {}, and is no member; the list took effect{}",
-                       version,
-                       at_event(in_force_since(version))));
+           fmt::format(
+               "this node votes under list {}, of which it is not a member; the list took effect{}",
+               version,
+               at_event(in_force_since(version))));
 }
 
 }  // namespace holdfast::properties

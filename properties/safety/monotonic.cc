@@ -40,9 +40,9 @@ Monotonic::Monotonic(const Bench& bench)
 std::string Monotonic::lost_text(const Record& record, Ballot performed) {
   if (performed < record.performed) {
     return fmt::format(
-        "the vote of ballot {} was said{}", show(record.performed), at_event(record.performed_seq));
+        "the vote of ballot {} was sent{}", show(record.performed), at_event(record.performed_seq));
   }
-  return fmt::format("promise {} was said{}", show(record.promised), at_event(record.promised_seq));
+  return fmt::format("promise {} was sent{}", show(record.promised), at_event(record.promised_seq));
 }
 
 void Monotonic::note_vouched(const Event& e, NodeDisk& d) {
@@ -110,7 +110,7 @@ void Monotonic::live(const Event& e, NodeDisk& d) {
     // Under a higher number it may be of a former holder of the id.
     const ReplicaView& view = facts().replica(e.node);
     if (!view.may_be_copy && view.incarnation.value == e.word(1)) {
-      violated(e, "it takes its directory for an older copy, but its disk has lost nothing");
+      violated(e, "the node treats its directory as an old copy, but its disk has lost nothing");
     }
   } else if (e.kind != EventKind::kKnown) {
     electing(e, d);
@@ -147,7 +147,7 @@ void Monotonic::restored(const Event& e, NodeDisk& d) {
   d.found_known = Incarnations();
   if (found.promised < d.promised) {
     violated(e,
-             fmt::format("the directory holds the promise {}, but {} was said{}",
+             fmt::format("the directory holds the promise {}, but {} was sent{}",
                          show(found.promised),
                          show(d.promised),
                          at_event(d.promised_seq)));
@@ -185,15 +185,14 @@ void Monotonic::restored_action(const Event& e, NodeDisk& d) {
                          show(performed),
                          lost_text(record, performed)));
   } else if (performed == record.performed && performed.value != 0 && digest != record.digest) {
-    violated(
-        e,
-        fmt::format("position {}: the directory holds {:016x} at ballot {}, but ACCEPT was said "
-                    "to {:016x}{}",
-                    p.value,
-                    digest,
-                    show(performed),
-                    record.digest,
-                    at_event(record.performed_seq)));
+    violated(e,
+             fmt::format("position {}: the directory holds {:016x} at ballot {}, but ACCEPT was "
+                         "sent for {:016x}{}",
+                         p.value,
+                         digest,
+                         show(performed),
+                         record.digest,
+                         at_event(record.performed_seq)));
   }
   if (std::max(promised, performed) > record.promised) record.promised_seq = e.seq;
   if (performed > record.performed) record.performed_seq = e.seq;
@@ -251,8 +250,8 @@ void Monotonic::check_missed(NodeId node, const NodeDisk& d) {
   for (Position p = from; p <= d.missed->last; p = p.next()) {
     if (is_there(p)) continue;
     violated(node,
-             fmt::format("position {}: the directory says VOTING, but lacks what had to be learned "
-                         "before that, as was said{}",
+             fmt::format("position {}: the directory says VOTING, but lacks an entry that the node "
+                         "had to learn before voting, as it reported{}",
                          p.value,
                          at_event(d.missed_seq)));
     return;
@@ -263,14 +262,15 @@ void Monotonic::check_vouched(NodeId node, const NodeDisk& d) {
   const auto check =
       [&](NodeId member, Incarnation found, Incarnation said, const char* what, std::uint64_t seq) {
         if (found >= said) return;
-        violated(node,
-                 fmt::format(
-                     "the directory knows that incarnation {} of member {} {}, but {} was said{}",
-                     found.value,
-                     member.value,
-                     what,
-                     said.value,
-                     at_event(seq)));
+        violated(
+            node,
+            fmt::format(
+                "the directory knows that incarnation {} of member {} {}, but {} was reported{}",
+                found.value,
+                member.value,
+                what,
+                said.value,
+                at_event(seq)));
       };
   for (const auto& [member, registered, voted] : d.vouched.list()) {
     const Vouched& seq = d.vouched_seq.at(member);
@@ -285,7 +285,7 @@ void Monotonic::promised(const Event& e, NodeDisk& d) {
   if (e.word(0) != kNoPosition) return promised_position(e, d, {e.word(0)}, ballot);
   if (ballot < d.promised) {
     violated(e,
-             fmt::format("promise {} is said after promise {}{}",
+             fmt::format("promise {} is sent after promise {}{}",
                          show(ballot),
                          show(d.promised),
                          at_event(d.promised_seq)));
@@ -302,7 +302,7 @@ void Monotonic::promised_position(const Event& e, NodeDisk& d, Position p, Ballo
   Record& record = d.records.at(p);
   if (ballot < record.promised) {
     violated(e,
-             fmt::format("position {}: promise {} is said after promise {}{}",
+             fmt::format("position {}: promise {} is sent after promise {}{}",
                          p.value,
                          show(ballot),
                          show(record.promised),
@@ -312,7 +312,7 @@ void Monotonic::promised_position(const Event& e, NodeDisk& d, Position p, Ballo
   // Without a record the implicit promise holds.  Within one step the order of sayings is free.
   if (record.empty() && ballot < d.promised && d.promised_ns < e.time_ns) {
     violated(e,
-             fmt::format("position {}: promise {} is said, below the implicit promise {} made{}",
+             fmt::format("position {}: promise {} is sent, below the implicit promise {} made{}",
                          p.value,
                          show(ballot),
                          show(d.promised),
@@ -334,7 +334,7 @@ void Monotonic::accepted(const Event& e, NodeDisk& d) {
   if (vote.ballot < promised && promised_ns < e.time_ns) {
     violated(
         e,
-        fmt::format("position {}: ACCEPT is said to {} at ballot {}, below the promise {} made{}",
+        fmt::format("position {}: ACCEPT is sent for {} at ballot {}, below the promise {} made{}",
                     vote.position.value,
                     show(vote.value),
                     show(vote.ballot),
@@ -343,7 +343,7 @@ void Monotonic::accepted(const Event& e, NodeDisk& d) {
   }
   if (vote.ballot == record.performed && vote.value.digest != record.digest) {
     violated(e,
-             fmt::format("position {}: ACCEPT is said to {} at ballot {}, as it was to {:016x}{}",
+             fmt::format("position {}: ACCEPT is sent for {} at ballot {}, as it was for {:016x}{}",
                          vote.position.value,
                          show(vote.value),
                          show(vote.ballot),

@@ -21,9 +21,9 @@ inline constexpr PropertyInfo kMonotonic{
     .modality = Modality::kAlways,
     .order = Order::kPerNode,
     .statement =
-        "promises, votes, learned marks, rounds, the incarnations and the status a node has said "
-        "are on its disk at its next start, and what it had to learn before it voted again; no "
-        "vote is below a promise; a ballot is one proposer's and stands for one value at a "
+        "the promises, votes, learned marks, rounds, incarnations and status that a node has "
+        "reported are on its disk at its next boot, as is everything it had to learn before voting "
+        "again; no vote is below a promise; a ballot belongs to one proposer and has one value per "
         "position",
     .reference = "docs/internals/proofs.md 5, I1, I2, I4",
 };

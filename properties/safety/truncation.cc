@@ -47,7 +47,7 @@ void Truncation::moved(const Event& e, Position begin, std::uint64_t begin_at) {
   Said& said = said_[e.node.value];
   if (begin < said.begin) {
     violated(e,
-             fmt::format("begin moves back to {}, after {} was said{}",
+             fmt::format("begin moves back to {}, after {} was reported{}",
                          begin.value,
                          said.begin.value,
                          at_event(said.seq)));

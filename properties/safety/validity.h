@@ -11,8 +11,8 @@ inline constexpr PropertyInfo kValidity{
     .order = Order::kTotal,
     .beyond = Beyond::kHolds,
     .statement =
-        "what is proposed, chosen or learned was asked for by a client before, bit by bit, "
-        "or is a NOP; a tombstone is never proposed",
+        "every value that is proposed, chosen or learned is a NOP or exactly what a client "
+        "requested earlier; a tombstone is never proposed",
     .reference = "Paxos Made Simple 2.1 (only a value that has been proposed may be chosen)",
 };
 

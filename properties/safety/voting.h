@@ -15,8 +15,8 @@ inline constexpr PropertyInfo kVoting{
     .order = Order::kTotal,
     .beyond = Beyond::kNotPromised,
     .statement =
-        "where a vote is said, no other value was or can be chosen at a lower ballot: the "
-        "members refine Lamport's Voting",
+        "when a member votes for a value, no other value was or can be chosen at a lower ballot: "
+        "the members refine Lamport's Voting",
     .reference = "SafeAt and NoneOtherChoosableAt of the module Voting (tlaplus/Examples, Paxos)",
 };
 

@@ -47,7 +47,7 @@ TEST(Claim, APromiseAndAVoteThatAreNotOnTheDisk) {
   lost.accepted(2, 0, ballot(3, 2), entry(1));
   lost.crash(2);
   lost.boot(2, {.records = {{0, ballot(3, 2), ballot(1), entry(1)}}});
-  EXPECT_TRUE(says(lost, "monotonic", "vote 1.0.1, but the vote of ballot 3.0.2 was said" + vote));
+  EXPECT_TRUE(says(lost, "monotonic", "vote 1.0.1, but the vote of ballot 3.0.2 was sent" + vote));
 }
 
 TEST(Claim, TwoValuesAtOnePosition) {
@@ -111,7 +111,7 @@ TEST(Claim, WhatAReplicaHasLearnedOrTruncated) {
   const std::string moved = back.last();
   back.crash(1);
   back.boot(1);
-  EXPECT_TRUE(says(back, "truncation", "after 1 was said" + moved));
+  EXPECT_TRUE(says(back, "truncation", "after 1 was reported" + moved));
 }
 
 TEST(Claim, TwoListsOfOneVersion) {
@@ -135,7 +135,7 @@ TEST(Claim, AJudgeFromElsewhereSaysItsOwnStake) {
   Story run;
   run.judge_set().seat(std::make_unique<Own>(run.judge_set().bench()));
   run.boot(1);
-  EXPECT_TRUE(says(run, "own", "it boots; at stake: money"));
+  EXPECT_TRUE(says(run, "own", "it boots; impact: money"));
 }
 
 }  // namespace

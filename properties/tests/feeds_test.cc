@@ -49,7 +49,7 @@ TEST_F(FeedsTest, positions_come_one_after_the_other) {
   learns(4, 3);
   EXPECT_EQ(objections(), 1u);
   EXPECT_THAT(run_.describe(),
-              HasSubstr("learned position 3, and has never had the one before it"));
+              HasSubstr("learned position 3, but never had the position before it"));
 }
 
 // Members tell it what they learn as soon as a list names it, which it may not have heard of.
@@ -97,7 +97,7 @@ TEST_F(FeedsTest, a_circle_ends_once_everything_works) {
   run_.wait(kLongest);
   learns(6, 1);
   EXPECT_GE(objections(), 1u);
-  EXPECT_THAT(run_.describe(), HasSubstr("learned from itself"));
+  EXPECT_THAT(run_.describe(), HasSubstr("in a cycle of upstreams"));
 }
 
 TEST_F(FeedsTest, a_circle_that_was_left_is_none) {

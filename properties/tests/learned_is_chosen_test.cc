@@ -87,7 +87,7 @@ TEST(LearnedIsChosen, SaidChosenBelowAQuorumAtThatBallot) {
   EXPECT_CLEAN(run);
   run.chosen(3, 0, ballot(8), entry(1));
   EXPECT_EQ(run.count("learned_is_chosen"), 1u);
-  EXPECT_THAT(run.describe(), HasSubstr("no 2 members said ACCEPT at that ballot"));
+  EXPECT_THAT(run.describe(), HasSubstr("no 2 members answered ACCEPT at that ballot"));
 }
 
 TEST(LearnedIsChosen, AFillMayChooseTheSameValueAgain) {

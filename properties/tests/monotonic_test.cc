@@ -79,7 +79,8 @@ TEST(Monotonic, ANumberThatIsRegisteredIsLost) {
   Story run = vouched_and_crashed();
   run.event(2, EventKind::kKnown, {3, 1, 1});
   run.finish();
-  EXPECT_THAT(run.describe(), HasSubstr("incarnation 1 of member 3 is registered, but 2 was said"));
+  EXPECT_THAT(run.describe(),
+              HasSubstr("incarnation 1 of member 3 is registered, but 2 was reported"));
 }
 
 TEST(Monotonic, ANumberThatWasAboutToVoteIsLost) {

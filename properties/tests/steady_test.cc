@@ -67,7 +67,7 @@ TEST(Steady, NobodyCoordinatesForTooLong) {
   pass_time(run, 60);
   elected(run, 1, 7);
   EXPECT_EQ(run.count("steady"), 1u);
-  EXPECT_THAT(run.describe(), HasSubstr("nobody coordinated"));
+  EXPECT_THAT(run.describe(), HasSubstr("there was no coordinator"));
 }
 
 TEST(Steady, ADeposedCoordinatorThatDoesNotKnowYetIsNoGap) {

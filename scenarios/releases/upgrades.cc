@@ -100,8 +100,10 @@ ReleaseSubject::ReleaseSubject(std::string version, const EarlierRelease& releas
     : version_(std::move(version)),
       control_name_("without-" + version_),
       release_(release),
-      scenarios_{{{version_, "the swarm, while members go from this release to today's and back"},
-                  {control_name_, "the same runs with today's code only, for comparison"}}} {}
+      scenarios_{{{version_,
+                   "the swarm scenario, while members are upgraded from this release to "
+                   "the current code and downgraded again"},
+                  {control_name_, "the same runs with the current code only, for comparison"}}} {}
 
 RunPlan ReleaseSubject::draw(const Scenario& scenario,
                              std::uint64_t seed,
@@ -118,7 +120,8 @@ std::string ReleaseSubject::validate(const RunPlan& plan) const {
   if (cluster.store != StoreKind::kLevelDb) {
     return "releases share their directories as files; set store to leveldb";
   }
-  if (cluster.clients.on != 0) return "an earlier release plays no clients; set service.on to 0";
+  if (cluster.clients.on != 0)
+    return "an earlier release cannot be simulated with clients; set service.on to 0";
   if (cluster.newcomers != 0 && !release_.has_member_lists()) {
     return "release " + plan.scenario + " cannot change its members; set log.newcomers to 0";
   }

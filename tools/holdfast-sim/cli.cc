@@ -44,8 +44,8 @@ struct ListCommand {
 };
 
 void add_list(CommandLine& line, ListCommand& command) {
-  CLI::App& list =
-      *line.app.add_subcommand("list", "scenarios, properties, faults, points and settings");
+  CLI::App& list = *line.app.add_subcommand(
+      "list", "list the scenarios, properties, faults, coverage points and settings");
   command.subjects = line.subjects;
   CLI::Option* json = list.add_flag("--json", command.json, "for programs");
   list.add_flag("--names", command.names, "the names of the scenarios only")->excludes(json);
@@ -168,12 +168,12 @@ int simulator_main(int argc,
     if (command.add) actions[command.name] = command.add(line);
   if (!first.runs_log()) app.footer(fmt::format(kProtocolUsage, name, kExitCodes));
   make_integers_decimal(app);
-  add_manual(
-      app,
-      {.section = 1,
-       .description = "Plays, explores and judges a replicated log in a simulated world, and shows "
-                      "the flight records, traces and recordings that real members wrote.",
-       .see_also = "holdfastd(8), /usr/share/doc/holdfast/test/simulator.md"});
+  add_manual(app,
+             {.section = 1,
+              .description =
+                  "Tests a replicated log with a deterministic simulator and a model checker, and "
+                  "shows the flight records, traces and recordings that real members wrote.",
+              .see_also = "holdfastd(8), /usr/share/doc/holdfast/test/simulator.md"});
   std::string chosen;
   try {
     chosen = parse_command_name(line, argc, argv);

@@ -149,7 +149,8 @@ std::function<int()> add_explore(CLI::App& app, Explorables subjects, std::strin
   const auto shared = std::make_shared<ExploreCommand>();
   ExploreCommand& command = *shared;
   command.program = std::move(program);
-  CLI::App& explore = *app.add_subcommand("explore", "every schedule of a small configuration");
+  CLI::App& explore = *app.add_subcommand(
+      "explore", "check every schedule of a small configuration (model checking)");
   explore.option_defaults()->take_last();
   std::string help;
   for (const auto& subject : subjects)
@@ -174,12 +175,12 @@ std::function<int()> add_explore(CLI::App& app, Explorables subjects, std::strin
              "--engine",
              command.options.engine,
              {{"memo", explore::Engine::kMemo}, {"replay", explore::Engine::kReplay}},
-             "memo, or the reference: replay");
+             "memo (caches the members' steps), or replay (the slower reference engine)");
   add_choice(explore,
              "--order",
              command.options.order,
              {{"breadth", explore::Order::kBreadthFirst}, {"depth", explore::Order::kDepthFirst}},
-             "breadth (its counterexamples are shortest) or depth");
+             "breadth first (finds the shortest counterexamples) or depth first");
   explore.add_flag("--fewest-faults",
                    command.fewest_faults,
                    "explore smaller budgets of faults first, so that a violation needs the fewest "

@@ -68,8 +68,8 @@ void add_soak(CommandLine& line, SoakCommand& command) {
 }
 
 void add_sweep(CommandLine& line, SweepCommand& command) {
-  CLI::App& sweep =
-      *line.app.add_subcommand("sweep", "play one shard of a range of seeds, for many machines");
+  CLI::App& sweep = *line.app.add_subcommand(
+      "sweep", "run one shard of a range of seeds that is split over many machines");
   sweep.footer(
       "exit codes: 0 the shard is finished (merge reports its failures), 2 bad usage, or the\n"
       "folder cannot be read or written, 14 unfinished: the budget is used up, 130 interrupted;\n"
@@ -88,7 +88,7 @@ void add_sweep(CommandLine& line, SweepCommand& command) {
   sweep.add_option("--out", command.folder, "the folder of the sweep, the same for all shards")
       ->type_name("DIR")
       ->required();
-  add_seeds(sweep, seeds, "default 1", "over all shards together; required");
+  add_seeds(sweep, seeds, "default 1", "the number of seeds of all shards together; required");
   line.later.push_back([&sweep, &seeds] {
     if (!sweep.parsed()) return;
     if (sweep.count("--seeds") == 0) {

@@ -25,9 +25,12 @@ CLI::Option* add_event(CLI::App& app,
 // They exclude what also looks at all events of the world: one does at a time.
 void add_picture(CLI::App& replay, ReplayCommand& command, CommandLine& line) {
   std::vector<CLI::Option*> drawings{
-      replay.add_option("--html", command.html, "draw the run as a page for a browser")
+      replay.add_option("--html", command.html, "write the run as an HTML page to this file")
           ->type_name("FILE"),
-      replay.add_option("--perfetto", command.perfetto, "draw the run for ui.perfetto.dev")
+      replay
+          .add_option("--perfetto",
+                      command.perfetto,
+                      "write the run to this file as a trace for ui.perfetto.dev")
           ->type_name("FILE")};
   for (CLI::Option* drawing : drawings)
     for (const char* other : {"--save-events", "--compare-events", "--break-at"})
@@ -36,12 +39,12 @@ void add_picture(CLI::App& replay, ReplayCommand& command, CommandLine& line) {
       replay,
       "--from",
       [&command](std::uint64_t event) { command.window.from = event; },
-      "the picture begins with this event");
+      "the first event that --html and --perfetto show");
   add_event(
       replay,
       "--to",
       [&command](std::uint64_t event) { command.window.to = event; },
-      "the picture ends with this event; the run goes on");
+      "the last event that --html and --perfetto show; the run itself continues");
   line.later.push_back([&command] {
     const PictureWindow& window = command.window;
     if (!command.draws() && (window.from > 0 || window.to)) {
@@ -95,12 +98,12 @@ void add_trace_filter(CLI::App& replay, TraceFilter& filter, CLI::Option* trace)
 }  // namespace
 
 void add_replay(CommandLine& line, ReplayCommand& command) {
-  CLI::App& replay = *line.app.add_subcommand("replay", "play one run again");
+  CLI::App& replay = *line.app.add_subcommand("replay", "repeat one run exactly");
   replay.footer(kExitCodes);
   replay
       .add_option("SEED|FILE",
                   command.what,
-                  "a seed, a decision file of a failed run, or a file that holdfastd --record or "
+                  "a seed, the plan file of a failed run, or a file that holdfastd --record or "
                   "explore --save wrote")
       ->required();
   add_scenario(replay, "--scenario", command.choice, line);
@@ -109,11 +112,13 @@ void add_replay(CommandLine& line, ReplayCommand& command) {
   CLI::Option* trace = replay.add_flag_callback(
       "--trace",
       [&command] { command.verbosity = Verbosity::kTrace; },
-      "one line for every event, frame and fault");
+      "print one line for every event, frame and fault");
   add_trace_filter(replay, command.filter, trace);
   replay
       .add_flag_callback(
-          "--quiet", [&command] { command.verbosity = Verbosity::kQuiet; }, "the fingerprint only")
+          "--quiet",
+          [&command] { command.verbosity = Verbosity::kQuiet; },
+          "print only the run's fingerprint")
       ->excludes(trace);
   add_event(
       replay,
@@ -130,7 +135,7 @@ void add_replay(CommandLine& line, ReplayCommand& command) {
   CLI::Option* save =
       replay
           .add_option(
-              "--save-events", command.save_events, "write all events of the world to this file")
+              "--save-events", command.save_events, "write all simulator events to this file")
           ->type_name("FILE");
   replay
       .add_option("--compare-events",
@@ -150,7 +155,7 @@ void add_shrink(CommandLine& line, ShrinkCommand& command) {
       "shrink", "reduce a failing run to the smallest one that still fails");
   shrink.footer(kExitCodes);
   command.program = line.program;
-  shrink.add_option("SEED|FILE", command.what, "a seed, or a decision file of a failed run")
+  shrink.add_option("SEED|FILE", command.what, "a seed, or the plan file of a failed run")
       ->required();
   add_scenario(shrink, "--scenario", command.choice, line);
   add_profile(shrink, command.choice);
@@ -162,16 +167,16 @@ void add_shrink(CommandLine& line, ShrinkCommand& command) {
       [&command](const auto& flag, const auto& text) {
         command.options.budget = duration_of(flag, text);
       },
-      "real time after which the smallest run found so far is the result (default: none)")
+      "stop after this much real time, and keep the smallest run found so far (default: no limit)")
       ->type_name("T");
   shrink.add_flag_callback(
       "--no-explain",
       [&command] { command.options.explain.reset(); },
-      "skip the analysis of what the failure needs and when it was decided");
+      "skip the analysis of which faults the failure needs and when it became inevitable");
   shrink
       .add_option("--out",
                   command.out,
-                  "where to write the small run (default: NAME.small.plan beside NAME.plan)")
+                  "where to write the shrunk plan file (default: NAME.small.plan beside NAME.plan)")
       ->type_name("FILE");
 }
 

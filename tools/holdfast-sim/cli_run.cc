@@ -21,9 +21,9 @@ void add_shrink_wish(CLI::App& run, RunCommand& command) {
   CLI::Option* yes = run.add_flag_callback(
       "--shrink",
       [&command] { command.shrink = ShrinkWish::kYes; },
-      "make the first failure of each kind small (default: on a terminal only)");
+      "shrink the first failure of each kind (default: only on a terminal)");
   run.add_flag_callback(
-         "--no-shrink", [&command] { command.shrink = ShrinkWish::kNo; }, "leave failures as large")
+         "--no-shrink", [&command] { command.shrink = ShrinkWish::kNo; }, "do not shrink failures")
       ->excludes(yes);
   add(
       run,
@@ -31,7 +31,7 @@ void add_shrink_wish(CLI::App& run, RunCommand& command) {
       [&command](const auto& flag, const auto& text) {
         command.shrink_budget = duration_of(flag, text);
       },
-      "real time for that (default 60s)")
+      "limit on the real time spent shrinking (default 60s)")
       ->type_name("T");
 }
 
@@ -39,14 +39,15 @@ void add_steering(CLI::App& run, RunCommand& command) {
   CLI::Option* toward =
       run.add_option("--toward",
                      command.toward,
-                     "after the first seeds, play of each 16 only the one whose settings have most "
-                     "often led to this point, or to those of this source file; may be repeated")
+                     "steer toward this coverage point, or those of this source file: after the "
+                     "first seeds, run only one seed in 16, the one whose settings have reached "
+                     "the target most often; may be repeated")
           ->type_name("FILE|POINT")
           ->allow_extra_args(false);
   run.add_option("--changed",
                  command.changed,
-                 "steer a fifth of the seeds to the files that this file lists, one on a line, as "
-                 "git diff --name-only does")
+                 "steer a fifth of the seeds toward the source files that this file lists, one per "
+                 "line, as git diff --name-only prints them")
       ->type_name("FILE")
       ->excludes(toward);
 }
@@ -56,7 +57,7 @@ void add_coverage(CLI::App& run, RunCommand& command) {
   add_steering(run, command);
   run.add_flag("--gate-points",
                command.gate_points,
-               "fail with 15 if a point that is not tagged rare is not reached");
+               "exit with 15 if a coverage point that is not tagged rare is never reached");
 }
 
 // A user's program stops at the first failure and shrinks it at once.
@@ -87,7 +88,7 @@ void add_campaign(CLI::App& app, const std::string& name, Campaign& campaign, Co
   app.add_flag_callback(
       "--no-double-runs",
       [&campaign] { campaign.repeats = Repeats::kNone; },
-      "do not play 5 % of the seeds twice");
+      "skip the determinism check, which runs 5 % of the seeds twice");
 }
 
 void add_failures(CLI::App& app, Campaign& campaign) {
@@ -99,7 +100,7 @@ void add_failures(CLI::App& app, Campaign& campaign) {
       },
       "stop after this many failed seeds (default 10)")
       ->type_name("K");
-  app.add_option("--out", campaign.out, "folder for the decision files of failures")
+  app.add_option("--out", campaign.out, "folder for the plan files of failed runs")
       ->type_name("DIR")
       ->capture_default_str();
 }
@@ -144,7 +145,7 @@ void add_seeds(CLI::App& app, Seeds& seeds, const std::string& first, const std:
         seeds.commit = *commit;
         seeds.first = first_seed_of(*commit);
       },
-      "the first seed is drawn from this commit: its whole id, or ci for the one that the CI "
+      "derive the first seed from this commit: its full id, or ci for the commit that the CI "
       "system names")
       ->type_name("ID|ci")
       ->excludes(seed);
@@ -152,12 +153,13 @@ void add_seeds(CLI::App& app, Seeds& seeds, const std::string& first, const std:
       app,
       "--seeds",
       [&seeds](const auto& flag, const auto& text) { seeds.count = count_of(flag, text); },
-      "how many: S to S+N-1 (" + count + ")")
+      "the number of seeds, which are S to S+N-1 (" + count + ")")
       ->type_name("N");
 }
 
 void add_run(CommandLine& line, RunCommand& command) {
-  CLI::App& run = *line.app.add_subcommand("run", "play seeds and judge them");
+  CLI::App& run = *line.app.add_subcommand(
+      "run", "run a scenario with many seeds, and check each run with the judges");
   run.footer(kExitCodes);
   Campaign& campaign = command.campaign;
   Seeds& seeds = campaign.seeds;
@@ -168,7 +170,7 @@ void add_run(CommandLine& line, RunCommand& command) {
   const bool is_fixed = !subject.runs_log();
   add_seeds(run,
             seeds,
-            is_fixed ? "default 1" : "default: drawn, and printed",
+            is_fixed ? "default 1" : "default: chosen at random, and printed",
             is_fixed ? "default 1000" : "default 1000, or 1 with --seed");
   line.later.push_back([&run, &seeds, &command, is_fixed] {
     if (!run.parsed()) return;
@@ -185,21 +187,20 @@ void add_run(CommandLine& line, RunCommand& command) {
   run.add_flag(
       "--gate-faults",
       command.gate_faults,
-      "fail with 15 if a kind of fault, or a class of them aimed at a role, never strikes");
+      "exit with 15 if a kind of fault, or a class of faults aimed at a role, is never injected");
   run.add_flag_callback(
       "--verbose",
       [&command] { command.detail = Detail::kWhole; },
-      "end with a line for every kind of fault, and for every point that was not reached");
-  run.add_option(
-         "--first", command.first, "play the decision files of this folder before the seeds")
+      "end with a line for every kind of fault, and for every coverage point that was not reached");
+  run.add_option("--first", command.first, "replay the plan files in this folder before the seeds")
       ->type_name("DIR");
   run.add_option("--quarantine",
                  command.quarantine,
-                 "known failures, which are reported but do not fail the run")
+                 "a file of known failures, which are reported but do not fail the run")
       ->type_name("FILE");
   add_reports(run, command.files);
   run.add_flag("--trace", command.trace, "print every event, frame and fault of the first failure");
-  run.add_option("--html", command.html, "draw the first failure as a page in this file")
+  run.add_option("--html", command.html, "write the first failure as an HTML page to this file")
       ->type_name("FILE");
 }
 

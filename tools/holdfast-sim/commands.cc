@@ -25,9 +25,9 @@ struct DescribeCommand {
 
 void add_diff(CommandLine& line, DiffCommand& command) {
   CLI::App& diff =
-      *line.app.add_subcommand("diff", "name the first event in which two runs differ");
+      *line.app.add_subcommand("diff", "show the first event in which two runs differ");
   diff.footer("exit codes: 0 the runs are the same, 1 they differ, 2 bad usage");
-  diff.add_option("A", command.first, "a seed, or a decision file")->required();
+  diff.add_option("A", command.first, "a seed, or a plan file")->required();
   diff.add_option("B", command.second, "another")->required();
   add_scenario(diff, "--scenario", command.choice, line);
   add_profile(diff, command.choice);
@@ -35,25 +35,27 @@ void add_diff(CommandLine& line, DiffCommand& command) {
   add_jobs(diff, command.jobs);
   diff.add_flag("--ignore-times",
                 command.ignore_times,
-                "events that differ in nothing but their time are the same");
+                "treat events that differ only in their time as equal");
 }
 
 void add_export(CommandLine& line, ExportCommand& command) {
-  CLI::App& out = *line.app.add_subcommand(
-      "export", "make a decision file a regression test that is always run");
+  CLI::App& out = *line.app.add_subcommand("export", "turn a plan file into a regression test");
   command.subjects = line.subjects;
   if (line.subjects.front()->has_user_code()) command.folder = "regress";
-  out.add_option("FILE", command.file, "a decision file, best a small one")->required();
-  out.add_option("--name", command.name, "its name, such as lost_vote (default: the property)")
+  out.add_option("FILE", command.file, "a plan file, preferably a shrunk one")->required();
+  out.add_option("--name",
+                 command.name,
+                 "the name of the test, such as lost_vote (default: the violated property)")
       ->type_name("NAME");
-  out.add_option("--folder", command.folder, "where tests look for such files")
+  out.add_option("--folder", command.folder, "the folder of the regression tests' plan files")
       ->type_name("DIR")
       ->capture_default_str();
 }
 
 void add_script(CommandLine& line, ScriptCommand& command) {
   CLI::App& script = *line.app.add_subcommand(
-      "script", "compare golden traces with what happens (docs/test/simulator.md)");
+      "script",
+      "run scripts and compare their output with the golden traces (docs/test/simulator.md)");
   script.footer(
       "exit codes: 0 every trace matches its file, 2 a file cannot be read or understood,\n"
       "12 a trace differs, or a judge found a violation");
@@ -61,12 +63,12 @@ void add_script(CommandLine& line, ScriptCommand& command) {
   script.add_flag_callback(
       "--rewrite",
       [&command] { command.what = ScriptCommand::Do::kRewrite; },
-      "update the files with what happens");
+      "rewrite the files with the actual output");
 }
 
 void add_describe(CommandLine& line, DescribeCommand& command) {
-  CLI::App& describe =
-      *line.app.add_subcommand("describe", "what a seed draws, without playing it");
+  CLI::App& describe = *line.app.add_subcommand(
+      "describe", "show the settings, faults and operations of a seed, without running it");
   add_scenario(describe, "SCENARIO", command.choice, line);
   add(
       describe,
@@ -79,10 +81,14 @@ void add_describe(CommandLine& line, DescribeCommand& command) {
 }
 
 void add_flight(CommandLine& line, FlightCommand& command) {
-  CLI::App& flight =
-      *line.app.add_subcommand("flight", "print the last events that holdfastd wrote of a life");
+  CLI::App& flight = *line.app.add_subcommand(
+      "flight", "print the last events that one holdfastd process recorded");
   flight.footer("exit codes: 0 printed, 2 the file cannot be read");
-  flight.add_option("FILE", command.file, "flight, flight.crashed/first, or what --trace named")
+  flight
+      .add_option("FILE",
+                  command.file,
+                  "a flight record (flight or flight.crashed/first), or a file that holdfastd "
+                  "--trace wrote")
       ->required();
   flight.add_option("--last", command.last, "how many events to print; 0: all")
       ->capture_default_str();
@@ -92,10 +98,12 @@ void add_judge(CommandLine& line, JudgeCommand& command) {
   CLI::App& judge = *line.app.add_subcommand(
       "judge", "judge the behaviour of a real cluster from files that holdfastd --trace wrote");
   judge.footer("exit codes: 0 no violation, 2 a file cannot be read, 10 to 12 as for run");
-  judge.add_option("TRACE", command.traces, "of one life each")->required();
+  judge.add_option("TRACE", command.traces, "trace files, one for each boot of a member")
+      ->required();
   judge.add_option("--notes",
                    command.notes,
-                   "what clients saw and what was done to members (docs/test/simulator.md)");
+                   "a file with the results that clients saw and the faults injected into members "
+                   "(docs/test/simulator.md)");
   judge.add_option("--members", command.members, "number of members")
       ->check(CLI::Range(1, 63))
       ->capture_default_str();

@@ -98,7 +98,7 @@ std::string list_text(scenarios::Subjects subjects) {
   for (const sim::FaultInfo& fault : sim::kFaultCatalogue)
     text += entry(fault.name, fault_text(fault));
   if (subjects.front()->runs_log()) {
-    text += "\npoints (paths that a good test takes at least sometimes)\n";
+    text += "\ncoverage points (code paths that a good test reaches in some runs)\n";
     for (const PointInfo& point : points())
       text += entry(point.name, std::string(point.text) + (point.rare ? " (rare)" : ""));
   }

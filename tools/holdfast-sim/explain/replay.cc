@@ -249,7 +249,7 @@ void print_provenance(const ReplayCommand& command, const scenarios::PlanFile& f
     print_text("left out, as this build cannot read it: {}\n", line);
   if (file.edited) print_text("{} was edited: its fingerprint is not compared\n", command.what);
   if (file.recording && file.recording->core != source_hash(digest)) {
-    print_text("{} was recorded by core {}: its fingerprint is not compared\n",
+    print_text("{} was recorded with source hash {}: its fingerprint is not compared\n",
                command.what,
                hex16(file.recording->core));
   }

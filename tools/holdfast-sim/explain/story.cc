@@ -319,7 +319,7 @@ std::string tell_story(const scenarios::RunPlan& plan,
 
 std::string impact_text(std::string_view property, const scenarios::Subject& subject) {
   const std::string_view impact = subject.impact_of(property);
-  return impact.empty() ? "" : fmt::format("  at stake: {}\n", impact);
+  return impact.empty() ? "" : fmt::format("  impact: {}\n", impact);
 }
 
 std::string account_with_impact(const SeedRecord& record, const scenarios::Subject& subject) {

@@ -62,11 +62,14 @@ std::vector<ModelSetting> common_settings() {
           {"where", "WHAT=M+M,...", "limit an action or fault to these members"},
           {"links",
            "WORD",
-           "any, or connections: frames keep their order, and go down with their receiver"},
-          {"histories", "", "take no two histories of a member for one state"},
-          {"keep-dead", "", "keep frames in flight that can do nothing any more"},
-          {"keep-idle", "", "take deliveries that do nothing as well"},
-          {"audit", "", "check that histories that led to the same state continue alike"}};
+           "any: frames may arrive in any order; connections: frames keep their order, and are "
+           "lost when their receiver crashes"},
+          {"histories", "", "never merge states that a member reached by different histories"},
+          {"keep-dead", "", "keep frames in flight even if they can no longer have an effect"},
+          {"keep-idle", "", "also explore deliveries that have no effect"},
+          {"audit",
+           "",
+           "check that histories that were merged into one state behave the same afterwards"}};
 }
 
 std::string apply_common_settings(const ModelSettings& settings, ExploreModel& model) {

@@ -145,7 +145,7 @@ void ExploreGuard::on_signal(int signal, siginfo_t* info, void* context) {
              overflows ? real::kStackOverflowText : "");
   std::fflush(stdout);
   guard.tell_reporter(violation);
-  print_text("the same command fails in the same way, also in a debugger\n");
+  print_text("the same command repeats the failure, also in a debugger\n");
   std::fflush(stdout);
   std::_Exit(kExitCrash);
 }

@@ -20,11 +20,12 @@ namespace {
 using scenarios::Configuration;
 
 constexpr const char* kAssumptions[] = {
-    "time passes at alarms only, each as far as to the alarm",
-    "random draws are fixed for each life of a member",
-    "a write of the store happens or does not (--storage tries it)",
-    "what a member's fibers do next is named by what they saw or note (ADR 0009)",
-    "frames are lost by never being delivered",
+    "time advances only when an alarm fires, to the time of that alarm",
+    "random draws are fixed for each boot of a member",
+    "a write to the store is atomic (--storage checks this)",
+    "what a member's fibers do next depends only on their inputs and on the state that they "
+    "declare",
+    "a lost frame is modelled as one that is never delivered",
 };
 
 std::string storage_text(const scenarios::StorageChecked& storage, std::uint64_t changes) {
@@ -37,14 +38,15 @@ std::string storage_text(const scenarios::StorageChecked& storage, std::uint64_t
       grouped(storage.images),
       grouped(storage.kept));
   text += "  " +
-          (storage.problem.empty() ? "each is there whole or not at all, and all before it"
-                                   : storage.problem) +
+          (storage.problem.empty()
+               ? "each change is complete or absent, and all earlier changes are present"
+               : storage.problem) +
           "\n";
   return text;
 }
 
 std::string tried_text(const scenarios::Tried& tried, std::size_t events) {
-  std::string text = "on LevelDB and simulated files, judged as simulated runs are: ";
+  std::string text = "replayed on LevelDB and simulated files, with the simulator's judges: ";
   if (tried.violations.empty()) {
     text += "nothing is wrong\n";
   } else {
@@ -126,13 +128,15 @@ class ExplorableLog final : public Explorable {
         .unnamed = ExplorableInfo::Default::kNone,
         .settings = {{"from-boot",
                       "",
-                      "begin with all members down, without what the configuration does first"},
+                      "start with all members down, and skip the configuration's setup script"},
                      {"storage",
                       "",
                       "afterwards repeat every write of the search on real LevelDB, with a power "
-                      "failure at "
-                      "each point of it"},
-                     {"disks", "WORD", "eager, or slow: each job is an event"}},
+                      "failure after each of its file operations"},
+                     {"disks",
+                      "WORD",
+                      "eager (disk jobs complete at once), or slow (each job completes as a "
+                      "separate event)"}},
         .help =
             "actions: elect, append, truncate, catchup, read, retry, overreach, trim, change\n"};
     for (const Configuration& each : scenarios::configurations())
@@ -188,8 +192,8 @@ void describe_log(const Configuration& configuration,
     model.operations.push_back(node_factory->name_of(kind));
   model.assumptions.assign(std::begin(kAssumptions), std::end(kAssumptions));
   model.hidden_state =
-      "it keeps something where the checker does not look: a global, an order of addresses, a "
-      "field that protocol/node_state.cc does not name\n";
+      "the member keeps state that the checker does not see: a global variable, an order by "
+      "address, or a field that protocol/node_state.cc does not hash\n";
 }
 
 std::shared_ptr<const Explorable> explorable_log() {

@@ -141,7 +141,7 @@ std::string certificate_text(const ExploreReport& report) {
                         grouped(report.explored.fair_steps));
   }
   if (report.model.terms.audit) {
-    text += fmt::format("  {} events tried at other histories of a state\n",
+    text += fmt::format("  {} events were repeated on other histories of the same state\n",
                         grouped(report.explored.audits));
   }
   text += fmt::format("  checksums: {} of states, {} of terminal states\n",

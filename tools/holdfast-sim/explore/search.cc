@@ -135,15 +135,15 @@ std::string refusal_of(const ExploreCommand& command, const ExploreModel& model)
   const bool storage = command.settings.has("storage");
   if (options.liveness && !model.goal) return model.why_no_goal;
   if (!walks && options.walks.choice == explore::Choice::kPriorities) {
-    return "--bug-depth says how to walk; give --walks N as well";
+    return "--bug-depth applies to random walks; give --walks N as well";
   }
   if (replay && (storage || options.liveness)) {
-    return "--storage and --liveness go with the engine memo";
+    return "--storage and --liveness need --engine memo";
   }
   if (command.fewest_faults && (walks || storage || !command.resume.empty() ||
                                 options.order != explore::Order::kBreadthFirst)) {
-    return "--fewest-faults is for searches breadth first, and goes with none of --walks, "
-           "--storage and --resume";
+    return "--fewest-faults needs a breadth-first search, and cannot be combined with --walks, "
+           "--storage or --resume";
   }
   constexpr std::uint64_t kMostRungs = 1000;
   std::uint64_t rungs = 1;
@@ -156,12 +156,12 @@ std::string refusal_of(const ExploreCommand& command, const ExploreModel& model)
   }
   if (command.resume.empty()) return {};
   if (options.order != explore::Order::kDepthFirst) {
-    return "--resume goes with --order depth: of a search by levels the whole frontier would have "
-           "to be kept";
+    return "--resume needs --order depth: a breadth-first search would have to save its whole "
+           "frontier";
   }
   if (walks) return "--resume is for searches; walks always start from the beginning";
   if (replay || options.liveness || storage || command.settings.has("audit")) {
-    return "--resume goes with none of --engine replay, --liveness, --storage and --audit";
+    return "--resume cannot be combined with --engine replay, --liveness, --storage or --audit";
   }
   return {};
 }

@@ -100,8 +100,9 @@ Rows short_figures_of(const Summary& account) {
        fmt::format(
            "{} of {} kinds, {} crashes", grouped(injected), kinds, grouped(account.crashes))}};
   if (!account.points.empty()) {
-    rows.emplace_back("points reached",
-                      points_reached(account) + " (--verbose lists faults and points)");
+    rows.emplace_back(
+        "points reached",
+        points_reached(account) + " reached (--verbose lists faults and coverage points)");
   }
   return rows;
 }

@@ -101,10 +101,10 @@ class ExplorableProtocol final : public Explorable {
     model->name = protocol_.name;
     for (const testing::ProtocolRequest& request : protocol_.requests)
       model->operations.push_back(budget_name_of(request.name));
-    model->assumptions = {"time passes at alarms only, each as far as to the alarm",
+    model->assumptions = {"time advances only when an alarm fires, to the time of that alarm",
                           "a save reaches the disk whole or not at all",
                           "digest() has all that the future of a process depends on",
-                          "frames are lost by never being delivered"};
+                          "a lost frame is modelled as one that is never delivered"};
     model->hidden_state =
         "look for a static, the real clock, an order by address, or state that digest() leaves "
         "out\n";

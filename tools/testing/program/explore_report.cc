@@ -126,7 +126,7 @@ Findings findings_of(const guest::Setup& setup, const ExploreReport& report) {
   if (!setup.audit) text += "  the digest was not audited (--audit)\n";
   text += fmt::format("  judged by: {}\n", fmt::join(judges_of(*setup.definition), ", "));
   if (!reached.moments.empty()) {
-    text += fmt::format("  moments reached: {}\n", fmt::join(reached.moments, ", "));
+    text += fmt::format("  crash points reached: {}\n", fmt::join(reached.moments, ", "));
   }
   if (!explored.walked) {
     text += list_text("covered", coverage_of(setup)) + list_text("assumed", assumptions_of(setup));

@@ -48,7 +48,7 @@ std::string play_script(const Setup& setup, ClusterSpace& space) {
   }
   // Ends the script, which a line that is not possible does not.
   space.start_after({});
-  return rests ? "" : "the machine starts jobs of the disk without end, and never comes to rest";
+  return rests ? "" : "the machine starts disk jobs without end, and never becomes idle";
 }
 
 }  // namespace
