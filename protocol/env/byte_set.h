@@ -1,6 +1,6 @@
 #pragma once
 
-// A set of numbers below 256, as a value.
+// ByteSet is a set of numbers from 0 to 255, stored as a bitmap that is cheap to copy.
 
 #include <array>
 #include <bit>
@@ -10,12 +10,12 @@
 namespace holdfast {
 
 struct ByteSet {
-  // Bit n % 64 of word n / 64.
+  // The number n is in the set if bit n % 64 of word n / 64 is set.
   std::array<std::uint64_t, 4> words{};
 
   constexpr ByteSet() = default;
 
-  // Of numbers below 64, by their bits.
+  // Makes a set of numbers below 64: n is in the set if bit n of `bits` is set.
   explicit constexpr ByteSet(std::uint64_t bits) : words{bits} {}
 
   static constexpr ByteSet of(std::size_t number) {
@@ -24,7 +24,7 @@ struct ByteSet {
     return set;
   }
 
-  // All numbers below `end`.
+  // Returns the set of all numbers below `end`.
   static constexpr ByteSet below(std::size_t end) {
     ByteSet set;
     for (std::size_t i = 0; i < end / 64; ++i)
@@ -46,7 +46,7 @@ struct ByteSet {
 
   constexpr bool empty() const { return *this == ByteSet(); }
 
-  // Cheaper than size() for small counts.
+  // Returns true if the set has at least `count` elements.  Cheaper than size() for small counts.
   constexpr bool has(std::size_t count) const {
     if (count == 0) return true;
     for (std::uint64_t word : words)
@@ -79,7 +79,7 @@ struct ByteSet {
   }
 };
 
-// Calls visit(number) for each, in ascending order.
+// Calls visit(number) for each number in the set, in ascending order.
 template <typename Visit>
 constexpr void for_each(const ByteSet& set, Visit&& visit) {
   for (std::size_t i = 0; i < set.words.size(); ++i)

@@ -1,15 +1,15 @@
 #pragma once
 
-// Executable documentation, on in every build: a violated check stops the process and says where,
-// what, and with which operands.
+// Assertions that are enabled in every build.  A failed assertion stops the process and prints its
+// source location, its condition and its operands.
 //
-//   HOLDFAST_CHECK(x, ...)        a bug of ours if false
-//   HOLDFAST_REQUIRE(x, ...)      the caller broke the contract
-//   HOLDFAST_UNREACHABLE(why)     control cannot come here
-//   maybe(x)                      both outcomes are expected; said aloud, checked by nobody
+//   HOLDFAST_CHECK(x, ...)        x is false only if holdfast itself has a bug
+//   HOLDFAST_REQUIRE(x, ...)      x is false only if the caller broke the function's contract
+//   HOLDFAST_UNREACHABLE(why)     execution must never reach this line
+//   maybe(x)                      documents that x may be true or false; checks nothing
 //
-// The operands after the condition are printed by name with their values (integers, or anything
-// with a member `value`, `ns()` or text).
+// The operands after the condition are printed with their names and values.  An operand may be an
+// integer, an enum, a string, or an object with a member `value` or `ns()`.
 
 #include <concepts>
 #include <cstdint>
@@ -22,7 +22,7 @@ constexpr void maybe(bool) {}
 
 namespace internal {
 
-// In place of std::source_location, which clang 14 does not have.
+// A replacement for std::source_location, which clang 14 does not have.
 struct SourcePlace {
   const char* file;
   unsigned line;

@@ -4,24 +4,25 @@
 
 namespace holdfast {
 
-// A node's clock and its one alarm.
+// The interface through which a node reads the time and sets its single alarm.
 //
-// The clock never goes back.  It may stand apart from every other clock, drift, jump forward, and
-// run on while the node is paused.  Nothing the protocol promises may rest on it: it only decides
-// when to try again or give up.
+// The clock never goes backwards.  It may differ from every other clock, drift, jump forward, and
+// keep running while the node is paused.  No guarantee of the protocol may depend on the clock:
+// time only decides when to retry or give up.
 //
-// One alarm, not many timers: the fiber scheduler keeps the node's timers in one queue and asks
-// the world only for the earliest (docs/internals/adr/0003).
+// One alarm is enough because the fiber scheduler keeps all timers of the node in a queue and sets
+// the alarm for the earliest one (docs/internals/adr/0003).
 class Clock {
  public:
   virtual ~Clock() = default;
 
-  // Constant within a step, so that a step is a function of the event that woke the node.
+  // Returns the current time.  The time does not change within a step (one call into the node, see
+  // process.h), so the result of a step depends only on the event that woke the node.
   virtual Instant now() const = 0;
 
-  // Asks for one call of Process::on_alarm once now() >= `at`; replaces the alarm set before;
-  // Instant::never() means none.  An alarm may fire late, never early; `at` in the past fires in a
-  // step of its own, never inside this call.
+  // Requests one call of Process::on_alarm once now() >= `at`, and replaces any alarm set before.
+  // Instant::never() cancels the alarm.  An alarm may fire late, but never early.  If `at` is in
+  // the past, the alarm fires in a separate step, never inside this call.
   virtual void set_alarm(Instant at) = 0;
 };
 

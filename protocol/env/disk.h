@@ -1,30 +1,37 @@
 #pragma once
 
+// The interface through which a node runs blocking storage work in the background, so that its
+// steps never block.  A step is one call into the node, such as the delivery of a frame
+// (process.h).
+
 #include <cstdint>
 #include <functional>
 
 namespace holdfast {
 
-// Which queue a job waits in.  Jobs of one lane run one after the other in the order of their
-// submission; the lanes do not wait for each other, so bulk work cannot delay votes.
+// Selects the queue in which a job waits.  The jobs of one lane run one after the other, in the
+// order of submission.  The lanes do not wait for each other, so bulk work cannot delay the writes
+// that store votes.
 enum class Lane : std::uint8_t {
-  kCommit,  // synced writes, and opening the store
-  kBulk,    // reads, deletions, compaction
+  kCommit,  // For synced writes, and for opening the store.
+  kBulk,    // For reads, deletions and compaction.
 };
 
-// Runs a node's blocking storage work outside its step.
+// Runs a node's blocking storage jobs outside the node's steps.
 class Disk {
  public:
-  // Blocking work on files.  Touches no fiber, no port but Files, and no state that the
-  // node's own step reads before `done`.
+  // Blocking work on files.  A job must not touch any fiber, any interface of the node's
+  // environment except Files, or any state that the node reads before the job's `done` callback
+  // runs.
   using Job = std::function<void()>;
-  // Runs in a step of its own, on the node's thread, after the job ended.
+  // The completion callback.  It runs as a separate step, on the node's thread, after the job has
+  // finished.
   using Done = std::function<void()>;
 
   virtual ~Disk() = default;
 
-  // Neither `job` nor `done` runs inside this call.  A crash may cut a job at any file operation,
-  // or drop it whole; then `done` never runs.
+  // Queues `job`.  Neither `job` nor `done` runs inside this call.  A crash may interrupt a job at
+  // any file operation, or drop the job entirely; `done` then never runs.
   virtual void submit(Lane lane, Job job, Done done) = 0;
 };
 

@@ -1,10 +1,11 @@
 #pragma once
 
-// The files of a machine.  All code that decides how a database reaches the disk stands above this
-// port, so production and the simulator share it.
+// The interface to a machine's file system.  All code that decides how the database writes to the
+// disk is built on this interface, so production and the simulator share that code.
 //
-// Calls return an errno, or 0 for success; one that fails may have had a partial effect.  Paths are
-// absolute or relative to the process.  Production calls it from any thread.
+// Calls return an errno value, or 0 for success.  A call that fails may have had a partial effect.
+// Paths are absolute, or relative to the process's working directory.  In production, any thread
+// may make these calls.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,29 +20,30 @@ namespace holdfast {
 
 enum class WriteBack : std::uint8_t { kBegin, kFinish };
 
-// Closed by its destructor.
+// An open file.  The destructor closes it.
 class OpenFile {
  public:
   virtual ~OpenFile() = default;
 
-  // `*got` is less than `bytes` only at the end of the file.
+  // Reads `bytes` bytes at offset `at` into `to`.  `*got` receives the number of bytes read, which
+  // is less than `bytes` only at the end of the file.
   virtual int read(std::uint64_t at, std::size_t bytes, char* to, std::size_t* got) const = 0;
 
-  // Overwrites what is there; the file grows if need be.
+  // Writes `bytes` at offset `at`, overwriting existing contents.  The file grows if necessary.
   virtual int write(std::uint64_t at, std::string_view bytes) = 0;
 
   virtual int truncate(std::uint64_t bytes) = 0;
 
-  // Has the disk write the bytes from `from` to `to`, which were written before, and with kFinish
-  // waits until it has.  Makes nothing durable, but an error of the disk may be told here instead
-  // of by the next sync.  Requires: from < to.
+  // Starts writing the cached bytes between the offsets `from` and `to` to the disk, and with
+  // kFinish waits until that is done.  This makes nothing durable, but a disk error may be reported
+  // here instead of by the next sync.  Requires: from < to.
   virtual int write_back(std::uint64_t from, std::uint64_t to, WriteBack how) = 0;
 
-  // Makes the contents durable.  The name needs Files::sync_directory().
+  // Makes the file's contents durable.  To make its name durable, call Files::sync_directory().
   virtual int sync() = 0;
 };
 
-// Released by its destructor, and when the process ends.
+// A file lock.  It is released by the destructor, or when the process ends.
 class HeldLock {
  public:
   virtual ~HeldLock() = default;
@@ -49,11 +51,12 @@ class HeldLock {
 
 enum class Opening : std::uint8_t {
   kRead,
-  // For reading and writing; the file is emptied, or created.
+  // Opens for reading and writing.  The file is emptied, or created if it does not exist.
   kEmpty,
-  // As kEmpty, for background work: write_back() waits until other files leave the disk time.
+  // Like kEmpty, but for background work: write_back() waits for a gap between the syncs of other
+  // files, so that it does not delay them.
   kPatient,
-  // For reading and writing; existing contents stay.
+  // Opens for reading and writing, and keeps the existing contents.
   kKeep,
 };
 
@@ -63,26 +66,27 @@ class Files {
 
   virtual int open(const std::string& path, Opening how, std::unique_ptr<OpenFile>* file) = 0;
 
-  // Creates the file if need be.  EAGAIN: somebody else has the lock.
+  // Locks the file, and creates it if necessary.  Returns EAGAIN if the lock is already held.
   virtual int lock(const std::string& path, std::unique_ptr<HeldLock>* held) = 0;
 
   virtual bool exists(const std::string& path) = 0;
   virtual int size(const std::string& path, std::uint64_t* bytes) = 0;
   virtual int remove(const std::string& path) = 0;
-  // Replaces a file that has the name `to`.
+  // If a file named `to` exists, it is replaced.
   virtual int rename(const std::string& from, const std::string& to) = 0;
 
   virtual int make_directory(const std::string& path) = 0;
   virtual int remove_directory(const std::string& path) = 0;
-  // Names without their path.
+  // Stores the names of the directory's entries, without the directory's path, in `names`.
   virtual int list(const std::string& path, std::vector<std::string>* names) = 0;
-  // Makes durable which files the directory has, and under which names.
+  // Makes the creations, removals and renames of files in the directory durable.
   virtual int sync_directory(const std::string& path) = 0;
 
   // Runs `work` in the background, after all work that was scheduled before.
   virtual void schedule(void (*work)(void*), void* argument) = 0;
 
-  // Delays a caller that writes faster than the background work can follow.
+  // Sleeps for `time`.  Used to slow down a caller that writes faster than the background work can
+  // follow.
   virtual void pause(Duration time) = 0;
 };
 

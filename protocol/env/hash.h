@@ -1,17 +1,18 @@
 #pragma once
 
-// The two hashes of the project: bytes to 64 bits (XXH3), and a mixer for keyed draws and rolling
-// fingerprints.  Values go into files and onto the wire, so neither may ever change.
+// The project's two hash functions: hash_bytes() hashes bytes to 64 bits, and mix() combines two
+// numbers, for deriving random numbers from keys and for rolling fingerprints.  The results are
+// stored in files and sent over the network, so neither function may ever change.
 
 #include <cstdint>
 #include <string_view>
 
 namespace holdfast {
 
-// XXH3-64, seed 0.
+// Returns the XXH3-64 hash of `bytes`, with seed 0.
 std::uint64_t hash_bytes(std::string_view bytes);
 
-// One round of a strong 64-bit mixer over a pair; order matters.
+// Hashes two 64-bit numbers into one.  The order of the arguments matters.
 constexpr std::uint64_t mix(std::uint64_t a, std::uint64_t b) {
   const unsigned __int128 product =
       static_cast<unsigned __int128>(a ^ 0x9e3779b97f4a7c15ULL) * (b ^ 0xe7037ed1a0b428dbULL);
@@ -23,7 +24,7 @@ constexpr std::uint64_t mix(std::uint64_t a, std::uint64_t b) {
   return x ^ (x >> 31);
 }
 
-// What files and frames hold already.
+// Guards against changes of mix(): existing files and network frames contain its results.
 static_assert(mix(0, 1) == 0xfdfcdbccceb16053 && mix(1, 0) == 0x3b5880fc82567968);
 
 }  // namespace holdfast

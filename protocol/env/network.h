@@ -1,5 +1,7 @@
 #pragma once
 
+// The interface through which a member sends messages to the other members.
+
 #include <memory>
 #include <string>
 
@@ -7,20 +9,23 @@
 
 namespace holdfast {
 
-// The bytes of one message.  Immutable and shared, so that a broadcast encodes once.
+// The bytes of one message.  A frame is immutable and shared, so that a broadcast encodes its
+// message only once.
 using Frame = std::shared_ptr<const std::string>;
 
 // Best-effort datagrams between the members of a cluster.
 //
-// A frame may be lost, delayed without bound, duplicated, reordered and corrupted; it may come from
-// a life of the sender that is long over.  Arrival is Process::on_frame.  Nothing tells the
-// receiver truthfully who sent it: the envelope inside does, and is checked by the protocol.
+// A frame may be lost, delayed without bound, duplicated, reordered or corrupted.  It may have been
+// sent by a process that ended long ago.  Frames arrive through Process::on_frame.  The network
+// does not tell the receiver who sent a frame: the sender is named in the Envelope inside the
+// frame, which the protocol checks.
 class Network {
  public:
   virtual ~Network() = default;
 
-  // Never blocks, never fails visibly.  The frame leaves when the step ends.  `to` may be unknown
-  // (then the frame is lost) but is never the sender itself.
+  // Sends `frame` to the member `to`.  Never blocks and never reports a failure.  The frame leaves
+  // when the node has finished handling the current event.  If `to` is unknown, the frame is lost.
+  // `to` must not be the sender itself.
   virtual void send(NodeId to, Frame frame) = 0;
 };
 

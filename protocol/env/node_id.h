@@ -5,8 +5,9 @@
 
 namespace holdfast {
 
-// Names one member of a cluster: 1 to 255, chosen by the operator, never reused for another
-// machine.  0 names nobody.
+// Identifies one member of a cluster.  Valid ids are 1 to 255, and 0 means "no member".  The
+// operator chooses the ids of the first members.  The id of a removed member may later be given to
+// a new one (docs/internals/protocol.md, 11).
 struct NodeId {
   std::uint8_t value = 0;
 

@@ -1,5 +1,8 @@
 #pragma once
 
+// The interface for connections to and from machines that have no vote, such as listeners and
+// machines that are about to join.  Members talk to each other through Network instead.
+
 #include <compare>
 #include <cstdint>
 #include <string>
@@ -8,31 +11,34 @@
 
 namespace holdfast {
 
-// One line of one life of a process.  Those that the process called have odd numbers; those on
-// which it was called have even ones.
+// Identifies one connection within one process lifetime.  Outgoing connections have odd numbers,
+// and incoming connections have even numbers.
 struct ConnectionId {
   std::uint64_t value = 0;
 
   constexpr auto operator<=>(const ConnectionId&) const = default;
 };
 
-// Connections to machines that need not be members: an address is all it takes to call one.
+// Connections to machines that need not be members: an address is enough to connect to one.
 //
-// Frames go both ways, none of them twice, until the line ends, which may take the last of them
-// with it. What a line brings arrives as Process::on_line, its end as Process::on_line_end.  As on
-// the network, nothing tells truthfully who is on the other side.
+// Frames travel in both directions and are never duplicated.  When a connection ends, the last
+// frames sent on it may be lost.  Incoming frames arrive through Process::on_line, and the end of a
+// connection is reported through Process::on_line_end.  As with Network, the identity of the other
+// side is not verified.
 class NonVoterNetwork {
  public:
   virtual ~NonVoterNetwork() = default;
 
-  // Never blocks.  What is sent before the other side answers waits; if it never does, the line
-  // ends.  Requires: `line` is odd and was never used in this life.
+  // Opens the connection `line` to `address`.  Never blocks.  Frames sent before the other side
+  // accepts are queued; if it never accepts, the connection ends.  Requires: `line` is odd and was
+  // never used before in this process lifetime.
   virtual void call(ConnectionId line, const std::string& address) = 0;
 
-  // Lost if the line has ended.
+  // Sends `frame` on the connection.  The frame is lost if the connection has ended.
   virtual void send(ConnectionId line, Frame frame) = 0;
 
-  // Ends a line that this process called: nothing arrives on it any more, not even its end.
+  // Closes a connection that this process opened.  No more frames arrive on it, and
+  // Process::on_line_end is not called for it.
   virtual void hang_up(ConnectionId line) = 0;
 };
 

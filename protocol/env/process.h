@@ -1,5 +1,8 @@
 #pragma once
 
+// The boundary between a node and its environment, which is either the simulator or a real machine.
+// Ports is what the node may call, and Process is what the environment calls.
+
 #include <string_view>
 
 #include "protocol/env/clock.h"
@@ -11,39 +14,42 @@
 
 namespace holdfast {
 
-// Everything one life of a node may ask of the world: the complete list of nondeterminism.  The
-// ports outlive the process; once the node is dead they do nothing while it unwinds.
+// The interfaces ("ports") through which a node reaches its environment.  They are its only sources
+// of nondeterminism.  The ports outlive the Process.  After the node has crashed, they ignore the
+// calls that its fibers make while they unwind.
 struct Ports {
   Clock& clock;
   Network& network;
   Disk& disk;
   Random& random;
   Tracer& tracer;
-  // Null: there are no lines.
+  // Null if the environment has no connections to machines without a vote.
   NonVoterNetwork* lines = nullptr;
 };
 
-// One life of a node, from boot to crash or shutdown, as a world runs it.
+// One process lifetime of a node, from boot to crash or shutdown.
 //
-// Every call below, and every `done` of a disk job, is one step: it runs until all of the node's
-// fibers wait, and what it asked of the ports leaves together when the call returns.  Steps never
-// nest.  A crash falls between steps (and may cut off a suffix of what the last one asked for).
+// Every call below, and every `done` callback of a disk job, is one *step*. A step runs until all
+// of the node's fibers wait.  The sends, disk jobs and alarm that it requested take effect together
+// when the call returns.  Steps never nest.  A crash happens between steps, and may drop the last
+// few requests of the preceding step.
 class Process {
  public:
-  // Unwinds whatever waits.
+  // Unwinds all fibers that are still waiting.
   virtual ~Process() = default;
 
-  // The first step.
+  // Runs the first step.
   virtual void start() = 0;
   virtual void on_frame(const Frame& frame) = 0;
   virtual void on_alarm() = 0;
 
-  // The connection to a node has ended, or seems to have: its process may have, too.  A hint that
-  // may be wrong, late, repeated, or never come.
+  // Reports that the connection to the given node seems to have ended, which may mean that its
+  // process has ended.  This is only a hint: it may be wrong, late or repeated, or may never come.
   virtual void on_disconnect(NodeId) {}
 
-  // A frame on a line; and the end of one that this process did not end itself, with the reason in
-  // words for people.
+  // on_line() delivers a frame that arrived on a connection of the NonVoterNetwork.  on_line_end()
+  // reports, with a human-readable reason, the end of such a connection that this process did not
+  // close itself.
   virtual void on_line(ConnectionId, const Frame&) {}
 
   virtual void on_line_end(ConnectionId, std::string_view) {}

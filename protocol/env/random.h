@@ -1,5 +1,7 @@
 #pragma once
 
+// The interface through which a node gets random numbers.
+
 #include <cstdint>
 
 #include "protocol/env/check.h"
@@ -7,32 +9,34 @@
 
 namespace holdfast {
 
-// What a draw decides.  Draws of one stream are independent of how often the others are used, so
-// that a run with one decision removed draws the rest as before.
+// The purpose of a random number.  Each purpose has its own stream of numbers, which does not
+// depend on how often the other streams are used.  So if one random decision is removed from a
+// simulated run, the other streams still return the same numbers.
 enum class RandomStream : std::uint8_t {
   kBootNonce = 1,
-  kBackoff = 2,     // how long to wait before trying again
-  kPeerChoice = 3,  // whom to ask first
-  kWorkload = 4,    // what an application on the node does next
-  kElection = 5,    // how long to wait before running for coordinator
-  kRecovery = 6,    // when to ask again who the others are
+  kBackoff = 2,     // How long to wait before a retry.
+  kPeerChoice = 3,  // Which peer to ask first.
+  kWorkload = 4,    // What an application on the node does next.
+  kElection = 5,    // How long to wait before running for coordinator.
+  kRecovery = 6,    // How long to wait before asking other machines for their status again.
 };
 
-// A node's only source of chance.
+// A node's only source of randomness.
 class Random {
  public:
   virtual ~Random() = default;
 
-  // Uniform over all 64-bit values; every call advances the stream by one.
+  // Returns the next number of `stream`, uniformly distributed over all 64-bit values.
   virtual std::uint64_t draw(RandomStream stream) = 0;
 
-  // Uniform in [0, bound).  Requires: bound > 0.
+  // Returns a uniformly distributed number in [0, bound).  Requires: bound > 0.
   std::uint64_t below(RandomStream stream, std::uint64_t bound) {
     HOLDFAST_REQUIRE(bound > 0, stream);
     return share(stream, bound);
   }
 
-  // Uniform in [from, to), or `from` if they are equal.  Requires: from <= to.
+  // Returns a uniformly distributed duration in [from, to), or `from` if the two are equal.
+  // Requires: from <= to.
   Duration between(RandomStream stream, Duration from, Duration to) {
     HOLDFAST_REQUIRE(from <= to, from, to, stream);
     const auto span = static_cast<std::uint64_t>((to - from).ns());

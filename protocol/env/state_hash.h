@@ -1,8 +1,8 @@
 #pragma once
 
-// Names for states, so that whoever runs the same code again and again (the model checker) can tell
-// whether it has been here before.  Whoever adds to a name adds everything that what happens later
-// may depend on, and nothing else.
+// Hashes of program states, with which the model checker recognises a state that it has already
+// explored.  Code that adds to such a hash must add everything that future behaviour may depend on,
+// and nothing else.
 
 #include <compare>
 #include <concepts>
@@ -15,14 +15,15 @@
 
 namespace holdfast {
 
-// 128 bits: for as many states as fit into a memory, equal names are equal states.
+// The 128-bit hash of a state.  Collisions are negligible for as many states as fit into memory, so
+// states with equal hashes are treated as equal.
 struct StateName {
   std::uint64_t high = 0;
   std::uint64_t low = 0;
 
   friend constexpr auto operator<=>(const StateName&, const StateName&) = default;
 
-  // Of things whose order does not matter.
+  // Combines two hashes so that their order does not matter.
   constexpr StateName& operator+=(const StateName& other) {
     low += other.low;
     high += other.high + (low < other.low ? 1 : 0);
@@ -30,7 +31,7 @@ struct StateName {
   }
 };
 
-// Of a sequence of things: order matters.
+// Computes a StateName from a sequence of values.  The order of the values matters.
 class StateHash {
  public:
   constexpr void add(std::uint64_t word) {
@@ -40,7 +41,7 @@ class StateHash {
   void add(std::string_view bytes) {
     add(bytes.size());
     add(hash_bytes(bytes));
-    // A second hash of bytes, as independent as one function allows: of what follows a first byte.
+    // Hashing the bytes again without the first one gives a second, nearly independent 64-bit hash.
     add(bytes.size() < 2 ? 0 : hash_bytes(bytes.substr(1)));
   }
 
@@ -54,7 +55,7 @@ class StateHash {
 
   constexpr void add(T x) { add(static_cast<std::uint64_t>(x)); }
 
-  // A position, a ballot, an id.
+  // Adds an object with a numeric member `value`, such as a position, a ballot or an id.
   template <typename T>
 
   requires requires(const T& x) {
@@ -63,7 +64,7 @@ class StateHash {
 
   constexpr void add(const T& x) { add(std::uint64_t{x.value}); }
 
-  // An instant or a duration.
+  // Adds an Instant or a Duration.
   template <typename T>
 
   requires requires(const T& x) {
@@ -84,7 +85,7 @@ class StateHash {
   StateName name_{.high = 0x13198a2e03707344ULL, .low = 0x243f6a8885a308d3ULL};
 };
 
-// Of an ordered pair.
+// Combines two hashes so that their order matters.
 constexpr StateName chained(const StateName& first, const StateName& second) {
   StateHash hash;
   hash.add(first);

@@ -1,7 +1,7 @@
 #pragma once
 
-// Instants and durations as a node's clock measures them: whole nanoseconds in distinct types, so
-// that a bare number can never be mistaken for a time.
+// Instants and durations as a node's clock measures them.  Both are whole nanoseconds, and each has
+// its own type so that a bare number can never be mistaken for a time.
 
 #include <compare>
 #include <cstdint>
@@ -42,14 +42,14 @@ class Duration {
   std::int64_t ns_ = 0;
 };
 
-// A point in time of one clock.  Instants of different nodes' clocks do not compare.
+// A point in time on one clock.  Instants from the clocks of different nodes must not be compared.
 class Instant {
  public:
   constexpr Instant() = default;
 
   static constexpr Instant at(std::int64_t ns) { return Instant(ns); }
 
-  // Later than every instant a clock will ever show: "never".
+  // Returns an instant that is later than any time a clock will ever show.
   static constexpr Instant never() { return Instant(std::numeric_limits<std::int64_t>::max()); }
 
   // Nanoseconds since the clock's own, unspecified origin.
@@ -57,7 +57,7 @@ class Instant {
 
   constexpr auto operator<=>(const Instant&) const = default;
 
-  // Saturates at never().  Requires: `d` is not negative.
+  // Returns never() if the sum would overflow.  Requires: `d` is not negative.
   constexpr Instant operator+(Duration d) const {
     std::int64_t sum = 0;
     if (__builtin_add_overflow(ns_, d.ns(), &sum)) return never();

@@ -1,28 +1,34 @@
 #pragma once
 
+// The interface through which a node reports what it does, for traces, logs and the checks of
+// tests.
+
 #include <cstdint>
 #include <initializer_list>
 #include <string_view>
 
 namespace holdfast {
 
-// What happened; the protocol's kinds are listed in protocol/model/events.h.
+// The kind of a trace event.  The protocol's kinds are listed in protocol/model/events.h.
 enum class EventKind : std::uint16_t;
 
-// A rare path worth knowing was taken; the list is in protocol/model/points.h.
+// A coverage point: a rare code path that tests should reach.  The points are listed in
+// protocol/model/points.h.
 enum class Point : std::uint16_t;
 
-// Where a node says what it did.  Saying it changes nothing: no decision depends on a tracer.
+// Receives a node's events and coverage points.  Tracing has no effect on the node: no decision
+// depends on a tracer.
 class Tracer {
  public:
   virtual ~Tracer() = default;
 
-  // One event of the step that runs.  The meaning of `words` and `bytes` is fixed by `kind`; both
-  // live only during the call.
+  // Records one event.  `kind` determines the meaning of the numeric arguments `words` and of
+  // `bytes`.  Both are valid only during the call.
   virtual void record(EventKind kind,
                       std::initializer_list<std::uint64_t> words,
                       std::string_view bytes = {}) = 0;
 
+  // Records that the node has reached a coverage point.
   virtual void reach(Point point) = 0;
 };
 

@@ -1,6 +1,8 @@
 #pragma once
 
-// What the port conformance suite needs to know of a world: how to put test processes into it.
+// The interface through which the port conformance suite (port_conformance.h) runs its test
+// processes in a world.  A world is one implementation of the clock, network, disk and other ports,
+// either simulated or real.
 
 #include <cstdint>
 #include <functional>
@@ -12,32 +14,34 @@
 
 namespace holdfast::conformance {
 
-// One world, used for one test: boot() once, then settle() any number of times.
+// One world, used for one test.  Call boot() once, then settle() any number of times.
 //
-// The world is at its kindest: it loses, duplicates and corrupts nothing, no disk fails, no node
-// crashes or pauses.  Delays of any length are welcome.  All steps of all nodes run on the thread
-// that calls settle(), and inside that call; jobs may run elsewhere.
+// The world must inject no faults: no frame is lost, duplicated or corrupted, no disk fails, and no
+// node crashes or pauses.  Delays of any length are allowed.  All calls into the nodes run on the
+// thread that calls settle(), and inside that call.  Disk jobs may run on other threads.
 class PortsHarness {
  public:
   using Boot = std::function<std::unique_ptr<Process>(NodeId, const Ports&)>;
 
   virtual ~PortsHarness() = default;
 
-  // Nodes 1 to `count` exist from now on, each with the process that `boot` made for it.  Their
-  // first steps fall into this call or the next settle().
+  // Creates the nodes 1 to `count`, each with the process that `boot` returns for it.
+  // Process::start() is called either during this call or during the next settle().
   virtual void boot(std::uint8_t count, const Boot& boot) = 0;
 
-  // Returns when nothing is under way: no frame in flight, no job queued or running, no alarm set.
+  // Runs the world until it is idle: no frame is in flight, no disk job is queued or running, and
+  // no alarm is set.
   virtual void settle() = 0;
 
-  // A directory that exists on the disk of `node`.
+  // Returns the path of a directory that exists on the disk of `node`.
   virtual std::string directory(NodeId node) = 0;
 
-  // Called by a job of the bulk lane: keeps the lane busy for some milliseconds, where the length
-  // of a job depends on what it does.
+  // Called from a disk job of the bulk lane.  In a world where a job's duration depends on its
+  // work, this must keep the lane busy for a few milliseconds.
   virtual void linger() = 0;
 
-  // Whether two worlds made alike, with processes that act alike, behave alike to the last bit.
+  // Returns true if this kind of world is deterministic: two worlds that are set up alike and run
+  // the same processes behave identically.
   virtual bool repeatable() const = 0;
 };
 

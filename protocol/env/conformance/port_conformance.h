@@ -1,15 +1,17 @@
 #pragma once
 
-// The suite that every implementation of the ports must pass, simulated or real.
+// The test suite that every implementation of the ports (clock, network, disk, randomness and
+// tracer) must pass, whether simulated or real.  Such an implementation is called a world.  A step
+// is one call into a node (protocol/env/process.h).
 //
-// To run it on a world: write a PortsHarness for it, include this header in ONE source file of a
-// test program, and say there
+// To run the suite on a world, write a PortsHarness for the world, include this header in ONE
+// source file of a test program, and add this line there, in namespace holdfast::conformance:
 //
 //   INSTANTIATE_TEST_SUITE_P(MyWorld, PortConformance, ::testing::Values(&make_my_harness));
 //
-// with `std::unique_ptr<PortsHarness> make_my_harness()`, in namespace holdfast::conformance; link
-// holdfast_env_conformance.  protocol/env/conformance/toy_world_test.cc is an example; the one for
-// sim::World is sim/port_conformance_test.cc.
+// The factory has the signature `std::unique_ptr<PortsHarness> make_my_harness()`.  Link the
+// program with holdfast_env_conformance.  protocol/env/conformance/toy_world_test.cc is an example,
+// and sim/port_conformance_test.cc runs the suite on sim::World.
 
 #include <algorithm>
 #include <cstdint>
@@ -34,7 +36,7 @@ inline constexpr Duration kShort = Duration::milliseconds(10);
 
 class PortConformance : public ::testing::TestWithParam<HarnessFactory> {
  protected:
-  // Boots one node per script and lets all of them act to the end.
+  // Boots one node per script, and runs the world until it is idle.
   void play(std::vector<Script> scripts) {
     harness_ = GetParam()();
     nodes_.clear();
@@ -79,8 +81,8 @@ TEST_P(PortConformance, EveryNodeStartsOnceBeforeAnythingElse) {
   EXPECT_LE(frames, 6);
 }
 
-// Every kind of step asks for every kind of effect; ScriptedNode checks that none of them happens
-// inside the step, and that every step is one.
+// Every kind of step sets an alarm, sends a frame and submits a disk job.  ScriptedNode checks that
+// none of these takes effect inside the step, and that no step begins inside another.
 TEST_P(PortConformance, StepsNeverNest) {
   constexpr int kSteps = 60;
   const auto act = [](ScriptedNode& self) {
@@ -207,7 +209,7 @@ TEST_P(PortConformance, NeverCancelsTheAlarm) {
         .alarm = [&](ScriptedNode&) { ++fired; }},
        {.start =
             [](ScriptedNode& self) {
-              // In a later step than the one that set it.
+              // This node cancels its alarm in a later step than the one that set the alarm.
               self.set_alarm(self.now() + Duration::seconds(3'600));
               self.submit(
                   Lane::kBulk, [] {}, [](ScriptedNode& same) { same.set_alarm(Instant::never()); });
@@ -260,7 +262,7 @@ TEST_P(PortConformance, FramesArriveWholeAndWhereTheyWereSent) {
         {.frame = [&](ScriptedNode&, const std::string&) { ++astray; }}});
   std::sort(arrived.begin(), arrived.end());
   std::sort(sent.begin(), sent.end());
-  // Not EXPECT_EQ: nobody wants to read a megabyte.
+  // EXPECT_EQ would print a megabyte of frames on failure.
   EXPECT_TRUE(arrived == sent) << arrived.size() << " frames of " << sent.size();
   EXPECT_EQ(astray, 0);
 }
@@ -315,7 +317,7 @@ TEST_P(PortConformance, NodesConverse) {
 TEST_P(PortConformance, AJobRunsAfterItsStepAndThenItsDone) {
   std::vector<std::string> order;
   play({{.start = [&](ScriptedNode& self) {
-    // Only `done` looks at `order`: a job may run on another thread, at the same time as a step.
+    // The jobs must not touch `order`, because a job may run on another thread during a step.
     for (const Lane lane : {Lane::kCommit, Lane::kBulk}) {
       const auto result = std::make_shared<int>(0);
       self.submit(
@@ -436,7 +438,7 @@ TEST_P(PortConformance, DrawsFillTheirRange) {
       EXPECT_EQ(random.below(RandomStream::kPeerChoice, 1), 0u);
     }
   }}});
-  // 1,000 expected each; 800 is six standard deviations away.
+  // The expected value of each count is 1,000, and 800 is six standard deviations below that.
   for (const int count : counts)
     EXPECT_GT(count, 800);
   EXPECT_GE(least, kShort);
@@ -451,7 +453,7 @@ TEST_P(PortConformance, DrawsOfOneStreamDoNotMoveAnother) {
       Random& random = self.ports().random;
       for (int i = 0; i < 50; ++i) {
         draws[world].push_back(random.draw(RandomStream::kBackoff));
-        // The second world draws from the others in between.
+        // The second world also draws from other streams in between.
         for (int other = 0; other < world * i; ++other) {
           EXPECT_NE(random.draw(RandomStream::kWorkload), draws[world].back());
           EXPECT_NE(random.draw(RandomStream::kPeerChoice), draws[world].back());
@@ -501,7 +503,7 @@ TEST_P(PortConformance, TracingIsPossibleInEveryStepAndTakesAnything) {
 }
 
 TEST_P(PortConformance, TracingChangesNothing) {
-  // When each step ran and what was drawn in it.
+  // For each world, the time of each step and the random number drawn in that step.
   std::vector<std::pair<Instant, std::uint64_t>> story[2];
   for (int world = 0; world < 2; ++world) {
     const auto act = [&, world](ScriptedNode& self) {

@@ -1,7 +1,8 @@
 #pragma once
 
-// Processes of the conformance suite: they do what a test tells them, and check at every step what
-// must hold of all steps.
+// The test process of the port conformance suite.  A ScriptedNode runs the callbacks that a test
+// gives it, and checks the rules that hold for every step.  A step is one call into the node, such
+// as the delivery of a frame (protocol/env/process.h).
 
 #include <cstdint>
 #include <functional>
@@ -17,7 +18,7 @@
 
 namespace holdfast::conformance {
 
-// Shared by the nodes of one world: whether one of them is in a step.
+// Tracks whether any node of a test is in a step.  All nodes of the test share one Stage.
 class Stage {
  public:
   void enter() {
@@ -28,7 +29,7 @@ class Stage {
 
   void leave() { in_step_ = false; }
 
-  // Whether the caller's stack has a step on it.  Callable from any thread.
+  // Returns true if it is called from within a step.  May be called from any thread.
   bool inside_step() const { return on_its_thread() && in_step_; }
 
  private:
@@ -40,7 +41,8 @@ class Stage {
 
 class ScriptedNode;
 
-// What a node does in its steps; an empty entry does nothing.
+// The callbacks that a node runs when it starts, receives a frame, or its alarm fires.  Any of them
+// may be empty.
 struct Script {
   std::function<void(ScriptedNode&)> start;
   std::function<void(ScriptedNode&, const std::string&)> frame;
@@ -64,7 +66,7 @@ class ScriptedNode : public Process {
 
   void on_frame(const Frame& frame) override {
     ASSERT_NE(frame, nullptr);
-    // A copy, because the script may end the frame's life.
+    // Copy the bytes, because the script may cause the frame to be destroyed.
     const std::string bytes = *frame;
     step([&] {
       if (script_.frame) script_.frame(*this, bytes);
@@ -91,7 +93,8 @@ class ScriptedNode : public Process {
     ports_.network.send(NodeId{to}, std::make_shared<const std::string>(std::move(bytes)));
   }
 
-  // As Disk::submit(), and checks when both run.
+  // Like Disk::submit(), but also checks that `job` runs once and outside any step, and that `done`
+  // runs after it.
   void submit(Lane lane, Disk::Job job, std::function<void(ScriptedNode&)> done) {
     const auto job_ended = std::make_shared<bool>(false);
     ports_.disk.submit(
@@ -121,7 +124,8 @@ class ScriptedNode : public Process {
     stage_.leave();
   }
 
-  // Enough for a clock that ticks by itself to show it.
+  // Computes for long enough that a clock which wrongly advances during a step shows a different
+  // time.
   void spend_time() {
     for (int i = 0; i < 20'000; ++i)
       work_ = mix(work_, static_cast<std::uint64_t>(i));
