@@ -11,11 +11,12 @@
 
 namespace holdfast {
 
-// A bounded queue between fibers.
+// A bounded first-in, first-out queue between fibers.
 //
-// Items leave in the order in which they entered.  Waiters are woken in the order in which they
-// began to wait, but who runs first takes: a woken fiber that finds its item (or room) gone waits
-// again, behind the others.  A cancelled one loses no item, and its turn goes to the next.
+// Waiting fibers are woken in the order in which they began to wait, but nothing is reserved for
+// them.  If another fiber takes the item (or the free slot) first, the woken fiber waits again,
+// behind the other waiters.  Cancelling a waiting fiber loses no item: the next waiter is woken
+// instead.
 template <typename T>
 class Channel {
  public:
@@ -27,7 +28,7 @@ class Channel {
     HOLDFAST_REQUIRE(capacity > 0);
   }
 
-  // Waits while full.
+  // Adds `item`, and first waits while the channel is full.
   void push(T item) {
     while (items_.size() >= capacity_)
       not_full_.wait();
@@ -35,7 +36,8 @@ class Channel {
     not_empty_.notify_one();
   }
 
-  // False, and nothing happens, when full.  Callable outside fibers.
+  // Adds `item`, or returns false without adding it if the channel is full.  May be called outside
+  // a fiber.
   [[nodiscard]] bool try_push(T item) {
     if (items_.size() >= capacity_) return false;
     items_.push_back(std::move(item));
@@ -43,14 +45,14 @@ class Channel {
     return true;
   }
 
-  // Waits while empty.
+  // Removes and returns the oldest item, and first waits while the channel is empty.
   T pop() {
     while (items_.empty())
       not_empty_.wait();
     return take();
   }
 
-  // None when `deadline` came first.
+  // Like pop(), but returns nullopt if the channel is still empty at `deadline`.
   std::optional<T> pop_until(Instant deadline) {
     while (items_.empty()) {
       if (!not_empty_.wait_until(deadline) && items_.empty()) return std::nullopt;

@@ -1,54 +1,58 @@
 #pragma once
 
-// Internal to protocol/fiber: one execution on a stack of its own.
+// The low-level stack switching on which fibers and coroutines are built.  Internal to
+// protocol/fiber.
 
 #include <cstddef>
 #include <span>
 
 namespace holdfast::internal {
 
-// What the Itanium C++ ABI (2.2.2) keeps per thread about exceptions; the compilers' own headers
-// declare it without members.
+// The per-thread exception state of the Itanium C++ ABI (section 2.2.2).  It is repeated here
+// because the compilers' own headers declare the type without its members.
 struct ExceptionGlobals {
   void* caught = nullptr;
   unsigned uncaught = 0;
 };
 
-// Runs a function on a given stack, and lets it pause in the middle.
+// Runs a function on a given stack, and lets the function pause and resume.
 //
-// C++ keeps its record of thrown and caught exceptions per thread; resume() swaps it, so that a
-// fiber which waits inside a catch block finds its own exception afterwards.
+// C++ keeps its record of thrown and caught exceptions per thread.  resume() swaps that record, so
+// that a fiber which waits inside a catch block still has its own exception afterwards.
 //
-// Defined in engine.cc, inline: every return from a function that was called before a switch is
-// mispredicted (10 ns), so nothing but the switch itself may be a call there.
+// The functions are defined in engine.cc and inlined there.  After a stack switch, the processor
+// mispredicts every return from a function that was called before the switch (10 ns each), so the
+// switch itself must be the only real call on that path.
 class Context {
  public:
-  // `entry` must not throw.
+  // The function to run.  It must not throw.
   using Entry = void (*)(void* argument);
 
   Context() = default;
 
-  // Requires: not alive.
+  // Requires: !alive().
   ~Context();
 
   Context(const Context&) = delete;
   Context& operator=(const Context&) = delete;
 
-  // From start() until `entry` returned.
+  // Returns true from the call of start() until `entry` has returned.
   bool alive() const { return execution_ != nullptr; }
 
-  // Prepares `entry(argument)` to run on `stack`, which stays ours while alive.
+  // Prepares `entry(argument)` to run on `stack`.  Nothing else may use the stack while alive() is
+  // true.
   void start(std::span<std::byte> stack, Entry entry, void* argument);
 
-  // Runs until suspend() or the end.  `globals` is this thread's record.  Requires: alive and not
-  // running.
+  // Runs the function until it calls suspend() or returns.  `globals` is the exception state of the
+  // calling thread.  Requires: the context is alive and not running.
   void resume(ExceptionGlobals& globals);
 
-  // Where on its stack the side that does not run now was put away (FiberInfo::put_away);
-  // null: not alive.
+  // Returns the stack address at which the last switch saved the registers: those of this context
+  // if it is suspended, or those of the caller of resume() if it is running (see
+  // FiberInfo::put_away).  Returns null if the context is not alive.
   const void* put_away() const;
 
-  // Back to who called resume().  Requires: called by what runs in this context.
+  // Switches back to the caller of resume().  Requires: the caller runs in this context.
   void suspend();
 
  private:

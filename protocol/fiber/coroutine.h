@@ -1,7 +1,7 @@
 #pragma once
 
-// A function that can pause and resume, without a Scheduler.  The simulator uses coroutines where
-// production has threads.
+// A Coroutine runs a function that can pause and resume, without a Scheduler.  The simulator uses
+// coroutines where production uses threads.
 
 #include <functional>
 #include <span>
@@ -13,25 +13,26 @@ namespace holdfast {
 
 class Coroutine {
  public:
-  // `stacks` must outlive it.
+  // `stacks` must outlive the coroutine.
   explicit Coroutine(StackPool& stacks) : stacks_(stacks) {}
 
-  // Requires: not alive.
+  // Requires: !alive().
   ~Coroutine() = default;
 
   Coroutine(const Coroutine&) = delete;
   Coroutine& operator=(const Coroutine&) = delete;
 
-  // From start() until `body` returns.
+  // Returns true from the call of start() until `body` has returned.
   bool alive() const { return body_ != nullptr; }
 
-  // The next resume() runs `body`, which must not throw.  Requires: not alive.
+  // Sets the function that the next resume() starts.  `body` must not throw.  Requires: !alive().
   void start(std::function<void()> body);
 
-  // Runs it until pause() or its end.  Requires: alive, and not running.
+  // Runs `body` until it calls pause() or returns.  Requires: the coroutine is alive and not
+  // running.
   void resume();
 
-  // For `body`: returns to the caller of resume().
+  // Switches back to the caller of resume().  Call only from within `body`.
   void pause();
 
  private:

@@ -1,6 +1,7 @@
 #pragma once
 
-// Internal to protocol/fiber: what stands behind Scheduler, Fiber and Event.
+// The implementation behind Scheduler, Fiber and Event.  Internal to protocol/fiber.  A fiber goes
+// through these phases:
 //
 //   ready ---> running ---> done
 //     ^           |
@@ -8,8 +9,8 @@
 //     +-- waiting <
 //        notify, deadline, cancel
 //
-// Nothing here allocates while fibers switch: the queue of ready fibers, the list of waiters of an
-// event and the list of all fibers run through the fibers themselves.
+// Switching between fibers allocates no memory: the queue of ready fibers, the waiters of an event
+// and the list of all fibers are intrusive lists, linked through FiberState.
 
 #include <cstddef>
 #include <cstdint>
@@ -48,40 +49,42 @@ struct FiberState : Timer {
 
   Phase phase = Phase::kReady;
   bool cancelled = false;
-  bool notified = false;  // how the present wait ended
+  bool notified = false;  // True if a notification ended the latest wait.
 
   FiberState* next_ready = nullptr;
 
-  // The list in which the fiber stands, if any.  A wait whose deadline is past stands in a list
-  // while ready.
+  // The wait list that contains this fiber, or null.  A fiber that waits with a deadline in the
+  // past is in a wait list and ready at the same time.
   WaitList* waits_in = nullptr;
   FiberState* previous_waiter = nullptr;
   FiberState* next_waiter = nullptr;
-  // The list whose notify_one ended the present wait, until the fiber runs.
+  // The wait list whose notify_one() woke this fiber.  Cleared when the fiber runs.
   WaitList* notified_by = nullptr;
 
   WaitList joiners;
 
-  // All fibers that are not done, in the order of their creation.
+  // Links of the list of all unfinished fibers, in the order of their creation.
   FiberState* older = nullptr;
   FiberState* younger = nullptr;
-  std::shared_ptr<FiberState> self;  // until done
+  std::shared_ptr<FiberState> self;  // Keeps this object alive until the fiber is done.
 
-  // While states are watched: what stands on the stack is a function of this.
+  // Used only while the model checker hashes states (state_watch.h): a hash of all inputs that
+  // determine the contents of this fiber's stack.
   StateName history;
   StateName history_before_turn;
   bool turn_in_vain = false;
   std::weak_ptr<FiberState> parent;
-  // The innermost.
+  // The innermost StackNote or NotedWait on this fiber's stack, or null.
   StackNoteBase* note = nullptr;
 
-  // The history of a fiber that is named by its notes alone.
+  // The value of `history` during a NotedWait, when the fiber's state is hashed from its stack
+  // notes alone.
   static constexpr StateName kNoted{};
 };
 
 class Engine {
  public:
-  // `pool` may be null: then the engine maps its own stacks.
+  // If `pool` is null, the engine allocates stacks from a pool of its own.
   Engine(Clock& clock, StackPool* pool);
   ~Engine();
 
@@ -94,7 +97,8 @@ class Engine {
   void run();
   void shut_down();
 
-  // In a fiber the instant at which the run began: the clock stands still during a step.
+  // Inside a fiber, returns the time at which run() was called, so time does not advance while
+  // fibers run.  Outside a fiber, reads the clock.
   Instant now() const { return current_ ? now_ : clock_.now(); }
 
   bool in_fiber() const { return current_ != nullptr; }
@@ -117,7 +121,7 @@ class Engine {
   static void leave(StackNoteBase& note);
   void add_state(StateHash& hash) const;
 
-  // For fibers; each throws Cancelled if cancelled.
+  // Call these four only from a fiber.  Each throws Cancelled if the fiber is cancelled.
   void sleep_until(Instant at);
   void yield();
   void wait(WaitList& list);
@@ -153,7 +157,7 @@ class Engine {
   StackPool* shared_pool_;
   std::optional<StackPool> own_pool_;
 
-  ExceptionGlobals* exceptions_ = nullptr;  // of the thread; set while fibers run
+  ExceptionGlobals* exceptions_ = nullptr;  // The thread's exception state; set while fibers run.
   FiberState* current_ = nullptr;
   FiberState* first_ready_ = nullptr;
   FiberState* last_ready_ = nullptr;
@@ -162,14 +166,16 @@ class Engine {
   std::size_t fibers_ = 0;
 
   TimerQueue timers_;
-  Instant now_;                       // of the present or last run
-  Instant alarm_ = Instant::never();  // what the clock was asked for last
-  std::exception_ptr failure_;        // escaped a fiber, not rethrown yet
+  Instant now_;                       // The time at which the latest run() began.
+  Instant alarm_ = Instant::never();  // The time last passed to Clock::set_alarm().
+  // An exception that escaped from a fiber and has not been rethrown yet.
+  std::exception_ptr failure_;
   bool shut_down_ = false;
   bool small_stacks_ = false;
 
   const StateWatch* watch_ = nullptr;
-  // While states are watched: names the step, and counts what is named after it.
+  // Used only while states are hashed: the hash that begin_step() computed, and the number of calls
+  // of moment() since then.
   StateName step_;
   std::uint64_t moments_ = 0;
 };

@@ -1,5 +1,7 @@
 #pragma once
 
+// Event lets fibers wait until other code notifies them, like a condition variable.
+
 #include "protocol/env/time.h"
 
 #include "protocol/fiber/scheduler.h"
@@ -8,7 +10,7 @@ namespace holdfast {
 
 namespace internal {
 
-// Fibers in the order in which they began to wait.
+// A list of waiting fibers, in the order in which they began to wait.
 struct WaitList {
   FiberState* first = nullptr;
   FiberState* last = nullptr;
@@ -16,29 +18,32 @@ struct WaitList {
 
 }  // namespace internal
 
-// The primitive every other wait is built from: fibers wait, somebody notifies.
+// The primitive on which the other ways of waiting are built.
 //
-// No memory: a notification without a waiter is lost, so waits stand in a loop around their
-// condition.  The event outlives its waiters' waits, and the scheduler the event's use.
+// An event stores no notifications: a notification is lost if no fiber is waiting.  So always wait
+// in a loop that checks the condition.  The event must outlive all waits on it, and the scheduler
+// must outlive every use of the event.
 class Event {
  public:
   explicit Event(Scheduler& scheduler) : engine_(*scheduler.engine_) {}
 
-  // Requires: nobody waits.
+  // Requires: no fiber is waiting on the event.
   ~Event();
 
   Event(const Event&) = delete;
   Event& operator=(const Event&) = delete;
 
-  // For fibers.  Throws Cancelled if cancelled.
+  // Waits for a notification.  Throws Cancelled if the fiber is cancelled.  Call only from a fiber.
   void wait();
 
-  // False when `deadline` came first.  A deadline in the past yields once and returns false unless
-  // notified meanwhile.  Throws Cancelled if cancelled.
+  // Like wait(), but returns false if `deadline` comes before a notification.  With a deadline in
+  // the past, the fiber yields once, and the call returns false unless a notification came
+  // meanwhile.  Throws Cancelled if the fiber is cancelled.
   [[nodiscard]] bool wait_until(Instant deadline);
 
-  // For fibers: waits until `ready()`, which is asked at once and after each notification, and
-  // looks at nothing that changes without one.
+  // Waits until `ready()` returns true.  `ready` is called immediately and after each notification,
+  // so it must depend only on state whose changes are followed by a notification.  Call only from a
+  // fiber.
   template <typename Ready>
   void await(Ready ready) {
     if (ready()) return;
@@ -49,7 +54,8 @@ class Event {
     }
   }
 
-  // The same until `deadline`, at which it is asked once more; returns whether it is ready.
+  // Like await(), but stops waiting at `deadline`, where it calls `ready` once more.  Returns the
+  // last result of `ready()`.
   template <typename Ready>
   [[nodiscard]] bool await_until(Instant deadline, Ready ready) {
     if (ready()) return true;
@@ -60,14 +66,14 @@ class Event {
     }
   }
 
-  // Makes every fiber that waits now ready, in the order in which they began to wait.  Callable
-  // from anywhere on the thread, fiber or not.
+  // Wakes all waiting fibers, in the order in which they began to wait.  May be called from
+  // anywhere on the scheduler's thread, inside or outside a fiber.
   void notify_all() {
     if (waiters_.first) notify_waiters();
   }
 
-  // The same for the one that waits longest.  If it is cancelled before it runs, the next one takes
-  // the notification.
+  // Like notify_all(), but wakes only the fiber that has waited longest.  If that fiber is
+  // cancelled before it runs, the next waiter gets the notification.
   void notify_one() {
     if (waiters_.first) notify_waiter();
   }

@@ -1,6 +1,7 @@
 #pragma once
 
-// "k of n answers, or a deadline": what a quorum call is made of.
+// Gather lets a fiber wait until enough nodes have replied to a request, or until a deadline.
+// Requests to a quorum are built on it.
 
 #include <algorithm>
 #include <cstddef>
@@ -16,13 +17,15 @@
 
 namespace holdfast {
 
-// Collects at most one answer of each node for one request.  Outlives the waits for it.
+// Collects at most one reply from each node for one request.  The object must outlive all waits on
+// it.
 template <typename Reply>
 class Gather {
  public:
   explicit Gather(Scheduler& scheduler) : arrived_(scheduler) {}
 
-  // Takes the answer of `from`.  False when this node answered before: the first answer stands.
+  // Stores the reply of the node `from`.  Returns false, and keeps the first reply, if that node
+  // has already replied.
   bool offer(NodeId from, Reply reply) {
     HOLDFAST_REQUIRE(from != NodeId{});
     if (answered(from)) return false;
@@ -33,12 +36,12 @@ class Gather {
     return true;
   }
 
-  // What `from` answered counts no more; it may answer again.
+  // Discards the reply of the node `from`, which may then reply again.
   void forget(NodeId from) {
     std::erase_if(replies_, [from](const auto& entry) { return entry.first == from; });
   }
 
-  // Waiting fibers check their condition again.
+  // Makes the waiting fibers check their condition again.
   void wake() { arrived_.notify_all(); }
 
   bool answered(NodeId from) const {
@@ -48,11 +51,12 @@ class Gather {
     return false;
   }
 
-  // By node, so that nothing depends on who was faster.
+  // Returns the replies sorted by node id, so that no decision depends on their order of arrival.
   const std::vector<std::pair<NodeId, Reply>>& replies() const { return replies_; }
 
-  // Waits until `enough(replies())` or `deadline`; returns whether it is enough.  `enough` is asked
-  // at once, after every answer, and at the deadline: an answer that is here by then counts.
+  // Waits until `enough(replies())` is true or `deadline` is reached, and returns the last result
+  // of `enough`.  `enough` is called immediately, after every reply, and at the deadline, so a
+  // reply that has arrived by then counts.
   template <typename Enough>
   [[nodiscard]] bool wait_until(Instant deadline, Enough enough) {
     return arrived_.await_until(deadline, [&] { return enough(replies_); });

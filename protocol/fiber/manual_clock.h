@@ -1,6 +1,6 @@
 #pragma once
 
-// For tests of this folder: a clock that moves when told to.
+// A clock for the tests in this folder.  Its time advances only when the test says so.
 
 #include <vector>
 
@@ -19,12 +19,13 @@ class ManualClock : public Clock {
 
   void advance(Duration by) { now_ = now_ + by; }
 
-  // Every alarm ever asked for, in order.
+  // Returns the arguments of all calls of set_alarm(), in order.
   const std::vector<Instant>& alarms() const { return alarms_; }
 
   Instant alarm() const { return alarms_.empty() ? Instant::never() : alarms_.back(); }
 
-  // Steps of `scheduler`, each at the instant of its alarm, until it asks for none.
+  // Runs `scheduler` repeatedly, each time after advancing the clock to its alarm, until no alarm
+  // is set.
   void run_to_end(Scheduler& scheduler) {
     scheduler.run();
     while (alarm() != Instant::never()) {

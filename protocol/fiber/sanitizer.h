@@ -1,6 +1,7 @@
 #pragma once
 
-// What AddressSanitizer must be told about stacks that we switch by hand.  Empty in other builds.
+// Tells AddressSanitizer about the stack switches of fibers.  In builds without AddressSanitizer
+// these functions do nothing.
 
 #include <cstddef>
 #include <span>
@@ -20,7 +21,7 @@
 
 namespace holdfast::internal {
 
-// A stack as the sanitizer knows it.
+// The address range of a stack, in the form that the sanitizer uses.
 struct StackBounds {
   const void* lowest = nullptr;
   std::size_t size = 0;
@@ -30,13 +31,15 @@ struct StackBounds {
 
 inline constexpr bool kAddressSanitizer = true;
 
-// Before a switch to the stack `to`.  `own_fake_stack` keeps what finish_switch() needs when this
-// stack runs again; null when it never will.
+// Call before switching to the stack `to`.  `*own_fake_stack` receives a value to pass to
+// finish_switch() when the current stack runs again.  Pass null if the current stack will never run
+// again.
 inline void start_switch(void** own_fake_stack, StackBounds to) {
   __sanitizer_start_switch_fiber(own_fake_stack, to.lowest, to.size);
 }
 
-// First thing after a switch; `from` takes the bounds of the stack that was left.
+// Call immediately after a switch.  Unless `from` is null, it receives the bounds of the previous
+// stack.
 inline void finish_switch(void* own_fake_stack, StackBounds* from) {
   __sanitizer_finish_switch_fiber(
       own_fake_stack, from ? &from->lowest : nullptr, from ? &from->size : nullptr);

@@ -1,5 +1,7 @@
 #pragma once
 
+// Scheduler runs the fibers (cooperative threads, see fiber.h) of one node.
+
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -20,74 +22,86 @@ class Engine;
 class StackNoteBase;
 }  // namespace internal
 
-// Runs the fibers of one node, on one thread, and keeps its timers behind the clock's one alarm.
+// Runs all its fibers on one thread.  It keeps their timers in a queue, and sets the clock's single
+// alarm for the earliest timer.
 class Scheduler {
  public:
-  // `clock` and `stacks` outlive the scheduler.  Without `stacks` it maps its own, microseconds
-  // each; whoever makes many schedulers shares a pool between them.
+  // `clock` and `stacks` must outlive the scheduler.  If `stacks` is null, the scheduler maps its
+  // own stacks, which costs microseconds per stack.  Code that creates many schedulers should share
+  // one pool between them.
   explicit Scheduler(Clock& clock, StackPool* stacks = nullptr);
 
-  // As shut_down().
+  // Calls shut_down().
   ~Scheduler();
 
   Scheduler(const Scheduler&) = delete;
   Scheduler& operator=(const Scheduler&) = delete;
 
-  // Fibers that start from now on get small stacks, which saves address space.  Only for a
-  // scheduler that runs nothing but holdfast's own code.
+  // Gives small stacks to the fibers that start from now on, which saves address space.  Use this
+  // only for a scheduler that runs nothing but holdfast's own code.
   void use_small_stacks();
 
-  // A new fiber, ready behind all that are ready now; callable from anywhere on the thread.  An
-  // exception other than Cancelled that escapes `body` is rethrown by run().  `body` is destroyed
-  // when the fiber ends.
+  // Creates a fiber that runs `body`, and queues it behind all fibers that are ready now.  May be
+  // called from anywhere on the scheduler's thread.  If an exception other than Cancelled escapes
+  // from `body`, run() rethrows it.  `body` is destroyed when the fiber ends.
   Fiber spawn(std::function<void()> body);
 
-  // Runs ready fibers until none is, then makes ready those whose timers are due (by deadline, ties
-  // by who began to wait first), and so on until every fiber waits; then sets the alarm for the
-  // earliest timer if that changed.  So an answer that is here when its deadline is due counts as
-  // in time.  Never called from a fiber.
+  // Runs fibers until all of them wait.  It first runs the ready fibers, then wakes the fibers
+  // whose timers are due (earliest deadline first, ties in the order in which they began to wait),
+  // and repeats.  Because ready fibers run first, a reply that arrives exactly at its deadline
+  // counts as in time.  Finally it sets the clock's alarm for the earliest timer, if that has
+  // changed.  Must not be called from a fiber.
   //
-  // Throws what escaped a fiber as soon as that fiber ended; the others stay as they are, and the
-  // next run() goes on with them.
+  // If an exception escapes from a fiber, run() rethrows it as soon as that fiber has ended.  The
+  // other fibers are not affected, and the next run() continues them.
   void run();
 
-  // Cancels every fiber, then unwinds them in the order of their creation.  Afterwards nothing can
-  // be spawned.  Idempotent.  Never called from a fiber.  Throws what escaped one (the first), at
-  // the end; in the destructor that stops the process.
+  // Cancels every fiber, then unwinds the fibers in the order of their creation.  Afterwards no
+  // fiber can be spawned, and further calls do nothing.  Must not be called from a fiber.  If
+  // exceptions escape from fibers, the first one is rethrown at the end; when the destructor is the
+  // caller, that stops the process.
   void shut_down();
 
-  // For a fiber the clock stands still until it waits.
+  // Returns the current time.  The time does not advance while a fiber runs.
   Instant now() const;
 
-  // For fibers: waits; throws Cancelled if cancelled.  A time in the past is a yield().
+  // Both suspend the calling fiber, and throw Cancelled if it is cancelled.  Sleeping until a time
+  // in the past is the same as yield().  Call them only from a fiber.
   void sleep_until(Instant at);
   void sleep_for(Duration d);
 
-  // For fibers: lets every fiber that is ready now run first.  Throws Cancelled if cancelled.
+  // Lets all fibers that are ready now run before the calling fiber continues.  Throws Cancelled if
+  // the fiber is cancelled.  Call only from a fiber.
   void yield();
 
-  // True while the caller is one of this scheduler's fibers.
+  // Returns true if the caller is one of this scheduler's fibers.
   bool in_fiber() const;
 
-  // Fibers not yet done.
+  // Returns the number of unfinished fibers.
   std::size_t fibers() const;
 
-  // Those, in the order of their creation.
+  // Describes the unfinished fibers, in the order of their creation.
   std::vector<FiberInfo> list() const;
 
-  // Names for states (state_watch.h).  Without a watch they do nothing.
+  // The functions from here on hash the state of the fibers for the model checker (state_watch.h).
+  // They do nothing unless watch() has been called.
   //
-  // From before the first fiber on; `watch` outlives the fibers.
+  // watch() turns state hashing on.  Call it before the first fiber is spawned.  The `watch` object
+  // must outlive the fibers.
   void watch(const StateWatch& watch);
   bool watched() const;
-  // A step begins; `input` names what it is given.
+  // Call before the node handles an event, such as a frame or an alarm.  `input` is a hash of that
+  // event.
   void begin_step(const StateName& input);
-  // Names what a closure can hold that is made now, outside of fibers.
+  // Returns a hash that stands for everything that a closure created at this point could capture.
+  // Used for callbacks that are stored outside the stacks of fibers.
   StateName moment();
-  // For fibers: from the next wait on nothing matters of what stands on the stack; `site` tells the
-  // places apart at which that is so.
+  // Declares that nothing on the calling fiber's stack affects what it does after its next wait.
+  // The fiber's hash is reset to that of `site`, a label that distinguishes this call site from
+  // others.  Call only from a fiber.
   void rest(std::string_view site);
-  // What fibers will do, once they are woken, besides what the watch itself sees.  Between runs.
+  // Hashes the state that determines what the fibers will do when they are woken, except for the
+  // state that the StateWatch hashes.  Call only between calls of run().
   void add_state(StateHash& hash) const;
 
  private:

@@ -8,13 +8,16 @@
 
 namespace holdfast {
 
-// Structured lifetime: fibers spawned in a scope end before the scope does.
+// Structured concurrency for fibers: the child fibers spawned in a Scope end before the Scope does.
 //
-// The destructor requires that all are done: call join() or cancel_and_join() first (destructors
-// must not wait).  When an exception (Cancelled or another) unwinds the owner, the destructor
-// cancels the children, and whoever runs the scheduler next (run or shut_down) unwinds them.  They
-// do so after the owner's frame is gone, and must not touch it.  What they wait on is declared
-// before the scope, so that they leave it before it dies.
+// The destructor requires that all children are done.  Since a destructor must not wait, call
+// join() or cancel_and_join() first.
+//
+// If an exception (Cancelled or any other) unwinds the function that owns the Scope, the destructor
+// only cancels the children.  They unwind later, in Scheduler::run() or Scheduler::shut_down().  By
+// then the owner's local variables are gone, so the children must not touch them while unwinding.
+// Declare any event that the children wait on before the Scope, so that they stop waiting on the
+// event before it is destroyed.
 class Scope {
  public:
   explicit Scope(Scheduler& scheduler);
@@ -25,10 +28,12 @@ class Scope {
 
   Fiber spawn(std::function<void()> body);
 
-  // For fibers: waits until all children are done, also those spawned meanwhile.
+  // Waits until all children are done, including those spawned during the wait.  Call only from a
+  // fiber.
   void join();
 
-  // Cancels in the order of creation, then joins.  Never called from a child.
+  // Cancels the children in the order of their creation, then waits for them.  Must not be called
+  // from a child.
   void cancel_and_join();
 
  private:
@@ -37,7 +42,8 @@ class Scope {
   Scheduler& scheduler_;
   int exceptions_at_start_;
   std::vector<Fiber> children_;
-  std::size_t forget_at_ = 16;  // how many children make it worth looking for done ones
+  // When `children_` reaches this size, the finished children are removed from it.
+  std::size_t forget_at_ = 16;
 };
 
 }  // namespace holdfast

@@ -1,14 +1,16 @@
 #pragma once
 
-// What is on the stack of a fiber, said by the functions that stand there, so that while it waits
-// it need not be named by all that it ever saw (state_watch.h).
+// Stack notes let a function declare which of its local variables matter, so that the model checker
+// can hash a waiting fiber by those values instead of by the fiber's whole history (state_watch.h).
+// More states then compare equal.
 //
 //   const StackNote note(scheduler, "write", [&](StateHash& hash) { hash.add(ballot); });
 //   ...
 //   const NotedWait wait(scheduler, "for answers");
 //   answered.wait();
 //
-// Without a watch each costs a branch.
+// The string is a label that identifies the place in the code.  When state hashing is off, each of
+// these objects costs only a branch.
 
 #include <string_view>
 #include <utility>
@@ -32,7 +34,7 @@ class StackNoteBase {
   StackNoteBase(Scheduler& scheduler, std::string_view site);
   virtual ~StackNoteBase();
 
-  // None: nobody watches.
+  // Returns the fiber on whose stack this note is, or null if state hashing is off.
   FiberState* fiber() const { return fiber_; }
 
  private:
@@ -47,14 +49,15 @@ class StackNoteBase {
 
 }  // namespace internal
 
-// Names what stands on the stack of the frames from the enclosing note's, or from the fiber's body
-// and its captures, up to here: every value there that what follows a wait depends on, also those
-// that are written by other fibers or by whoever brings an answer.  `add` is asked whenever the
-// fiber waits below, so it names them as they are then.
+// Declares the values on the fiber's stack between the enclosing note and this one.  The outermost
+// note covers everything from the fiber's body on, including the body's captures.  `add` must hash
+// every value in that part of the stack that affects what happens after a wait, including values
+// that other fibers or reply handlers write.  `add` is called each time the waiting fiber is
+// hashed, so it sees the current values.
 template <typename Add>
 class StackNote final : private internal::StackNoteBase {
  public:
-  // For fibers.
+  // Construct only inside a fiber.
   StackNote(Scheduler& scheduler, std::string_view site, Add add)
       : StackNoteBase(scheduler, site),
         add_(std::move(add)) {}
@@ -65,12 +68,13 @@ class StackNote final : private internal::StackNoteBase {
   Add add_;
 };
 
-// While it lives, what the fiber waits for is named by the notes around it and by `site`, and not
-// by what it saw before.  Requires: from here down to its body the fiber has no frame with values
-// that matter and without a note, and the notes tell apart where in the frames it stands.
+// While this object exists, the waiting fiber is hashed from `site` and the enclosing StackNotes
+// alone, and its history is ignored.  Requires: the notes cover every relevant value on the stack,
+// from the fiber's body to here, and they identify the place that each of those functions has
+// reached.
 class NotedWait final : private internal::StackNoteBase {
  public:
-  // For fibers.
+  // Construct only inside a fiber.
   NotedWait(Scheduler& scheduler, std::string_view site);
   ~NotedWait() override;
 

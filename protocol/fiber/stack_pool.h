@@ -6,24 +6,26 @@
 
 namespace holdfast {
 
-// Stacks for fibers, kept for reuse: mapping one costs microseconds, taking a used one nanoseconds.
+// A pool of reusable stacks for fibers.  Mapping a new stack costs microseconds, while reusing one
+// costs nanoseconds.
 //
-// Below each stack lies a guard that cannot be touched, so an overflow is a segmentation fault and
-// not a silent overwrite of other memory.  A frame larger than the guard faults only in code that
-// is compiled with -fstack-clash-protection; our CMake targets and pkg-config files add that flag
-// to users' code.
+// Below each stack lies an inaccessible guard region, so an overflow causes a segmentation fault
+// instead of silently overwriting other memory.  A stack frame larger than the guard faults only in
+// code that is compiled with -fstack-clash-protection.  Our CMake targets and pkg-config files add
+// that flag to users' code.
 //
-// Pages are backed by memory only once touched.  The pool holds what was ever mapped until it is
-// destroyed, so its size follows the largest number of fibers that were alive at one time.
+// A page uses physical memory only once it is touched.  The pool keeps all its stacks until it is
+// destroyed, so its size is determined by the largest number of fibers that were alive at one time.
 //
-// For one thread.  Many schedulers may use one pool, one after the other or at the same time: a
-// simulator gives all its nodes the same, and booting a node maps nothing.
+// A pool must be used by one thread only.  Many schedulers may share a pool, one after the other or
+// at the same time.  The simulator gives all its nodes the same pool, so that booting a node maps
+// no new stacks.
 class StackPool {
  public:
-  // What a fiber can use, at least: as much as a thread has on Linux.
+  // The minimum usable size of a normal stack, which equals that of a thread's stack on Linux.
   static constexpr std::size_t kStackBytes = 8 << 20;
   static constexpr std::size_t kGuardBytes = 1 << 20;
-  // Of a small stack, and of its guard.
+  // The size of a small stack, and also the size of its guard region.
   static constexpr std::size_t kSmallStackBytes = 64 << 10;
 
   StackPool() = default;
@@ -34,16 +36,18 @@ class StackPool {
   StackPool(const StackPool&) = delete;
   StackPool& operator=(const StackPool&) = delete;
 
-  // At least kStackBytes.  Never fails: a process that cannot map a stack stops, with a message.
+  // Returns a stack of at least kStackBytes.  If no stack can be mapped, stops the process with a
+  // message.
   std::span<std::byte> take();
 
-  // The same with at least kSmallStackBytes, for holdfast's own code only.
+  // Like take(), but returns a stack of at least kSmallStackBytes.  Only for fibers that run
+  // holdfast's own code.
   std::span<std::byte> take_small();
 
   // Requires: `stack` came from this pool, and nothing runs on it.
   void give_back(std::span<std::byte> stack);
 
-  // Stacks mapped so far, in use or idle.
+  // Returns the number of stacks mapped so far, whether in use or idle.
   std::size_t mapped() const { return mapped_; }
 
   std::size_t idle() const { return idle_.size(); }
@@ -52,7 +56,8 @@ class StackPool {
   std::span<std::byte> take_of(std::size_t bytes);
 
   std::size_t mapped_ = 0;
-  std::vector<std::span<std::byte>> idle_;  // last given back, first taken: its pages are warm
+  // The stack given back last is reused first, because its pages are likely to be in the cache.
+  std::vector<std::span<std::byte>> idle_;
 };
 
 }  // namespace holdfast

@@ -1,22 +1,24 @@
 #pragma once
 
-// Names for what fibers will do.
+// Lets the model checker hash the state of fibers.
 //
-// What a fiber does next depends on what stands on its stack, which nobody can read.  But that is a
-// function of where it began and of what was there each time it went on: so each fiber carries a
-// hash of all that, and a fiber that others were spawned by takes note of their turns too, since
-// they may write into its frames.  A turn in which a fiber only found that what it waits for has
-// not come (Event::await) does not count.
+// What a fiber does next depends on the contents of its stack, which cannot be hashed directly.
+// But those contents are determined by the state in which the fiber started and by the state that
+// it saw each time it resumed.  So each fiber carries a running hash of that history.  A parent
+// fiber's hash also includes each run of the fibers that it spawned, because they may write to its
+// local variables.  A run in which a fiber only finds that its condition is still false
+// (Event::await) is left out.
 //
-// Much of what a fiber saw does not matter any more.  Where its functions say what is on its stack
-// (StackNote, NotedWait), or that nothing is (Scheduler::rest), it is named by that, and its hash
-// starts anew.
+// Much of a fiber's history no longer affects its behaviour.  Its functions can therefore declare
+// which values on the stack matter (StackNote, NotedWait), or that none do (Scheduler::rest).  The
+// fiber is then hashed by those declarations, and its earlier history is dropped.
 
 #include "protocol/env/state_hash.h"
 
 namespace holdfast {
 
-// Everything that fibers of one scheduler can see and that is not on a stack.
+// Implemented by the owner of a scheduler.  add_surroundings() must hash all state that the
+// scheduler's fibers can see and that is not on their stacks.
 class StateWatch {
  public:
   virtual ~StateWatch() = default;

@@ -1,6 +1,6 @@
 #pragma once
 
-// Internal to protocol/fiber: the timers of one node.
+// The priority queue that holds the timers of one node's fibers.  Internal to protocol/fiber.
 
 #include <cstddef>
 #include <cstdint>
@@ -13,7 +13,8 @@ namespace holdfast::internal {
 
 class TimerQueue;
 
-// Part of what it wakes; knows its place in the queue, so that disarming it searches nothing.
+// The base class of an object that can be woken at a deadline.  A timer is *armed* while it is in
+// the queue.  It stores its index in the queue, so that it can be removed without a search.
 class Timer {
  public:
   bool armed() const { return slot_ != kNowhere; }
@@ -24,28 +25,30 @@ class Timer {
   std::size_t slot_ = kNowhere;
 };
 
-// A binary heap by (instant, order of arming).  An armed timer neither moves nor dies.
+// A binary heap of timers, ordered by deadline, with ties in the order of arming.  An armed timer
+// must not be moved or destroyed.
 class TimerQueue {
  public:
   bool empty() const { return heap_.empty(); }
 
   std::size_t size() const { return heap_.size(); }
 
-  // Instant::never() when empty.
+  // Returns the earliest deadline, or Instant::never() if the queue is empty.
   Instant earliest() const { return heap_.empty() ? Instant::never() : heap_.front().at; }
 
-  // When an armed timer is due; never: it is not armed.
+  // Returns the timer's deadline, or Instant::never() if the timer is not armed.
   Instant due(const Timer& timer) const {
     return timer.armed() ? heap_[timer.slot_].at : Instant::never();
   }
 
-  // Whether one is due before the other.  Requires: both are armed.
+  // Returns true if `a` fires before `b`.  Requires: both timers are armed.
   bool before(const Timer& a, const Timer& b) const {
     HOLDFAST_REQUIRE(a.armed() && b.armed());
     return heap_[a.slot_].before(heap_[b.slot_]);
   }
 
-  // Requires: not armed; `at` is not never().
+  // Adds the timer with the deadline `at`.  Requires: the timer is not armed, and `at` is not
+  // never().
   void arm(Timer& timer, Instant at) {
     HOLDFAST_REQUIRE(!timer.armed());
     HOLDFAST_REQUIRE(at != Instant::never());
@@ -53,12 +56,12 @@ class TimerQueue {
     sift_up(heap_.size() - 1, {at, ++armings_, &timer});
   }
 
-  // Does nothing when not armed.
+  // Removes the timer from the queue.  Does nothing if the timer is not armed.
   void disarm(Timer& timer) {
     if (timer.armed()) remove(timer.slot_);
   }
 
-  // Disarms and returns the first timer if it is due at `now`, else null.
+  // Disarms and returns the earliest timer if it is due at `now`.  Otherwise returns null.
   Timer* pop_due(Instant now) {
     if (heap_.empty() || heap_.front().at > now) return nullptr;
     Timer* const first = heap_.front().timer;
@@ -96,7 +99,8 @@ class TimerQueue {
     }
   }
 
-  // Both fill the hole at `slot` with `entry`, moved to where the order wants it.
+  // sift_up() and sift_down() insert `entry` at the vacant index `slot`, and move it up or down
+  // until the heap is in order.
   void sift_up(std::size_t slot, Entry entry) {
     while (slot > 0) {
       const std::size_t parent = (slot - 1) / 2;
