@@ -1,6 +1,7 @@
 #pragma once
 
-// What a replica stores for one position.
+// Action is the record that a replica stores for one position of the log, and Value is the value
+// that Paxos chooses for that position.
 
 #include <cstdint>
 #include <memory>
@@ -14,7 +15,8 @@
 
 namespace holdfast {
 
-// Bytes of a client, immutable and shared between the messages and records that carry them.
+// The bytes of a client's entry.  They are immutable, and shared between the messages and records
+// that carry them.
 using Payload = std::shared_ptr<const std::string>;
 
 enum class ValueType : std::uint8_t {
@@ -23,7 +25,8 @@ enum class ValueType : std::uint8_t {
   kTruncate = 3,
 };
 
-// Names one append of one client for ever; {0, 0} is none.
+// Identifies one append of one client permanently, so that a retry is not appended twice. {0, 0}
+// means that the append has no key.
 struct IdempotencyKey {
   std::uint64_t client = 0;
   std::uint64_t sequence = 0;
@@ -31,28 +34,30 @@ struct IdempotencyKey {
   auto operator<=>(const IdempotencyKey&) const = default;
 };
 
-// What a structured binding of an entry names.
+// The types of the three names in a structured binding of an Entry (protocol/log.h).
 using EntryFields = std::tuple<Position, Payload, IdempotencyKey>;
 
-// What the coordinator notes on an entry, for readers and for retention; the protocol decides
-// nothing by it.  Neither number falls along the log, so both can be searched for.
+// The time and cumulative size that the coordinator attaches to an entry, for readers and for
+// retention.  No decision of the protocol depends on them.  Neither number decreases along the log,
+// so positions can be searched by either.
 struct Stamp {
-  // Unix time in milliseconds; 0: the entry has no stamp.
+  // Unix time in milliseconds, or 0 if the entry has no stamp.
   std::uint64_t time_ms = 0;
-  // The bytes of this entry and of the stamped ones before it.  Only differences mean anything.
+  // The total size in bytes of this entry and of all stamped entries before it.  Only the
+  // difference between two totals is meaningful.
   std::uint64_t total_bytes = 0;
 
   explicit operator bool() const { return time_ms != 0; }
 
   bool operator==(const Stamp&) const = default;
 
-  // Of the entry that follows.
+  // Returns the stamp for the following entry, given that entry's time and size.
   Stamp next(std::uint64_t its_time_ms, std::size_t its_bytes) const {
     return {its_time_ms > time_ms ? its_time_ms : time_ms, total_bytes + its_bytes};
   }
 };
 
-// The stamp of the highest position among those that it was told of.
+// Remembers the stamp of the highest position among the stamped entries passed to note().
 struct LastStamp {
   Position position;
   Stamp stamp;
@@ -62,28 +67,30 @@ struct LastStamp {
   }
 };
 
-// What Paxos chooses at a position.  Made only by the functions below, so that fields a type does
-// not use are always zero.
+// The value that Paxos chooses for a position.  Create values only with the static functions below,
+// so that the fields which a type does not use are always zero.
 struct Value {
   ValueType type = ValueType::kNop;
 
-  // kNop only.  The position was truncated: so was every one below it.
+  // For kNop only.  A tombstone marks that this position and all lower ones have been truncated.
   bool tombstone = false;
-  // Tombstones only: the position of the TRUNCATE that made `begin`.  A Mesos tombstone has none.
+  // For tombstones only: the position of the TRUNCATE that caused the truncation.  A tombstone
+  // written by Mesos does not have it.
   std::optional<Position> begin_at;
-  // kNop only, and no tombstone: from here on these are the members.
+  // For a kNop that is not a tombstone: if set, the log's new member list, valid from this position
+  // on.
   MemberListPtr list;
 
-  // kTruncate only: the first position kept.
+  // For kTruncate only: the first position that is kept.
   Position to;
 
-  // kAppend only; never null there.
+  // For kAppend only, where it is never null.
   Payload bytes;
   IdempotencyKey key;
-  // kAppend only: hash_bytes of `bytes` as the client gave them, checked by readers.  None in a
-  // record that Mesos wrote.
+  // For kAppend only: hash_bytes() of `bytes` as the client supplied them, which readers verify.
+  // Absent in a record that Mesos wrote.
   std::optional<std::uint64_t> checksum;
-  // kAppend only, and no part of digest().
+  // For kAppend only.  The stamp is not included in digest().
   Stamp stamp;
 
   static Value nop();
@@ -92,32 +99,36 @@ struct Value {
   static Value truncate(Position to);
   static Value members(MemberListPtr list);
 
-  // Equal in everything a client can see; payloads are compared by their bytes.
+  // Compares everything that a client can see, so `checksum` and `begin_at` are ignored.  Payloads
+  // are compared by their contents.
   bool operator==(const Value& other) const;
 
-  // Names the value in events: equal values have equal digests.
+  // Returns a hash that identifies the value in trace events.  Equal values have equal digests.
   std::uint64_t digest() const;
 
-  // Bytes of memory this value holds, for limits.
+  // Returns the number of bytes that the payload or member list occupies, for enforcing memory
+  // limits.
   std::size_t size() const { return bytes ? bytes->size() : list ? list->size() : 0; }
 };
 
-// Everything known of one position.
-// Invariants: performed <= promised while not learned; performed iff value; learned implies value.
+// Everything that a replica knows about one position.
+// Invariants: performed <= promised unless the action is learned; `performed` is non-zero exactly
+// if there is a value; a learned action has a value.
 struct Action {
   Position position;
-  // No write below this ballot is accepted here.
+  // The replica accepts no write with a lower ballot at this position.
   Ballot promised{};
-  // The ballot under which `value` was last accepted; 0 when none was.
+  // The ballot under which `value` was last accepted, or 0 if no value was accepted.
   Ballot performed{};
-  // The value is chosen: final.
+  // True if the value is known to be chosen, and therefore final.
   bool learned = false;
   std::optional<Value> value{};
 
   bool operator==(const Action&) const = default;
 };
 
-// The first position that a learned action keeps, or none when it truncates nothing.
+// If `action` is a learned TRUNCATE or tombstone, returns the first position that it keeps.
+// Returns nullopt if the action truncates nothing.
 std::optional<Position> begin_from(const Action& action);
 
 }  // namespace holdfast

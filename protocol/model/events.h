@@ -1,13 +1,17 @@
 #pragma once
 
-// The typed events a node records, one per step of the protocol that a judge or a reader of a
-// trace needs.  Judges, traces and logs know the words of an event from here.  A new one needs a
-// row below and its words in protocol/model/events.cc.  It may also get a line in the log of
-// members (real/member/event_text.cc), a sentence in golden traces (scenarios/script/trace.cc), and
-// a group in pictures of runs (tools/holdfast-sim/picture/recorder.cc).
+// The catalogue of the trace events that a node records.  There is one kind of event for each
+// protocol action that a judge (a checker in tests) or a reader of a trace needs to see.  An
+// event's arguments are 64-bit numbers called *words*. Judges, traces and logs get the names and
+// types of the words from here.
 //
-// "Said" events mean: the effect is durable as far as the replica believes, and the answer leaves
-// in this step.
+// A new event needs a row below and a list of its words in protocol/model/events.cc.  It may also
+// get a line in the members' log output (real/member/event_text.cc), a sentence in golden traces
+// (scenarios/script/trace.cc), and a group in pictures of runs
+// (tools/holdfast-sim/picture/recorder.cc).
+//
+// An event described as "a replica answered" is recorded when the answer is sent.  At that time the
+// replica believes that the effect of the request is durable.
 
 #include <cstddef>
 #include <cstdint>
@@ -20,27 +24,29 @@
 
 namespace holdfast {
 
-// No position, in a word that may hold one.
+// The value of a word of type kPositionOrNone that holds no position.
 inline constexpr std::uint64_t kNoPosition = ~std::uint64_t{0};
 
 enum class WordType : std::uint8_t {
   kNumber,
-  kYesOrNo,  // 1 or 0
+  kYesOrNo,  // 1 for yes, 0 for no.
   kPosition,
-  kPositionOrNone,  // or kNoPosition
+  kPositionOrNone,  // A position, or kNoPosition.
   kBallot,
-  kFlags,  // event_flags() of a value; its digest follows
+  kFlags,  // The event_flags() of a value.  The next word is the value's digest.
   kDigest,
   kStatus,
   kMember,
   kIncarnation,
   kBootNonce,
   kAnswer,
-  kFailure,     // protocol/paxos/coordinator.h
-  kStoreError,  // StoreError::Kind
-  kOperation,   // unique in the run; the first word of all events of clients
+  kFailure,     // A Failure (protocol/paxos/coordinator.h).
+  kStoreError,  // A StoreError::Kind.
+  // The number of a client operation, unique in the run.  It is the first word of every client
+  // event.
+  kOperation,
   kOutcome,
-  kReadError,  // ReadError::Kind
+  kReadError,  // A ReadError::Kind.
 };
 
 struct EventWord {
@@ -48,7 +54,7 @@ struct EventWord {
   WordType type = WordType::kNumber;
 };
 
-// Every word that events have.
+// The name and type of every word that occurs in any event.
 inline constexpr EventWord kEventWords[] = {
     {"answer", WordType::kAnswer},        {"ballot", WordType::kBallot},
     {"begin", WordType::kPosition},       {"begin_at", WordType::kPosition},
@@ -71,41 +77,41 @@ inline constexpr EventWord kEventWords[] = {
     {"won", WordType::kYesOrNo},
 };
 
-// Kind, number, name; protocol/model/events.cc has the words.  Recordings have the numbers: never
-// reuse one.
+// Each row has an event's enumerator, number and name.  The event's words are listed in
+// protocol/model/events.cc.  Recordings store the numbers, so never reuse a number.
 #define HOLDFAST_EVENTS(X)                                                                      \
-  /* A life begins. */                                                                          \
+  /* The process has started. */                                                                \
   X(kBooted, 1, "booted")                                                                       \
-  /* What the directory said. */                                                                \
+  /* The data directory was opened; the words give the state found in it. */                    \
   X(kRestored, 2, "restored")                                                                   \
-  /* One per interval, after kRestored. */                                                      \
+  /* Follows kRestored, once for each interval of learned positions in the directory. */        \
   X(kRestoredLearned, 3, "restored_learned")                                                    \
-  /* One per unlearned record. */                                                               \
+  /* Follows kRestored, once for each record in the directory that is not learned. */           \
   X(kRestoredAction, 4, "restored_action")                                                      \
-  /* The store failed and the node stops; bytes: text. */                                       \
+  /* The store failed and the node stops.  The event's bytes hold the error message. */         \
   X(kStopped, 5, "stopped")                                                                     \
-  /* A replica said ACCEPT to a promise. */                                                     \
+  /* A replica answered a promise request with ACCEPT. */                                       \
   X(kPromised, 10, "promised")                                                                  \
-  /* A replica said ACCEPT to a write. */                                                       \
+  /* A replica answered a write request with ACCEPT. */                                         \
   X(kAccepted, 11, "accepted")                                                                  \
-  /* A replica learned a position (in memory). */                                               \
+  /* A replica learned a position, so far only in memory. */                                    \
   X(kLearned, 12, "learned")                                                                    \
-  /* begin moved, durably. */                                                                   \
+  /* A truncation became durable and moved the start of the log. */                             \
   X(kBegin, 13, "begin")                                                                        \
-  /* A replica said REJECT / IGNORED / TRUNCATED. */                                            \
+  /* A replica answered a request with REJECT, IGNORED or TRUNCATED. */                         \
   X(kRefused, 14, "refused")                                                                    \
-  /* The status of the replica changed, durably. */                                             \
+  /* A change of the replica's status became durable. */                                        \
   X(kStatus, 15, "status")                                                                      \
-  /* A replica knows (in memory) that a member has an incarnation registered, and which one was \
-     about to vote. */                                                                          \
+  /* A replica noted in memory the highest incarnation (disk number) that a member has          \
+     registered, and the highest that was about to vote. */                                     \
   X(kKnown, 16, "known")                                                                        \
-  /* A replica said so to a member that registers. */                                           \
+  /* A replica answered a member that registers, and reported the same two numbers to it. */    \
   X(kVouched, 17, "vouched")                                                                    \
-  /* Another list of members took effect (in memory); one bit for each id. */                   \
+  /* A new member list took effect in memory.  The words "ids" have one bit for each member. */ \
   X(kMembersChanged, 18, "members_changed")                                                     \
   /* elect() was called. */                                                                     \
   X(kElecting, 20, "electing")                                                                  \
-  /* A coordinator is elected; its fill covered positions up to the end. */                     \
+  /* A coordinator was elected, and has learned all positions up to the end of the log. */      \
   X(kElected, 21, "elected")                                                                    \
   /* elect() ended without success. */                                                          \
   X(kElectionLost, 22, "election_lost")                                                         \
@@ -115,29 +121,32 @@ inline constexpr EventWord kEventWords[] = {
   X(kProposed, 24, "proposed")                                                                  \
   /* A proposer counted a quorum of ACCEPTs at one ballot. */                                   \
   X(kChosen, 25, "chosen")                                                                      \
-  /* No live coordinator was heard of: the others are asked whether they would support an       \
+  /* A member heard no live coordinator, and asks the others whether they would support its     \
      election. */                                                                               \
   X(kCanvassing, 26, "canvassing")                                                              \
-  /* ... and so many would, itself included; `won` if that is enough. */                        \
+  /* The result of kCanvassing: the number of supporters, including the member itself, and      \
+     whether they are enough. */                                                                \
   X(kCanvassed, 27, "canvassed")                                                                \
-  /* A coordinator stepped down in favour of a member. */                                       \
+  /* A coordinator stepped down in favour of another member. */                                 \
   X(kHandedOver, 28, "handed_over")                                                             \
-  /* Catch-up of a range begins, is completed. */                                               \
+  /* A replica began, or finished, catching up on a range of positions. */                      \
   X(kCatchingUp, 30, "catching_up")                                                             \
   X(kCaughtUp, 31, "caught_up")                                                                 \
   /* A recovering replica is registered at a quorum, and must learn [begin, end]. */            \
   X(kRegistered, 32, "registered")                                                              \
-  /* A replica said ACCEPT to an election that settles, or to what comes before a new list of   \
-     members: then its disk has the whole log. */                                               \
+  /* A replica answered ACCEPT in the last phase of an election or, with "whole", confirmed     \
+     before a new member list that its disk has the whole log. */                               \
   X(kSettled, 33, "settled")                                                                    \
-  /* The list of members is on the disk. */                                                     \
+  /* A member list became durable. */                                                           \
   X(kMembersStored, 34, "members_stored")                                                       \
-  /* A machine without a vote learns from another one: the directory above its own (0: a        \
-     member's) and the distance from a member; depth 0: it learns from nobody. */               \
+  /* A listener changed its source of the log.  "upstream" is the directory id of the source (0 \
+     for a member), and "depth" is the distance from a member (0 if there is no source). */     \
   X(kListening, 35, "listening")                                                                \
-  /* One more machine learns from this one: how many do now. */                                 \
+  /* This machine accepted another listener.  The words give the number of its listeners and    \
+     the limit. */                                                                              \
   X(kFeeding, 36, "feeding")                                                                    \
-  /* That member remembers more of this one than its directory shows. */                        \
+  /* The given member remembers a later state of this member than this member's directory       \
+     shows, so the directory is an older copy. */                                               \
   X(kOlderCopy, 37, "older_copy")                                                               \
   /* Client operations, as the application saw them. */                                         \
   X(kAppendCalled, 40, "append_called")                                                         \
@@ -147,19 +156,19 @@ inline constexpr EventWord kEventWords[] = {
   X(kElectCalled, 44, "elect_called")                                                           \
   X(kElectReturned, 45, "elect_returned")                                                       \
   X(kReadCalled, 46, "read_called")                                                             \
-  /* One per entry, before kReadReturned. */                                                    \
+  /* Recorded once for each entry that a read returns, before kReadReturned. */                 \
   X(kReadEntry, 47, "read_entry")                                                               \
   X(kReadReturned, 48, "read_returned")                                                         \
   X(kCatchupCalled, 49, "catchup_called")                                                       \
   X(kCatchupReturned, 50, "catchup_returned")                                                   \
-  /* Why a read failed, before its ...Returned. */                                              \
+  /* The reason why a read failed.  Recorded before the event for the return of the call. */    \
   X(kReadRefused, 51, "read_refused")                                                           \
   X(kBarrierCalled, 52, "barrier_called")                                                       \
   X(kBarrierReturned, 53, "barrier_returned")                                                   \
   X(kAwaitCalled, 54, "await_called")                                                           \
   X(kAwaitReturned, 55, "await_returned")                                                       \
-  /* In tests of a user's state machine (protocol/host.h); bytes: text.  A call, its answer, a  \
-     note and a moment. */                                                                      \
+  /* Events in tests of a user's state machine (protocol/host.h): a call, its answer, a note    \
+     and a crash point.  The event's bytes hold the text. */                                    \
   X(kAsked, 56, "asked")                                                                        \
   X(kAnswered, 57, "answered")                                                                  \
   X(kNoted, 58, "noted")                                                                        \
@@ -171,37 +180,39 @@ enum class EventKind : std::uint16_t {
 #undef HOLDFAST_EVENT_ENUMERATOR
 };
 
-// All numbers are below: a set of kinds fits into a word.
+// Every event number is below this limit, so a set of event kinds fits into a 64-bit mask.
 inline constexpr std::size_t kEventNumbers = 64;
 
 struct EventInfo {
   EventKind kind{};
   std::string_view name;
-  // At least one.
+  // Every event has at least one word.
   std::span<const EventWord> words;
 };
 
-// In the order above.
+// Returns all events, in the order of HOLDFAST_EVENTS.
 std::span<const EventInfo> all_events();
 
-// Null for a number that names no kind, as a damaged trace may have.
+// Returns null if `kind` is not a known event, which can happen in a damaged trace.
 const EventInfo* find_event(EventKind kind);
 
-// "?" for a number that names no kind.
+// Returns "?" if `kind` is not a known event.
 std::string_view event_name(EventKind kind);
 
-// Bit 0: learned; bit 1: tombstone; bit 2: a list of members; bits 8 to 15: the type.  0: no value.
+// Packs the properties of a value into one word.  Bit 0 is set if the value is learned, bit 1 if it
+// is a tombstone, and bit 2 if it holds a member list.  Bits 8 to 15 hold the ValueType.  A word of
+// 0 means that there is no value.
 inline std::uint64_t event_flags(const Value& value, bool learned) {
   return (learned ? 1u : 0u) | (value.tombstone ? 2u : 0u) | (value.list ? 4u : 0u) |
          static_cast<std::uint64_t>(value.type) << 8;
 }
 
-// The outcomes of client operations, as words of the events above.
+// The outcome of a client operation, as stored in the word "outcome" of the events above.
 enum class Outcome : std::uint8_t {
   kOk = 0,
-  // It did not happen and never will.
+  // The operation did not take effect and never will.
   kFailed = 1,
-  // It may have happened, or may yet.
+  // The operation may have taken effect, or may still do so.
   kUnknown = 2,
 };
 

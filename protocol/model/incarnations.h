@@ -8,16 +8,20 @@
 
 namespace holdfast {
 
-// What is known of the incarnations of each member (docs/internals/protocol.md, 9).  A member that
-// is not listed never lost a disk: its numbers are 0.  Numbers only rise.
+// The highest known incarnation numbers of each member (docs/internals/protocol.md, 9).  An
+// incarnation numbers the data directories of a member: it is 0 at first, and rises when the member
+// replaces a lost disk.  A member that is not listed has the numbers 0.  The numbers never
+// decrease.
 class Incarnations {
  public:
   struct Entry {
     NodeId member;
-    // The highest that asked to be counted in the place of the lives before it.
+    // The highest incarnation that has registered, which means that it asked the other members to
+    // count its votes instead of those of earlier incarnations.
     Incarnation registered;
-    // The highest that said that it is about to vote: at most the one above, which may have been
-    // lost before it came so far.
+    // The highest incarnation that has announced that it is about to vote.  It is at most
+    // `registered`, and is lower if the registered incarnation has not got that far or was lost
+    // before it did.
     Incarnation voted;
 
     bool operator==(const Entry&) const = default;
@@ -34,7 +38,8 @@ class Incarnations {
 
   Incarnation voted(NodeId member) const { return entry(member).voted; }
 
-  // Each returns whether that told anything new.
+  // The raise functions increase a member's numbers to at least the given values.  Each returns
+  // true if that changed anything.
   bool raise(NodeId member, Incarnation registered) {
     return raise({.member = member, .registered = registered, .voted = {}});
   }
@@ -62,7 +67,7 @@ class Incarnations {
 
   bool empty() const { return entries_.empty(); }
 
-  // Ascending by member.
+  // Returns the entries in ascending order of member id.
   const std::vector<Entry>& list() const { return entries_; }
 
   bool operator==(const Incarnations&) const = default;

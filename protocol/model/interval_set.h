@@ -1,7 +1,7 @@
 #pragma once
 
-// A set of positions kept as disjoint, non-adjacent, ascending intervals.  Memory and time follow
-// the number of intervals, never the number of positions.
+// A set of log positions, stored as disjoint, non-adjacent intervals in ascending order.  Memory
+// and time depend on the number of intervals, never on the number of positions.
 
 #include <cstdint>
 #include <map>
@@ -12,7 +12,7 @@
 
 namespace holdfast {
 
-// Both ends inclusive.
+// A range of positions that includes both ends.
 struct Interval {
   Position first;
   Position last;
@@ -26,10 +26,10 @@ class IntervalSet {
 
   bool empty() const { return intervals_.empty(); }
 
-  // Number of intervals.
+  // Returns the number of intervals.
   std::size_t intervals() const { return intervals_.size(); }
 
-  // Adding what is there, and removing what is not, does nothing.
+  // Adding a position that is already in the set, or removing one that is not, has no effect.
   // Requires: first <= last <= Position::max().
   void add(Position first, Position last);
 
@@ -39,16 +39,18 @@ class IntervalSet {
 
   void remove(Position p) { remove(p, p); }
 
-  // The last position of the run that starts at or covers `p`, or none if `p` is not in the set.
+  // Returns the last position of the interval that contains `p`, or nullopt if `p` is not in the
+  // set.
   std::optional<Position> run_end(Position p) const;
 
-  // The lowest position in the set that is >= p.
+  // Returns the lowest position >= p that is in the set, if there is one.
   std::optional<Position> first_from(Position p) const;
 
-  // The lowest position not in the set that is >= p.
+  // Returns the lowest position >= p that is not in the set.
   Position first_absent(Position p) const;
 
-  // What of [first, last] is absent, ascending, at most `limit` intervals.
+  // Returns the parts of [first, last] that are not in the set, as at most `limit` intervals in
+  // ascending order.
   std::vector<Interval> absent(Position first, Position last, std::size_t limit) const;
 
   std::vector<Interval> list() const;
@@ -58,7 +60,8 @@ class IntervalSet {
  private:
   void absorb(std::map<Position, Position>::iterator it);
 
-  std::map<Position, Position> intervals_;  // first -> last
+  // Maps the first position of each interval to its last position.
+  std::map<Position, Position> intervals_;
 };
 
 }  // namespace holdfast

@@ -1,6 +1,8 @@
 #pragma once
 
-// A list of members as an entry of the log holds it (docs/internals/protocol.md, 11).
+// The member list in the form in which it is stored in a log entry (docs/internals/protocol.md,
+// 11).  The *founders* are the members that the log was first configured with, and a *newcomer* is
+// a machine that joins later.
 
 #include <cstdint>
 #include <memory>
@@ -13,8 +15,8 @@
 
 namespace holdfast {
 
-// Drawn when the directory of a newcomer is made, so that a list can name the very directory that
-// is to vote.  0 is none: the directory of a founder.
+// A random id that a newcomer's data directory gets when it is created, so that a member list can
+// name exactly which directory may vote.  A founder's directory has the id 0.
 struct DirectoryId {
   std::uint64_t value = 0;
 
@@ -22,28 +24,31 @@ struct DirectoryId {
 };
 
 struct ListedMember {
-  // 0: one is given when the member joins (give_ids).  Only in a goal.
+  // May be 0 only in MemberList::goal, where it means that give_ids() will assign an id.
   NodeId id;
-  // The first incarnation that votes under this id.  One below belongs to a former holder.
+  // The first incarnation (the number of a data directory under one id) that belongs to this
+  // member.  Lower incarnations belong to earlier members that had the same id.
   Incarnation first_life;
   DirectoryId directory;
-  // Where other members, and clients, reach it; empty: as the configuration says.
+  // The addresses at which other members and clients reach this member.  If an address is empty,
+  // the one in the configuration applies.
   std::string address;
   std::string client_address;
-  // Where browsers, and clients of the gRPC API, do; empty: nowhere, or as the configuration says.
+  // The addresses for browsers and for clients of the gRPC API.  If an address is empty, the member
+  // has none, or the one in the configuration applies.
   std::string http_address{};
   std::string grpc_address{};
 
   bool operator==(const ListedMember&) const = default;
 };
 
-// What the log keeps (docs/operate/retention.md).  The protocol only carries it; holdfastd carries
-// it out.
+// The retention settings, which say which entries the log must keep (docs/operate/retention.md).
+// The protocol only stores and replicates them; holdfastd does the truncating.
 struct Retention {
   static constexpr std::size_t kHoldsMax = 256;
   static constexpr std::size_t kNameBytesMax = 64;
 
-  // A reader that still needs the positions from `from` on.
+  // A named hold keeps the positions from `from` on, because a reader still needs them.
   struct Hold {
     std::string name;
     Position from;
@@ -51,37 +56,40 @@ struct Retention {
     bool operator==(const Hold&) const = default;
   };
 
-  // 0: no limit.
+  // The limits on the age and on the total size of the entries.  0 means no limit.
   std::uint64_t age_ms = 0;
   std::uint64_t bytes = 0;
-  // Ascending by name.
+  // Sorted by name.
   std::vector<Hold> holds{};
 
   bool operator==(const Retention&) const = default;
 
   bool has_limit() const { return age_ms != 0 || bytes != 0; }
 
-  // The one that holds the lowest position; null: there is none.
+  // Returns the hold with the lowest position, or null if there are no holds.
   const Hold* lowest_hold() const;
 };
 
 struct MemberList {
-  // 0 is the configured list, which no entry holds.
+  // Rises by one with each new list.  Version 0 is the configured list of founders, which is not
+  // stored in any entry.
   std::uint64_t version = 0;
-  // Ascending by id.
+  // Sorted by id.
   std::vector<ListedMember> members;
-  // The members wanted, while a change is not complete.
+  // The target members of a membership change that is in progress.  Empty if there is no such
+  // change.
   std::vector<ListedMember> goal;
-  // The incarnations that had registered when the list was written.
+  // The incarnation numbers that members had registered when this list was written.
   Incarnations known;
-  // Digest of the configured list: names the log in envelopes and directories.
+  // The digest of the list of founders.  It identifies the log in messages and data directories.
   std::uint64_t founders = 0;
-  // It stands here because a list reaches every member and survives truncations.
+  // The retention settings are stored in the member list because the list reaches every member and
+  // survives truncations.
   Retention retention{};
-  // So many versions changed nothing but `retention`.
+  // The number of versions that changed nothing but `retention`.
   std::uint64_t retention_changes = 0;
 
-  // The version that operators see: it rises only with changes of the members.
+  // Returns the version that operators see, which does not count changes of the retention settings.
   std::uint64_t members_version() const { return version - retention_changes; }
 
   bool operator==(const MemberList&) const = default;
@@ -90,11 +98,12 @@ struct MemberList {
 
   std::uint64_t digest() const;
 
-  // Bytes of memory, about.
+  // Returns the approximate number of bytes that the list occupies in memory.
   std::size_t size() const;
 };
 
-// Shared, since messages, records and the member itself hold it; equal when what it points to is.
+// A shared pointer to an immutable MemberList, which messages, records and the member itself all
+// hold.  Two pointers compare equal if their lists are equal.
 class MemberListPtr : public std::shared_ptr<const MemberList> {
  public:
   MemberListPtr() = default;

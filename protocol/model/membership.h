@@ -1,5 +1,7 @@
 #pragma once
 
+// The sets of member ids from which quorums are computed.
+
 #include <algorithm>
 #include <cstdint>
 #include <vector>
@@ -11,9 +13,9 @@
 
 namespace holdfast {
 
-// Who votes, and how many votes decide.
+// A set of voting members.
 struct Configuration {
-  // Ascending, distinct.
+  // The ids in ascending order, without duplicates.
   std::vector<NodeId> members;
 
   Quorum quorum() const { return Quorum(members.size()); }
@@ -21,10 +23,12 @@ struct Configuration {
   bool contains(NodeId id) const { return std::binary_search(members.begin(), members.end(), id); }
 };
 
-// The members that a log is configured with.  Who votes now is for class Members to say.
+// The members that a log was first configured with (its founders).  For the current members, see
+// class Members.
 class Membership {
  public:
-  // Requires: members are ascending, distinct, not empty, and none is 0.
+  // Requires: `members` is not empty, is in ascending order, has no duplicates, and does not
+  // contain 0.
   explicit Membership(std::vector<NodeId> members) : configuration_{std::move(members)} {
     HOLDFAST_REQUIRE(!configuration_.members.empty());
     std::uint64_t digest = 0;
@@ -39,10 +43,11 @@ class Membership {
 
   const Configuration& founders() const { return configuration_; }
 
-  // The same, for programs that were written when a position was asked for.
+  // Returns founders() and ignores the position.  Kept for programs written against earlier
+  // releases.
   const Configuration& at(Position) const { return configuration_; }
 
-  // Names this member list in envelopes and directories.
+  // Returns a hash of the ids, which identifies this member list in messages and data directories.
   std::uint64_t digest() const { return digest_; }
 
  private:

@@ -1,6 +1,11 @@
 #pragma once
 
-// The messages between members, as plain structs; protocol/codec turns them into frames.
+// The messages between members, as plain structs.  protocol/codec encodes them into frames.
+//
+// docs/internals/protocol.md defines the terms.  In short: an *action* is a replica's record for
+// one position.  An *explicit* promise is a Paxos promise for one position, and an *implicit*
+// promise covers all positions that have no record.  An *incarnation* numbers the data directories
+// of a member, and rises when the member replaces a lost disk.
 
 #include <cstdint>
 #include <optional>
@@ -14,178 +19,195 @@
 
 namespace holdfast {
 
-// How a replica answered a promise or a write.
+// A replica's answer to a promise request or a write request.
 enum class Answer : std::uint8_t {
   kAccept = 1,
-  kReject = 2,     // a higher ballot is promised
-  kIgnored = 3,    // not VOTING: no vote either way
-  kTruncated = 4,  // the position is below `begin`: no vote either way
+  kReject = 2,     // The replica has promised a higher ballot.
+  kIgnored = 3,    // The replica is not VOTING.  This counts neither for nor against the request.
+  kTruncated = 4,  // The position is truncated.  This counts neither for nor against the request.
 };
 
-// Where a replica's log starts, and the position of the TRUNCATE that made it so.
+// The first position of a replica's log that is not truncated, and the position of the TRUNCATE
+// that made it the first.
 struct Begin {
   Position position;
-  // None: never truncated, or only by records that Mesos wrote and that do not say.
+  // Absent if the log was never truncated, or only by Mesos records, which do not store this
+  // position.
   std::optional<Position> made_at;
 
   auto operator<=>(const Begin&) const = default;
 };
 
-// Phase 1a.  Without a position: for every position that has no record.
+// Paxos phase 1a.  With a position it asks for an explicit promise, and without one for an implicit
+// promise.
 struct PromiseRequest {
   Ballot ballot;
   std::optional<Position> position;
-  // Without a position only: the election has learned everything up to here, and asks for its
-  // promise again together with the memory of that.  An ACCEPT means that the pair (ballot,
-  // settles) is durable, and that nothing above it was touched by a higher ballot before.
+  // Allowed only without `position`.  It is set in the last phase of an election ("settling"), when
+  // the candidate has learned everything up to this position.  The request asks the replica to
+  // repeat its promise and to store the pair (ballot, settles).  An ACCEPT means that this pair is
+  // durable, and that no higher ballot had touched any position above `settles`.
   std::optional<Position> settles{};
-  // With `settles` only: the next member list is about to be written.  An ACCEPT also means that
-  // the replica has everything up to `settles` on its disk, learned or truncated.
+  // Allowed only with `settles`.  It is set before the coordinator writes a new member list.  An
+  // ACCEPT then also means that every position up to `settles` is learned or truncated on the
+  // replica's disk.
   bool whole = false;
 };
 
-// Phase 1b.
+// Paxos phase 1b.
 struct PromiseReply {
   Answer answer = Answer::kIgnored;
-  // kReject: the higher ballot promised.  Else the request's.
+  // For kReject, the higher ballot that the replica has promised.  Otherwise the ballot of the
+  // request.
   Ballot ballot;
-  // Echoes the request.
+  // The position of the request.
   std::optional<Position> position;
-  // kAccept of an implicit promise: the highest position with any record.
+  // For kAccept of an implicit promise: the highest position that has any record.
   Position end;
-  // kAccept of an explicit promise: the record as it was before, if it holds a value.
+  // For kAccept of an explicit promise: the position's record before the promise, if that record
+  // holds a value.
   std::optional<Action> action;
-  // kAccept of an implicit promise, and kTruncated.
+  // The start of the replica's log.  Set for kAccept of an implicit promise, and for kTruncated.
   Begin begin;
 };
 
-// Phase 2a, of one position or of several that follow each other.  To ask for more of them at once
-// saves frames, steps and syncs, and says nothing else: each is decided for itself.
+// Paxos phase 2a, for one position or for several consecutive positions.  Combining positions only
+// saves frames, processing and syncs: each position is still decided independently.
 struct WriteRequest {
-  // More are refused by the decoder.
+  // The decoder refuses a request with more positions than this.
   static constexpr std::size_t kPositionsMax = 4096;
 
   Ballot ballot;
   Position position;
   Value value;
-  // What goes to the positions above `position`, in their order.
+  // The values for the positions that follow `position`, in order.
   std::vector<Value> rest{};
 
   Position last() const { return position + rest.size(); }
 };
 
-// Phase 2b.
+// Paxos phase 2b.
 struct WriteReply {
   Answer answer = Answer::kIgnored;
-  // kReject: the higher ballot promised.  Else the request's.
+  // For kReject, the higher ballot that the replica has promised.  Otherwise the ballot of the
+  // request.
   Ballot ballot;
   Position position;
-  // kAccept only: the position is already learned, with this action, under another ballot than the
-  // request's.  The write was not performed and the vote does not count.
+  // Set only for kAccept, if the replica has already learned this action for the position under a
+  // different ballot than the request's.  The write was then not performed, and the reply is not a
+  // vote.
   std::optional<Action> learned;
-  // kTruncated only.
+  // For kTruncated only: the start of the replica's log.
   Begin begin;
-  // kIgnored, and kAccept without `learned`: so many positions above `position` got the same
-  // answer.
+  // For kIgnored, and for kAccept without `learned`: the number of positions directly after
+  // `position` that got the same answer.
   std::uint64_t more = 0;
 
   Position last() const { return position + more; }
 };
 
-// The position is chosen.  Never answered.  Requires: action.learned.
+// Announces that `action` is chosen.  Has no reply.  Requires: action.learned.
 struct Learned {
   Action action;
 };
 
-// Asks for learned actions without any ballot.
+// Asks for the learned actions in a range of positions.  Needs no ballot.
 struct FetchRequest {
   Position from;
-  Position to;  // inclusive
+  Position to;  // The range includes this position.
 };
 
-// The learned actions of [from, upto] that the replica has, ascending.  Those of the asked range
-// above `upto` were left out to bound the answer's size.
+// The actions in [from, upto] that the replica has learned, in ascending order.  Any requested
+// positions above `upto` were left out to limit the size of the reply.
 struct FetchReply {
   Position from;
-  Position upto;  // inclusive; below `from` when nothing of the range could be said
+  Position upto;  // Inclusive.  It is below `from` if the reply covers no position of the range.
   std::vector<Action> actions;
-  // Positions below it are truncated at the answering replica.
+  // The start of the answering replica's log.  All lower positions are truncated there.
   Begin begin;
 };
 
 // Asks a replica for its status.
 struct RecoverRequest {
-  // Also registers the asker, who lost its disk, under this incarnation: a VOTING replica makes the
-  // number durable before it answers, and counts nothing of the asker's former lives any more.
+  // If set, the sender has lost its disk and also registers this new incarnation.  A VOTING replica
+  // makes the number durable before it answers, and no longer counts votes of the sender's earlier
+  // incarnations.
   std::optional<Incarnation> registering;
-  // With a number only: the asker has learned what it needs, and votes as soon as enough others
-  // have this durable as well.
+  // Allowed only with `registering`.  The sender has learned the entries that it needs, and will
+  // vote as soon as enough other members have made this announcement durable too.
   bool about_to_vote = false;
 };
 
-// A replica's status; the rest is filled by a VOTING one only.
+// A replica's status.  Only a VOTING replica fills in the other fields.
 struct RecoverReply {
   Status status = Status::kEmpty;
   Begin begin;
   Position end;
-  // The largest implicit promise.
+  // The ballot of the replica's highest implicit promise.
   Ballot promised;
 };
 
-// Nothing but what the envelope carries: the coordinator's way to tell an idle cluster what is
-// chosen.  Never answered.
+// A message without contents, sent for the sake of Envelope::chosen.  The coordinator uses it to
+// tell an idle cluster which positions are chosen.  Has no reply.
 struct ChosenNotice {};
 
-// The elected coordinator of `ballot` is alive, or a candidate that a quorum has promised `ballot`.
-// Answered by members that vote, from memory.
+// Says that the sender is alive.  The sender is the elected coordinator of `ballot`, or a candidate
+// to which a quorum has promised `ballot`.  Voting members reply without accessing their disks.
 struct Heartbeat {
   Ballot ballot;
-  // False: the election is not over yet.
+  // False if the sender is a candidate whose election is not finished yet.
   bool elected = false;
 };
 
 struct HeartbeatReply {
-  // The largest implicit promise.  Above the heartbeat's ballot: its sender is deposed.
+  // The ballot of the replica's highest implicit promise.  If it is above the heartbeat's ballot,
+  // the sender of the heartbeat must step down.
   Ballot promised;
-  // Knows the log as far as a window behind, and its disk keeps up.
+  // True if this member could take over as coordinator: it lags by fewer than NodeOptions::window
+  // positions, and its disk keeps up.
   bool ready = false;
 };
 
-// Would you support an election?  Changes nothing, whatever the answer.
+// A pre-vote: asks whether the receiver would support an election of the sender.  The receiver
+// promises and stores nothing, whatever it answers.
 struct CanvassRequest {};
 
 struct CanvassReply {
   bool supports = false;
-  // The largest implicit promise, for a ballot above it.
+  // The ballot of the replica's highest implicit promise, so that the candidate can choose a higher
+  // one.
   Ballot promised;
-  // Whom the answering member takes for the coordinator of `ballot`; node 0: nobody.
+  // The member that the answering member believes to be the coordinator of `ballot`, or 0 if it
+  // knows of none.
   NodeId coordinator;
   Ballot ballot;
 };
 
-// The coordinator of `ballot` has stepped down in favour of the receiver, which may run at once.
-// Never answered.
+// Says that the coordinator of `ballot` has stepped down in favour of the receiver, which may start
+// an election immediately.  Has no reply.
 struct HandOver {
   Ballot ballot;
 };
 
-// A recovering replica must learn every position up to `upto`, and does not want to run ballots
-// that would depose whoever coordinates: the coordinator is to write up to there.  Never answered;
-// what is chosen shows in its envelopes.
+// Asks the coordinator to fill all unused positions up to `upto` with NOPs.  A recovering replica
+// must learn all those positions, and running its own ballots there would depose the coordinator.
+// Has no reply: the coordinator's progress shows in Envelope::chosen.
 struct CloseRequest {
   Position upto;
 };
 
-// The sender votes, and its disk has this.  Never answered.
+// A voting member announces how far its data directory has durably advanced.  Has no reply.
 struct WatermarkNotice {
   Watermark watermark;
 };
 
-// A member that starts asks what is remembered of it.
+// A starting member asks for the highest watermark that the receiver remembers for it, in order to
+// detect that its own data directory is an outdated copy.
 struct RecallRequest {};
 
 struct RecallReply {
-  // The asker's highest; none: nothing is remembered.
+  // The highest watermark that the requesting member has announced.  Absent if the answering member
+  // remembers none.
   std::optional<Watermark> watermark;
 };
 
@@ -209,28 +231,29 @@ using Message = std::variant<PromiseRequest,
                              RecallRequest,
                              RecallReply>;
 
-// What every frame says besides its message.
+// A message together with the header fields that every frame carries.
 struct Envelope {
-  // Identify the log; a frame of another is dropped.
+  // These two ids identify the log.  A frame that belongs to another log is dropped.
   std::uint64_t cluster = 0;
   std::uint64_t log = 0;
   // Digest of the member list that the log was founded with.
   std::uint64_t config = 0;
   NodeId sender;
   Incarnation incarnation;
-  // The sender's boot.
+  // Identifies the sender's current boot.
   BootNonce boot;
-  // RequestHandler: the boot of the asker, as its request said.  Requests: none.
+  // In a reply, the `boot` of the request that it answers.  In other messages, 0.
   BootNonce echo;
-  // Requests: chosen by the asker, unique in its boot.  RequestHandler: echoed.  Notices: 0.
+  // In a request, an id that the sender chose and that is unique within its boot.  A reply repeats
+  // the id of its request.  In a message that has no reply, 0.
   RequestId request;
-  // The largest pair the sender knows.
+  // The most recent statement that the sender knows about which positions are chosen.
   ChosenUpto chosen;
-  // What has been registered at the sender.
+  // The incarnations that members have registered with the sender.
   Incarnations known;
-  // Of the sender's member list.
+  // The version of the sender's member list.
   std::uint64_t version = 0;
-  // For a receiver whose list is older: the sender's.
+  // The sender's member list.  It is included only for a receiver that has an older list.
   MemberListPtr list{};
   Message body;
 };

@@ -11,39 +11,49 @@
 
 namespace holdfast {
 
-// The one record of a replica that belongs to no position.  A Mesos directory has the first two
-// fields only; the others are then zero.
+// The one record in a replica's data directory that does not belong to a log position.  A directory
+// written by Mesos has only the first two fields, and the others are then zero.
 struct Metadata {
   Status status = Status::kEmpty;
-  // The largest implicit promise.
+  // The ballot of the highest implicit promise.  An implicit promise is a Paxos promise for all
+  // positions that have no record yet.
   Ballot promised;
 
-  // Whose directory this is: checked at every start, taken from the configuration at the first.
-  // Zero: not yet taken.
+  // These four fields say which cluster, log, initial member list (as a digest) and member the
+  // directory belongs to.  They are copied from the configuration at the first start, and checked
+  // at every later start.  They are zero until the first start.
   std::uint64_t cluster = 0;
   std::uint64_t log = 0;
   std::uint64_t config = 0;
   NodeId member;
 
-  // Which life of its member's disk this directory is.
+  // Numbers the data directories of this member: 0 for the first, and higher after each recovery
+  // from a lost disk.
   Incarnation incarnation;
-  // What members have registered here, and what this one took over when it recovered.
+  // The incarnations that members have registered with this replica, and those that it copied from
+  // other members during its own recovery.
   Incarnations known;
 
-  // The pair of the latest election that settled here: no vote below its ballot at a position above
-  // it can ever have been chosen.
+  // The ballot and the log end of the latest election that this replica confirmed in the election's
+  // last phase ("settling").  A vote with a lower ballot at a position above that end can never
+  // have been chosen.
   ChosenUpto settled;
 
-  // The highest list this replica has heard to be chosen; none: the members never changed.
+  // The newest member list that this replica knows to be chosen.  Null if the log has never stored
+  // a member list.
   MemberListPtr list{};
-  // A newcomer's, until it votes and as long as it lives; none: a founder's directory.
+  // The random id of a directory that was created for a machine joining an existing log.  The
+  // directory keeps the id after it starts to vote.  The id is 0 for the directory of one of the
+  // initial members.
   DirectoryId directory;
-  // Where a machine without a vote is to learn the log, by address; empty: it finds a place itself.
+  // The addresses from which this machine must receive the log while it is a listener (a machine
+  // without a vote).  If empty, the machine chooses a source itself.
   std::vector<std::string> upstreams{};
-  // What the others have announced.  Only with a list: release 0.1.0 would refuse the record.
+  // The watermarks (see watermark.h) that the other members have announced.  They are stored only
+  // if `list` is set, because release 0.1.0 would refuse the record.
   Watermarks watermarks{};
 
-  // No ballot of this replica has used a round above this one.
+  // This replica has never used a ballot with a round above this number.
   std::uint64_t rounds_reserved = 0;
 
   bool operator==(const Metadata&) const = default;

@@ -1,7 +1,10 @@
 #pragma once
 
-// What is said on lines (protocol/env/non_voter_network.h): between members and machines that have
-// no vote. None of it is counted as a vote.
+// The messages that machines without a vote exchange with members and with each other, over the
+// connections of protocol/env/non_voter_network.h.  None of these messages counts as a vote.
+//
+// A *listener* is a machine that keeps a copy of the log but does not vote.  It receives the log
+// from its *upstream*, which is a member or another listener.
 
 #include <cstdint>
 #include <optional>
@@ -17,15 +20,18 @@
 
 namespace holdfast {
 
-// A listener's question: what comes at `from` and after?  The answer comes as soon as there is
-// one, or after a while without news.
+// A listener's long poll for the entries from position `from` on.  The upstream replies as soon as
+// it has such entries, or with an empty reply after a timeout.
 struct FeedRequest {
-  // Of the listener.
+  // The id of the listener's data directory.
   DirectoryId directory;
   Position from;
-  // All that it could ask have refused: also a coordinator is to answer, and one that is cut off.
+  // True if every machine that the listener could ask has refused it.  The receiver should then
+  // serve the listener even if the receiver is the coordinator or has lost contact with the
+  // coordinator.
   bool last_resort = false;
-  // Where others may learn from the listener, and clients read; empty: nowhere.
+  // The addresses at which other listeners, clients and browsers can reach the listener.  An
+  // address is empty if the listener has none.
   std::string address{};
   std::string client_address{};
   std::string http_address{};
@@ -33,46 +39,49 @@ struct FeedRequest {
   bool operator==(const FeedRequest&) const = default;
 };
 
+// Why a machine refuses to be the upstream of a listener.
 enum class FeedRefusal : std::uint8_t {
   kNone = 0,
-  kCoordinates = 1,  // has to serve clients
-  kFull = 2,         // has as many listeners as it takes
-  kNotVoting = 3,    // may not have the log itself
-  kCircle = 4,       // learns from the listener, directly or through others
-  kTooDeep = 5,      // there are too many between it and the members already
-  kOutOfDate = 6,    // has heard nothing of a coordinator for long
-  kSentAway = 7,     // an administrator wants the listener to learn elsewhere
+  kCoordinates = 1,  // The machine is the coordinator, and has to serve clients.
+  kFull = 2,         // The machine already has its maximum number of listeners.
+  kNotVoting = 3,    // The machine neither votes nor has an upstream, so it may not have the log.
+  kCircle = 4,       // The machine receives the log from this listener, directly or indirectly.
+  kTooDeep = 5,      // The chain of listeners from a member to the machine is already too long.
+  kOutOfDate = 6,    // The machine has had no news of a coordinator for a long time.
+  kSentAway = 7,     // An administrator has disconnected the listener from this machine.
 };
 
 struct FeedReply {
   FeedRefusal refusal = FeedRefusal::kNone;
   FetchReply learned;
-  // The listeners between a member and this reader: from the one that learns from the member, to
-  // the one that says this.
+  // The chain of listeners through which the entries came, from the one whose upstream is a member
+  // to the sender of this reply.  Empty if the sender is a member.
   std::vector<DirectoryId> path{};
-  // How long ago a member said this that heard its coordinator then.
+  // The staleness of the reply: the time since a member that was in contact with the coordinator
+  // supplied this information.
   Duration age{};
-  // Of a refusal: the addresses of its own listeners, which may have a place.
+  // Set in a refusal: the addresses of the sender's own listeners, which the refused listener may
+  // try instead.
   std::vector<std::string> others{};
 };
 
-// A coordinator asks a machine that is to join who it is.
+// The coordinator asks a machine that is about to join for its identity and its progress.
 struct StandingRequest {
-  // The id under which it would join; 0: that is not settled yet.
+  // The id under which the machine would join, or 0 if that is not decided yet.
   NodeId id;
 
   bool operator==(const StandingRequest&) const = default;
 };
 
 struct StandingReply {
-  // 0: none.
+  // The machine's member id, or 0 if it has none.
   NodeId id;
-  // EMPTY, with a directory: it never voted.
+  // The status kEmpty together with a non-zero `directory` means that the machine has never voted.
   Status status = Status::kEmpty;
   DirectoryId directory;
-  // It has everything below.
+  // The first position that the machine lacks.  It has all lower positions.
   Position missing;
-  // Where clients and browsers reach it.
+  // The addresses at which clients and browsers reach the machine.
   std::string client_address;
   std::string http_address{};
   std::string grpc_address{};
@@ -80,16 +89,17 @@ struct StandingReply {
   bool operator==(const StandingReply&) const = default;
 };
 
-// A machine without a vote asks a member up to where everything is that was acknowledged to any
-// client before.
+// A listener asks a member for a position that covers every entry acknowledged to any client before
+// this request.  The listener needs that position for a linearizable read.
 struct BarrierRequest {
   bool operator==(const BarrierRequest&) const = default;
 };
 
 struct BarrierReply {
-  // False: this member cannot tell, or has too many such questions.
+  // False if the member could not determine the position, or is already serving too many of these
+  // requests.
   bool is_known = false;
-  // None: the log is empty.
+  // The requested position.  Absent if the log is empty.
   std::optional<Position> upto;
 
   bool operator==(const BarrierReply&) const = default;
@@ -98,16 +108,18 @@ struct BarrierReply {
 using LineBody = std::
     variant<FeedRequest, FeedReply, StandingRequest, StandingReply, BarrierRequest, BarrierReply>;
 
+// A message together with the header fields that every frame on these connections carries.
 struct LineMessage {
   std::uint64_t cluster = 0;
   std::uint64_t log = 0;
-  // Digest of the member list that the log was founded with; 0: a listener that was not told yet.
+  // Digest of the member list that the log was founded with, or 0 if the sender is a listener that
+  // does not know it yet.
   std::uint64_t founders = 0;
-  // The largest pair the sender knows.
+  // The most recent statement that the sender knows about which positions are chosen.
   ChosenUpto chosen;
-  // Of the sender's member list.
+  // The version of the sender's member list.
   std::uint64_t version = 0;
-  // The sender's, where the receiver has to know it.
+  // The sender's member list.  It is included only if the receiver needs it.
   MemberListPtr list{};
   LineBody body;
 };

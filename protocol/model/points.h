@@ -1,7 +1,8 @@
 #pragma once
 
-// "Sometimes" points: rare paths of the protocol and the storage that a good test run must take.
-// A run of CI length that misses one fails unless it is tagged rare.
+// The catalogue of coverage points: rare code paths in the protocol and the storage that a good
+// test run must reach.  A test run of the length used in CI fails if it misses a point, unless that
+// point is marked as rare.
 
 #include <cstdint>
 #include <span>
@@ -11,7 +12,7 @@
 
 namespace holdfast {
 
-// name, text, rare
+// Each row has the point's enumerator, its description, and whether it is marked as rare.
 #define HOLDFAST_POINTS(X)                                                                        \
   X(kFillNop, "fill: no member has a value, so a NOP is written", false)                          \
   X(kFillAdopts, "fill: adopts the value of the highest ballot", false)                           \
@@ -136,7 +137,7 @@ struct PointInfo {
   bool rare;
 };
 
-// Indexed by Point.
+// Returns the descriptions of all points, indexed by Point.
 std::span<const PointInfo> points();
 
 }  // namespace holdfast

@@ -13,9 +13,10 @@
 
 namespace holdfast {
 
-// A map by position for values that mostly come and go in the order of their positions: an eighth
-// of the allocations and a fraction of the comparisons of a std::map.  A lone value takes the room
-// of sixteen.  A value stays where it is until it is erased.
+// A map from log positions to values, optimised for values that are mostly inserted and erased in
+// the order of their positions.  It stores pages of sixteen consecutive positions, so it needs an
+// eighth of the allocations and a fraction of the comparisons of a std::map, but an isolated value
+// occupies a whole page.  The address of a value is stable until the value is erased.
 template <typename T>
 class PositionMap {
  public:
@@ -30,7 +31,7 @@ class PositionMap {
 
   const T* find(Position p) const { return const_cast<PositionMap*>(this)->find(p); }
 
-  // Replaces what is there.
+  // Stores `value` at `p`, and replaces any existing value.
   T& set(Position p, T value) {
     auto& page = page_for(page_of(p));
     std::optional<T>& slot = page.slots[slot_of(p)];
@@ -50,13 +51,13 @@ class PositionMap {
     HOLDFAST_CHECK((size_ == 0) == pages_.empty(), size_);
   }
 
-  // Every value of a lower position.
+  // Erases the values of all positions below `bound`.
   void erase_below(Position bound) {
     for (auto at = first_from({}); at && *at < bound; at = first_from(*at))
       erase(*at);
   }
 
-  // The lowest position >= p that has a value.
+  // Returns the lowest position >= p that has a value, if there is one.
   std::optional<Position> first_from(Position p) const {
     auto page = pages_.lower_bound(page_of(p));
     if (page == pages_.end()) return std::nullopt;
@@ -75,7 +76,7 @@ class PositionMap {
 
   struct Page {
     std::array<std::optional<T>, kSlots> slots;
-    // A bit for each slot that has a value.  A page without any is erased.
+    // Has one bit set for each slot that holds a value.  A page without values is erased.
     unsigned used = 0;
 
     T* at(Position p) {
@@ -90,7 +91,8 @@ class PositionMap {
 
   static unsigned bit_of(Position p) { return 1u << slot_of(p); }
 
-  // Mostly the last.
+  // Returns the page with this number, and creates it if necessary.  The last page is checked
+  // first, because it is the usual case.
   Page& page_for(std::uint64_t number) {
     if (!pages_.empty() && pages_.rbegin()->first == number) return *pages_.rbegin()->second;
     auto& page = pages_[number];

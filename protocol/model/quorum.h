@@ -7,11 +7,12 @@
 
 namespace holdfast {
 
-// How many of n members decide.  The protocol has its arithmetic on quorums from here; judges count
-// by themselves, so that a fault here is found.
+// The arithmetic of majority quorums for a given number of members.  All protocol code uses this
+// class.  The judges (the checkers in tests) deliberately do their own counting, so that they would
+// find a bug here.
 class Quorum {
  public:
-  // What yes and no come to.
+  // The result of a vote: still undecided, won, or lost.
   enum class Verdict : std::uint8_t { kOpen, kYes, kNo };
 
   // Requires: members > 0.
@@ -19,10 +20,10 @@ class Quorum {
     HOLDFAST_REQUIRE(members > 0, members);
   }
 
-  // The smallest number of members such that any two such sets share one.
+  // Returns the smallest number such that any two sets of that many members overlap.
   constexpr std::size_t size() const { return members_ / 2 + 1; }
 
-  // So that a quorum can be compared and printed as the number it is.
+  // Converts to size(), so that a quorum can be compared and printed as a number.
   // NOLINTNEXTLINE(google-explicit-constructor): reads as a number.
   constexpr operator std::size_t() const { return size(); }
 
@@ -30,20 +31,23 @@ class Quorum {
 
   constexpr bool reached(std::size_t votes) const { return votes >= size(); }
 
-  // The members that are left when `without` of them do not vote are no quorum.
+  // Returns true if no quorum is possible when `without` of the members do not vote.
   constexpr bool lost(std::size_t without) const { return without + size() > members_; }
 
-  // Of members that answered yes or no; the others may still do so.
+  // Returns the result of a vote in which `yes` members agreed and `no` members refused.  The
+  // remaining members may still answer.
   constexpr Verdict decide(std::size_t yes, std::size_t no) const {
     HOLDFAST_REQUIRE(yes + no <= members_, yes, no, members_);
     if (reached(yes)) return Verdict::kYes;
     return lost(no) ? Verdict::kNo : Verdict::kOpen;
   }
 
-  // A member that lost its disk needs a quorum of others.
+  // Returns true if a member that lost its disk can recover, which requires a quorum made of other
+  // members.
   constexpr bool survives_a_loss() const { return reached(members_ - 1); }
 
-  // Any so many of the members other than one meet every quorum that the one is not part of.
+  // Returns how many other members a member must ask to be sure that it reaches at least one member
+  // of every quorum that does not include itself.
   constexpr std::size_t witnesses() const { return size() - 1; }
 
  private:

@@ -1,6 +1,7 @@
 #pragma once
 
-// Why a read failed, or a call that determines how far a read may go.
+// The error of a failed read, or of a call such as catchup() or barrier() that determines how far a
+// read may go (see Log::Reader).
 
 #include <cstdint>
 #include <string>
@@ -13,26 +14,26 @@ namespace holdfast {
 struct ReadError {
   enum class Kind : std::uint8_t {
     // Errors of read().
-    kBadRange,   // to < from
-    kTruncated,  // from < beginning(), or the log was truncated past `from` during the read
-    kPastEnd,    // to > ending()
-    kPending,    // a position is written but not yet known to be chosen
-    kMissing,    // a position has no record here: catch up first
+    kBadRange,   // `to` is below `from`.
+    kTruncated,  // `from` is below beginning(), or the log was truncated past it during the read.
+    kPastEnd,    // `to` is above ending().
+    kPending,    // A position is written, but not yet known to be chosen.
+    kMissing,    // This member has no record for a position.  Catch up first.
     // Errors of calls that ask other members.
-    kNotVoting,    // this member does not vote and cannot tell what is chosen
-    kNoQuorum,     // fewer than a quorum of VOTING members answered in time
-    kNotCaughtUp,  // this member did not learn all requested positions in time
+    kNotVoting,    // This member does not vote, and cannot tell what is chosen.
+    kNoQuorum,     // Fewer than a quorum of VOTING members answered in time.
+    kNotCaughtUp,  // This member did not learn all requested positions in time.
   };
 
   Kind kind;
   // The first position that caused the error.
   Position position;
 
-  // For people: the error and the position, with advice where there is any.
+  // Returns a human-readable message with the error, the position, and advice if there is any.
   std::string text() const;
 };
 
-// The same text without the position.
+// Returns the message of ReadError::text() without the position.
 std::string_view read_error_text(ReadError::Kind kind);
 
 }  // namespace holdfast

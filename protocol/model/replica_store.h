@@ -1,6 +1,7 @@
 #pragma once
 
-// What a replica asks of stable storage.  Every call blocks and so runs inside a Disk job only.
+// The interface between a replica and its stable storage.  Every call blocks, so it may be made
+// only inside a Disk job.
 
 #include <cstdint>
 #include <optional>
@@ -16,27 +17,29 @@
 
 namespace holdfast {
 
-// Why storage failed.  Every kind stops the node: after a failed write or sync nobody knows what
-// is on the disk, and no reply would be truthful.
+// A storage failure.  Every kind stops the node, because after a failed write or sync the contents
+// of the disk are unknown, and the node could not reply truthfully.
 struct StoreError {
   enum class Kind : std::uint8_t {
-    kIo,        // the device or file system failed
-    kFull,      // no space left
-    kCorrupt,   // a record or file is there and cannot be what was written
-    kLocked,    // another process has the directory open
-    kForeign,   // not a log directory, or one of an incompatible release
-    kConflict,  // another member has learned something else at a position learned here
+    kIo,       // The device or the file system failed.
+    kFull,     // The disk is full.
+    kCorrupt,  // A record or file is damaged.
+    kLocked,   // Another process has the directory open.
+    // The directory is not a log directory, or is that of another log, another member or an
+    // incompatible release.
+    kForeign,
+    kConflict,  // Another member has learned a different value for a position learned here.
   };
 
   Kind kind = Kind::kIo;
-  // Names the directory, the record if one is known, and what to do.
+  // A message that names the directory, the affected record if it is known, and what to do.
   std::string text;
 };
 
 template <typename T>
 using StoreResult = tl::expected<T, StoreError>;
 
-// The idempotency key of a learned entry.
+// The position and the idempotency key of a learned entry.
 struct KeyedPosition {
   Position position;
   IdempotencyKey key;
@@ -44,64 +47,71 @@ struct KeyedPosition {
   bool operator==(const KeyedPosition&) const = default;
 };
 
-// What a replica knows after opening its directory: the result of one scan.
+// The state that a replica recovers by scanning its data directory once when opening it.
 struct Restored {
-  // So many of the highest positions have their keys in `keys`.
+  // `keys` covers at least this number of positions at the end of the log.
   static constexpr std::uint64_t kKeyPositionsMax = 1 << 16;
 
   Metadata metadata;
   Begin begin;
-  // The highest position with any record; none in an empty log.
+  // The highest position that has any record.  Absent if the log is empty.
   std::optional<Position> end;
-  // The lowest position with a record, also below begin (deletion may have been cut short).
+  // The lowest position that has a record.  It may be below `begin` if the deletion of truncated
+  // records was interrupted.
   std::optional<Position> first;
-  // Positions >= begin.position with a learned record.
+  // The positions >= begin.position that have a learned record.
   IntervalSet learned;
-  // Records of positions >= begin.position that are not learned, ascending by position.
+  // The records at positions >= begin.position that are not learned, sorted by position.
   std::vector<Action> unlearned;
-  // The keys of learned entries of positions >= begin.position, ascending by position; those of
+  // The keys of the learned entries at positions >= begin.position, sorted by position.  Keys at
   // positions <= end - kKeyPositionsMax may be left out.
   std::vector<KeyedPosition> keys;
-  // Of learned entries.
+  // The stamp (time and cumulative size) of the last learned entry that has one.
   LastStamp last_stamp{};
 };
 
-// Changes that become durable together.
+// A set of changes that become durable atomically.
 struct WriteBatch {
   std::optional<Metadata> metadata;
-  // Whole records, each replacing the one before; at most one per position.
+  // Complete records, at most one per position.  Each replaces the stored record of its position.
   std::vector<Action> actions;
-  // Many records in a row, far below those of other batches: a store that sorts its files can keep
-  // them in files of their own, and has nothing to merge.
+  // A hint that the batch holds many consecutive records whose positions are far below those of
+  // other batches.  A store with sorted files can put them into separate files, which then need no
+  // merging.
   bool apart = false;
 
   bool empty() const { return !metadata && actions.empty(); }
 };
 
-// One replica's records.  At most one store has a directory open.
+// Stores the records of one replica.  At most one store may have a given directory open.
 //
-// After open() succeeded, calls of different lanes may come from different threads; those of one
-// lane never overlap.  After any error the store is dead: every later call fails.
+// After open() has succeeded, calls from different disk lanes (job queues, see protocol/env/disk.h)
+// may come from different threads.  Calls from the same lane never overlap.  After any error, every
+// later call fails.
 class ReplicaStore {
  public:
   virtual ~ReplicaStore() = default;
 
-  // Creates the directory if there is none.  Reads every record once.  Called first, once.
+  // Opens the directory, creating it if necessary, and reads every record once.  Must be called
+  // exactly once, before any other function.
   virtual StoreResult<Restored> open() = 0;
 
-  // Durable, all of it, when this returns; after a crash inside it: all of it or nothing.
+  // Writes the batch, which is completely durable when the call returns.  After a crash during the
+  // call, either the whole batch or none of it is stored.
   virtual StoreResult<void> write(const WriteBatch& batch) = 0;
 
-  // The records stored in [from, to], ascending; stops after the record that makes the values'
-  // bytes reach `bytes_max`, but returns one if there is one.
+  // Returns the records stored in [from, to], in ascending order.  Stops after the record with
+  // which the total size of the values reaches `bytes_max`, but returns at least one record if the
+  // range has any.
   virtual StoreResult<std::vector<Action>> read(Position from,
                                                 Position to,
                                                 std::size_t bytes_max) = 0;
 
-  // Deletes up to `records_max` records of positions below `bound`, lowest first, and returns the
-  // number deleted: fewer than `records_max` means none are left.  Not durable by itself; a crash
-  // may bring deleted records back, never others.
-  // Requires: a durable record at or above `bound` makes begin >= bound.
+  // Deletes up to `records_max` records at positions below `bound`, lowest first, and returns the
+  // number deleted.  A result below `records_max` means that no such records are left.  The
+  // deletion is not synced: a crash may bring back deleted records, but no other records.
+  // Requires: a durable record at or above `bound` says that all positions below `bound` are
+  // truncated.
   virtual StoreResult<std::size_t> erase_below(Position bound, std::size_t records_max) = 0;
 };
 

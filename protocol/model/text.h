@@ -1,6 +1,7 @@
 #pragma once
 
-// Statuses, ballots and values for people: every log, report and trace takes their text from here.
+// Formats statuses, ballots and values as human-readable text.  All logs, reports and traces use
+// these functions.
 
 #include <cstdint>
 #include <string>
@@ -11,22 +12,25 @@
 
 namespace holdfast {
 
-// "VOTING"; "unknown status" for a number that names none, as a damaged trace may have.
+// Returns a name such as "VOTING".  Returns "unknown status" for an invalid number, which a damaged
+// trace may contain.
 std::string_view status_name(Status status);
 
 enum class Letters : std::uint8_t { kLower, kUpper };
 
-// "append" or "APPEND"; empty for a number that names no type, as in the flags of no value.
+// Returns a name such as "append" or "APPEND".  Returns an empty string for an invalid type, such
+// as the 0 in the flags of a trace event that has no value.
 std::string_view type_name(ValueType type, Letters letters);
 
 enum class BallotText : std::uint8_t {
-  kFull,   // "3.0.1": round, incarnation and member
-  kShort,  // "3.1": without the incarnation of a disk that was never lost
+  kFull,   // "3.0.1": the round, the incarnation (the number of the member's disk) and the member.
+  kShort,  // "3.1": like kFull, but an incarnation of 0 is left out.
 };
 
-// A ballot of Mesos is a bare number in both.
+// A ballot written by Mesos is printed as a plain number in both formats.
 std::string ballot_text(Ballot ballot, BallotText as = BallotText::kFull);
 
+// The formats of value_text(), each with examples.
 enum class ValueText : std::uint8_t {
   kDigest,  // "append 5d0e0c1a of 5 bytes", "truncate to 4", "tombstone, begin made at 3", "nop"
   kBytes,   // `append "hello"`, "truncate to=4", "tombstone", "nop"; for short entries
@@ -35,10 +39,12 @@ enum class ValueText : std::uint8_t {
 
 std::string value_text(const Value& value, ValueText as = ValueText::kDigest);
 
-// "5d0e0c1a": enough of a hash to tell two apart.
+// Returns the first eight hex digits of `hash`, such as "5d0e0c1a", which is enough to tell hashes
+// apart.
 std::string hash_text(std::uint64_t hash);
 
-// "1,2,4 version=3", and what they are to become.
+// Returns text such as "1,2,4 version=3".  During a membership change, the target members follow as
+// in " goal=1,2,5".
 std::string list_text(const MemberList& list);
 
 }  // namespace holdfast

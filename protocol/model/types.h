@@ -1,6 +1,7 @@
 #pragma once
 
-// The protocol's scalar types.  Each is its own type: a position is not a ballot.
+// The protocol's scalar types.  Each has its own C++ type, so that a position, for example, cannot
+// be passed as a ballot.
 
 #include <compare>
 #include <cstdint>
@@ -11,8 +12,9 @@
 
 namespace holdfast {
 
-// A slot of the log; each is decided by its own instance of Paxos.  Starts at 0.  The largest
-// 64-bit number is not a position (the key of a record encodes position + 1).
+// The index of a slot in the log, starting at 0.  Each slot is decided by its own instance of
+// Paxos.  The largest 64-bit number is not a valid position, because the storage key of a record
+// encodes position + 1.
 struct Position {
   std::uint64_t value = 0;
 
@@ -22,16 +24,16 @@ struct Position {
 
   constexpr Position next() const { return {value + 1}; }
 
-  // Requires: not position 0.
+  // Requires: this is not position 0.
   constexpr Position previous() const { return {value - 1}; }
 
   constexpr Position operator+(std::uint64_t n) const { return {value + n}; }
 };
 
-// A Paxos proposal number.  0 is below every ballot a proposer uses.  One that a Mesos log left on
-// disk is a small bare counter; ours hold, from the high bits down: round (40), incarnation of the
-// proposer (16), id of the proposer (8).  The lower parts only keep proposers apart: nothing ever
-// reads them back.
+// A Paxos proposal number.  0 is below every ballot that a proposer uses.  From the high bits down,
+// a ballot holds the round (40 bits), the proposer's incarnation (16 bits) and the proposer's id (8
+// bits).  The two lower parts exist to make the ballots of different proposers distinct.  A ballot
+// that Mesos left on disk is a small plain counter instead.
 struct Ballot {
   std::uint64_t value = 0;
 
@@ -44,47 +46,51 @@ struct Ballot {
 
   constexpr auto operator<=>(const Ballot&) const = default;
 
-  // A ballot of any round above this one is above this ballot.
+  // Returns the round.  Every ballot with a higher round is higher than this ballot.
   constexpr std::uint64_t round() const { return value >> kRoundShift; }
 };
 
-// Which life of a member's disk: 0 the initialised one, then counted at every recovery from a lost
-// disk.
+// Numbers the data directories of a member.  The directory that was first initialised has the
+// number 0, and the number rises with every recovery from a lost disk.
 struct Incarnation {
   std::uint16_t value = 0;
 
   constexpr auto operator<=>(const Incarnation&) const = default;
 };
 
-// Drawn at every boot; tells the answers to this life from those to an earlier one.  0 is none.
+// A random number drawn at every boot, which distinguishes replies to this process from replies to
+// an earlier process of the same member.  0 means no boot.
 struct BootNonce {
   std::uint64_t value = 0;
 
   constexpr auto operator<=>(const BootNonce&) const = default;
 };
 
-// Names one request of one life of a node, so that a late answer is never taken for another's.
+// Identifies one request within one boot of a node, so that a late reply is never mistaken for the
+// reply to another request.
 struct RequestId {
   std::uint64_t value = 0;
 
   constexpr auto operator<=>(const RequestId&) const = default;
 };
 
-// What a replica may do (docs/internals/protocol.md, 2).  The numbers are Mesos' on disk.
+// A replica's status, which determines what it may do (docs/internals/protocol.md, 2).  The numbers
+// are those that Mesos stores on disk.
 enum class Status : std::uint8_t {
-  kVoting = 1,      // promises, accepts, learns
-  kRecovering = 2,  // learns, does not vote
-  kStarting = 3,    // neither; a step of the first initialisation
-  kEmpty = 4,       // neither; nothing is stored
+  kVoting = 1,      // The replica promises, accepts writes, and learns chosen values.
+  kRecovering = 2,  // The replica learns chosen values, but does not vote.
+  kStarting = 3,    // The log is being initialised for the first time.  The replica does not vote.
+  kEmpty = 4,       // The replica is not initialised, and does not vote.
 };
 
-// "Every position up to and including `upto` is chosen", as the coordinator of `ballot` knows it.
-// A ballot of 0: nothing is known.
+// A statement by the coordinator of `ballot` that every position up to and including `upto` is
+// chosen.  A ballot of 0 means that nothing is known.
 struct ChosenUpto {
   Ballot ballot;
   Position upto;
 
-  // The larger pair knows more: a coordinator's first pair covers all that lower ballots chose.
+  // Compares by ballot first.  The greater statement covers at least as much, because a
+  // coordinator's first statement includes everything that was chosen under lower ballots.
   constexpr auto operator<=>(const ChosenUpto&) const = default;
 };
 

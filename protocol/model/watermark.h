@@ -7,22 +7,26 @@
 
 namespace holdfast {
 
-// How far the directory of a voting member has come.  As long as its disk keeps what it synced, the
-// incarnation never falls, and under one incarnation neither do the other two.
+// A watermark says how far the data directory of a voting member has advanced.  Members remember
+// each other's watermarks in order to detect a directory that was replaced by an older copy.
+//
+// As long as the disk keeps what was synced, `incarnation` (the number of the member's directory)
+// never decreases, and within one incarnation neither do `promised` and `end`.
 struct Watermark {
   Incarnation incarnation;
-  // The largest implicit promise.
+  // The highest ballot that the member has promised for all positions that have no record.
   Ballot promised;
-  // The highest position with any record.
+  // The highest position that has any record.
   Position end;
 
-  // A directory that has reached `other` cannot show this afterwards.
+  // Returns true if this watermark is behind `other`, so that a healthy directory which has reached
+  // `other` can never show this watermark afterwards.
   bool is_below(const Watermark& other) const {
     if (incarnation != other.incarnation) return incarnation < other.incarnation;
     return promised < other.promised || end < other.end;
   }
 
-  // Returns whether `to` was above it.
+  // Advances this watermark to at least `to`.  Returns true if it changed.
   bool raise(const Watermark& to) {
     if (!is_below(to)) return false;
     if (incarnation < to.incarnation) *this = to;
