@@ -1,6 +1,7 @@
 #pragma once
 
-// Random messages and records for the codec's tests, and equality that looks at every field.
+// For the codec's property tests: generators of random messages and records, and the function
+// same(), which compares them field by field.
 
 #include <algorithm>
 #include <cstdint>
@@ -21,7 +22,7 @@
 
 namespace holdfast::codec {
 
-// All magnitudes alike, so that every length of a varint occurs.
+// Generates numbers of every bit length equally often, so that every length of a varint occurs.
 inline rc::Gen<std::uint64_t> any_number() {
   return rc::gen::resize(rc::kNominalSize,
                          rc::gen::apply([](std::uint64_t bits, int shift) { return bits >> shift; },
@@ -259,7 +260,7 @@ inline Message pick_message(std::size_t kind) {
     case 6:
       return pick_fetch_reply();
     case 7:
-      // A number of 0 registers nothing.
+      // The incarnation is made odd because 0 would mean that the request registers nothing.
       if (pick_bool()) return RecoverRequest{};
       return RecoverRequest{Incarnation{static_cast<std::uint16_t>(pick_number() | 1)},
                             pick_bool()};

@@ -1,9 +1,11 @@
 #pragma once
 
-// The one place where messages and records become bytes and back (Protocol Buffers;
-// log.proto is the Mesos schema plus our fields, wire.proto the envelope).
+// Codec converts messages and stored records to bytes and back; no other code does so.  The format
+// is Protocol Buffers: log.proto is the Mesos schema plus holdfast's own fields, and wire.proto
+// defines the messages.
 //
-// A decoder refuses what it does not understand and says why; it never guesses and never aborts.
+// A decoder returns an error with a reason for any input that it does not understand.  It never
+// guesses and never aborts.
 
 #include <memory>
 #include <string>
@@ -24,53 +26,59 @@ struct CodecError {
   std::string text;
 };
 
-// A Mesos PROMISE record (before 0.17): the replica was voting and had promised `promised`.
+// A PROMISE record of Mesos before 0.17.  It says that the replica was voting and had promised the
+// ballot `promised`.
 struct LegacyPromise {
   Ballot promised;
 };
 
 using Record = std::variant<Metadata, Action, LegacyPromise>;
 
-// What the record of an action says besides (docs/internals/storage.md): a vote that turned out to
-// be chosen is not written once more; the next record above it tells.
+// Extra fields in the stored record of an action (docs/internals/storage.md).  When an accepted
+// value turns out to be chosen, its record is not written again.  Instead, a record at a higher
+// position says that the lower records are learned.
 struct RecordMark {
-  // The records of positions below it hold what is learned, unless they are `alone`.  At most the
-  // position after the action's.
+  // All records at positions below this one hold learned values, except those with `alone` set.  It
+  // is at most the action's position plus one.
   Position learned_below{};
-  // Its action is not learned, whatever other records say.
+  // If true, this record's action is not learned, whatever the `learned_below` of other records
+  // says.
   bool alone = false;
 
   bool operator==(const RecordMark&) const = default;
 };
 
-// Keeps its scratch messages between calls; belongs to one thread.
+// A Codec reuses its internal buffers between calls, so only one thread may use it.
 class Codec {
  public:
   Codec();
   ~Codec();
 
-  // A frame: 8 bytes XXH3-64 (little endian) of the rest, then the serialized envelope.
+  // Returns a frame that consists of an 8-byte checksum (XXH3-64, little endian) of the serialized
+  // envelope, followed by that envelope.
   Frame encode(const Envelope& envelope);
 
-  // Verifies the checksum first.  Payloads are copied out of `frame`.
+  // Verifies the checksum, then decodes the envelope.  Payloads are copied out of `frame`.
   tl::expected<Envelope, CodecError> decode(std::string_view frame);
 
-  // The same of what is said on lines.
+  // Encode and decode, in the same way, the messages exchanged with machines that have no vote.
   Frame encode(const LineMessage& message);
   tl::expected<LineMessage, CodecError> decode_line(std::string_view frame);
 
-  // The value of a LevelDB entry.  The string is replaced, its capacity reused.
+  // Encode a record as the value of a LevelDB entry.  The contents of `out` are replaced, and its
+  // capacity is reused.
   void encode_record(const Action& action, std::string& out, const RecordMark& mark = {});
   void encode_record(const Metadata& metadata, std::string& out);
 
-  // Also verifies the checksum of an append's payload, if it has one.  A record of Mesos that was
-  // performed above its promise is read as promised that far, which is always safe.
-  // `mark` is set if it is wanted and the record is an action's.
+  // Decodes a record, and verifies the checksum of an append's payload if there is one.  If a Mesos
+  // record has `performed` above `promised`, then `promised` is raised to `performed`, which is
+  // always safe.  If `mark` is not null and the record is an action, `*mark` receives the record's
+  // RecordMark.
   tl::expected<Record, CodecError> decode_record(std::string_view bytes,
                                                  RecordMark* mark = nullptr);
 
-  // The same, with the same verification, but an empty payload stands for every append's: for
-  // scans that only need to know what is there.
+  // Like decode_record(), with the same verification, but returns every append with an empty
+  // payload.  For scans that only need to know which records exist.
   tl::expected<Record, CodecError> outline_record(std::string_view bytes,
                                                   RecordMark* mark = nullptr);
 

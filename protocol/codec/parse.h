@@ -1,6 +1,7 @@
 #pragma once
 
-// Protocol Buffers messages into our structs, refusing whatever is not exactly understood.
+// Converts Protocol Buffers messages into holdfast's structs, and refuses any message that it does
+// not fully understand.
 
 #include <cstdint>
 #include <string>
@@ -12,20 +13,20 @@
 
 namespace holdfast::codec {
 
-// What becomes of the bytes of an append.
+// What the parser does with the payload of an append.
 enum class Payloads : std::uint8_t {
-  kTake,  // moved out of the scratch message
-  kDrop,  // an empty payload stands for them
+  kTake,  // Move the payload out of the Protocol Buffers message.
+  kDrop,  // Return an empty payload instead.
 };
 
-// What an action may lack that we would never leave out ourselves.
+// Where the input comes from, which determines how strictly an action is checked.
 enum class Origin : std::uint8_t {
-  kMember,  // a frame: written by this code
-  kDisk,    // a record: perhaps written by Mesos, which accepts a write without raising `promised`
+  kMember,  // A network frame, which holdfast wrote.
+  kDisk,  // A stored record, possibly from Mesos, which accepts a write without raising `promised`.
 };
 
-// Every parse function returns false, with `text` set, at the first thing that is wrong.  Text is
-// made on that path only.
+// Every parse function returns false at the first error, and take_text() then returns the error
+// message.  No message is built when parsing succeeds.
 class Parser {
  public:
   explicit Parser(Payloads payloads, Origin origin) : payloads_(payloads), origin_(origin) {}
@@ -42,7 +43,8 @@ class Parser {
   bool fail(std::string_view where, std::string_view field, std::string_view why);
   bool number_fail(std::string_view where, std::string_view field, std::uint64_t value);
 
-  // A newer release's field would be lost when the record is written again.
+  // Fails if `in` has unknown fields, because a field from a newer release would be lost when the
+  // record is written again.
   template <typename M>
   bool understood(const M& in, std::string_view where) {
     return in.unknown_fields().empty() ||

@@ -1,6 +1,6 @@
 #pragma once
 
-// Our structs into Protocol Buffers messages.
+// Converts holdfast's structs into Protocol Buffers messages.
 
 #include "protocol/codec/log.pb.h"
 #include "protocol/codec/wire.pb.h"
@@ -10,7 +10,7 @@
 
 namespace holdfast::codec {
 
-// `out` is clear before.
+// Each function requires that `out` is empty.
 void print(const Action& action, log::Action& out);
 void print(const Metadata& metadata, log::Metadata& out);
 void print(const Envelope& envelope, wire::Envelope& out);
