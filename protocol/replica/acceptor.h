@@ -1,16 +1,19 @@
 #pragma once
 
-// One replica's half of Paxos, as plain functions:
+// The acceptor's side of Paxos, as pure functions:
 //
-//     (what the acceptor knows, request)  ->  (what to persist, reply)
+//     (the acceptor's state, request)  ->  (what to persist, reply)
 //
-// Nothing here waits, reads a clock, draws a number or touches a disk, so the replica, the model
-// checker and a fuzzer call the same code.  The caller has two obligations: requests of one
-// position are taken one at a time, and a reply other than REJECT and IGNORED leaves only once
-// everything it was computed from is durable.
+// Nothing here waits, reads a clock, uses randomness or touches a disk, so the replica, the model
+// checker and a fuzzer can call the same code.  The caller has two obligations.  It must handle the
+// requests for one position one at a time.  And it may send a reply other than REJECT and IGNORED
+// only once all state from which the reply was computed is durable.
 //
-// Names are the Mesos log's: promise = phase 1, write = phase 2, learned = chosen.  "PMS" is
-// Lamport, "Paxos Made Simple".  The deviations D1, D4, D6 and D11 are listed in
+// The names are those of the Mesos log: a promise is phase 1, a write is phase 2, and a learned
+// value is one known to be chosen.  An implicit promise is a Paxos promise for all positions that
+// have no record yet.  To *settle* is the last phase of an election, in which acceptors store the
+// new coordinator's ballot and the end of its log (PromiseRequest::settles).  "PMS" is Lamport,
+// "Paxos Made Simple".  The differences from Mesos, D1, D4, D6 and D11, are listed in
 // docs/operate/mesos.md.
 
 #include <optional>
@@ -20,32 +23,36 @@
 
 namespace holdfast {
 
-// What an acceptor knows that bears on one request.
+// The part of an acceptor's state that is relevant to one request.
 struct AcceptorView {
   Status status = Status::kEmpty;
-  // The largest implicit promise: holds for every position without a record.
+  // The ballot of the highest implicit promise.
   Ballot promised;
-  // Of the latest election that settled here: no lower ballot is served at any position.
+  // The ballot of the latest election that settled at this acceptor.  Lower ballots are rejected at
+  // every position.
   Ballot settled;
   Begin begin;
-  // The highest position with a record; 0 in an empty log, as if position 0 had one.
+  // The highest position that has a record.  In an empty log it is 0, as if position 0 had a
+  // record.
   Position end;
-  // The record of the request's position, if there is one and the request names one.
+  // The record at the request's position, if the request has a position and that position has a
+  // record.
   std::optional<Action> action;
-  // Of a request that settles: some position above is decided, or promised to a higher ballot than
-  // the request's.
+  // For a request to settle: true if a position above the request's end is already decided, or is
+  // promised to a higher ballot than the request's.
   bool overtaken = false;
-  // Of a request for a whole log: every position up to there is learned or truncated.
+  // For a request with PromiseRequest::whole: true if every position up to the request's end is
+  // learned or truncated.
   bool complete = false;
-  // For tests: rules of Mesos that this acceptor follows instead of ours.
+  // For tests: the Mesos rules that this acceptor follows instead of holdfast's.
   MesosCompat mesos;
 };
 
 struct PromiseStep {
   PromiseReply reply;
-  // An implicit promise to persist.
+  // The ballot of an implicit promise to persist.
   std::optional<Ballot> promised;
-  // The pair of an election that settles, to persist.
+  // The ballot and the end of a settling election, to persist.
   std::optional<ChosenUpto> settled;
   // A record to persist.
   std::optional<Action> record;
@@ -56,27 +63,29 @@ struct WriteStep {
   std::optional<Action> record;
 };
 
-// Phase 1b (PMS 2.2).
+// Paxos phase 1b (PMS 2.2).
 //
-// Ensures: an ACCEPT means no write below request.ballot will be accepted at the position (of an
-// implicit promise: at every position that has no record now), unless the reply carries a learned
-// action, which is no promise but the outcome.  An equal ballot is a resend of the same attempt,
-// since ballots are never used twice (D4): it is answered from the state as it is now.
+// An ACCEPT guarantees that no write below request.ballot will be accepted at the position or, for
+// an implicit promise, at any position that has no record now.  The exception is a reply that
+// carries a learned action: that reply reports the chosen value and is not a promise.  Ballots are
+// never reused (D4), so a request with the ballot already promised is a resend, and is answered
+// from the current state.
 //
-// A request that settles is refused as well when it was overtaken; an ACCEPT to it means that every
-// later answer of this acceptor can carry its pair, and that no lower ballot is served any more,
-// whatever position it asks for (docs/internals/protocol.md, 4).  One for a whole log is IGNORED by
-// an acceptor that misses an entry.
+// A request to settle is also rejected if `view.overtaken` is set.  Accepting it means that every
+// later reply of this acceptor can carry the settled ballot and end, and that lower ballots are
+// rejected at every position (docs/internals/protocol.md, 4).  A request with `whole` set is
+// IGNORED by an acceptor that lacks an entry.
 [[nodiscard]] PromiseStep on_promise(const AcceptorView& view, const PromiseRequest& request);
 
-// Else every write is IGNORED, whatever its position.
+// Returns true if an acceptor with this status votes on writes.  If not, it answers every write
+// with IGNORED, whatever the position.
 [[nodiscard]] bool votes_on_writes(Status status);
 
-// Phase 2b (PMS 2.2, P1a).
+// Paxos phase 2b (PMS 2.2, P1a).
 //
-// Ensures: an ACCEPT without a learned action means `value` is this acceptor's vote at
-// request.ballot; the position's promise is at least that ballot (D1); a learned action is never
-// overwritten.
+// An ACCEPT without a learned action guarantees that the request's value is this acceptor's vote at
+// request.ballot, and that the position's promise is at least that ballot (D1).  A learned action
+// is never overwritten.
 [[nodiscard]] WriteStep on_write(const AcceptorView& view, const WriteRequest& request);
 
 }  // namespace holdfast

@@ -14,33 +14,38 @@
 
 namespace holdfast {
 
-// Turns changes into synced batches, one in flight, and holds back what may only happen once they
-// are durable.
+// Group commit for a replica.  The queue collects changes into batches, writes and syncs one batch
+// at a time, and delays actions such as replies until the changes that they depend on are durable.
 //
-// A change is *staged* when the state in memory has advanced by it.  Everything staged while a
-// batch is being synced forms the next one.  Some changes (learned marks) are staged lazily: they
-// ride along with the next batch but start none, until there are so many that a replica which only
-// learns would keep the log in memory and forget it at a restart.
+// A change is *staged* when it has been applied in memory and queued here.  All changes that are
+// staged while a batch is being synced form the next batch.
 //
-// What a member fetches while it votes can be gathered *apart*, to be written in large pieces: only
-// what is staged lazily may wait for longer than that, and it no longer does when anything else
-// depends on it or takes its place.
+// Learned records can be staged *lazily*: they join the next batch, but do not start one.  They do
+// start a batch once there are many of them, because a replica that only learns would otherwise
+// keep the log in memory and forget it at a restart.
+//
+// Records that a voting member fetches to catch up can be staged *apart*: they collect in a
+// separate buffer, to be written in large pieces, and so may miss several batches.  Only learned
+// records may wait this long.  The buffer joins the next batch as soon as another change depends on
+// it or replaces one of its records.
 class CommitQueue {
  public:
-  // Names a batch; batches become durable in this order.
+  // The number of a batch.  Batches become durable in the order of their numbers.
   using Sequence = std::uint64_t;
 
   using Failed = std::function<void(const StoreError&)>;
 
-  // Large enough for an answer that waits to be said.
+  // An action that is delayed until a batch is durable.  Its inline storage is large enough to hold
+  // a reply.
   using Effect = InlineFunction<384>;
 
   static constexpr std::size_t kLazyPositionsMax = 256;
   static constexpr std::size_t kLazyBytesMax = 1 << 20;
 
-  // `disk` and `scheduler` outlive it.  `failed` is called once, in the step in which a batch
-  // turned out not to be durable; nothing is released afterwards.  `apart_bytes`: the size of a
-  // piece; 0: nothing is gathered apart.
+  // `disk` and `scheduler` must outlive the queue.  `failed` is called once, when writing a batch
+  // has failed, and no delayed effect runs after that.  `apart_bytes` is the size at which the
+  // buffer of records staged apart is written.  If it is 0, stage_apart() behaves like
+  // stage_lazily().
   CommitQueue(Disk& disk,
               Scheduler& scheduler,
               std::shared_ptr<ReplicaStore> store,
@@ -48,70 +53,79 @@ class CommitQueue {
               std::size_t apart_bytes = 0);
 
   void stage(const Metadata& metadata);
-  // Replaces what is staged for the same position.
+  // Stages `record`, and replaces any staged record for the same position.
   void stage(const Action& record);
   void stage_lazily(const Action& record);
-  // Lazily, and apart.
+  // Stages a learned record in the separate buffer for fetched records.
   void stage_apart(const Action& record);
-  // What is gathered apart goes with the next batch, as if staged lazily: there will be no more of
-  // it, or something relies on it.
+  // Stages the contents of the separate buffer lazily, so that they go with the next batch.  Call
+  // when no more fetched records will come, or when another change relies on them.
   void join();
 
-  // What is staged lazily waits for no company: a batch begins as soon as the disk is free.
+  // Makes the records staged lazily or apart start a batch as soon as the disk is free.
   void hurry();
 
-  // So much is staged lazily that it no longer waits for company.
+  // Returns true if so many records are staged lazily or apart that they start a batch by
+  // themselves.
   bool crowded() const {
     return lazy_positions_ >= kLazyPositionsMax || lazy_bytes_ >= kLazyBytesMax || whole_piece();
   }
 
-  // The batch that carries what was staged last: once it is durable, so is everything so far.
+  // Returns the batch that contains the most recent change.  Once that batch is durable, so are all
+  // changes so far, except for records staged lazily or apart.
   Sequence last_staged() const { return wanted_ ? next_ : in_flight_ ? next_ - 1 : durable_; }
 
   Sequence durable() const { return durable_; }
 
-  // About how many bytes wait behind a batch that the disk has not finished; 0: it is not at work.
+  // Returns roughly how many bytes are waiting behind the batch that is being written, or 0 if no
+  // batch is being written.
   std::size_t waiting_bytes() const {
     return in_flight_ ? staged_bytes_ + held_.size() * sizeof(Held) : 0;
   }
 
-  // Runs `effect` once everything staged so far is durable: inside this call if it is already.
-  // Effects run in the order of these calls.  True: it had to be held back.
+  // Runs `effect` once the batch last_staged() is durable, and inside this call if it is durable
+  // already.  Effects run in the order of these calls.  Returns true if the effect had to be
+  // delayed.
   bool when_durable(Effect effect);
 
-  // For fibers: waits until `sequence` is durable.
+  // Waits until the batch `sequence` is durable.  Call only from a fiber.
   void wait(Sequence sequence);
-  // False: the deadline came first.
+  // Like wait(), but returns false if the deadline comes first.
   [[nodiscard]] bool wait_until(Sequence sequence, Instant deadline);
 
-  // At the end of every step: starts the next batch if one is wanted and none is in flight.
-  // `finished` is called in the step in which the batch ended well, before held effects run.
+  // Starts writing the next batch, if one is needed and no batch is being written.  Call this each
+  // time the node has finished handling an event.  `finished` is called when the batch has become
+  // durable, before the delayed effects run.
   void begin(const std::function<void(const WriteBatch&)>& finished);
 
-  // All that what it does later depends on (node_state.cc).
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
-  // Number of positions in the batch last begun.
+  // Returns the number of positions in the batch that is being written, or 0 if there is none.
   std::size_t batch_positions() const { return job_ ? job_->batch.actions.size() : 0; }
 
  private:
   struct Job {
     WriteBatch batch;
-    // Written last: the batch may do no more than confirm votes, which go where these are.
+    // The records that were staged apart.  They are written after `batch`, because `batch` may only
+    // mark earlier votes as learned, and the store records such marks in the same range of
+    // positions as these records.
     WriteBatch apart;
     std::optional<StoreError> error;
-    // Its bytes are with the store.  A disk that answers early (the canary) still needs the batch.
+    // True once the store has written the batch.  The canary (a deliberately faulty disk in tests)
+    // reports completion before that, and then the job still needs the batch.
     bool written = false;
   };
 
   struct Held {
     Sequence sequence;
     Effect effect;
-    // While states are watched: of what the effect holds.
+    // Used only by the model checker: a hash that stands for the values that the effect has
+    // captured.
     StateName name;
   };
 
-  // Memory that a record takes besides its bytes.
+  // The memory that a record occupies in addition to its payload.
   static constexpr std::size_t kRecordBytes = 64;
 
   bool whole_piece() const { return apart_bytes_max_ > 0 && apart_bytes_ >= apart_bytes_max_; }
@@ -128,24 +142,26 @@ class CommitQueue {
   Event became_durable_;
 
   std::optional<Metadata> metadata_;
-  // Ascending by position.
+  // The staged records, sorted by position.
   std::vector<Action> records_;
-  // Staged lazily since the last batch began.
+  // The number and the size of the records staged lazily since the last batch began.
   std::size_t lazy_positions_ = 0;
   std::size_t lazy_bytes_ = 0;
-  // Staged in any way since then; what is staged twice counts twice.
+  // The size of all records added to `records_` since the last batch began.  A position that is
+  // staged twice counts twice.
   std::size_t staged_bytes_ = 0;
-  // Gathered apart, ascending by position; none of these positions is in `records_`.
+  // The records staged apart, sorted by position.  None of their positions is in `records_`.
   std::vector<Action> apart_;
   std::size_t apart_bytes_ = 0;
-  // A batch must be written for what is staged.
+  // True if the staged changes require a batch to be written.
   bool wanted_ = false;
   bool in_flight_ = false;
   bool dead_ = false;
-  // The batch that is being formed; the one in flight is next_ - 1.
+  // The number of the batch that is being collected.  The batch being written, if any, is next_ -
+  // 1.
   Sequence next_ = 1;
   Sequence durable_ = 0;
-  // In the order of sequences.
+  // The delayed effects, in the order of their batch numbers.
   std::vector<Held> held_;
   std::shared_ptr<Job> job_;
   std::function<void(const WriteBatch&)> finished_;

@@ -8,8 +8,9 @@
 
 namespace holdfast {
 
-// A void() callable kept in place, never on the heap: for callables that are made for every message
-// and hold one.  Move-only.  What does not fit into `Bytes` does not compile.
+// Like std::function<void()>, but move-only, and the callable is always stored inline instead of on
+// the heap.  It is meant for callbacks that are created for every message and that capture the
+// message.  A callable larger than `Bytes` causes a compile error.
 template <std::size_t Bytes>
 class InlineFunction {
  public:

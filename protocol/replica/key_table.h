@@ -1,7 +1,7 @@
 #pragma once
 
-// Which idempotency keys the log holds, and where: the memory behind "appending a key twice is
-// appending it once".
+// KeyTable maps the idempotency keys of recent log entries to their positions.  The coordinator
+// uses it to recognise a retried append, so that the entry is not appended twice.
 
 #include <cstddef>
 #include <cstdint>
@@ -12,11 +12,12 @@
 
 namespace holdfast {
 
-// Remembers at least the keys of the `positions` highest positions added, whatever the order in
-// which they come; older ones until their place is needed.  40 to 56 bytes for each of `positions`,
-// from the first key on; every call takes constant time.
+// Remembers at least the keys in the `positions` highest positions added, in whatever order they
+// are added.  An older key is remembered until its slot is needed.  Once the first key is added,
+// the table occupies 40 to 56 bytes for each of the `positions`.  Every call takes constant time.
 //
-// Derived from learned entries only, so every replica that has learned the same has the same keys.
+// Only learned entries are added, so replicas that have learned the same entries have the same
+// keys.
 class KeyTable {
  public:
   // Requires: 1 <= positions <= 2^30.
@@ -24,38 +25,40 @@ class KeyTable {
     HOLDFAST_REQUIRE(positions >= 1 && positions <= 1 << 30, positions);
   }
 
-  // An entry with this key was learned.  Requires: a key, not none.
+  // Records that an entry with `key` was learned at position `p`.  Requires: `key` is not {0, 0},
+  // which means no key.
   void add(Position p, IdempotencyKey key);
 
-  // The highest position added with this key that is remembered.
+  // Returns the highest remembered position that has this key, if there is one.
   std::optional<Position> find(IdempotencyKey key) const;
 
  private:
   struct Place {
     Position position;
-    // None: empty.
+    // {0, 0} if this slot is unused.
     IdempotencyKey key;
   };
 
-  // So much of a key's hash that other keys' places are hardly ever looked at: those are anywhere
-  // in memory.
+  // A cell of the hash index.  It stores 32 bits of the key's hash, so that a lookup rarely has to
+  // read the Place of another key, which would be a cache miss.
   struct Cell {
     std::uint32_t hash = 0;
-    // Number of the place + 1, or 0.
+    // The index into `places_` plus one, or 0 if the cell is empty.
     std::uint32_t place = 0;
   };
 
   std::size_t mask() const { return index_.size() - 1; }
 
   static std::uint32_t hash_of(IdempotencyKey key);
-  // Where `key`, of that hash, is in the index, or the empty cell where it would be.
+  // Returns the index of the cell that refers to `key`, or of the empty cell where `key` would be
+  // inserted.  `hash` must be hash_of(key).
   std::size_t probe(IdempotencyKey key, std::uint32_t hash) const;
   void forget(std::size_t place);
 
   std::size_t positions_;
-  // The entry of position p is at p mod positions_.
+  // The key of position p is stored at index p mod positions_.
   std::vector<Place> places_;
-  // Open addressing with linear probing, from the cell that the hash names.
+  // A hash index into `places_`, using open addressing with linear probing.
   std::vector<Cell> index_;
 };
 

@@ -1,6 +1,7 @@
 #pragma once
 
-// What a replica does when it is told that a position is chosen, as a plain function.
+// The learner's side of Paxos, as pure functions: they decide what a replica does when it is told
+// that a value is chosen.  `begin` is the first position of the log that is not truncated.
 
 #include <cstdint>
 #include <optional>
@@ -11,23 +12,28 @@ namespace holdfast {
 
 struct LearnerView {
   Begin begin;
-  // The position is learned already.
+  // True if the replica has already learned the position.
   bool learned = false;
 };
 
 enum class LearnStep : std::uint8_t {
-  kDrop,   // truncated here: storing it would bring a deleted record back (D10)
-  kKnown,  // learned already: learned actions of one position never differ above begin
-  kStore,  // learn it; the mark may wait for the next commit
-  // As kStore, but it moves begin: it must be durable before begin is shown to anybody.
+  // Drop the action, because its position is truncated.  Storing it would bring back a deleted
+  // record (docs/operate/mesos.md, D10).
+  kDrop,
+  kKnown,  // Do nothing, because the position is already learned, and a chosen value never changes.
+  kStore,  // Learn the action.  Writing it to disk may wait for the next commit.
+  // Like kStore, but the action truncates the log.  It must be durable before the new `begin`
+  // becomes visible.
   kStoreBegin,
 };
 
 // Requires: action.learned.
 [[nodiscard]] LearnStep on_learned(const LearnerView& view, const Action& action);
 
-// The record by which a replica skips the prefix that another one says is truncated: a learned
-// tombstone at begin - 1.  None when `begin` moves nothing here.
+// Returns the record with which a replica skips a prefix that another replica has truncated: a
+// learned tombstone (a NOP that marks a truncation) at begin - 1.  `begin` is the start of the
+// other replica's log.  Returns nullopt if `begin` is not above `local`, the start of this
+// replica's log.
 [[nodiscard]] std::optional<Action> tombstone_for(const Begin& begin, const Begin& local);
 
 }  // namespace holdfast

@@ -1,7 +1,11 @@
 #pragma once
 
-// What a replica knows of its log, in memory.  Advances at issue: it is what the next request is
-// answered from, whether or not the disk has caught up.  Holds no ports and waits for nothing.
+// LogImage is a replica's in-memory view of its log.  It is updated as soon as a change is made,
+// before the change is durable, and the next request is answered from it.  It does no I/O and never
+// waits.
+//
+// A position is *learned* if the replica knows its chosen value.  `begin` is the first position
+// that is not truncated, and `end` is the highest position that has a record.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,8 +26,9 @@ namespace holdfast {
 
 class LogImage {
  public:
-  // `cached_max`, `cached_bytes_max`: learned, durable records kept in memory for late questions
-  // about them; `key_positions`: of so many positions at least, the keys of learned entries.
+  // `cached_max` and `cached_bytes_max` limit the number and the total size of the learned, durable
+  // records that stay in memory to answer late requests.  The idempotency keys of learned entries
+  // are remembered for at least the last `key_positions` positions.
   LogImage(std::size_t cached_max,
            std::size_t key_positions,
            std::size_t cached_bytes_max = SIZE_MAX)
@@ -39,74 +44,82 @@ class LogImage {
 
   const Begin& begin() const { return begin_; }
 
-  // The highest position with a record; none in an empty log.
+  // Returns the highest position that has a record, or nullopt if the log is empty.
   std::optional<Position> end() const { return end_; }
 
-  // What an acceptor answers as its end: an empty log says 0, so that the first coordinator fills
-  // position 0.
+  // Returns the end that the acceptor reports in its replies.  An empty log reports 0, so that the
+  // first coordinator fills position 0 with a NOP.
   Position voting_end() const { return end_.value_or(Position{0}); }
 
   bool learned(Position p) const { return learned_.contains(p); }
 
-  // Neither learned nor truncated.
+  // Returns true if `p` is neither learned nor truncated.
   bool missing(Position p) const { return p >= begin_.position && !learned_.contains(p); }
 
-  // The lowest missing position that is >= from.
+  // Returns the lowest missing position that is >= from.
   Position first_missing(Position from) const;
 
-  // The missing positions of [from, to], at most `limit` intervals.
+  // Returns the missing positions in [from, to], as at most `limit` intervals.
   std::vector<Interval> missing(Position from, Position to, std::size_t limit) const;
 
-  // The record of a position if memory holds it: every unlearned one, every one not yet durable,
-  // and some that are.
+  // Returns the record at `p` if it is in memory, or null.  Memory holds all records that are not
+  // learned or not yet durable, and a cache of the others.
   const Action* find(Position p) const;
 
-  // The records of [from, to] that memory holds, ascending.
+  // Returns the records in [from, to] that are in memory, in ascending order.
   std::vector<Action> in_memory(Position from, Position to) const;
 
-  // True when the position has a learned record that only the disk holds.
+  // Returns true if `p` has a learned record that is on disk but not in memory.
   bool on_disk_only(Position p) const { return learned_.contains(p) && find(p) == nullptr; }
 
-  // True when some position of [from, to] has a learned record that only the disk holds.
+  // Returns true if on_disk_only() is true for any position in [from, to].
   bool learned_on_disk(Position from, Position to) const;
 
   std::vector<Interval> learned_intervals() const { return learned_.list(); }
 
-  // What the acceptor knows that bears on `p` (none: on an implicit promise).
+  // Returns the state that the acceptor needs to answer a request for position `p`.  Pass nullopt
+  // for a promise request that has no position.
   // Requires: not on_disk_only(p).
   AcceptorView view(std::optional<Position> p) const;
 
-  // A promise or a vote.  Requires: not learned; record.position >= begin.
+  // Stores a promise or a vote.  Requires: the record is not learned, and record.position >= begin.
   void put(const Action& record);
 
-  // Requires: action.learned, action.position >= begin, not learned yet.
+  // Stores a learned action.  Requires: action.learned, action.position >= begin, and the position
+  // is not learned yet.
   void learn(const Action& action);
 
-  // A record below the position where begin will be once it is durable: raises end only.
+  // Raises `end` to at least `p` without storing a record.  Used for the record that marks a
+  // truncated prefix, which will lie below `begin` once it is durable.
   void raise_end(Position p);
 
-  // Where the entry with this key was learned, if that is remembered and not truncated.
+  // Returns the position of the learned entry with this key, if the key is still remembered and the
+  // entry is not truncated.
   std::optional<Position> find_key(IdempotencyKey key) const;
 
-  // Of the last learned entry that has one.
+  // Returns the stamp (time and cumulative size) of the last learned entry that has one.
   const Stamp& last_stamp() const { return last_stamp_.stamp; }
 
-  // Some position above `p` is learned or truncated, or promised to a ballot above `ballot`.
+  // Returns true if any position above `p` is learned, truncated, or promised to a ballot above
+  // `ballot`.
   bool overtaken(Position p, Ballot ballot) const;
 
-  // The positions <= upto whose vote was given at `ballot` and that are not learned.
+  // Returns the positions <= upto that are not learned and at which the replica voted under
+  // `ballot`.
   std::vector<Position> accepted_at(Ballot ballot, Position upto) const;
 
-  // `record` reached the disk.  What is not learned stays in memory anyway.
+  // Call when `record` has reached the disk, so that it may be dropped from memory.  A record that
+  // is not learned stays in memory regardless.
   void became_durable(const Action& record);
 
-  // Whether the disk knows that the position is learned.
+  // Returns true if the disk already records that position `p` is learned.
   bool is_durable(Position p) const;
 
-  // Requires: begin > this begin.
+  // Truncates the log so that it starts at `begin`.  Requires: `begin` is above the current
+  // begin().
   void move_begin(const Begin& begin);
 
-  // All that what it does later depends on (node_state.cc).
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
  private:
@@ -126,7 +139,7 @@ class LogImage {
   KeyTable keys_;
   LastStamp last_stamp_;
   PositionMap<Entry> entries_;
-  // Learned and durable positions that `entries_` still holds, oldest first.
+  // The learned and durable positions that `entries_` still holds as a cache, oldest first.
   std::deque<Position> cached_;
   std::size_t cached_bytes_ = 0;
   std::size_t cached_max_;

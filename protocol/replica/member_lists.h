@@ -1,8 +1,8 @@
 #pragma once
 
-// Directories and envelopes name a member list by its digest alone (Membership::digest).  An
-// operator who is told of a mismatch wants to know which lists: this finds the one meant when it
-// differs from a known list by little, as edited configurations do.
+// Helps to explain a mismatch of member lists to an operator.  Data directories and messages
+// identify a member list only by its digest (Membership::digest).  This code finds the list behind
+// a digest by trying lists similar to a known one, which usually works for an edited configuration.
 
 #include <cstdint>
 #include <optional>
@@ -13,11 +13,12 @@
 
 namespace holdfast {
 
-// The list with that digest among those that come from `near` by up to two members more, less, or
-// exchanged, and among 1..n.  None: it is another one.
+// Returns the member list with this digest, or nullopt if none of the candidates matches.  The
+// candidates are all lists of the form 1..n, and all lists that differ from `near` by adding or
+// removing up to two ids in total.
 std::optional<std::vector<NodeId>> find_members(std::uint64_t digest, const Configuration& near);
 
-// "1, 2, 5".
+// Returns text such as "1, 2, 5".
 std::string to_text(const std::vector<NodeId>& members);
 
 }  // namespace holdfast

@@ -7,13 +7,15 @@
 
 namespace holdfast {
 
-// Who votes now: the only source of members and quorums in a running member.
+// The current voting members.  All code in a running member gets the member list and the quorum
+// size from this class.
 //
-// At first the founders, whom the configuration names.  Then the latest list that this member has
-// heard to be chosen.
+// Initially the members are the *founders*, which the configuration names.  Later they are those of
+// the newest member list that this member knows to be chosen.
 class Members {
  public:
-  // A newcomer has yet to hear who founded the log: its configuration need not name them all.
+  // A newcomer (a machine that joins an existing log) starts without the digest of the founders,
+  // because its configuration need not name all of them.
   explicit Members(const Membership& founders, bool is_newcomer = false)
       : founders_(is_newcomer ? 0 : founders.digest()),
         now_(founders.founders()) {}
@@ -26,24 +28,26 @@ class Members {
 
   bool contains(NodeId id) const { return now_.contains(id); }
 
-  // How many members there are besides this one, which may be none itself.
+  // Returns the number of members other than `self`, which need not be a member.
   std::size_t others(NodeId self) const { return count() - (contains(self) ? 1 : 0); }
 
-  // Names the log in envelopes and directories for as long as it lives.  0: not heard yet.
+  // Returns the digest of the list of founders, which permanently identifies the log in messages
+  // and data directories.  Returns 0 if this machine does not know the digest yet.
   std::uint64_t founders() const { return founders_; }
 
   void set_founders(std::uint64_t digest) { founders_ = digest; }
 
-  // What is said under this digest may be about this log.
+  // Returns true if a message with this digest of founders may belong to this log.
   bool may_be_of(std::uint64_t digest) const { return founders_ == 0 || digest == founders_; }
 
-  // Rises by one with every change.  0: the founders.
+  // Returns the version of the member list, which is 0 for the founders and rises by one with every
+  // change.
   std::uint64_t version() const { return list_ ? list_->version : 0; }
 
-  // None: the founders.
+  // Returns the current member list, or null while the version is 0.
   const MemberListPtr& list() const { return list_; }
 
-  // Requires: a higher version than this one.
+  // Makes `list` the current member list.  Requires: its version is above the current one.
   void take_over(MemberListPtr list) {
     HOLDFAST_REQUIRE(list->version > version(), list->version, version());
     HOLDFAST_REQUIRE(!list->members.empty(), list->version);
@@ -55,7 +59,8 @@ class Members {
     }
   }
 
-  // The present list as an entry would hold it.
+  // Returns the current members as a MemberList, the form that is stored in the log, even while the
+  // version is 0.
   MemberList describe() const {
     if (list_) return *list_;
     MemberList list{.founders = founders_};

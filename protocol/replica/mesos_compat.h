@@ -1,11 +1,13 @@
 #pragma once
 
-// Rules of the Mesos log in place of ours, one by one, for tests that show what each repair is for
-// (docs/operate/mesos.md, 3; scenarios/compat/ has a run for each that loses entries).
+// Switches that each replace one of holdfast's rules by the corresponding rule of the Mesos log,
+// for tests that show why holdfast differs.  docs/operate/mesos.md, section 3, describes the
+// differences (D1 and so on) and the Mesos safety gaps (G1 and so on).  scenarios/compat/ has a run
+// for each switch that loses entries.
 //
-// Never for production: with most of these on, the log loses acknowledged entries.  Only tests and
-// scenarios turn one on; no configuration file or flag of a program that keeps data reaches it, and
-// `./dev check` refuses the name of this type outside of protocol/, scenarios/ and tests (rule
+// Never use these in production: most of them make the log lose acknowledged entries.  Only tests
+// and scenarios set them, and no configuration file or flag of a program that stores data can.
+// `./dev check` refuses the name of this type outside protocol/, scenarios/ and tests (rule
 // mesos-compat).
 
 #include <cstdint>
@@ -13,31 +15,37 @@
 namespace holdfast {
 
 struct MesosCompat {
-  // D1: a vote leaves the promise of its position as it was (mesos-log gap G1).
+  // D1: accepting a write does not raise the promise of its position (gap G1).
   bool d1 = false;
 
-  // D2: a member that lost its disk votes again once it has learned the log up to the end that q
-  // VOTING others name: it registers nowhere, so its former votes go on being counted, and it keeps
-  // none of the promises they heard of (gap G2).
+  // D2: a member that lost its disk votes again as soon as it has learned the log up to the end
+  // that a quorum of other VOTING members report.  It does not register as a new acceptor, so its
+  // earlier votes are still counted, and it does not adopt the promises that the others know of
+  // (gap G2).
   bool d2 = false;
-  // The number its ballots take instead of a registered one, so that no two lives make the same
-  // ballot and only gap G2 is shown: whoever starts the member counts the disks it lost.
+  // With D2, this number takes the place of the incarnation in the member's ballots.  The test sets
+  // it to the number of disks that the member has lost.  So the member never reuses a ballot after
+  // a disk loss, and the test shows gap G2 alone.
   std::uint16_t disks_lost = 0;
 
-  // D3: a deposed coordinator notices nothing until a write is refused; then it stays elected and
-  // goes on under the winner's ballot (gap G3).  Acceptors take the second value under one ballot.
-  // Mesos has a window of 1.
+  // D3: a deposed coordinator notices nothing until a write is refused.  It then stays elected and
+  // continues under the winner's ballot (gap G3), and acceptors accept a second value under the
+  // same ballot.  Mesos has only one write in flight at a time.
   bool d3 = false;
 
-  // D8: whatever is missing is learned by one ballot round per position, the lowest first, one at a
-  // time; nobody is asked what he learned, a truncated prefix is skipped position by position, and
-  // a replica that leads nothing catches up only when a reader asks for it.
+  // D8: a replica learns missing positions by running Paxos for one position at a time, lowest
+  // first.  It never fetches learned values from other members, and it skips a truncated prefix one
+  // position at a time.  A replica that is not the coordinator catches up only when a reader asks
+  // for it.
   bool d8 = false;
 
-  // D14: an election does not settle, and a vote of a deposed coordinator is adopted whenever one
-  // is found.  Nothing acknowledged is lost by that: what was unknown may turn up late, and twice.
-  // Mesos is all of these together.  With D2 alone, the settled pair would tell a member that lost
-  // its disk of an election that it forgot, and so hide gap G2(a).
+  // D14: an election omits its last phase ("settling"), which would void the leftover votes of
+  // deposed coordinators, so such a vote is adopted whenever it is found.  This loses no
+  // acknowledged entry, but an append with an unknown outcome may appear late, or twice.
+  //
+  // Mesos behaves like all these switches together.  With D2 but without D14, the stored result of
+  // settling would tell a member that lost its disk about an election that it forgot, which would
+  // hide gap G2(a).
   bool d14 = false;
 
   bool operator==(const MesosCompat&) const = default;

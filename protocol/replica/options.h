@@ -1,5 +1,8 @@
 #pragma once
 
+// NodeOptions holds all settings of one member, and NodeOptions::Setting describes those that can
+// be set by name.
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -17,143 +20,161 @@
 
 namespace holdfast {
 
-// Who decides when a member runs for coordinator.  The same at every member of a log.
+// Selects what starts an election.  All members of a log must use the same value.
 enum class Elections : std::uint8_t {
-  kByApplication,  // the application on it, by Log::Writer::start()
-  kByElector,      // the member itself (protocol/paxos/elector.h)
+  kByApplication,  // The application on the member does, by calling Log::Writer::start().
+  kByElector,      // The member does so automatically (protocol/paxos/elector.h).
 };
 
-// Whether members may make an empty log theirs without an operator.
+// Whether members with empty data directories may initialise a new log without an operator's
+// command.
 enum class AutoInitialise : std::uint8_t { kOff, kOn };
 
-// Whether a member compares the end of its log with what others have
-// (protocol/recovery/comparison.h).
+// Whether a member compares the end of its log with those of the other members, to detect diverged
+// logs (protocol/recovery/comparison.h).
 enum class Comparisons : std::uint8_t { kOff, kOn };
 
-// Everything one member is told before it starts.  A program fills it in; configuration files and
-// the simulator set the numbers by name, with defaults of their own (settings()).
+// The settings of one member, fixed before it starts.  A program sets the fields directly.
+// Configuration files and the simulator set the numeric fields by name, and have their own defaults
+// (see settings()).
 struct NodeOptions {
-  // Whose member this is: stored in its directory at the first start, checked at every later one
-  // and in every frame.  Both non-zero.
+  // The ids of the cluster and the log that this member belongs to.  They are stored in the data
+  // directory at the first start, and checked at every later start and in every frame.  Both must
+  // be non-zero.
   std::uint64_t cluster = 1;
   std::uint64_t log = 1;
   NodeId self;
   // The members that founded the log.
   Membership membership{{NodeId{1}}};
-  // This machine is none of them.  It keeps up with the log, and votes once a change of the members
-  // names it.  `self` may be 0: it learns its id when it is to join (Node::Callbacks::invited),
-  // and has to start again under that one.
+  // True if this machine is not one of the founders.  A newcomer keeps up with the log, and votes
+  // once a membership change adds it.  `self` may be 0: the machine then learns its id when it is
+  // about to join (Node::Callbacks::invited), and must be restarted with that id.
   bool newcomer = false;
-  // Where other machines, clients and browsers reach this one; newcomers need the first.
+  // The addresses at which other machines, clients, browsers and gRPC clients reach this machine.
+  // A newcomer must set `address`.
   std::string address;
   std::string client_address;
   std::string http_address;
   std::string grpc_address;
-  // Newcomers: where some of the members are.
+  // For a newcomer: the addresses of some of the members.
   std::vector<std::string> contacts;
 
-  // Positions a coordinator may have written but not yet acknowledged.  1 to 4096.
+  // The maximum number of positions that a coordinator has written but not yet acknowledged, from 1
+  // to 4096.
   std::size_t window = 64;
 
-  // The largest entry, in bytes.
+  // The maximum size of an entry, in bytes.
   std::size_t entry_bytes_max = 1 << 20;
 
-  // An append whose key is among the last so many positions is not appended again.  1 to 65536;
-  // 40 to 56 bytes of memory each.  The same at every member.
+  // An append is recognised as a duplicate if its idempotency key occurs within this number of
+  // positions at the end of the log.  The range is 1 to 65536, and each position costs 40 to 56
+  // bytes of memory.  All members must use the same value.
   std::size_t key_positions = 16384;
 
-  // How long a request waits for its answers before it is sent again; doubles up to the maximum.
+  // How long a request waits for replies before it is sent again.  The time starts at `resend_min`
+  // and doubles up to `resend_max`.
   Duration resend_min = Duration::milliseconds(100);
   Duration resend_max = Duration::seconds(2);
 
-  // How long an election, and each write of a coordinator, may take before it is given up.
+  // The timeouts of an election and of each write of a coordinator.
   Duration election_deadline = Duration::seconds(10);
   Duration write_deadline = Duration::seconds(10);
 
-  // A refused fill waits a random time in [backoff, 2 * backoff) before its next attempt: long
-  // against the time of a message, so that one of two rivals finishes (Mesos: 100 ms).
+  // After a failed Paxos attempt at a single position, the proposer waits a random time in
+  // [backoff, 2 * backoff) before it retries.  The time should be much longer than a message takes,
+  // so that one of two competing proposers can finish.  Mesos uses 100 ms.
   Duration backoff = Duration::milliseconds(100);
 
-  // How often an idle coordinator tells what is chosen.
+  // How often an idle coordinator announces which positions are chosen.
   Duration chosen_interval = Duration::milliseconds(500);
 
-  // Catch-up: how long a replica waits for what is on its way before it asks, the pause between
-  // two rounds of questions, and the bounds of one question.  `fetch_bytes_max` also bounds the
-  // entries that a coordinator sends in one frame.
+  // Catch-up.  A replica that lacks chosen positions waits `fetch_delay` for messages in transit
+  // before it fetches the positions, and pauses for `fetch_pause` between two rounds of requests.
+  // The other three fields limit the positions and bytes of one request, and the number of parallel
+  // requests.  `fetch_bytes_max` also limits the entries that a coordinator sends in one frame.
   Duration fetch_delay = Duration::milliseconds(50);
   Duration fetch_pause = Duration::milliseconds(1);
   std::size_t fetch_positions_max = 256;
   std::size_t fetch_bytes_max = 256 << 10;
   std::size_t fetches_in_flight = 4;
 
-  // A voting member that catches up keeps so many bytes of what it fetched in memory, and writes
-  // them in one piece (WriteBatch::apart).  0: they go with its votes, as they come.
+  // A voting member that catches up buffers this many bytes of fetched entries, and writes them as
+  // one separate batch (WriteBatch::apart).  With 0, fetched entries are written together with the
+  // member's votes as they arrive.
   std::size_t fetched_apart_bytes = 0;
 
-  // How many machines without a vote may learn from this one.
+  // The maximum number of listeners (machines without a vote) that receive the log directly from
+  // this machine.
   std::size_t feeds_max = 8;
 
-  // Positions a proposer fills at the same time.
+  // The maximum number of missing positions for which a proposer runs Paxos in parallel.
   std::size_t fills_in_flight = 8;
 
-  // An EMPTY member may become VOTING by itself once every member says it is EMPTY.  Off: the log
-  // is initialised by an operator's command at every member, and the loss of all disks at once is
-  // never taken for a first start.
+  // With kOn, an EMPTY member becomes VOTING by itself once every member reports that it is EMPTY.
+  // With kOff, an operator must initialise the log on every member, so the loss of all disks at
+  // once is never mistaken for a first start.
   AutoInitialise auto_initialise = AutoInitialise::kOff;
 
   Comparisons comparisons = Comparisons::kOff;
 
-  // Recovery: how long the others have to answer before they are asked again, the pause between two
-  // attempts (a random time in [pause, 2 * pause)), and how long nothing may be heard of the
-  // coordinator's progress before a recovering member runs ballots itself.
+  // Recovery of a lost disk.  `recovery_deadline` is how long one attempt waits for the other
+  // members to answer.  The pause between two attempts is a random time in [recovery_pause, 2 *
+  // recovery_pause).  If a recovering member sees no progress of a coordinator for
+  // `close_deadline`, it runs Paxos for the missing positions itself.
   Duration recovery_deadline = Duration::seconds(10);
   Duration recovery_pause = Duration::milliseconds(500);
   Duration close_deadline = Duration::seconds(3);
 
-  // How long a member that starts waits for the others to say what they remember of it
-  // (protocol/recovery/witness.h).  0: it does not ask, and announces nothing.
+  // How long a starting member waits for the other members to report how far its data directory had
+  // advanced, which reveals an outdated copy (protocol/recovery/witness.h).  With 0, the member
+  // neither asks for this nor announces its own progress.
   Duration witness_deadline;
 
-  // So many bytes, or a little more, may wait in memory for a disk that does not answer.  What
-  // comes then is not taken: others send it again, and a coordinator takes no more appends.  As
-  // many bytes of the latest entries stay in memory after they are written.
+  // About this many bytes may wait in memory for a slow disk.  Above the limit, the replica drops
+  // requests, which their senders resend later, and a coordinator starts no more appends.  The same
+  // number also limits the cache of recent entries that stay in memory after they are written.
   std::size_t unwritten_bytes_max = 64 << 20;
 
-  // Records deleted by one job after a truncation.
+  // The maximum number of records that one disk job deletes after a truncation.
   std::size_t erase_records_max = 256;
 
-  // Ballot rounds made durable by one write.
+  // The number of ballot rounds that one disk write reserves.
   std::uint64_t rounds_per_reservation = 16;
 
-  // Requests that a replica may be serving from its disk at the same time; more are dropped, and
-  // the members that sent them ask again.
+  // The maximum number of requests for which a replica reads from its disk at the same time.
+  // Further requests are dropped, and their senders ask again.
   std::size_t reads_in_flight_max = 64;
 
   Elections elections = Elections::kByApplication;
 
-  // The elector only.  A coordinator says that it is alive every `heartbeat_interval`; a member
-  // that hears none for `election_timeout`, counted in whole intervals, runs after another random
-  // wait of up to `election_timeout`.  The timeout must be long against a round trip and against
-  // the pauses of a process that are not worth a change of coordinator.  Where the connection to
-  // the coordinator ended, a member runs after a random wait of up to an eighth of it.
+  // Used only with Elections::kByElector.  The coordinator sends a heartbeat every
+  // `heartbeat_interval`.  A member that hears no coordinator for `election_timeout`, counted in
+  // whole intervals, runs for coordinator after a further random wait of up to `election_timeout`.
+  // If its connection to the coordinator has ended, it waits only up to an eighth of the timeout.
+  // The timeout must be much longer than a round trip, and than any pause of a process that should
+  // not cause a change of coordinator.
   Duration heartbeat_interval = Duration::milliseconds(100);
   Duration election_timeout = Duration::seconds(1);
 
-  // The elector only: members in the order in which they should coordinate, the most preferred
-  // first; those not named share the last place.  Empty: no preference.
+  // Used only with Elections::kByElector: the members in the order in which they should become
+  // coordinator, the most preferred first.  Members that are not listed share the last rank.  An
+  // empty list means no preference.
   std::vector<NodeId> preference;
 
   // For tests only.
   MesosCompat mesos_compat;
 
-  // What is wrong with these options, in words for the operator; empty when nothing is.
+  // Validates the options.  Returns an error message for the operator, or an empty string if they
+  // are valid.
   std::string invalid() const;
 
-  // What a member runs with if its configuration file has these options.  Files differ between
-  // members, so none of their settings may change what the log means.
+  // Returns the options that a member actually runs with if its configuration file gives these
+  // options: `key_positions` is fixed at its maximum.  Configuration files may differ between
+  // members, so no setting in them may affect the meaning of the log.
   NodeOptions as_deployed() const;
 
-  // The catalogue of what is set by name, in options.cc.
+  // settings() returns the catalogue of all fields that can be set by name.  It is defined in
+  // options.cc.
   struct Setting;
   static std::span<const Setting> settings();
 
@@ -161,24 +182,26 @@ struct NodeOptions {
   std::string invalid_elections() const;
 };
 
-// A number of NodeOptions and its name: that of the field, of the key in [tunables], and, after
-// "log.", of the simulator's setting.  Values are in its unit, times in nanoseconds.
+// Describes one numeric field of NodeOptions.  `name` is the name of the field, its key in the
+// [tunables] section of a configuration file and, with the prefix "log.", the name of the
+// simulator's setting.  Values are in the setting's `unit`, and times are in nanoseconds.
 struct NodeOptions::Setting {
   enum class Unit : std::uint8_t { kCount, kBytes, kTime };
-  // Where it is set by name.
+  // The places in which a setting can be given by name.
   enum class Place : std::uint8_t { kConfiguration, kSimulator };
 
   struct Numbers {
-    // invalid() refuses less.
+    // The minimum.  NodeOptions::invalid() refuses a lower value.
     std::int64_t min = 1;
-    // The most that can be set by name.  Programs may go beyond, except with `window` and
-    // `key_positions`.
+    // The maximum that can be set by name.  A program that sets the field directly may exceed it,
+    // except for `window` and `key_positions`.
     std::int64_t max = 0;
     std::int64_t simulated_max = max;
-    // Defaults, where they are not those of NodeOptions.
+    // The defaults in configuration files and in the simulator, if they differ from the default in
+    // NodeOptions.
     std::optional<std::int64_t> configured;
     std::optional<std::int64_t> simulated;
-    // None: both places have it.
+    // The only place in which the setting exists.  Absent if it exists in both places.
     std::optional<Place> only_in;
   };
 
@@ -186,16 +209,16 @@ struct NodeOptions::Setting {
   std::variant<std::size_t NodeOptions::*, Duration NodeOptions::*> field;
   Unit unit;
   Numbers numbers;
-  // What it is, for operators.
+  // A description of the setting for operators.
   std::string_view text;
 
   bool is_in(Place place) const { return numbers.only_in.value_or(place) == place; }
 
-  // At most the largest std::int64_t.
+  // Returns the setting's value in `options`, capped at the largest std::int64_t.
   std::int64_t value_in(const NodeOptions& options) const;
   void set(NodeOptions& options, std::int64_t value) const;
 
-  // Options with the defaults of that place.
+  // Returns options in which every setting has its default for `place`.
   static NodeOptions defaults(Place place);
 };
 

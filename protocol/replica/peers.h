@@ -1,5 +1,11 @@
 #pragma once
 
+// Peers sends a member's messages to the other members, and checks the frames that arrive from
+// them.
+//
+// An incarnation numbers the data directories of a member: it is 0 at first, and rises when the
+// member replaces a lost disk.
+
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -14,72 +20,79 @@
 
 namespace holdfast {
 
-// Whom an answer goes to.
+// The sender of a request, to which the reply must be addressed.
 struct Asker {
   NodeId node;
-  // The life that asked.
+  // Identifies the boot of the process that sent the request.
   BootNonce boot;
   RequestId request;
 };
 
-// One member's way to the others: stamps, encodes and sends envelopes, and checks the frames that
-// come in.  Messages to the member itself never pass through here.
+// Wraps outgoing messages in envelopes, encodes and sends them, and decodes and checks incoming
+// frames.  Messages from a member to itself never pass through this class.
 class Peers {
  public:
-  // `options`, `members` and `ports` outlive it.
+  // `options`, `members` and `ports` must outlive this object.
   Peers(const NodeOptions& options, const Members& members, Ports ports);
 
   BootNonce boot() const { return boot_; }
 
-  // The highest that this member heard of or made; travels in every envelope.
+  // Returns the most recent statement about chosen positions that this member has received or made.
+  // It is sent in every envelope.
   const ChosenUpto& chosen() const { return chosen_; }
 
-  // Ignored when it knows no more than what is known.
+  // Replaces chosen() by `chosen` if that is more recent.
   void raise_chosen(const ChosenUpto& chosen);
 
   Incarnation incarnation() const { return incarnation_; }
 
   void set_incarnation(Incarnation incarnation) { incarnation_ = incarnation; }
 
-  // What has been registered at this member; travels in every envelope, except what the present
-  // list says of ids that have left.  To be called again whenever the list changes.
+  // Sets the incarnations that members have registered with this member.  They are sent in every
+  // envelope, except for numbers of removed members that the current member list already contains.
+  // Call this again whenever the member list changes.
   void set_known(const Incarnations& known);
 
-  // The highest incarnations this life has heard of, from anybody.
+  // Returns the highest incarnation of each member that this process has heard of from any source.
   const Incarnations& seen() const { return seen_; }
 
-  // A member's directory is known to have a successor.
+  // Returns true if a later incarnation of `member` than `incarnation` is known.
   bool outdated(NodeId member, Incarnation incarnation) const {
     return incarnation < seen_.of(member);
   }
 
-  // False: `answer` is a vote of a former incarnation, or stands for one.
+  // Returns false if `answer` comes from an outdated incarnation and depends on the contents of
+  // that incarnation's disk, as a vote does.
   bool counts(NodeId member, Incarnation incarnation, const Message& answer) const;
 
-  // Called when a member's number in seen() rose, before the frame that said so is handed over.
+  // Sets a callback that runs when a member's incarnation in seen() rises, before accept() returns
+  // the frame that reported the rise.
   void on_succession(std::function<void(NodeId member)> succeeded) {
     succeeded_ = std::move(succeeded);
   }
 
   void ask(NodeId to, RequestId request, Message message);
 
-  // To every other member, or to those for which `wanted` holds; encodes once.
+  // Sends `message` to all other members, or only to those for which `wanted` returns true.  The
+  // message is encoded once.
   void broadcast(RequestId request, Message message);
   void broadcast(RequestId request, Message message, const std::function<bool(NodeId)>& wanted);
 
   void answer(const Asker& asker, Message message);
 
-  // The sender of a frame has another list than this member.  If that is older, the sender is told
-  // the present one; if it is newer, this member asks for it.
+  // Call when the sender of `envelope` has a different version of the member list.  If the sender's
+  // list is older, this sends it the current list.  If the sender's list is newer, this asks for
+  // that list.
   void settle_lists(const Envelope& envelope);
 
-  // None, and a point reached, when the frame is damaged, of another log, not from another member,
-  // or an answer that counts for nothing: to another life of this member, or a vote of a former
-  // incarnation (the sender is told so).  What a former incarnation says of itself does
-  // come in: whoever asked has to look at counts().
+  // Decodes and checks a frame.  Records a coverage point and returns nullopt if the frame is
+  // damaged, belongs to another log, does not come from another member, replies to an earlier boot
+  // of this member, or is a vote of an outdated incarnation (whose sender is then told that it is
+  // outdated).  A RecoverReply of an outdated incarnation is returned nevertheless, so the code
+  // that requested it must check counts().
   std::optional<Envelope> accept(const Frame& frame);
 
-  // All that what it does later depends on (node_state.cc).
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
  private:
@@ -95,7 +108,7 @@ class Peers {
   Incarnation incarnation_;
   Incarnations known_;
   Incarnations seen_;
-  // The highest under which a member has spoken to this life.
+  // For each member, the highest incarnation from which this process has received a frame.
   Incarnations spoken_;
   std::function<void(NodeId)> succeeded_;
   ChosenUpto chosen_;

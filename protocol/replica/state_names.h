@@ -1,6 +1,7 @@
 #pragma once
 
-// What values are to names of states (protocol/env/state_hash.h): all that there is in them.
+// Functions that add the protocol's values and messages, with all their fields, to a StateHash, so
+// that the model checker can compare states (protocol/env/state_hash.h).
 
 #include <utility>
 #include <vector>
@@ -24,7 +25,7 @@ void add_to(StateHash& hash, const Metadata& metadata);
 void add_to(StateHash& hash, const Begin& begin);
 void add_to(StateHash& hash, const Message& message);
 
-// Of members, in the order of their ids.
+// Adds the replies of several members.  `answers` must be sorted by member id.
 template <typename Reply>
 void add_answers(StateHash& hash, const std::vector<std::pair<NodeId, Reply>>& answers) {
   hash.add(answers.size());

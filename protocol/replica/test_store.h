@@ -1,6 +1,6 @@
 #pragma once
 
-// For tests only: a ReplicaStore in memory, as small as the contract allows.
+// For tests only: a minimal implementation of ReplicaStore that keeps its records in memory.
 
 #include <algorithm>
 #include <cstdint>
@@ -12,12 +12,13 @@
 
 namespace holdfast::test {
 
-// What outlives a life: the disk.
+// The contents of the fake disk, which survive a restart of the member.
 struct ToyImage {
   std::optional<Metadata> metadata;
   std::map<Position, Action> records;
   std::vector<WriteBatch> batches;
-  // Fails the next call of the kind named.
+  // While one of these errors is set, every call of the corresponding ToyStore function fails with
+  // it.
   std::optional<StoreError> fail_open;
   std::optional<StoreError> fail_write;
   std::optional<StoreError> fail_read;
@@ -28,7 +29,7 @@ class ToyStore final : public ReplicaStore {
  public:
   explicit ToyStore(ToyImage& image) : image_(image) {}
 
-  // As the operator's command that initialises a member.
+  // Writes `batch` directly, as the operator's command that initialises a member does.
   void seed(const WriteBatch& batch) { apply(batch); }
 
   StoreResult<Restored> open() override {
