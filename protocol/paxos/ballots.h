@@ -6,28 +6,31 @@
 
 namespace holdfast {
 
-// The one source of ballots of a replica, for its coordinator, its fills and its readers (D4).
+// Generates all Paxos ballots of a replica, whether for elections, for deciding single positions or
+// for readers (docs/operate/mesos.md, D4).
 //
-// A ballot is made once and used for one attempt; only a resend repeats it.  The round is durable
-// before the first message that carries it: rounds are reserved in blocks, and a restart continues
-// above the block.
+// Each ballot is generated once and used for one attempt; only a resent message repeats it.  A
+// ballot's round number is durable before the first message carries it.  To save disk writes,
+// rounds are reserved in blocks, and after a restart the replica continues above the last reserved
+// block.
 class Ballots {
  public:
   Ballots(const NodeOptions& options, Replica& replica) : options_(options), replica_(replica) {}
 
-  // For fibers: a ballot above every one this replica made, promised or was refused with.
+  // Returns a ballot above every ballot that this replica has generated, has promised, or has seen
+  // in a rejection.  May wait for the disk, so call it only from a fiber.
   Ballot next();
 
-  // A ballot was seen that the next one must be above.
+  // Ensures that the next generated ballot is above `ballot`.
   void observe(Ballot ballot);
 
-  // All that what it does later depends on (node_state.cc).
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
  private:
   const NodeOptions& options_;
   Replica& replica_;
-  // The last round handed out or seen.
+  // The highest round that was generated or observed.
   std::uint64_t round_ = 0;
 };
 

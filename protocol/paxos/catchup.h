@@ -1,8 +1,9 @@
 #pragma once
 
-// How a replica learns what it missed: first by asking for what others have learned, read-only and
-// without a ballot, several ranges at a time; by running Paxos only where nobody who answers has
-// the position learned; and a truncated prefix in one step (D8, D11).
+// CatchUp makes a replica learn the positions that it has missed.  It first fetches the values that
+// other members have learned, several ranges at a time, which is read-only and needs no ballot.  It
+// runs Paxos only for positions that no answering member has learned.  It skips a truncated prefix
+// of the log all at once (docs/operate/mesos.md, D8 and D11).
 
 #include <cstdint>
 #include <optional>
@@ -14,44 +15,50 @@ namespace holdfast {
 class CatchUp {
  public:
   enum class Means : std::uint8_t {
-    kFetch,      // ask only
-    kFetchFill,  // ask, then run ballots
+    kFetch,      // Only fetch learned values from other members.
+    kFetchFill,  // Fetch first, then run Paxos for the positions that are still missing.
   };
 
   explicit CatchUp(Proposer::Wiring wiring, Proposer& proposer);
 
-  // For fibers: returns true once every position <= `to` is learned or truncated here, durably
-  // where begin moved.  False: patience ended first, or with kFetch nobody could tell.
+  // Returns true once every position <= `to` is learned or truncated on this replica, and any new
+  // truncation is durable.  Returns false if `patience` runs out first or, with kFetch, if no
+  // member could supply a missing position.  Call only from a fiber.
   //
-  // Requires: with kFetchFill above chosen_upto, an election of this member under way, or a
-  // recovery that finds nobody to close its range (nobody else may run ballots there).
+  // Requires: kFetchFill may go beyond the positions known to be chosen only during an election of
+  // this member, or during a recovery that finds no coordinator to decide those positions.  No
+  // other caller may run ballots there.
   bool complete(Position to, Means means, const Patience& patience);
 
-  // Learns what came as an answer to `request`.  False: it said nothing new.
+  // Learns the contents of `reply`, which answers `request`.  Returns false if the reply contained
+  // nothing new.
   bool take(const FetchRequest& request, FetchReply& reply);
 
-  // Waits until what a truncation took away, as far as this replica has heard, is read no more.
+  // Waits until every truncation that this replica has learned is durable, so that the truncated
+  // positions can no longer be read.  Returns false if `deadline` comes first.
   bool await_begin(Instant deadline);
 
-  // For a fiber of its own: keeps this replica learned up to what is known to be chosen.
+  // The background loop that fetches the missing positions that are known to be chosen.  Run it in
+  // its own fiber.
   void follow();
 
-  // Something was heard to be chosen.
+  // Call when more positions have become known to be chosen.
   void on_chosen_rose() { chosen_rose_.notify_all(); }
 
-  // All that what it does later depends on (node_state.cc).
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
  private:
-  // What came of questions: kSilence if nothing was learned, and some who were asked did not answer
-  // in time.
+  // The result of a fetch.  kSilence means that nothing was learned and that some of the members
+  // asked did not answer in time.
   enum class Fetched : std::uint8_t { kLearned, kNothing, kSilence };
 
-  // While one lives follow() asks for nothing: both would fetch the same.
+  // A guard that pauses follow() while complete() runs, because both would fetch the same
+  // positions.
   class Turn;
 
   bool learn_up_to(Position to, Means means, const Patience& patience);
-  // One round of them about `gaps`.
+  // Sends one round of parallel fetch requests for `gaps`, and waits for the results.
   Fetched fetch_round(const std::vector<Interval>& gaps, Means means);
   Fetched fetch_range(Interval range, Means means);
   void note_answer_time(std::optional<Duration> last_answer);
@@ -60,13 +67,13 @@ class CatchUp {
 
   Proposer::Wiring w_;
   Proposer& proposer_;
-  // How long a question waits for its answers.
+  // The current timeout of a fetch request.
   Duration answer_time_;
-  // Of the last answer that had entries.
+  // The size in bytes of the last reply that contained entries.
   std::size_t answer_bytes_ = 0;
-  // complete() under way.
+  // The number of calls of complete() in progress.
   std::size_t turns_ = 0;
-  // Or no turn is left.
+  // Notified when more positions are known to be chosen, and when the last call of complete() ends.
   Event chosen_rose_;
 };
 

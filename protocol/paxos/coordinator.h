@@ -1,17 +1,24 @@
 #pragma once
 
-// The multi-Paxos leader of a log: elected once by an implicit promise of a quorum, it then writes
-// position after position in one round trip each, up to a window of W at a time (D5).
+// The coordinator is the multi-Paxos leader of a log.  It is elected once, when a quorum promises
+// its ballot for all empty positions (an *implicit promise*).  It then writes each position in one
+// round trip.  The writes in flight form its *window*, which holds at most NodeOptions::window
+// positions.  A *term* lasts from an election until the coordinator steps down.
 //
-//              elect()                      a quorum promised, all up to the end learned
+//              elect()                      a quorum promised, and the log is learned
 //    kIdle --------------> kElecting ------------------------------------> kElected
 //      ^                       |                                              |
-//      +---- refused, too few voters, deadline                                |
-//      +---- step_down(): refused write, higher promise, TRUNCATED, ----------+
-//            deadline, position learned from elsewhere, restart, handed over, no quorum answers
+//      +---- refused, too few voters, or timed out                            |
+//      +---- step_down() -----------------------------------------------------+
 //
-// Its ballot alone fences it, never a clock.  After any doubt it steps down: what was in flight is
-// reported as unknown, and only another election decides it (D3).
+// The coordinator steps down when a write is refused, times out or hits a truncated position, when
+// its own replica promises a higher ballot, when another proposer decides a position in the window,
+// when the writer is restarted, when it hands over, or when no quorum answers it.
+//
+// Only ballots prevent a deposed coordinator from writing; clocks play no part in that.  The
+// coordinator steps down whenever it is in doubt.  The outcome of its writes in flight is then
+// reported as unknown, and only the next election decides them.  See D3 and D5 in
+// docs/operate/mesos.md.
 
 #include <algorithm>
 #include <bitset>
@@ -31,68 +38,70 @@ namespace holdfast {
 // Why an election or a write did not succeed.
 enum class Failure : std::uint8_t {
   kNone = 0,
-  // Elections and writes.
-  kRejected,       // a member refused: it promised a higher ballot
-  kHigherPromise,  // this member's own replica promised another coordinator
-  kTooFewVoters,   // fewer than a quorum of members vote
-  kDeadline,       // no quorum answered in time
-  // Elections.
-  kBusy,       // an election of this member is under way already
-  kNotVoting,  // this member itself does not vote
-  // Writes.
-  kNotElected,   // there is no election to write under, or it has ended
-  kTooLarge,     // the entry is over the limit
-  kBadTruncate,  // not begin <= to <= the acknowledged end + 1
-  // Writes, and why a term ended.
-  kHigherPair,  // a coordinator of a higher ballot was heard of
-  kTruncated,   // a member has a position of the window truncated
-  kLearned,     // another coordinator decided a position of the window
-  kRestarted,   // the writer was started again
-  // Where members elect by themselves (protocol/paxos/elector.h).
-  kUnreachable,  // no quorum answered this coordinator's heartbeats for an election timeout
-  kHandedOver,   // the coordinator stepped down in favour of another member
-  kForgone,      // a live coordinator turned up before anybody was asked
-  // Where members change.
-  kNewMembers,  // the members of the log changed
-  kRemoved,     // ... and this one is no longer among them
-  kBadMembers,  // the members asked for cannot be those of a log
+  // Failures of elections and writes.
+  kRejected,       // A member refused, because it has promised a higher ballot.
+  kHigherPromise,  // This member's own replica has promised another coordinator's ballot.
+  kTooFewVoters,   // Fewer than a quorum of the members are voting.
+  kDeadline,       // No quorum answered in time.
+  // Failures of elections.
+  kBusy,       // An election of this member is already in progress.
+  kNotVoting,  // This member does not vote.
+  // Failures of writes.
+  kNotElected,   // The writer has not won an election, or its term has ended.
+  kTooLarge,     // The entry exceeds NodeOptions::entry_bytes_max.
+  kBadTruncate,  // `to` is below the start of the log, or above the last acknowledged position + 1.
+  // Failures of writes that are also reasons for the end of a term.
+  kHigherPair,  // A message showed that there is a coordinator with a higher ballot.
+  kTruncated,   // A member has already truncated a position in the window.
+  kLearned,     // Another coordinator decided a position in the window.
+  kRestarted,   // The writer was started again.
+  // Failures that occur when the members elect a coordinator automatically
+  // (protocol/paxos/elector.h).
+  kUnreachable,  // No quorum answered this coordinator's heartbeats for an election timeout.
+  kHandedOver,   // The coordinator stepped down in favour of another member.
+  kForgone,      // The candidate heard from a live coordinator before it had sent any request.
+  // Failures related to membership changes.
+  kNewMembers,  // The members of the log changed.
+  kRemoved,     // This member was removed from the log's members.
+  kBadMembers,  // The requested member list is not valid.
 };
 
 std::string_view failure_text(Failure failure);
 
 struct ElectResult {
   Failure failure = Failure::kNone;
-  // On success: the term to write under, and the last position that was written before it.
+  // Set on success: the term in which to write, and the last position that was written before that
+  // term.
   std::uint64_t term = 0;
   Position end;
 
   bool ok() const { return failure == Failure::kNone; }
 
-  // "elected, the log ends at 7", or why not.
+  // Returns text such as "elected, the log ends at 7", or the reason for the failure.
   std::string text() const;
 };
 
 struct WriteResult {
-  // kFailed: it did not happen and never will.  kUnknown: the next election decides whether it
-  // happened.
+  // kFailed means that the write did not happen and never will.  kUnknown means that the next
+  // election decides whether it happened.
   Outcome outcome = Outcome::kFailed;
   Failure failure = Failure::kNone;
-  // kOk only.
+  // For kOk only: the position of the entry.
   Position position;
-  // kNotElected only: why the election this was to be written under has ended; kNone: none was won.
+  // For kNotElected only: why the writer's term ended, or kNone if the writer never won an
+  // election.
   Failure ended_by = Failure::kNone;
 
   bool ok() const { return outcome == Outcome::kOk; }
 
-  // "ok at position 7", "failed: ..." or "unknown: ..."; says what to do where anything can be
-  // done.
+  // Returns "ok at position 7", "failed: ..." or "unknown: ...", with advice if there is any.
   std::string text() const;
 };
 
-// What became of a change of the members.
+// The result of a membership change.
 struct ChangeResult {
   Failure failure = Failure::kNone;
-  // Who or what stands in the way; empty if `failure` says it.
+  // Says in words what prevents the change.  Empty if `failure` is explanation enough.
   std::string why{};
 
   bool ok() const { return failure == Failure::kNone; }
@@ -102,96 +111,107 @@ class Coordinator {
  public:
   Coordinator(Proposer::Wiring wiring, Proposer& proposer, CatchUp& catchup);
 
-  // For fibers.  Runs for coordinator; a term that was won before ends.
+  // Runs an election for this member.  If the member is already the coordinator, its current term
+  // ends first.  Call only from a fiber.
   ElectResult elect();
 
-  // For fibers.  Waits until the entry is chosen and every earlier one is acknowledged.  Positions
-  // rise in the order of the calls.  With a key that the log holds, or that is in flight: no second
-  // entry, but the position of the first.
-  // `time_ms` is for its Stamp; 0: the caller has no clock.
+  // Appends an entry, and waits until it is chosen and all earlier entries are acknowledged.
+  // Positions rise in the order of the calls.  If an entry with the same key is in the log or in
+  // flight, appends nothing and returns the position of that entry.  `time_ms` is the Unix time for
+  // the entry's Stamp, or 0 if the caller has no clock.  Call only from a fiber.
   WriteResult append(std::uint64_t term,
                      Payload bytes,
                      IdempotencyKey key,
                      std::uint64_t time_ms = 0);
 
-  // For fibers.  Forgets every position below `to`.
+  // Truncates the log, which removes every position below `to`.  Call only from a fiber.
   WriteResult truncate(std::uint64_t term, Position to);
 
   bool elected() const { return state_ == State::kElected; }
 
   bool electing() const { return state_ == State::kElecting; }
 
-  // The term to write under.  Requires: elected().
+  // Returns the current term, to pass to append() and truncate().  Requires: elected().
   std::uint64_t term() const { return term_; }
 
-  // The ballot of the latest election.
+  // Returns the ballot of this member's latest election.
   Ballot ballot() const { return ballot_; }
 
-  // A quorum has promised ballot(): this member is elected, or still learns what was written.  An
-  // election that is out of time claims nothing more, whatever its fiber waits for.
+  // Returns true if a quorum has promised ballot(): this member is either elected, or is still
+  // learning the existing log as part of its election.  Once an unfinished election has passed its
+  // deadline, returns false, even if the election's fiber is still waiting.
   bool claims() const {
     return elected() || (electing() && promised_ && w_.scheduler.now() < deadline_);
   }
 
-  // Why the last term ended.
+  // Returns the reason why the last term ended.
   Failure stepped_down_for() const { return stepped_down_for_; }
 
-  // No append waits for room in the window.
+  // Returns true if no append is waiting for room in the window.
   bool quiet() const { return queue_.empty(); }
 
-  // Gives up for `reason`: steps down, or lets the election under way fail.
+  // Steps down, or makes the election in progress fail, with the given reason.
   void abandon(Failure reason);
 
-  // Gives up an election that has asked nobody yet: nothing has happened.
+  // Abandons the election in progress if it has not sent any request yet.  Such an election has had
+  // no effect.
   void forgo();
 
-  // For fibers.  Takes no more appends, waits until those it has are acknowledged, and steps down.
-  // False: it stepped down for another reason before that.
+  // Stops accepting appends, waits until the accepted ones are acknowledged, and steps down.
+  // Returns false if this member was not the coordinator, or stepped down for another reason first.
+  // Call only from a fiber.
   bool retire();
 
-  // For fibers.  Writes `next`, which differs from the present list by one member at most, as the
-  // next list; appends wait meanwhile.  First a quorum, and all of `required`, have to confirm that
-  // they have everything written so far: if they do not, nothing has happened (kDeadline, and this
-  // member still coordinates).  Returns once a quorum of the new list has it on its disks.
+  // Writes `next` as the new member list, while appends wait.  `next` must differ from the current
+  // list by at most one member.  First a quorum, and every member in `required`, must confirm that
+  // they have everything written so far.  If they do not, the call fails with kDeadline, nothing is
+  // written, and this member remains the coordinator.  On success, a quorum of the new members has
+  // the list on disk.  Call only from a fiber.
   ChangeResult change_members(MemberList next, const std::vector<NodeId>& required);
 
-  // Somebody else's message to everybody has just said what is chosen.
+  // Call when another component has just broadcast a message.  Every message says which positions
+  // are chosen, so the next ChosenNotice can wait.
   void spoke() { last_broadcast_ = w_.scheduler.now(); }
 
-  // The last position acknowledged, or found by the election.  Requires: elected().
+  // Returns the last acknowledged position, which initially is the end of the log that the election
+  // found.  Requires: elected().
   Position acknowledged() const { return acknowledged_; }
 
-  // At the end of every step: sends what came into the window since, positions in a row together.
-  // False: there was nothing.
+  // Sends the writes that have entered the window since the last call, with consecutive positions
+  // combined in one message.  Returns false if there were none.  Node calls this after handling
+  // each event.
   bool send_new();
 
-  // For a fiber of its own: resends, gives up, and tells an idle cluster what is chosen.
+  // The background loop that resends writes, steps down when a write times out, and tells an idle
+  // cluster which positions are chosen.  Run it in its own fiber.
   void drive();
 
-  // Another member has to learn everything up to `upto`: writes NOPs at the end of the window until
-  // it reaches there.  Nothing unless elected.
+  // Appends NOPs until the log reaches `upto`, because another member must learn every position up
+  // to there.  Does nothing unless this member is elected.
   void close(Position upto);
 
-  // This member votes no more.
+  // Call when this member has stopped being a voting member.
   void on_vote_lost();
-  // Another list of members took effect.
+  // Call when a new member list has taken effect.
   void on_members_changed();
 
-  // What the member's replica and peers say.
+  // Notifications that this member's replica has given an implicit promise, that it has learned a
+  // position, and that a message has reported chosen positions.
   void on_implicit_promise(Ballot ballot);
   void on_learned(Position position);
   void on_chosen_heard(const ChosenUpto& chosen);
 
-  // An answer to writes that will never be looked at (node_state.cc).
+  // Returns true if `reply` concerns only writes that are already acknowledged, so that it can have
+  // no effect.  For the model checker.
   bool deaf_to(RequestId request, const WriteReply& reply) const;
 
-  // All that what it does later depends on (node_state.cc).
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
  private:
   enum class State : std::uint8_t { kIdle, kElecting, kElected };
 
-  // One write that a client waits for.
+  // A write for whose result a client is waiting.
   struct Pending {
     Pending(Scheduler& scheduler, Value v) : value(std::move(v)), finished(scheduler) {}
 
@@ -201,13 +221,13 @@ class Coordinator {
     Event finished;
   };
 
-  // A position of the window.
+  // One position in the window.
   struct Slot {
     Position position;
     std::bitset<256> votes;
     std::bitset<256> ignored;
     bool chosen = false;
-    // By waited_.
+    // The write times out when `waited_` reaches this value.
     Duration deadline;
     Instant resend_at;
     Duration resend;
@@ -225,7 +245,7 @@ class Coordinator {
   bool drain(std::uint64_t term);
   Failure write_list(MemberList next);
   ChangeResult confirm(const MemberList& next, const std::vector<NodeId>& required);
-  // A list of members is in the window.
+  // Returns true if the window contains a new member list.
   bool writes_list() const;
   void send_run();
   void resend(Slot& slot);
@@ -238,7 +258,7 @@ class Coordinator {
   void acknowledge();
   void go_on_with(const MemberListPtr& list);
 
-  // Between two looks of drive().
+  // Returns how long drive() sleeps between two checks.
   Duration nap() const { return std::min(w_.options.resend_min, w_.options.chosen_interval); }
 
   void resend_overdue(Instant now);
@@ -255,35 +275,38 @@ class Coordinator {
   State state_ = State::kIdle;
   std::uint64_t term_ = 0;
   Ballot ballot_;
-  // A higher implicit promise was given since the election began.
+  // True if this member's replica has promised a higher ballot since the election began.
   bool superseded_ = false;
-  // What the election under way has come to: somebody was asked; a quorum promised; it is given up.
+  // The progress of the current election: whether it has sent a request, whether a quorum has
+  // promised, its deadline, and the reason if it was abandoned.
   bool asked_ = false;
   bool promised_ = false;
   Instant deadline_;
   Failure abandoned_ = Failure::kNone;
   Failure stepped_down_for_ = Failure::kNone;
 
-  // Elected only.  What the answers to all writes of the term go to.
+  // Valid only while elected: the request id that all writes of this term and their replies share.
   RequestId request_;
-  // Elected only.  The window holds consecutive positions from acknowledged_ + 1.
+  // Valid only while elected.  The window holds consecutive positions from acknowledged_ + 1.
   Position acknowledged_;
   std::deque<Slot> window_;
-  // Of the last entry in the window, or before it.
+  // The stamp (time and cumulative size) of the last entry in the window or, if the window has
+  // none, in the log.
   Stamp stamp_;
-  // So many of the last were not sent to anybody yet.
+  // The number of slots at the end of the window that have not been sent yet.
   std::size_t unsent_ = 0;
   std::deque<std::shared_ptr<Pending>> queue_;
-  // Of the window and the queue, those with a key.
+  // The writes in the window and in the queue that have an idempotency key.
   std::map<IdempotencyKey, std::shared_ptr<Pending>> keyed_;
   Instant last_broadcast_;
-  // What drive() has waited in all, by whole naps: a clock that jumps and a process that was paused
-  // must not look like writes that nobody answers.
+  // The total time that drive() has slept, counted in multiples of nap() instead of read from the
+  // clock.  This way a clock jump or a paused process does not make writes time out.
   Duration waited_;
   bool retiring_ = false;
-  // The next list of members is on its way: only that goes into the window.
+  // True while a new member list is being prepared or written.  No other write may enter the window
+  // then.
   bool changing_ = false;
-  // The list that takes effect now was decided by this coordinator's own votes.
+  // True while a member list that this coordinator itself got chosen is taking effect.
   bool decided_list_ = false;
   Event work_;
   // Notified when the window has become empty, and when a term has ended.

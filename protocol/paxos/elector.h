@@ -1,8 +1,10 @@
 #pragma once
 
-// Who runs for coordinator, and when.
+// The elector decides when a member runs for coordinator.  It sends heartbeats, detects a failed
+// coordinator, and holds a *canvass* (a pre-vote) before each election.  Read the diagram from the
+// bottom:
 //
-//      elected: a heartbeat every interval, answered by a quorum, or it steps down
+//      elected: sends a heartbeat every interval, and steps down unless a quorum answers
 //          ^
 //          | elect()
 //      canvass: would a quorum support an election?  --- no ---+
@@ -10,12 +12,12 @@
 //          | a random wait                                     v
 //      election_timeout without a sign of a live coordinator <-+
 //
-// Nothing is safe because of it: what a member may write is decided by ballots alone, and elect()
-// may be called by anybody at any time.  The elector only keeps that from happening needlessly, and
-// sees to it that it happens at all (docs/internals/protocol.md, 10).
+// Safety does not depend on the elector: ballots alone decide what a member may write, and any
+// member may call elect() at any time.  The elector only avoids needless elections, and ensures
+// that an election happens when one is needed (docs/internals/protocol.md, 10).
 //
-// Time is counted in intervals of this member's own alarm, at most one for each time it rings: a
-// clock that jumps and a process that was paused have waited no longer than one interval.
+// The elector measures time by counting heartbeat intervals, at most one each time its timer fires.
+// So a clock jump or a pause of the process counts as only one interval.
 
 #include <array>
 #include <cstdint>
@@ -29,73 +31,80 @@ class Elector {
  public:
   Elector(Proposer::Wiring wiring, Coordinator& coordinator);
 
-  // For two fibers of their own: heartbeats and silence; canvasses and elections.  Both return at
-  // once where the application decides (NodeOptions::elections).
+  // The two background loops; run each in its own fiber.  drive() sends heartbeats and counts the
+  // intervals without a coordinator.  run() holds canvasses and elections.  Both return immediately
+  // if the application starts elections itself (NodeOptions::elections).
   void drive();
   void run();
 
-  // Whom this member takes for the coordinator; none while it knows of none.  Good for a redirect
-  // and a status page, never for a decision.  Where the application decides, the last one heard of.
+  // Returns the member that this member believes to be the coordinator, or nullopt if it knows of
+  // none.  Use this only for redirects and status pages, never for a protocol decision.  If the
+  // application starts elections itself, this is the last coordinator that this member heard of.
   std::optional<NodeId> coordinator() const;
 
-  // For fibers.  Finishes what is in flight, steps down, and tells `to` to run at once.  False:
-  // this member does not coordinate, or lost its term before that.
+  // Finishes the writes in flight, steps down, and tells `to` to start an election immediately.
+  // Returns false if this member is not the coordinator, or loses its term before it can hand over.
+  // Call only from a fiber.
   bool hand_over(NodeId to);
 
-  // While this member coordinates: the other could take over at once.
+  // Returns true if `other` could take over immediately.  Meaningful only while this member is the
+  // coordinator.
   bool is_ready(NodeId other) const {
     return hearings_[other.value].ready > 0 && hearings_[other.value].missed <= 1;
   }
 
-  // Node::hears(), and Node::successor().
+  // hears() returns true if `other` has answered this coordinator's heartbeats recently.
+  // successor() returns the best such member to hand over to.
   bool hears(NodeId other) const {
     return hearings_[other.value].answered && hearings_[other.value].missed < kBeatsToAnswer;
   }
 
   std::optional<NodeId> successor() const;
 
-  // For how long the other has not answered this coordinator's heartbeats.
+  // Returns for how long `other` has not answered this coordinator's heartbeats.
   Duration silence(NodeId other) const {
     return w_.options.heartbeat_interval * static_cast<std::int64_t>(hearings_[other.value].missed);
   }
 
-  // Node::set_short_of_space().
+  // Tells the elector whether this member's disk is nearly full, in which case another member
+  // should coordinate.
   void set_short_of_space(bool is_short) { short_of_space_ = is_short; }
 
-  // While this member coordinates and its disk should not: somebody else is there, or has not had
-  // the time to say so.
+  // For a coordinator that should hand over because of its disk: returns true if another member is
+  // ready to take over, or if the others have not yet had time to report that they are.
   bool has_successor() const { return beats_ < kBeatsToAnswer || fittest_other(); }
 
-  // What the member's replica and peers say.  `asker` is another member.
+  // Handlers for incoming messages.  `asker` is always another member.
   void on_heartbeat(const Asker& asker, const Heartbeat& heartbeat);
   void on_canvass(const Asker& asker);
   void on_hand_over(const HandOver& message);
-  // A write or a notice by the elected coordinator of `ballot`.
+  // Call when a write or a ChosenNotice has arrived from the elected coordinator of `ballot`.
   void on_coordinator_frame(NodeId from, Ballot ballot);
   void on_implicit_promise(Ballot ballot);
 
-  // Another list of members took effect.
+  // Call when a new member list has taken effect.
   void on_members_changed() { heartbeat_.reset(); }
 
-  // The connection to `member` has ended, it seems.
+  // Call when the connection to `member` seems to have ended.
   void on_disconnect(NodeId member);
 
-  // All that what it does later depends on (node_state.cc).
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
  private:
-  // What a coordinator knows of another member.
+  // What the coordinator knows about another member from its replies to heartbeats.
   struct Hearing {
-    // Heartbeats since its last answer, and in a row after which it was ready to take over.
+    // `missed` counts the heartbeats since the member's last reply.  `ready` counts the consecutive
+    // heartbeats to which it replied that it is ready to take over.
     std::uint64_t missed = 0;
     std::uint64_t ready = 0;
-    // In this term.
+    // True if the member has replied at least once in this term.
     bool answered = false;
   };
 
-  // Whom this member heard of last.
+  // The coordinator that this member last heard of, and its ballot.
   struct Belief {
-    // 0: nobody; or a candidate, who may not become one.
+    // 0 if no coordinator is known, or if the ballot belongs to a candidate that may still lose.
     NodeId node;
     Ballot ballot;
   };
@@ -108,10 +117,11 @@ class Elector {
 
   const Configuration& configuration() const { return w_.members.now(); }
 
-  // Heartbeats of a term after which those who are there have answered.
+  // The number of heartbeats within which a live member is expected to reply.
   static constexpr std::uint64_t kBeatsToAnswer = 4;
 
-  // Its disk is about to be full, or has not answered for long.
+  // Returns true if this member should not coordinate, because its disk is nearly full or has
+  // stalled for a long time.
   bool unfit() const { return short_of_space_ || disk_stalls(); }
 
   bool disk_stalls() const;
@@ -137,34 +147,40 @@ class Elector {
 
   Proposer::Wiring w_;
   Coordinator& coordinator_;
-  // Constant: intervals in an election timeout.
+  // The number of heartbeat intervals in an election timeout.
   const std::uint64_t patience_;
 
   Belief believed_;
-  // Intervals since the last sign of a live coordinator.
+  // The number of intervals since the last sign of a live coordinator.
   std::uint64_t silent_ = 0;
-  // The connection to the last one ended since.
+  // True if the connection to the coordinator has ended since that sign.
   bool disconnected_ = false;
-  // Whom this member supports, and for how many more intervals nobody else; 0: nobody.
+  // The candidate that this member supports in canvasses, and the number of intervals for which it
+  // will support no other.  When that number is 0, it may support any candidate.
   NodeId favourite_;
   std::uint64_t favoured_for_ = 0;
-  // Notified when patience has ended, when somebody was heard, and when told to run.
+  // Notified when the election timeout has expired, when a coordinator or candidate was heard from,
+  // and when a HandOver has arrived.
   Event stirred_;
-  // The coordinator that stepped down in this member's favour.
+  // The ballot of the coordinator that has stepped down in favour of this member.
   std::optional<Ballot> told_by_;
-  // Coordinators up to this ballot have stepped down, whatever arrives of theirs.
+  // Coordinators with ballots up to this one have stepped down, so their late messages are not
+  // signs of life.
   Ballot over_;
-  // What was staged and what was durable an interval ago, whether the first still is not, and for
-  // how many intervals nothing has become so.
+  // Disk monitoring.  `staged_` and `durable_` are the latest queued and the latest durable write
+  // batch as of one interval ago.  `disk_lags_` is true if a batch is still not durable an interval
+  // after it was queued.  `disk_silent_` counts the consecutive intervals in which the disk lagged
+  // and finished no batch.
   CommitQueue::Sequence staged_ = 0;
   CommitQueue::Sequence durable_ = 0;
   bool disk_lags_ = false;
   std::uint64_t disk_silent_ = 0;
   bool short_of_space_ = false;
 
-  // While this member claims to be the coordinator of `beaten_`.
+  // The ballot for which this member is sending heartbeats.
   Ballot beaten_;
-  // Since another member was last ready to take over, or the term began; up to kBeatsToAnswer.
+  // The number of heartbeats since another member was last ready to take over, or since the term
+  // began.  It stops at kBeatsToAnswer.
   std::uint64_t beats_ = 0;
   std::optional<OpenRequest> heartbeat_;
   std::array<Hearing, 256> hearings_{};

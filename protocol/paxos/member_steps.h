@@ -1,9 +1,11 @@
 #pragma once
 
-// From one list of members to another, one member at a time, as plain functions.
+// Pure functions that plan a membership change as a series of steps, each of which adds or removes
+// at most one member.  The *goal* is the requested list of members, and a *newcomer* is a machine
+// in the goal that is not a member yet.
 //
-// Any quorum of a list meets any quorum of a list that differs by one member, so both may be in use
-// at once (docs/internals/proofs.md, 12).
+// If two lists differ by one member, every quorum of one overlaps every quorum of the other, so
+// both lists may be in use at once (docs/internals/proofs.md, 12).
 
 #include <cstdint>
 #include <string>
@@ -13,29 +15,33 @@
 
 namespace holdfast {
 
-// The same member, not only the same id: another directory under an id is another member.
+// Returns true if `a` and `b` are the same member.  Equal ids are not enough: a different data
+// directory under the same id is a different member.
 bool is_same(const ListedMember& a, const ListedMember& b);
 
-// What a coordinator knows of somebody whom a change is about.
+// The status of a member or newcomer, as the coordinator sees it during a change.
 struct Standing {
   NodeId id;
   DirectoryId directory;
-  // Votes, or is a newcomer that has answered under the present list and never voted.
+  // True for a member that votes, and for a newcomer that has never voted, has caught up with the
+  // log, and has answered under the current member list.
   bool ready = false;
-  // Has not answered for several election timeouts.
+  // True if the machine does not answer.  A member counts as silent after several election
+  // timeouts.
   bool silent = false;
-  // Of a newcomer that is not ready: what it lacks, after its name.
+  // For a newcomer that is not ready: the reason, worded to follow the newcomer's name in a
+  // sentence.
   std::string why{};
-  // It will never be ready as it is.
+  // True if the newcomer cannot become ready without an operator's help.
   bool hopeless = false;
 };
 
 struct MemberStep {
   enum class Kind : std::uint8_t {
-    kDone,      // the members are those wanted
-    kWrite,     // `next` is to be written
-    kHandOver,  // this member is to leave, and another should coordinate first
-    kWait,      // `why` says for what
+    kDone,      // The members already match the goal.
+    kWrite,     // The coordinator should write the list `next`.
+    kHandOver,  // This member must leave, and should first hand over to another coordinator.
+    kWait,      // No step is possible yet, and `why` gives the reason.
   };
 
   Kind kind = Kind::kDone;
@@ -43,21 +49,27 @@ struct MemberStep {
   std::string why{};
 };
 
-// Gives each newcomer of the goal that has no id the lowest that no member ever had, or else the
-// free one that was used least: a former holder that still runs would take the newcomer's
-// connections.  False: too few are free.
+// Assigns an id to each newcomer in the goal that has none.  It picks the lowest id that no member
+// has ever had or, failing that, the free id that was used least.  It avoids used ids because a
+// removed member that is still running would receive the connections meant for the newcomer.
+// Returns false if there are too few free ids.
 bool give_ids(MemberList& list);
 
-// The next step from `now` to its goal, taken by member `self`.  First come silent members that
-// leave, then newcomers, then the others that leave, `self` last.  No step leads to a list of which
-// no quorum is ready.
+// Returns the next step from the list `now` towards its goal, for the coordinator `self`.  Silent
+// members that must leave are removed first, then newcomers are added, then the other leaving
+// members are removed, with `self` last.  No step leads to a list in which fewer than a quorum are
+// ready.
 MemberStep next_step(const MemberList& now, const std::vector<Standing>& standing, NodeId self);
 
-// The first newcomer of the goal that is not ready, in words; empty: all are.
+// Returns a message about the first newcomer in the goal that is not ready, or an empty string if
+// all are ready.
 std::string missing_newcomer(const MemberList& now, const std::vector<Standing>& standing);
 
-// Gives newcomers their first incarnations, and closes those of members that leave: both above
-// every number that was ever registered.  `seen`: those the writer has heard of.
+// Sets the incarnation numbers (which distinguish the data directories used under one id) in the
+// list `next` before it is written.  A joining member gets its first incarnation, and the number of
+// a leaving member is raised so that its directory can never vote again.  Both numbers are above
+// every number ever registered for that id.  `seen` holds the numbers that the coordinator has
+// heard of.
 void seal(MemberList& next, const MemberList& before, const Incarnations& seen);
 
 }  // namespace holdfast

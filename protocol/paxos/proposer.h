@@ -1,7 +1,12 @@
 #pragma once
 
-// One round of Paxos as straight-line code (PMS 2.2): promise, write, and fill, which loops over
-// both until its position is learned.
+// The proposer's side of Paxos (Lamport, "Paxos Made Simple", section 2.2), as straight-line code.
+// promise() is phase 1, write() is phase 2, and fill() repeats both until a position is learned.
+// The class also sends the status and fetch requests that recovery and catch-up need.
+//
+// An *explicit* promise is for one position, and an *implicit* promise is for all positions that
+// have no record.  An incarnation numbers the data directories of a member: it is 0 at first, and
+// rises when the member replaces a lost disk.
 
 #include <cstdint>
 #include <functional>
@@ -20,26 +25,28 @@
 
 namespace holdfast {
 
-// How a phase ended.
+// The result of a Paxos phase.
 enum class Phase : std::uint8_t {
-  kAccepted,   // by a quorum
-  kRejected,   // somebody promised a higher ballot
-  kIgnored,    // too few members vote
-  kTruncated,  // the position is truncated at some member
-  kLearned,    // some member knows the outcome
+  kAccepted,   // A quorum accepted.
+  kRejected,   // A member has promised a higher ballot.
+  kIgnored,    // Too few members are voting.
+  kTruncated,  // A member has truncated the position.
+  kLearned,    // A member has already learned the chosen value.
   kTimedOut,
-  kNewMembers,  // the members changed meanwhile
+  kNewMembers,  // The member list changed during the phase.
 };
 
 struct PromiseOutcome {
   Phase phase = Phase::kTimedOut;
-  // kRejected: the highest ballot seen.
+  // For kRejected: the highest ballot in the rejections.
   Ballot ballot;
-  // kAccepted, explicit: the value of the highest ballot among the answers; kLearned: the outcome.
+  // For kAccepted of an explicit promise: the vote with the highest ballot among the replies, if
+  // any.  For kLearned: the learned action.
   std::optional<Action> action;
-  // kAccepted, implicit: the highest end.
+  // For kAccepted of an implicit promise: the highest end of the log among the replies.
   Position end;
-  // kAccepted (implicit) and kTruncated: the highest begin among the answers.
+  // For kAccepted of an implicit promise, and for kTruncated: the highest start of the log among
+  // the replies.
   Begin begin;
   std::vector<NodeId> accepted{};
 };
@@ -51,10 +58,11 @@ struct WriteOutcome {
   Begin begin;
 };
 
-// How long to go on trying.
+// Says how long an operation may keep retrying: until a deadline, or until the caller gives up.
 struct Patience {
   Instant deadline;
-  // Asked between attempts; true: nobody wants the result any more.  May be empty.
+  // Called between attempts, and returns true if the caller no longer wants the result.  May be
+  // empty.
   std::function<bool()> given_up;
 
   bool over(Instant now) const { return now >= deadline || (given_up && given_up()); }
@@ -75,74 +83,83 @@ class Proposer {
 
   explicit Proposer(Wiring wiring) : w_(wiring) {}
 
-  // For fibers.  Asks every member, this one included, and again those that stay silent.
+  // promise() and write() send their request to every member, including this one, and resend it to
+  // members that do not answer.  Without a position, promise() asks for an implicit promise.  Call
+  // both only from a fiber.
   PromiseOutcome promise(Ballot ballot, std::optional<Position> position, Instant deadline);
   WriteOutcome write(Ballot ballot, Position position, const Value& value, Instant deadline);
 
-  // For fibers: the second half of an election, once all up to `end` is learned.  kAccepted: a
-  // quorum will not forget that votes below `ballot` at positions above `end` are void.
+  // Runs the last phase of an election, after every position up to `end` is learned.  kAccepted
+  // means that a quorum has durably recorded that votes with ballots below `ballot` at positions
+  // above `end` are void.  Call only from a fiber.
   PromiseOutcome settle(Ballot ballot, Position end, Instant deadline);
 
-  // Whether those who accepted are enough, if they are a quorum.
+  // An additional condition on the members that accepted.  It is checked only once they form a
+  // quorum.
   using Suffice = std::function<bool(const std::vector<NodeId>& accepted)>;
 
-  // For fibers: the same before the next list of members is written.  kAccepted: a quorum that is
-  // enough has everything up to `upto` on its disks.
+  // Like settle(), but used before a new member list is written.  kAccepted means that a quorum
+  // which also satisfies `suffice` has every position up to `upto` on disk.  Call only from a
+  // fiber.
   PromiseOutcome confirm(Ballot ballot, Position upto, const Suffice& suffice, Instant deadline);
 
-  // For fibers: runs ballots at `position` until this replica has learned it or has it truncated.
-  // False: patience ended first.
+  // Runs Paxos at `position` until this replica has learned the position or has truncated it.
+  // Returns false if `patience` runs out first.  Call only from a fiber.
   bool fill(Position position, const Patience& patience);
 
-  // What a member says of itself.
+  // One member's reply to a status request, together with the identity of that member.
   struct Testimony {
     NodeId member;
     BootNonce boot;
     Incarnation incarnation;
-    // The highest incarnation of this member that said there that it is about to vote.
+    // The highest incarnation of the *asking* member that has told the answering member that it is
+    // about to vote.
     Incarnation knows_voting;
     RecoverReply reply;
   };
 
   using Until = std::function<bool(const std::vector<Testimony>&)>;
 
-  // Whose word is taken.
+  // Selects which replies interview() accepts.
   enum class Witnesses : std::uint8_t {
-    kCounted,  // what counts as a vote would: nothing of a former incarnation
-    kAny,      // also of members that are known under a higher number than they answer under
+    kCounted,  // Apply the rule for votes, which ignores an outdated incarnation of a member.
+    kAny,      // Also accept replies from members for which a higher incarnation is known.
   };
 
-  // For fibers: asks every member, this one included, and again those that stay silent, until
-  // `enough` of the testimonies or the deadline; returns those there are.  All are asked again, and
-  // `enough` is asked without any, when the members change.
+  // Sends the status request to every member, including this one, and resends it to members that do
+  // not answer.  Returns the replies received when `enough` returns true or at the deadline.  If
+  // the member list changes, discards the replies, calls `enough` with an empty list, and asks all
+  // members again.  Call only from a fiber.
   std::vector<Testimony> interview(const RecoverRequest& request,
                                    Instant deadline,
                                    const Until& enough,
                                    Witnesses witnesses = Witnesses::kCounted);
 
-  // For fibers: what q VOTING members answer of themselves, or nothing by the deadline.
-  // The answers of this member itself count.
+  // recover_bounds() asks the members for the range of their logs, and combines the replies of at
+  // least a quorum of VOTING members, which may include this one.  It returns nullopt if no such
+  // quorum answers by the deadline.  Call it only from a fiber.
   struct Bounds {
-    Begin begin;  // the lowest
+    Begin begin;  // The lowest start among the replies; `end` is the highest end.
     Position end;
   };
 
   std::optional<Bounds> recover_bounds(Instant deadline);
 
-  // For fibers: one question for learned actions to each member of `wanted`, which answers by the
-  // deadline or not at all.  `sink` is called for each first answer; true: it is enough.
+  // Sends `request` once, without resending, to each other member for which `wanted` returns true.
+  // Calls `sink` with the first reply of each member.  Returns when `sink` returns true, when all
+  // have replied, or at the deadline.  Call only from a fiber.
   void fetch(const FetchRequest& request,
              Instant deadline,
              const std::function<bool(NodeId)>& wanted,
              const std::function<bool(FetchReply&)>& sink);
 
  private:
-  // Broadcasts `message` until `enough` of the answers or the deadline.  False: the members changed
-  // meanwhile, and no answer counts.
+  // Broadcasts and resends `message` until `enough` accepts the replies or the deadline passes.
+  // Returns false if the member list changed meanwhile, in which case no reply counts.
   template <typename Reply, typename Enough>
   bool call(const Message& message, Instant deadline, Gather<Reply>& gather, Enough enough);
 
-  // Hands a request of this member to its own replica.
+  // Passes a request of this member directly to its own replica.
   void ask_self(RequestId request, const Message& message);
 
   PromiseOutcome promise(const PromiseRequest& request,

@@ -1,5 +1,11 @@
 #pragma once
 
+// Tracks the requests that a member has sent to other members, and routes each reply to the code
+// that sent the request.
+//
+// An incarnation numbers the data directories of a member: it is 0 at first, and rises when the
+// member replaces a lost disk.
+
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -12,8 +18,9 @@
 
 namespace holdfast {
 
-// Who answers: a member, which boot and which incarnation of it, and of which incarnation of the
-// one that asked it was told that it votes.
+// The sender of a reply: its member id, its boot and its incarnation.  `knows_voting` is the
+// highest incarnation of the *requesting* member that the sender knows to have announced that it
+// will vote.
 struct Speaker {
   NodeId node;
   BootNonce boot;
@@ -21,20 +28,23 @@ struct Speaker {
   Incarnation knows_voting{};
 };
 
-// The questions this life has asked and not yet closed.  An answer reaches whoever asked, or
-// nobody: never another request's tally (D6).
+// The requests that this process has opened and not yet closed.  A reply goes to the handler of its
+// own request or is dropped.  It is never counted for another request (docs/operate/mesos.md, D6).
 class Requests {
  public:
   using Sink = std::function<void(const Speaker& from, Message& reply)>;
-  // A member has a new incarnation: what a former one answered counts no more.
+  // Called when `member` has a new incarnation.  The replies of its earlier incarnations must no
+  // longer be counted.
   using Forget = std::function<void(NodeId member)>;
-  // The members changed: the request is closed, and no answer to it counts.
+  // Called when the member list has changed.  The request is then closed, and none of its replies
+  // count.
   using Ended = std::function<void()>;
 
   explicit Requests(Tracer& tracer) : tracer_(tracer) {}
 
-  // `sink` is called for every answer until close().  Without `ended` the question is one of facts,
-  // which are true under any list of members.
+  // Opens a request.  `sink` is called for every reply until close().  A request without `ended`
+  // stays open when the member list changes, which suits requests for facts that are true under any
+  // list, such as learned values.
   RequestId open(Sink sink, Forget forget, Ended ended = nullptr) {
     const RequestId id{++last_};
     open_.emplace(
@@ -44,15 +54,16 @@ class Requests {
 
   void close(RequestId id) { open_.erase(id); }
 
-  // Ids are used once: one that was closed is never open again.
+  // Ids are never reused, so a closed request never becomes open again.
   bool is_open(RequestId id) const { return open_.contains(id); }
 
   void on_reply(const Speaker& from, RequestId id, Message& reply);
   void on_succession(NodeId member);
   void on_members_changed();
 
-  // All that what it does later depends on (node_state.cc), but what sinks do: whoever asked says
-  // what it keeps of the answers.
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
+  // This excludes the state of the sinks: the code that opened a request must hash the replies that
+  // it keeps.
   void add_state(StateHash& hash) const;
 
  private:
@@ -67,7 +78,8 @@ class Requests {
   std::map<RequestId, Open> open_;
 };
 
-// Closes a request at the end of the asker's frame, also when a cancelled fiber unwinds through it.
+// Opens a request and closes it in the destructor, so that it is also closed when a cancelled fiber
+// unwinds.
 class OpenRequest {
  public:
   OpenRequest(Requests& requests,
