@@ -1,13 +1,16 @@
 #pragma once
 
-// Notices that other members have learned something else where this one has learned an entry.
+// Detects diverged logs: positions at which other members have learned a different value than this
+// member.
 //
-// The protocol excludes it as long as every disk keeps what it was given.  A disk that comes back
-// as an older copy of itself breaks that promise, and nobody can tell while the member that knows
-// better is away.  Two histories part at one position and never meet again, so it is enough to
-// compare the last positions that both have, once for each coordinator that is heard of.
+// The protocol prevents divergence as long as every disk keeps what was synced.  A disk that is
+// replaced by an older copy breaks that assumption, and this goes unnoticed while the members that
+// could detect the old copy are unreachable.  Two logs that have diverged stay different from then
+// on.  So it is enough to compare the last few positions that both have, once for each new
+// coordinator.
 //
-// A member whose history no quorum shares stops; the others are the log from then on, and go on.
+// A member stops if its log differs and no quorum shares its version.  The other members continue,
+// and their version is the log from then on.
 
 #include <vector>
 
@@ -19,29 +22,31 @@ class Comparison {
  public:
   Comparison(Proposer::Wiring wiring, Proposer& proposer);
 
-  // For a fiber of its own.  Stops the node (StoreError::Kind::kConflict).
+  // The background loop that compares the logs.  Run it in its own fiber.  If this member's log has
+  // diverged, it stops the node with StoreError::Kind::kConflict.
   void run();
 
-  // Something was heard to be chosen.
+  // Call when more positions have become known to be chosen.
   void on_chosen_rose() { chosen_rose_.notify_all(); }
 
  private:
   enum class Result : std::uint8_t {
     kSame,
-    kUnknown,  // nobody who answered has learned the last of them
-    kDiffers,  // and fewer than a quorum, this member included, have what it has
+    kUnknown,  // No member that answered has learned the last of the compared positions.
+    // A value differs, and fewer than a quorum, including this member, have this member's value.
+    kDiffers,
   };
 
   Result compare_often(Position first, Position last);
   Result compare(Position first, Position last);
-  // Of what each of the others has, `own` being what this member has.
+  // Compares this member's actions, `own`, with the actions in the replies of the other members.
   Result judge(const std::vector<Action>& own, const std::vector<FetchReply>& others);
 
   Proposer::Wiring w_;
   Proposer& proposer_;
-  // The coordinator's under which it was done last.
+  // The ballot of the coordinator under which the last comparison succeeded.
   Ballot compared_;
-  // The first position that differed.
+  // The first position at which the logs differed.
   Position parted_;
   Event chosen_rose_;
 };

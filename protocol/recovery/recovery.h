@@ -1,25 +1,30 @@
 #pragma once
 
-// How a member comes to vote: at the first start of a log, and after its disk was lost.
+// Recovery brings a member to the status VOTING, both at the first start of a log and after the
+// member has lost its disk (docs/internals/protocol.md, 9).  Below, n is the number of members and
+// q is the size of a quorum.
 //
-//            all EMPTY, twice              all STARTING or VOTING, or one VOTING
-//     EMPTY ------------------> STARTING ------------------------------------> VOTING
-//       |                          | its id has a number already                ^  |
-//       |  q others are VOTING     v                                            |  | outnumbered
-//       +--------------------> RECOVERING(k) --- registered at q others, -------+  |
-//                                  ^            range learned, confirmed by q      |
-//                                  |            others that k is about to vote     |
-//                                  +-----------------------------------------------+
-//                                    more than n - q others know a later life that voted;
-//                                    else, once q - 1 others know of none, it goes on voting
-//                                    under a number above all that are known
+// A lost disk takes the member's promises and votes with it, so the member must return as a
+// different acceptor.  It takes a new *incarnation* number k, one above every number that q other
+// members know for it.  It votes only after these three stages:
+//   1. Registration: q other VOTING members have made k durable, and so no longer count votes of
+//      its earlier incarnations.
+//   2. It has learned every position that those members may have voted on together with its
+//      earlier incarnations.
+//   3. Confirmation: q other members have durably recorded that k is about to vote.  This
+//      distinguishes an incarnation that votes from one that was lost after it began to register.
 //
-// A directory that is lost takes promises and votes with it, so the member comes back as another
-// acceptor: under incarnation k, one above every number that q others know.  It votes only once q
-// VOTING others have made k durable (and so count no vote of its former lives any more), once it
-// has learned all that they may have voted for together with those, and once q others have made it
-// durable that k is about to vote.  By that a life that votes is told apart from one that was lost
-// after it had told its number to some (docs/internals/protocol.md, 9).
+// The status changes as follows:
+//   EMPTY      -> STARTING    two rounds of requests show that all members are new
+//   STARTING   -> VOTING      all members are STARTING or VOTING, or one is VOTING
+//   EMPTY      -> RECOVERING  q other members are VOTING
+//   STARTING   -> RECOVERING  the member's id already has an incarnation number
+//   RECOVERING -> VOTING      the three stages above are complete
+//   VOTING     -> RECOVERING  more than n - q others know a later incarnation that voted
+//
+// A VOTING member is *outnumbered* if another member knows a higher incarnation for its id.  If
+// q - 1 others know of no later incarnation that voted, the member keeps voting, under a new number
+// above all known ones.
 
 #include <cstddef>
 #include <cstdint>
@@ -31,34 +36,35 @@
 
 namespace holdfast {
 
-// Where a member stands, for an operator.
+// The progress of a member's recovery, for operators.
 struct RecoveryReport {
+  // What the member is waiting for.
   enum class Wait : std::uint8_t {
-    kNothing,       // VOTING
-    kAnswers,       // asks the others who they are
-    kInitialise,    // everybody is EMPTY, and an operator has to initialise the log
-    kFirstStart,    // the log is being initialised
-    kVoters,        // its disk was lost, and too few others vote: stuck until more of them do
-    kNeverReturns,  // its disk was lost, and so few members can never bring one back
-    kRegistration,  // asks the others to count its former lives no more
-    kRange,         // learns what it missed
-    kConfirmation,  // tells the others that it is about to vote
-    kMembership,    // it is no member, or no longer one
+    kNothing,       // The member is VOTING.
+    kAnswers,       // The member is asking the others for their status.
+    kInitialise,    // All members are EMPTY, and an operator must initialise the log.
+    kFirstStart,    // The log is being initialised.
+    kVoters,        // The disk was lost, and recovery is blocked until more other members vote.
+    kNeverReturns,  // The disk was lost, and the log has too few members for a recovery.
+    kRegistration,  // The member is registering its new incarnation with the others.
+    kRange,         // The member is learning the positions that it missed.
+    kConfirmation,  // The member is telling the others that it is about to vote.
+    kMembership,    // This machine is not a member yet, or was removed.
   };
 
   Wait wait = Wait::kAnswers;
-  // Of the last round of answers, this member's included.
+  // The number of members with each status in the last round of replies, including this member.
   std::size_t voting = 0;
   std::size_t recovering = 0;
   std::size_t starting = 0;
   std::size_t empty = 0;
-  // VOTING members other than this one that it takes.
+  // The number of other VOTING members that a recovery needs.
   std::size_t voters_needed = 0;
   Incarnation incarnation;
-  // kRange only: the last position it must learn.
+  // For kRange only: the last position that the member must learn.
   Position end;
 
-  // What it waits for and, where somebody has to act, what to do.
+  // Says in words what the member is waiting for, and what to do if an operator has to act.
   std::string text() const;
 };
 
@@ -76,31 +82,35 @@ class Recovery {
         listener_(listener),
         outnumbered_(wiring.scheduler) {}
 
-  // For a fiber of its own: brings the member to VOTING and keeps it there.
+  // The background loop that brings the member to VOTING and keeps it there.  Run it in its own
+  // fiber.
   void run();
 
-  // Somebody knows this member under a higher number than its directory has.
+  // Call when another member knows a higher incarnation for this member than the one in its data
+  // directory.
   void on_outnumbered() { outnumbered_.notify_all(); }
 
-  // Another list of members took effect.
+  // Call when a new member list has taken effect.
   void on_members_changed() { outnumbered_.notify_all(); }
 
   const RecoveryReport& report() const { return report_; }
 
-  // All that what it does later depends on (node_state.cc).
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
  private:
   using Testimony = Proposer::Testimony;
   using Testimonies = std::vector<Testimony>;
 
-  // Whether the directory is of the last life of this member that may have voted, and not an old
-  // copy.  While this process runs there is no other, so what was true once stays true.
+  // Whether the data directory belongs to the latest incarnation of this member that may have
+  // voted, as opposed to being an old copy.  No later incarnation can arise while this process
+  // runs, so kYes stays true once it is established.
   enum class Current : std::uint8_t { kUnknown, kYes, kNo };
 
   bool outnumbered() const;
 
-  // What an attempt has heard so far no longer counts, and its status may be another.
+  // Returns true if the member list has changed since the current attempt began.  The replies
+  // collected so far then no longer count, and the member's status may have changed.
   bool is_over() const { return version_ != w_.members.version(); }
 
   void vote_until_outnumbered();
@@ -135,15 +145,18 @@ class Recovery {
   Coordinator& coordinator_;
   ReplicaListener& listener_;
   Event outnumbered_;
-  // Of the members, when the present attempt began.
+  // The version of the member list when the current attempt began.
   std::uint64_t version_ = 0;
   Current current_ = Current::kUnknown;
-  // q others have confirmed in this boot that they know the number that it votes under.
+  // True once q other members have confirmed, during this boot, that they know the incarnation
+  // under which this member votes.
   bool announced_ = false;
-  // The number under which it goes on voting, once enough know it.
+  // The new incarnation under which an outnumbered member will keep voting once enough others have
+  // registered it.
   Incarnation next_;
   RecoveryReport report_;
-  // In this boot: as often as this can only be a second process that uses the same id.
+  // If the member is outnumbered this many times in one boot, a second process must be using the
+  // same id, and the member stops.
   static constexpr unsigned kOutnumberedMax = 8;
   unsigned outnumbered_times_ = 0;
 };

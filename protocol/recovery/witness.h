@@ -1,11 +1,12 @@
 #pragma once
 
-// Notices a directory that was replaced by an older copy of itself, before it votes.
+// Detects, before a member votes, that its data directory was replaced by an older copy.
 //
-// Every voter announces its watermark, and the others remember it.  A member that starts asks them
-// what they remember, and takes part in nothing until all have answered or `witness_deadline` is
-// over.  If one of them knows more than the directory shows, the member recovers as after a lost
-// disk (docs/internals/protocol.md, 9.2).
+// Every voting member announces its *watermark*, which says how far its directory has advanced, and
+// the other members remember it.  A starting member asks the others for its remembered watermark,
+// and takes no part in the protocol until all have answered or NodeOptions::witness_deadline has
+// passed.  If a remembered watermark is ahead of the directory, the member recovers as if it had
+// lost its disk (docs/internals/protocol.md, 9.2).
 
 #include <optional>
 #include <set>
@@ -21,22 +22,26 @@ class Witness {
 
   bool is_on() const { return w_.options.witness_deadline != Duration(); }
 
-  // The directory is open.  True: ask() has to return before the member does anything else.
+  // Call when the data directory is open.  Returns true if ask() must be run to completion before
+  // the member does anything else.
   bool begin();
 
-  // For a fiber.  Afterwards the replica is RECOVERING if its directory is an older copy.
+  // Asks the other members for this member's watermark.  If the directory turns out to be an older
+  // copy, the replica's status is RECOVERING afterwards.  Call only from a fiber.
   void ask();
 
-  // For a fiber of its own: tells the others whenever this member's watermark has risen.
+  // The background loop that tells the other members whenever this member's watermark has risen.
+  // Run it in its own fiber.
   void announce();
 
-  // Sees every envelope of a member, under any list.  True: its message is for nobody else.
+  // Call with every envelope from another member, whatever the version of its member list.  Returns
+  // true if the message was meant for this class and needs no further handling.
   bool hear(const Envelope& envelope);
 
-  // What is remembered of the others.
+  // Returns the highest watermark that each other member has announced.
   const Watermarks& remembered() const { return remembered_; }
 
-  // All that what it does later depends on (node_state.cc).
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
  private:
@@ -46,9 +51,9 @@ class Witness {
 
   Proposer::Wiring w_;
   Watermarks remembered_;
-  // Whose answers ask() waits for.
+  // The members whose replies ask() is still waiting for.
   std::set<NodeId> awaited_;
-  // The first answer that knew more than the directory shows.
+  // The sender and the watermark of the first reply that was ahead of this member's directory.
   std::optional<std::pair<NodeId, Watermark>> objection_;
   Event answered_;
   Watermark announced_;
