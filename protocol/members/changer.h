@@ -1,9 +1,11 @@
 #pragma once
 
-// Takes the members of a log from the present ones to those wanted.
+// Changer carries out membership changes: it adds or removes one member at a time until the log has
+// the requested members, which are called the *goal*. A *newcomer* is a machine in the goal that is
+// not a member yet.
 //
-// The goal stands in the list itself, so that any coordinator goes on where another one ended.
-// Nothing is written before every newcomer has answered.
+// The goal is stored in the replicated member list, so any coordinator can continue a change that
+// another one began.  Nothing is written until every newcomer has answered.
 
 #include <cstdint>
 #include <functional>
@@ -19,7 +21,8 @@
 
 namespace holdfast {
 
-// What a new goal does to one that is not reached yet.
+// What happens to an unfinished change when a new one is requested: it continues and the new one is
+// refused, or the new one replaces it.
 enum class OpenGoal : std::uint8_t { kStays, kReplaced };
 
 class Changer {
@@ -29,40 +32,51 @@ class Changer {
           Coordinator& coordinator,
           Elector& elector);
 
-  // For fibers, on the member that coordinates.  Makes `goal` the members of the log, and returns
-  // when they are and a quorum of them has the list on its disks, or when this member cannot go on.
-  // kDeadline without a reason: the change is under way, and goes on by itself.  kNewMembers with a
-  // reason: it began, and another goal has taken its place.  After any other failure with a reason,
-  // and after kNotElected and kBusy, nothing was written; after the rest the list may have changed.
-  // Newcomers are called at their addresses, and have `patience` to learn the log; one without an
-  // id gets an unused one.  `version`: of the list that the caller saw; refused if the members have
+  // Changes the members of the log to `goal`.  Returns when the change is complete and a quorum of
+  // the new members has the list on disk, or when this member cannot continue.  Call only from a
+  // fiber, on the coordinator.
+  //
+  // Newcomers are contacted at their addresses, and must learn the log within the timeout
+  // `patience`.  A newcomer without an id gets an unused one.  If `version` is given, it is the
+  // version of the member list that the caller saw, and the change is refused if the list has
   // changed since.
+  //
+  // The meaning of a failure depends on whether ChangeResult::why is set:
+  // * kDeadline without `why`: the change has begun, and continues in the background.
+  // * kNewMembers with `why`: the change began, but another goal has replaced it.
+  // * kNotElected, kBusy, or any other failure with `why`: nothing was written.
+  // * Any other failure: the member list may have changed.
   ChangeResult change(std::vector<ListedMember> goal,
                       std::optional<std::uint64_t> version,
                       Duration patience,
                       OpenGoal open = OpenGoal::kStays);
 
-  // Returns why it refuses; empty: it has made its change.
+  // A function that modifies the retention settings.  It returns an empty string on success, or the
+  // reason why it refuses.
   using Edit = std::function<std::string(Retention&)>;
 
-  // For fibers, on the member that coordinates.  Writes a list with the same members and goal,
-  // between two steps of any change.  kBadMembers: `edit` refused.  Requires: the log has a list.
+  // Applies `edit` to the retention settings, by writing a member list with the same members and
+  // goal.  During a membership change, this happens between two of the change's writes.  Fails with
+  // kBadMembers if `edit` refuses.  Call only from a fiber, on the coordinator.  Requires: the log
+  // already stores a member list.
   ChangeResult change_retention(const Edit& edit, Instant deadline);
 
-  // For a fiber of its own: goes on with a goal while this member coordinates.
+  // The background loop that continues an unfinished change while this member is the coordinator.
+  // Run it in its own fiber.
   void drive();
 
-  // A term began or ended, or the members changed.
+  // Call when a term of this member as coordinator has begun or ended, or the members have changed.
   void on_news() { news_.notify_all(); }
 
   Newcomers& newcomers() { return newcomers_; }
 
   const Newcomers& newcomers() const { return newcomers_; }
 
-  // All that what it does later depends on (node_state.cc).
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
-  // What an open change waits for; empty: nothing, or there is none.
+  // Says in words what the unfinished change is waiting for.  Empty if there is no such change or
+  // it is not waiting.
   const std::string& waits_for() const { return waits_for_; }
 
  private:
@@ -83,10 +97,12 @@ class Changer {
   Elector& elector_;
   Newcomers newcomers_;
   Event news_;
-  // Either change(), drive() or change_retention() is taking a step; and it is the last.
+  // `stepping_` is true while change(), drive() or change_retention() is preparing or writing a
+  // member list.  `changes_retention_` is true if the function doing so is change_retention().
   bool stepping_ = false;
   bool changes_retention_ = false;
-  // Members that have not answered since they were asked then.
+  // For each member that has not answered a status request, the time of the first unanswered
+  // request.
   std::map<NodeId, Instant> unanswered_since_;
   std::string waits_for_;
 };

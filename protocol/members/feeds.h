@@ -1,11 +1,13 @@
 #pragma once
 
-// What listeners learn from this machine, which is a member or a listener itself.  So they form
-// trees, whose roots are the members that do not coordinate.
+// Feeds sends the log to listeners, which are machines that keep a copy of the log but do not vote.
+// The sending machine is a member or is itself a listener, so listeners form trees whose roots are
+// the members other than the coordinator.
 //
-// A listener leaves one question at a time: what comes next?  It is answered as soon as there is
-// something, and after a while in any case, so that each side knows that the other is there.  The
-// next question registers the listener for another while; there are no other messages.
+// A listener uses long polling, with one request for the next entries outstanding at a time.  The
+// request is answered as soon as there are entries, or after a timeout, so that each side knows
+// that the other is alive.  Each request also renews the listener's registration.  There are no
+// other messages.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,7 +24,7 @@ namespace holdfast {
 
 class Feeds {
  public:
-  // `listener`: this machine as one.
+  // `listener` is this machine's own Listener, through which it receives the log if it has no vote.
   Feeds(Proposer::Wiring wiring,
         NonVoterChannel& non_voter_channel,
         const Coordinator& coordinator,
@@ -32,20 +34,21 @@ class Feeds {
         coordinator_(coordinator),
         listener_(listener) {}
 
-  // A sign of life of the coordinator.
+  // Call when a message from the coordinator has arrived.
   void heard_coordinator() {
     if (!places_.empty()) heard_ = w_.scheduler.now();
   }
 
-  // `version`: of the listener's member list.
+  // Handles a listener's request.  `version` is the version of the listener's member list.
   void on_request(ConnectionId line, std::uint64_t version, const FeedRequest& request);
 
   void on_line_end(ConnectionId line) { places_.erase(line); }
 
-  // Listeners that have asked lately.
+  // Returns the number of listeners that have sent a request recently.
   std::size_t count() const;
 
-  // Where others, clients and browsers reach a listener; empty: nowhere.
+  // The addresses at which other machines, clients and browsers reach a listener.  An address is
+  // empty if the listener has none.
   struct Fed {
     std::string address;
     std::string client_address;
@@ -54,13 +57,15 @@ class Feeds {
 
   std::vector<Fed> fed() const;
 
-  // Sends a listener away, and lets it not come back for a minute; false: none has that address.
+  // Disconnects the listener with this address, and refuses it for one minute.  Returns false if no
+  // listener has this address.
   bool kick(std::string_view address);
 
-  // How long ago a member that heard its coordinator said what this machine knows.
+  // Returns the staleness of this machine's copy of the log: the time since a member that was in
+  // contact with the coordinator supplied the latest information.
   Duration age() const;
 
-  // All that what it does later depends on (node_state.cc).
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
  private:
@@ -84,9 +89,10 @@ class Feeds {
   const Coordinator& coordinator_;
   const Listener& listener_;
   std::map<ConnectionId, Place> places_;
-  // Those sent away, and until when.
+  // The listeners that kick() has disconnected, each with the time until which it is refused.
   std::map<DirectoryId, Instant> kicked_;
-  // Since there are listeners: when the coordinator was last heard, or the first of them came.
+  // The time of the last message from the coordinator, or the time at which the first listener
+  // arrived if that is later.  Updated only while there are listeners.
   Instant heard_;
 };
 

@@ -1,10 +1,13 @@
 #pragma once
 
-// Keeps a machine without a vote up with the log: a newcomer, and a member that was removed.
+// Listener keeps the log up to date on a machine that has no vote, such as a machine that has not
+// joined yet or a member that was removed.
 //
-// It has one upstream and one open question there (feeds.h).  It asks the members in random order,
-// then the listeners that those name, and so on: trees fill from the top.  If all refuse, it asks
-// the members once more and says so; then also a coordinator has a place.
+// The listener receives the log by long polling (feeds.h) from one other machine, its *upstream*.
+// To find an upstream, it asks the members in random order, then the listeners that they name in
+// their refusals, and so on, so that the trees of listeners fill from the top.  If all refuse, it
+// asks the members again with FeedRequest::last_resort set, and then the coordinator accepts it
+// too.
 
 #include <cstddef>
 #include <cstdint>
@@ -18,53 +21,56 @@
 
 namespace holdfast {
 
-// How long a listener's question may stay open.
+// Returns how long an upstream may hold a listener's request before it replies without entries.
 inline Duration feed_hold(const NodeOptions& options) {
   return options.chosen_interval * 2;
 }
 
 class Listener {
  public:
-  // Listeners between a member and the last one of a branch.
+  // The maximum length of a chain of listeners below a member.
   static constexpr std::size_t kDepthMax = 6;
 
   Listener(Proposer::Wiring wiring, NonVoterChannel& non_voter_channel, CatchUp& catchup);
 
-  // For a fiber of its own.
+  // The background loop that finds an upstream and polls it.  Run it in its own fiber.
   void run();
 
   void on_reply(ConnectionId line, FeedReply& reply);
   void on_line_end(ConnectionId line, std::string_view why);
 
-  // From now on it learns from these addresses only, and is kept at that by its directory; none: it
-  // finds a place itself again.
+  // Restricts the listener to these upstream addresses, and stores them in the data directory so
+  // that the restriction survives a restart.  With an empty list, the listener chooses its upstream
+  // itself again.
   void reset(std::vector<std::string> upstreams);
 
-  // The members changed, and perhaps this one is one of them now.
+  // Call when the members have changed, because this machine may have gained or lost its vote.
   void on_news() { news_.notify_all(); }
 
-  // The address of the member that it learns from; none: it has none, or has not heard from it.
+  // Returns the address of the upstream, or nullopt if there is none or it has not answered yet.
   std::optional<std::string> upstream() const;
 
-  // This machine has no vote, and learns the log from others.
+  // Returns true if this machine has no vote, and therefore receives the log as a listener.
   bool listens() const { return !w_.replica.has_seat(); }
 
-  // Its upstream has answered its last question.
+  // Returns true if the listener is connected to an upstream that has accepted it.
   bool is_fed() const { return listens() && line_ != ConnectionId{} && is_fed_; }
 
-  // It had one that did.
+  // Returns true if any upstream has accepted this listener since the process started.
   bool was_fed() const { return listens() && was_fed_; }
 
-  // As its upstream told (FeedReply).
+  // Returns the chain of listeners between a member and this one, from the latest FeedReply.
   const std::vector<DirectoryId>& path() const { return path_; }
 
-  // When a member that heard its coordinator said what this one heard last.
+  // Returns the time at which a member that was in contact with the coordinator supplied the latest
+  // information that this listener has received.
   Instant heard() const { return heard_; }
 
-  // Why the last member that it asked does not feed it; empty: none refused.
+  // Says in words why the machine that was asked last does not serve this listener.  Empty if there
+  // was no refusal.
   const std::string& refused_for() const { return refused_for_; }
 
-  // All that what it does later depends on (node_state.cc).
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
  private:
@@ -80,25 +86,26 @@ class Listener {
   NonVoterChannel& non_voter_channel_;
   CatchUp& catchup_;
   Event news_;
-  // Those to ask in this round, and the next of them.
+  // The addresses to try in the current search for an upstream, and the index of the next one.
   std::vector<std::string> round_;
   std::size_t next_ = 0;
   bool last_resort_ = false;
-  // Then it looks for a better upstream.
+  // The time at which the listener leaves an upstream of last resort to look for a better one.
   Instant stays_until_ = Instant::never();
-  // 0: none.
+  // The connection to the upstream, or 0 if there is none.
   ConnectionId line_;
-  // It has answered.
+  // True if the current upstream has accepted a request.
   bool is_fed_ = false;
   bool was_fed_ = false;
-  // A factor for the time it waits, since links may be slow; a power of two.
+  // A power of two by which the reply timeout is multiplied, to allow for slow networks.
   std::int64_t patience_ = 1;
-  // In this round.
+  // True if any machine has replied during the current search for an upstream.
   bool is_answered_ = false;
-  // RequestHandler in a row without an entry that was chosen.
+  // The number of consecutive replies that brought no entries although the requested position is
+  // known to be chosen.
   std::uint64_t behind_ = 0;
   std::vector<DirectoryId> path_;
-  // As last recorded.
+  // The upstream and the depth in the last kListening trace event.
   DirectoryId noted_upstream_;
   std::uint64_t noted_depth_ = 0;
   Instant heard_;

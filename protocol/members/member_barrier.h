@@ -1,7 +1,7 @@
 #pragma once
 
-// Linearizable reads at a machine without a vote: it asks a member how far the log goes
-// (Log::Reader::barrier()).
+// Supports linearizable reads on a listener (a machine without a vote).  The listener asks a member
+// to run Log::Reader::barrier() and to return the position up to which the read must go.
 
 #include <map>
 #include <optional>
@@ -19,14 +19,14 @@ class MemberBarrier {
         non_voter_channel_(non_voter_channel),
         news_(wiring.scheduler) {}
 
-  // For fibers.  Asks the members in random order until one has an answer; none: no one had, in
-  // time.
+  // Asks the members in random order until one of them returns the position.  Returns nullopt if no
+  // member did so before `deadline`.  Call only from a fiber.
   std::optional<BarrierReply> ask(Instant deadline);
 
   void on_reply(ConnectionId line, const BarrierReply& reply);
   void on_line_end(ConnectionId line);
 
-  // All that what it does later depends on (node_state.cc).
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
  private:
@@ -35,7 +35,7 @@ class MemberBarrier {
   Proposer::Wiring w_;
   NonVoterChannel& non_voter_channel_;
   Event news_;
-  // Open questions, and what was answered.
+  // The outstanding requests by connection, each with its reply once that has arrived.
   std::map<ConnectionId, std::optional<BarrierReply>> asked_;
 };
 

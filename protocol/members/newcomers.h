@@ -1,7 +1,9 @@
 #pragma once
 
-// The machines that are to join, as the coordinator that takes the steps sees them.  It calls each
-// at its address: they are no members, and learn the log as listeners do.
+// Lets the coordinator track the newcomers of a membership change: the machines that are in the
+// change's goal (the requested members) but are not members yet.  The coordinator connects to each
+// newcomer at its address to ask for its progress.  Until they join, newcomers receive the log as
+// listeners.
 
 #include <cstdint>
 #include <map>
@@ -23,32 +25,35 @@ class Newcomers {
         non_voter_channel_(non_voter_channel),
         heard_(wiring.scheduler) {}
 
-  // For fibers.  Asks those of the goal that are no members yet, until each has learned what this
-  // member has now, or can never join, but not for longer than `patience`.  Directories that the
-  // goal leaves open are those that answered.
+  // Polls the newcomers in `list.goal`, and returns their status.  Returns when each newcomer has
+  // either learned all that this member has now or is found unable to join, and at the latest after
+  // the timeout `patience`.  If the goal has no directory id for a newcomer yet, the id from the
+  // newcomer's reply is filled in.  Call only from a fiber.
   std::vector<Standing> look(MemberList& list, Duration patience);
 
-  // The members changed: a newcomer that joined has to begin at once.
+  // Sends the current member list to the newcomers.  Call when the members have changed, so that a
+  // newcomer that has just joined starts to vote immediately.
   void tell();
 
-  // No machine joins any more.
+  // Closes the connections to all newcomers.  Call when this member is no longer carrying out a
+  // change.
   void dismiss();
 
   void on_reply(ConnectionId line, std::uint64_t version, const StandingReply& reply);
   void on_line_end(ConnectionId line, std::string_view why);
 
-  // All that what it does later depends on (node_state.cc).
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
  private:
   struct Visit {
     NodeId id;
     ConnectionId line;
-    // Under the present list.
+    // The newcomer's latest reply, if it was given under the current member list.
     std::optional<StandingReply> reply;
-    // Why there is no line.
+    // The reason why the last connection ended.
     std::string ended;
-    // Questions on the line since its last answer.
+    // The number of requests sent on the connection since the last reply.
     int unanswered = 0;
   };
 
@@ -58,7 +63,7 @@ class Newcomers {
 
   Proposer::Wiring w_;
   NonVoterChannel& non_voter_channel_;
-  // By address.
+  // The state of each newcomer, by its address.
   std::map<std::string, Visit> visits_;
   Event heard_;
 };

@@ -16,11 +16,12 @@
 
 namespace holdfast {
 
-// What class Peers is to the members: one machine's way to those that have no vote, or not yet.
-// Stamps, encodes and checks what is said on lines.
+// Sends and receives the messages on connections to and from machines that have no vote, as class
+// Peers does for the messages between members.  It fills in the header fields and encodes outgoing
+// messages, and decodes and checks incoming frames.
 class NonVoterChannel {
  public:
-  // All outlive it.
+  // All arguments must outlive this object.
   NonVoterChannel(const NodeOptions& options,
                   const Members& members,
                   const Peers& peers,
@@ -30,21 +31,23 @@ class NonVoterChannel {
         peers_(peers),
         ports_(ports) {}
 
-  // Where the other members are: as their list says or, before there is one, the configuration.
+  // Returns the addresses of the other members.  They come from the member list stored in the log
+  // or, if that has none, from the configuration.
   std::vector<std::string> members() const;
 
   ConnectionId call(const std::string& address);
 
   void hang_up(ConnectionId line);
 
-  // Whether the other side has to know the present list of members.
+  // Says whether say() attaches the current member list to the message.
   enum class Telling : std::uint8_t { kNothing, kMembers };
   void say(ConnectionId line, LineBody body, Telling telling = Telling::kNothing);
 
-  // None, and a point reached, when the frame is damaged or of another log.
+  // Decodes `frame`.  If the frame is damaged or belongs to another log, records a coverage point
+  // and returns nullopt.
   std::optional<LineMessage> accept(const Frame& frame);
 
-  // All that what it does later depends on (node_state.cc).
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const { hash.add(calls_); }
 
  private:
