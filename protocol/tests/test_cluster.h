@@ -1,8 +1,8 @@
 #pragma once
 
-// For tests only: members on toy ports, one thread, virtual time.  A script may drop, hold, double
-// and release single messages, and hold back disks.  Everything else is delivered after a
-// millisecond, in the order in which it was sent.
+// For tests only: a cluster of members on minimal fake ports, with one thread and virtual time.  A
+// test may drop, hold, duplicate and release individual messages, and may stall disks.  All other
+// messages are delivered after one millisecond, in the order in which they were sent.
 
 #include <cstdint>
 #include <deque>
@@ -57,8 +57,9 @@ struct Said {
   std::vector<std::uint64_t> words;
 };
 
-// What all members said, and the one judge a test of the protocol cannot do without: no two of them
-// learn different values of one position (a tombstone stands for any).
+// Collects the trace events of all members, and checks the essential safety property: no two
+// members learn different values for one position.  A tombstone (the marker of a truncated
+// position) matches any value.
 class ToyTrace {
  public:
   std::vector<Said> said;
@@ -107,7 +108,8 @@ class ToyTracer final : public Tracer {
   NodeId node_;
 };
 
-// Both lanes in order; `delay` is asked to run the front job of a lane later.
+// A disk that runs the jobs of each lane (queue) in order.  For each submitted job it calls
+// `delay`, which must arrange a later call of complete() for that lane.
 class ToyDisk final : public Disk {
  public:
   explicit ToyDisk(std::function<void(Lane)> delay) : delay_(std::move(delay)) {}
@@ -119,7 +121,7 @@ class ToyDisk final : public Disk {
 
   std::size_t waiting(Lane lane) { return lanes_[lane].size(); }
 
-  // Ends the front job; a step of the node.
+  // Runs the lane's first job and then its completion callback, which calls into the node.
   void complete(Lane lane) {
     if (lanes_[lane].empty()) return;
     auto [job, done] = std::move(lanes_[lane].front());
@@ -128,7 +130,7 @@ class ToyDisk final : public Disk {
     done();
   }
 
-  // Runs the front job; its end is heard of later.
+  // Runs the lane's first job, but leaves its completion callback for a later complete().
   void run(Lane lane) {
     Job& job = lanes_[lane].at(0).first;
     job();
@@ -160,7 +162,7 @@ enum class Fate : std::uint8_t { kDeliver, kDrop, kHold, kTwice };
 
 using Rule = std::function<Fate(const SentMessage&)>;
 
-// Drops the messages for which `which` holds.
+// Returns a rule that drops the messages for which `which` returns true.
 inline Rule drop(std::function<bool(const SentMessage&)> which) {
   return [which = std::move(which)](const SentMessage& m) {
     return which(m) ? Fate::kDrop : Fate::kDeliver;
@@ -182,23 +184,25 @@ inline Payload text(std::string bytes) {
   return std::make_shared<const std::string>(std::move(bytes));
 }
 
-// The result of an operation that runs in a fiber, once it ended.
+// The result of an operation that runs in a fiber.  It has no value until the operation has
+// finished.
 template <typename T>
 using Later = std::shared_ptr<std::optional<T>>;
 
 struct ClusterOptions {
   std::uint8_t members = 3;
-  // Nodes above these that are no members yet.
+  // The number of additional nodes that are not members yet.  Their ids follow those of the
+  // members.
   std::uint8_t newcomers = 0;
   std::size_t window = 8;
   // The log starts here; every position below counts as truncated.
   Position first;
-  // Members left EMPTY.
+  // The ids of members whose stores are not initialised, so that they start with the status EMPTY.
   std::vector<std::uint8_t> empty;
   std::uint64_t seed = 1;
   std::function<void(NodeOptions&)> change = [](NodeOptions&) {};
-  // Makes the store of a member's next life, over a directory that somebody else filled.  Without
-  // it members keep their records in toy images, initialised.
+  // Creates a member's store at each boot, for tests that prepare the data directories themselves.
+  // If this is empty, each member keeps its records in an initialised in-memory ToyImage.
   std::function<std::shared_ptr<ReplicaStore>(NodeId)> store{};
 };
 
@@ -263,14 +267,15 @@ class Cluster {
       NodeId self_;
     };
 
-    // Machines are called by their ids; frames on lines are always delivered.
+    // Connections to machines without a vote.  A machine's address is its id in decimal.  Rules do
+    // not apply to the frames on these connections, so the frames are always delivered.
     class NonVoterPort final : public NonVoterNetwork {
      public:
       NonVoterPort(Cluster& cluster, NodeId self) : cluster_(cluster), self_(self) {}
 
       void call(ConnectionId line, const std::string& address) override {
         const auto to = static_cast<std::uint8_t>(std::stoi(address));
-        // Unique, and even.
+        // The id of the connection at the receiving end, which must be unique and even.
         const ConnectionId there{(std::uint64_t{self_.value} << 32 | line.value) << 1};
         if (to > cluster_.members_.size()) return;
         ends_[line] = {NodeId{to}, there};
@@ -308,9 +313,9 @@ class Cluster {
     std::unique_ptr<Node> node;
     std::optional<Log::Writer> writer;
     std::optional<StoreError> stopped;
-    // Node::Callbacks::invited.
+    // Passed to the node as Node::Callbacks::invited.
     std::function<void(NodeId)> invited;
-    // Node::Callbacks::members.
+    // Passed to the node as Node::Callbacks::members.
     std::function<void()> members;
     std::uint64_t lives = 0;
   };
@@ -323,7 +328,7 @@ class Cluster {
 
   bool up(std::uint8_t id) { return member(id).node != nullptr; }
 
-  // --- lives
+  // --- boots and crashes
 
   void boot(std::uint8_t id) {
     Member& m = member(id);
@@ -344,7 +349,7 @@ class Cluster {
     m.node->start();
   }
 
-  // What was not yet on the disk is lost.
+  // Crashes the member.  Writes that have not reached its disk are lost.
   void crash(std::uint8_t id) {
     Member& m = member(id);
     m.disk.crash();
@@ -360,7 +365,7 @@ class Cluster {
     run_for(Duration::milliseconds(5));
   }
 
-  // Its disk is lost, and it boots with an empty one.
+  // Crashes the member, and boots it again with an empty disk.
   void wipe(std::uint8_t id) {
     crash(id);
     member(id).image = ToyImage();
@@ -371,7 +376,8 @@ class Cluster {
 
   Instant now() const { return time_; }
 
-  // The next thing that is due, at most at `limit`.
+  // Advances the time to the next alarm or scheduled event, and runs that one.  Returns false if
+  // nothing is due at or before `limit`.
   bool step(Instant limit = Instant::never()) {
     Member* ringing = nullptr;
     for (auto& m : members_) {
@@ -416,11 +422,13 @@ class Cluster {
 
   // --- messages
 
-  // Decides over every message sent from now on.
+  // Decides what happens to each message that is sent from now on.  If empty, all messages are
+  // delivered.
   Rule rule;
   std::deque<SentMessage> held;
 
-  // Delivers what was held and matches, in the order of sending.
+  // Delivers the held messages for which `which` returns kDeliver (all of them if `which` is
+  // empty), in the order in which they were sent.
   void release(const Rule& which = {}) {
     std::deque<SentMessage> keep;
     for (SentMessage& mail : held) {
@@ -440,7 +448,7 @@ class Cluster {
     });
   }
 
-  // Cuts `id` off from everybody, both ways.
+  // Returns a rule that drops all messages from and to member `id`.
   static Rule isolate(std::uint8_t id) {
     return [id](const SentMessage& m) {
       return m.from.value == id || m.to.value == id ? Fate::kDrop : Fate::kDeliver;
@@ -462,7 +470,8 @@ class Cluster {
 
   // --- operations
 
-  // Runs `body(node)` in a fiber of the member, in a step of its own.
+  // Starts `body(node)` in a fiber of member `id`, and runs the member's fibers until they all
+  // wait.
   template <typename Body>
   auto spawn(std::uint8_t id, Body body) {
     Node& n = node(id);
@@ -510,7 +519,8 @@ class Cluster {
     return wait(spawn(id, [patience](Node& n) { return n.log().reader().catchup(patience); }));
   }
 
-  // The texts of [from, to] as member `id` reads them; the error's text if it cannot.
+  // Returns the contents of the entries in [from, to] as member `id` reads them.  If the read
+  // fails, returns the error's text as the only element.
   std::vector<std::string> texts(std::uint8_t id, std::uint64_t from, std::uint64_t to) {
     const auto entries = read(id, from, to);
     if (!entries) return {entries.error().text()};
