@@ -1,6 +1,7 @@
 #pragma once
 
-// Follows a member's copy of the log, for code that applies every entry in order.
+// Follower reads a member's copy of the log as it grows, for code that applies every entry in
+// order.
 //
 //   Follower follower(node, applied);
 //   while (true) {
@@ -9,7 +10,8 @@
 //     for (const Entry& entry : batch.entries) apply(entry);
 //   }
 //
-// No loop around next() can spin: a call that has nothing new to say waits first.
+// A loop around next() cannot become a busy loop, because a call that has nothing new to return
+// waits before it returns.
 
 #include <cstdint>
 #include <optional>
@@ -19,43 +21,48 @@
 
 namespace holdfast {
 
-// For one fiber of the node at a time.  It sends no message: it sees what the member learns by
-// itself, or for a barrier.  The node outlives it.
+// Only one fiber of the node may use a Follower at a time.  A Follower sends no messages: it
+// returns only the entries that the member learns anyway, in the background or during a
+// Log::Reader::barrier().  The node must outlive the Follower.
 class Follower {
  public:
-  // The most positions that one batch covers.  It ends sooner when its entries together reach
-  // NodeOptions::entry_bytes_max.
+  // Maximum number of positions that one batch covers.  A batch ends earlier if the total size of
+  // its entries reaches NodeOptions::entry_bytes_max.
   static constexpr std::uint64_t kBatchPositions = 64;
 
   enum class Kind : std::uint8_t {
-    kEntries,     // it has advanced; `entries` is empty if those positions hold none
-    kNothingYet,  // nothing new was learned in time
-    kTruncated,   // the log no longer has position(), and begins at `next`
+    // The follower advanced.  `entries` is empty if the positions that it passed hold no client
+    // entries.
+    kEntries,
+    kNothingYet,  // The member learned nothing new before the timeout.
+    kTruncated,   // The log was truncated past position(), and now begins at `next`.
   };
 
   struct Batch {
     Kind kind = Kind::kNothingYet;
     std::vector<Entry> entries = {};
-    // Where to go on.  After kTruncated the follower stays where it is until seek() moves it, so
-    // that nothing is skipped by accident.
+    // The position at which to continue.  After kTruncated the follower does not move until the
+    // caller calls seek(), so that no entry is skipped by accident.
     Position next = {};
-    // kTruncated only: the position at which that truncation was written, if the log knows it.
-    // What was appended before the truncation and is still there lies below it.
+    // Set only for kTruncated: the position of the TRUNCATE record, if the log knows that position.
+    // All remaining entries that were appended before the truncation lie below this position.
     std::optional<Position> truncated_at = {};
   };
 
   explicit Follower(Node& node, Position from = {}) : node_(node), position_(from) {}
 
-  // Waits for news for at most `patience`, though never less than a millisecond.
+  // Returns the next batch.  Waits at most `patience` for new entries; a timeout below one
+  // millisecond counts as one millisecond.
   Batch next(Duration patience);
 
-  // Waits for news without a limit.
+  // Returns the next batch, and waits without a timeout for new entries or a truncation.
   Batch next();
 
-  // The first position that it has not yet returned or passed.
+  // The first position that the follower has neither returned nor skipped.
   Position position() const { return position_; }
 
-  // Goes on at `position`, which may be earlier, or not yet written.
+  // Moves the follower to `position`, which may be an earlier position or one that is not written
+  // yet.
   void seek(Position position);
 
  private:
@@ -65,9 +72,11 @@ class Follower {
 
   Node& node_;
   Position position_;
-  // It has reported that the log begins here, and was not moved there since.
+  // The start of the log that the last kTruncated batch reported.  Cleared when seek() moves the
+  // follower to that position or beyond.
   std::optional<Position> reported_begin_;
-  // The highest position that it was moved back to.  Going back there again is no progress.
+  // The highest position that seek() has moved the follower back to.  Moving back that far again is
+  // not progress, so the following next() pauses first.
   std::optional<Position> rewound_to_;
   bool must_pause_ = false;
 };

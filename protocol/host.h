@@ -1,7 +1,8 @@
 #pragma once
 
-// A user's state machine on a member.  The same class runs in production (<holdfast/member.h>), in
-// the simulator and in the model checker (<holdfast/testing/simulation.h>).
+// The interface for running a user's state machine inside a member.  The same StateMachine class
+// runs in production (<holdfast/member.h>), in the simulator and in the model checker
+// (<holdfast/testing/simulation.h>).
 
 #include <functional>
 #include <memory>
@@ -14,76 +15,82 @@
 
 namespace holdfast {
 
-// Made when the member's log is open, and destroyed when the process ends.  Its constructor must
-// not wait.  All of it runs on one thread, and a fiber is interrupted only where it waits.
+// The base class of a user's state machine.  The object is created when the member's log is open,
+// and destroyed when the process ends.  Its constructor must not wait.  All its code runs on one
+// thread, and a fiber is interrupted only where it waits.
 class StateMachine {
  public:
   virtual ~StateMachine() = default;
 
-  // Its first fiber: restores what was saved, and follows the log.
+  // The main fiber of the state machine.  It should restore any saved state and then follow the
+  // log.
   virtual void run() = 0;
 
-  // A fiber that begins when this member becomes the coordinator, and is cancelled when it stops
-  // being that.  The member has learned all earlier entries; run() may not have applied them yet.
+  // Runs in a fiber that starts when this member becomes the coordinator, and is cancelled when the
+  // member stops being the coordinator.  When it starts, the member has learned all earlier
+  // entries, but run() may not have applied them yet.
   virtual void lead() {}
 };
 
-// What one life of a state machine has.
+// Gives a state machine access to the log, the scheduler and its files, for one process lifetime.
 class Host {
  public:
   using Make = std::function<std::unique_ptr<StateMachine>(Host&)>;
 
-  // A test that looks on.
+  // Lets a test observe the state machine's calls of note() and moment().
   class Watcher {
    public:
     virtual ~Watcher() = default;
     virtual void on_note(std::string_view text) = 0;
-    // On a fiber.  Does not return if the machine crashes there.
+    // Called on the fiber that called moment().  Does not return if the test crashes the machine at
+    // this crash point.
     virtual void on_moment(std::string_view name) = 0;
   };
 
-  // --- For the state machine.
+  // --- Functions for the state machine.
 
   Node& node() { return node_; }
 
   Log& log() { return node_.log(); }
 
-  // Fibers, and the only clock that the state machine may read.
+  // The scheduler runs fibers, and provides the only clock that the state machine may read.
   Scheduler& scheduler() { return node_.scheduler(); }
 
   OwnFiles& files() { return files_; }
 
-  // A line in traces and pictures of tests.  Does nothing in production.
+  // Adds a line of text to the traces and pictures of a test run.  Does nothing in production.
   void note(std::string_view text) {
     if (watcher_ != nullptr) watcher_->on_note(text);
   }
 
-  // For fibers: tests may crash the machine exactly here.  Does nothing in production.
+  // Marks a named crash point: a test may crash the machine exactly here.  Does nothing in
+  // production.  Call only from a fiber.
   void moment(std::string_view name) {
     if (watcher_ != nullptr) watcher_->on_moment(name);
   }
 
-  // For fibers: stops the member as a failure of its storage does, with this reason.  In a test
-  // that is a violation, unless the disk has failed.
+  // Stops the member with the given reason, in the same way as a storage failure does.  A test
+  // reports this as a violation, unless the disk has failed.  Call only from a fiber.
   [[noreturn]] void stop(std::string reason);
 
-  // --- For the code that runs a member.
+  // --- Functions for the code that runs a member.
 
-  // The references and `watcher` outlive it.
+  // `node`, `files` and `watcher` must outlive the Host.
   Host(Node& node, Files& files, std::string folder, Make make, Watcher* watcher = nullptr);
 
-  // Unwinds all fibers of the node, which cannot be used afterwards.  Not inside a step.
+  // Unwinds all fibers of the node, which cannot be used afterwards.  Must not run while the node
+  // is handling a frame, an alarm or any other event.
   ~Host();
 
   Host(const Host&) = delete;
   Host& operator=(const Host&) = delete;
 
-  // Call them from the node's callbacks of the same names.
+  // Call these from the Node::Callbacks of the same names.
   void ready();
   void elected();
   void lost();
 
-  // Null until ready().
+  // Returns the state machine, or null before ready() was called.
   StateMachine* machine() const { return machine_.get(); }
 
  private:

@@ -1,9 +1,9 @@
 #pragma once
 
-// The log as applications use it: a Reader of this member's copy, and an exclusive Writer.
+// The application's interface to the log: a Reader of this member's copy, and an exclusive Writer.
 //
-// Call these functions only from fibers of the member's own scheduler; they may wait.  A Node must
-// outlive its Log, readers and writers.
+// Call these functions only from fibers of the member's own scheduler, because they may wait.  A
+// Node must outlive its Log, readers and writers.
 
 #include <cstdint>
 #include <functional>
@@ -24,7 +24,8 @@ struct Entry {
   IdempotencyKey key;
   Stamp stamp{};
 
-  // Programs of release 0.1 bind three names to an entry.
+  // Structured bindings of an Entry have three names (position, bytes, key) and leave out `stamp`,
+  // so that programs written for release 0.1 still compile.
   template <std::size_t kField>
   auto& get() & {
     return std::get<kField>(std::tie(position, bytes, key));
@@ -45,7 +46,8 @@ template <typename T>
 using ReadResult = tl::expected<T, ReadError>;
 
 class Log {
-  // What readers and writers share.  Either function may be empty.
+  // State that all readers and writers share: the tracer, and the functions given to record_calls()
+  // and take_time_from().  Either function may be empty.
   struct Calls {
     Tracer& tracer;
     std::function<std::uint64_t()> next_number;
@@ -53,8 +55,9 @@ class Log {
   };
 
  public:
-  // Reads this member's copy of the log.  First choose how much of the log the read must include;
-  // each of these calls returns the last position that may then be read:
+  // Reads this member's copy of the log.  First choose a consistency level, which says how much of
+  // the log the read must include.  Each of these calls returns the last position that may then be
+  // read:
   //
   //   level             call        includes
   //   local             learned()   what this member has already learned without a gap
@@ -66,47 +69,50 @@ class Log {
   // with kTruncated: read again from the new beginning().
   class Reader {
    public:
-    // The first position that is not truncated, and the last one with any record (none: the log is
-    // empty), on this member.  The last one may still be pending.
+    // beginning() returns the first position that is not truncated on this member.  ending()
+    // returns the last position for which this member has any record, or nullopt if the log is
+    // empty.  The value at that last position may not be chosen yet.
     Position beginning() const;
     std::optional<Position> ending() const;
 
-    // The last position up to which this member has learned the log without a gap (none: nothing is
-    // learned).
+    // Returns the last position up to which this member has learned the log without a gap, or
+    // nullopt if it has learned nothing.
     std::optional<Position> learned() const;
 
-    // The entries of [from, to], both inclusive, in order.  Positions without an entry of a client
-    // are skipped.  If a position is missing, pending or truncated, the whole read fails.
+    // Returns the entries of [from, to], both inclusive, in order.  Positions that hold no client
+    // entry are skipped.  The whole read fails if any position is missing on this member, not yet
+    // known to be chosen, or truncated.
     ReadResult<std::vector<Entry>> read(Position from, Position to);
 
-    // The entries of the positions up to `last`.
+    // The result of read_page(): the entries of the positions up to and including `last`.
     struct Page {
       std::vector<Entry> entries;
       Position last;
     };
 
-    // As read(), but it ends with the entry that brings their bytes to `bytes_max`, so its time and
-    // memory do not depend on the range.  Requires: bytes_max > 0.
+    // Like read(), but stops after the entry with which the total size reaches `bytes_max`, so that
+    // time and memory do not depend on the length of the range.  Requires: bytes_max > 0.
     ReadResult<Page> read_page(Position from, Position to, std::size_t bytes_max);
 
-    // Waits until this member has learned every position up to `to`, or it is truncated.  Fails
-    // with kNotCaughtUp after `patience`; `to` may not be chosen at all.
+    // Waits until every position up to `to` is learned or truncated on this member.  Fails with
+    // kNotCaughtUp after the timeout `patience`; in that case `to` may not have been chosen at all.
     ReadResult<void> await(Position to, Duration patience);
 
     // Learns every entry that the answering members know to be chosen, without disturbing the
-    // coordinator.  Returns the last position that a read may include (none: the log is empty).
-    // Entries that were acknowledged a moment ago may be missing.
+    // coordinator.  Returns the last position that a read may include, or nullopt if the log is
+    // empty.  Entries that were acknowledged a moment ago may be missing.
     ReadResult<std::optional<Position>> catchup(Duration patience);
 
     // Learns every entry that was acknowledged to any client before the call.  Returns the last
-    // position that a read may include (none: the log is empty).  Waits for writes in flight, and
-    // for a coordinator if only that can decide them.  Does not rely on clocks, and uses no ballot.
+    // position that a read may include, or nullopt if the log is empty.  Waits for writes in
+    // flight, and waits for a coordinator if only a coordinator can decide those writes.  Does not
+    // rely on clocks, and starts no Paxos ballot.
     ReadResult<std::optional<Position>> barrier(Duration patience);
 
-    // A copy of the whole log, for a standby: all entries from `begin` to `end`.
+    // A copy of the whole log, for example for a standby: all entries from `begin` to `end`.
     struct Copy {
       Position begin;
-      // None: the log is empty.
+      // Has no value if the log is empty.
       std::optional<Position> end;
       std::vector<Entry> entries;
     };
@@ -117,10 +123,10 @@ class Log {
    private:
     friend class Log;
 
-    // What to do about positions that none of the answering members has learned.
+    // How learn_to() treats positions that none of the answering members has learned.
     enum class Unlearned : std::uint8_t {
       kWaitedFor,
-      kClosed,  // the coordinator is asked to decide them
+      kClosed,  // Ask the coordinator to get these positions decided.
     };
 
     explicit Reader(const Log& log)
@@ -131,7 +137,8 @@ class Log {
           member_barrier_(log.member_barrier_),
           calls_(log.calls_) {}
 
-    // The calls above, unrecorded.
+    // The implementations of the public calls above, without the recording that record_calls()
+    // enables.
     ReadResult<Page> do_read(Position from, Position to, std::size_t bytes_max);
     ReadResult<std::optional<Position>> do_catchup(Duration patience);
     ReadResult<std::optional<Position>> do_barrier(Duration patience);
@@ -150,31 +157,32 @@ class Log {
   };
 
   // The exclusive right to append.  Only one writer is valid at a time in the whole cluster:
-  // start() invalidates all others, which notice at their next write at the latest.
+  // start() invalidates all other writers, which notice this at their next write at the latest.
   //
-  // If the outcome of a write is kUnknown, the next successful election, at any member, decides it.
-  // After any outcome except kOk and a refused argument (kTooLarge, kBadTruncate), every further
-  // call fails with kNotElected until start() succeeds again.
+  // If the outcome of a write is kUnknown, the next successful election, at any member, decides
+  // whether the write happened.  After any outcome except kOk and a refused argument (kTooLarge,
+  // kBadTruncate), every further call fails with kNotElected until start() succeeds again.
   //
   // If the fiber of a call is cancelled, treat the outcome as kUnknown: the entry may be written.
-  // The writer stays valid.  After a cancelled start() it is not started.
+  // The writer stays valid.  If start() itself is cancelled, the writer is not started.
   class Writer {
    public:
-    // On success, returns the last position written before.  This member has then learned every
-    // position up to it, and entries of earlier writers can no longer appear above it.
+    // Runs an election to make this member the coordinator.  On success, returns the last position
+    // that was written before the election.  This member has then learned every position up to that
+    // one, and entries of earlier writers can no longer appear above it.
     ElectResult start();
 
-    // Positions ascend in the order of the calls, whatever the window; several fibers may append at
-    // once.
+    // Appends an entry.  Several fibers may append at once.  Positions ascend in the order of the
+    // calls, however many writes are in flight.
     //
     // If an entry in the log or in flight has the same key, nothing is appended, and the result is
-    // kOk with the position of that entry, even if its bytes differ.  Keys are forgotten when their
-    // entry is truncated, or lies more than NodeOptions::key_positions below the end.
+    // kOk with the position of that entry, even if its bytes differ.  A key is forgotten when its
+    // entry is truncated, or lies more than NodeOptions::key_positions below the end of the log.
     WriteResult append(Payload bytes, IdempotencyKey key = {});
 
-    // The same, with the entry's Unix time in milliseconds given by the caller; append() reads it
-    // from the machine's clock.  Entries get times once the log has a list of members (`holdfast
-    // upgrade --finish`).
+    // Like append(), but the caller gives the entry's Unix time in milliseconds, which append()
+    // reads from the machine's clock.  Entries get times only once the log stores a member list
+    // (`holdfast upgrade --finish` writes one).
     WriteResult append_at(std::uint64_t time_ms, Payload bytes, IdempotencyKey key = {});
 
     // Removes every position below `to`.  For valid values of `to` see Failure::kBadTruncate.
@@ -190,7 +198,8 @@ class Log {
 
     Coordinator* coordinator_;
     const Calls* calls_;
-    // 0: never started, or lost.
+    // The coordinator term in which this writer writes; 0 if the writer was never started or has
+    // lost its term.
     std::uint64_t term_;
   };
 
@@ -210,14 +219,16 @@ class Log {
 
   Writer writer() { return Writer(*this, 0); }
 
-  // A writer for the current term of this member, also if the member was elected automatically.  It
-  // is valid until that term ends.  If this member does not coordinate, the same as writer().
+  // Returns a writer for this member's current term as coordinator, even if the member was elected
+  // automatically.  The writer is valid until that term ends.  If this member is not the
+  // coordinator, returns a writer that is not started, as writer() does.
   Writer current_writer() {
     return Writer(*this, coordinator_.elected() ? coordinator_.term() : 0);
   }
 
-  // For judges.  From now on, reads, barriers, catch-ups, appends and truncations are recorded with
-  // their results (protocol/model/events.h); `next_number` names each call.
+  // From now on, records reads, barriers, catch-ups, appends and truncations with their results as
+  // trace events (protocol/model/events.h), so that the judges of a test can check them.
+  // `next_number` supplies a unique number for each recorded call.
   void record_calls(std::function<std::uint64_t()> next_number) {
     calls_.next_number = std::move(next_number);
   }
@@ -229,7 +240,7 @@ class Log {
   }
 
  private:
-  // Waits for the replica's progress.
+  // Follower needs access to the replica, to wait until the replica learns more positions.
   friend class Follower;
 
   Proposer::Wiring w_;

@@ -1,6 +1,11 @@
 #pragma once
 
-// One member, wired from ports and a store: the same in the simulator, the checker and production.
+// Node is one member of a log, assembled from ports (clock, network, disk and so on) and a store.
+// The same class runs in the simulator, in the model checker and in production.
+//
+// A node runs in steps.  A step is one call into the node, such as the delivery of a frame, and
+// lasts until all fibers of the node wait (protocol/env/process.h).  docs/internals/protocol.md
+// defines the other terms.
 
 #include <deque>
 #include <functional>
@@ -30,25 +35,29 @@ class StackPool;
 
 class Node final : public Process, private ReplicaListener, private StateWatch {
  public:
-  // `ready` runs once, when the directory is open and the others have had their say about it
-  // (NodeOptions::witness_deadline); it may spawn fibers on scheduler() that use log().  `stopped`
-  // runs at most once, when storage failed or the directory is not this member's; nothing happens
-  // on the node after that step.
+  // Notifications for the application.
   //
-  // `elected` and `lost` tell of the terms of this member's coordinator, whatever caused the
-  // election: at the end of the step in which a term began or ended, in order.  They may spawn
-  // fibers; log().current_writer() appends in the term.
+  // `ready` runs once, when the data directory is open and the other members have been asked
+  // whether it is an outdated copy (NodeOptions::witness_deadline).  It may spawn fibers on
+  // scheduler() that use log().  `stopped` runs at most once, if storage failed or the directory
+  // belongs to another member.  The node does nothing after that step.
+  //
+  // `elected` and `lost` report that a term of this member as coordinator began or ended, whatever
+  // caused the election.  They run in order, at the end of the step in which the change happened.
+  // They may spawn fibers, which can append in the term through log().current_writer().
   struct Callbacks {
     std::function<void()> ready;
     std::function<void(const StoreError&)> stopped;
     std::function<void(std::uint64_t term)> elected = {};
     std::function<void(std::uint64_t term, Failure reason)> lost = {};
-    // Another list of members took effect; at the end of the step.
+    // Runs at the end of a step in which a new member list took effect.
     std::function<void()> members = {};
-    // This newcomer is to join under that id, or has it already and lost its disk: it has to be
-    // started again as `self` = id; at the end of the step.
+    // Runs at the end of a step in which this newcomer (a machine that is not a member yet) learns
+    // its id: either it is about to join under `id`, or it was member `id` and lost its disk.  The
+    // application must restart the node with NodeOptions::self = id.
     std::function<void(NodeId id)> invited = {};
-    // Before `ready` and before anything is sent: members() is what the directory says.
+    // Runs when the data directory is open, before `ready` and before any message is sent.
+    // members() then returns the members that the directory records.
     std::function<void()> opened = {};
   };
 
@@ -67,44 +76,49 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   void on_line(ConnectionId line, const Frame& frame) override;
   void on_line_end(ConnectionId line, std::string_view why) override;
 
-  // One step in which the application on this node does something, such as spawning a fiber.  Does
-  // nothing unless is_ready().
+  // Runs `action` as one step of the node, so that the application can do something such as
+  // spawning a fiber.  Does nothing unless is_ready().
   void act(const std::function<void()>& action);
 
   Scheduler& scheduler() { return scheduler_; }
 
   Log& log() { return log_; }
 
-  // The end of a job on this disk is a step of the node.
+  // The node's ports.  The completion callback of a job submitted to this disk port runs as a step
+  // of the node.
   const Ports& ports() const { return ports_; }
 
-  // Within a step: the node stops at its end, as if its own storage had failed.
+  // Stops the node at the end of the current step, as if its own storage had failed.  Call only
+  // within a step.
   void fail(const StoreError& error) { on_store_failed(error); }
 
   const NodeOptions& options() const { return options_; }
 
-  // Who votes now.
+  // The current voting members.
   const Members& members() const { return members_; }
 
-  // For judges and status pages.
+  // The replica's in-memory view of its log, for the judges of tests and for status pages.
   const LogImage& image() const { return replica_.image(); }
 
   bool coordinating() const { return coordinator_.elected(); }
 
-  // Whom this member takes for the coordinator, as far as it knows: for redirects and status pages.
+  // The member that this member believes to be the coordinator, if any.  For redirects and status
+  // pages.
   std::optional<NodeId> coordinator() const { return elector_.coordinator(); }
 
-  // What waits in memory behind a write that the disk has not finished.
+  // The number of bytes that wait in memory behind a write that the disk has not finished.
   std::size_t unwritten_bytes() const { return replica_.unwritten_bytes(); }
 
-  // What it waits for until it votes.
+  // Reports what this member is waiting for before it can vote.
   const RecoveryReport& recovery() const { return recovery_.report(); }
 
-  // For fibers.  Asks the coordinator on this member to step down in favour of `to`, after it has
-  // finished what is in flight.  False: it did not coordinate, or lost its term before that.
+  // Makes this member, if it is the coordinator, finish its writes in flight and step down in
+  // favour of `to`.  Returns false if this member was not the coordinator, or lost its term before
+  // it could hand over.  Call only from a fiber.
   bool hand_over(NodeId to) { return elector_.hand_over(to); }
 
-  // For fibers, on the member that coordinates: makes `goal` the members of the log (Changer).
+  // Changes the members of the log to `goal`; see Changer::change().  Call only from a fiber, on
+  // the coordinator.
   ChangeResult change_members(std::vector<ListedMember> goal,
                               std::optional<std::uint64_t> version,
                               Duration patience,
@@ -112,70 +126,82 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
     return changer_.change(std::move(goal), version, patience, open);
   }
 
-  // For fibers, on the member that coordinates: Changer::change_retention().
+  // Changes the retention settings; see Changer::change_retention().  Call only from a fiber, on
+  // the coordinator.
   ChangeResult change_retention(const Changer::Edit& edit, Instant deadline) {
     return changer_.change_retention(edit, deadline);
   }
 
-  // What an open change of the members waits for, as far as this member takes its steps.
+  // Says in words what an unfinished membership change is waiting for.  Empty unless this member is
+  // carrying out such a change and has to wait.
   const std::string& change_waits_for() const { return changer_.waits_for(); }
 
-  // Machines without a vote that learn from this one.
+  // The listeners (machines without a vote) that receive the log from this machine.
   const Feeds& feeds() const { return feeds_; }
 
   std::size_t listeners() const { return feeds_.count(); }
 
-  // For fibers: Feeds::kick(), and Listener::reset().
+  // See Feeds::kick() and Listener::reset().  Call both only from a fiber.
   bool kick_listener(std::string_view address) { return feeds_.kick(address); }
 
   void reset_upstreams(std::vector<std::string> upstreams) {
     listener_.reset(std::move(upstreams));
   }
 
-  // How a machine without a vote keeps up with the log.
+  // The component that receives the log from another machine while this machine has no vote.
   const Listener& listener() const { return listener_; }
 
-  // Names this directory in a goal while it is a newcomer's.
+  // The id of this data directory.  A membership change uses it to identify a newcomer.
   DirectoryId directory() const { return replica_.image().metadata().directory; }
 
-  // This member's disk is about to be full, or is so no longer.  While it is, another one
-  // coordinates if it can.
+  // Tells the node whether its disk is nearly full.  While the disk is nearly full, the member
+  // leaves the role of coordinator to another member if possible.
   void set_short_of_space(bool is_short);
 
-  // Asked of a coordinator that is short of space: another member will take over soon.
+  // For a coordinator whose disk is nearly full: returns true if another member can be expected to
+  // take over soon.
   bool has_successor() const { return elector_.has_successor(); }
 
-  // While this member coordinates: the other one votes, and has answered lately.
+  // Returns true if `other` is a voting member that has answered this coordinator's heartbeats
+  // recently.  Meaningful only while this member is the coordinator.
   bool hears(NodeId other) const { return elector_.hears(other); }
 
-  // While this member coordinates: the best of those to hand over to.
+  // Returns the best member to hand over to, among those that answer heartbeats.  Meaningful only
+  // while this member is the coordinator.
   std::optional<NodeId> successor() const { return elector_.successor(); }
 
-  // Of this member's directory, if that votes; and what it remembers of the others'.
+  // A watermark says how far a voting member's data directory has advanced.  watermark() returns
+  // this member's own, or nullopt if it does not vote.  watermarks() returns those that the other
+  // members have announced.
   const std::optional<Watermark>& watermark() const { return replica_.watermark(); }
 
   const Watermarks& watermarks() const { return witness_.remembered(); }
 
   bool is_ready() const { return state_ == State::kReady; }
 
-  // Its directory is open, and it has not stopped.  It may not be ready yet.
+  // Returns true if the data directory is open and the node has not stopped.  The node may not be
+  // ready yet.
   bool is_open() const { return is_ready() || state_ == State::kAsking; }
 
-  // For the model checker, which compares states; slow.  Before start(): `outside` adds what
-  // fibers of the application and jobs of the disk can see besides this node.
+  // Turns on state hashing, which is slow and which the model checker needs to compare states.
+  // Call before start().  `outside` must hash all state outside this node that the application's
+  // fibers and the disk jobs can see.
   void watch_states(std::function<void(StateHash&)> outside);
-  // Before every later step: names what the node is given.
+  // With state hashing on, call this before every step after start().  `input` is a hash of the
+  // event that the node is about to receive.
   void begin_watched_step(const StateName& input);
-  // Equal names: the same will happen at the same events.  Between steps; requires a watch.
+  // Returns a hash of the node's state.  Two nodes with equal hashes react to the same events in
+  // the same way.  Call only between steps, and only after watch_states().
   StateName state_name() const;
-  // The frame would change nothing and be answered by nothing, now and at any later time, also in
-  // later lives.  Says false when in doubt.
+  // Returns true if delivering `frame` would change nothing and cause no reply, now or at any later
+  // time, even after a restart.  `losses` says what crashes may still destroy.  Returns false when
+  // in doubt.
   bool deaf_to(const Frame& frame, Losses losses) const;
 
  private:
   enum class State : std::uint8_t { kOpening, kReady, kStopped, kAsking };
 
-  // The disk, with every completion made a step of this node.
+  // Wraps the disk port so that the completion callback of every job runs as a step of this node.
   class SteppedDisk final : public Disk {
    public:
     SteppedDisk(Disk& disk, std::function<void(const Done&)> run_step)
@@ -202,7 +228,8 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
 
     Disk& disk_;
     std::function<void(const Done&)> run_step_;
-    // Kept here, so that what is submitted is small enough for std::function to hold in place.
+    // The completion callbacks of unfinished jobs.  Keeping them here makes the callback passed to
+    // the real disk small enough for std::function to store without allocating.
     std::vector<Done> waiting_;
     std::vector<std::size_t> free_;
   };
@@ -240,7 +267,7 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   Callbacks callbacks_;
   std::function<void(StateHash&)> outside_;
   State state_ = State::kOpening;
-  // Witness::ask() has returned in this step.
+  // True if Witness::ask() has returned during the current step.
   bool has_asked_ = false;
   std::optional<StoreError> failure_;
 
@@ -263,19 +290,21 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   Changer changer_;
   Recovery recovery_;
   MemberBarrier member_barrier_;
-  // Of machines without a vote, which this member finds the end of the log for.
+  // The number of barrier requests from listeners that this member is currently serving.
   std::size_t barriers_ = 0;
   Log log_;
-  // The term that the application was told of; 0: none.
+  // The term last reported to the application through Callbacks::elected; 0 if there is none or it
+  // has ended.
   std::uint64_t reported_term_ = 0;
   bool members_reported_ = true;
-  // Not yet reported to the application.
+  // An id for Callbacks::invited that has not been reported to the application yet.
   std::optional<NodeId> invitation_;
   std::deque<std::pair<RequestId, Message>> own_answers_;
 };
 
-// What makes an empty directory a VOTING member's: written once, by an operator's explicit command.
-// The log starts at `first`: every position below counts as truncated.
+// Returns the batch that turns an empty data directory into that of a VOTING member.  It is written
+// once, on an operator's explicit command.  The log starts at `first`: every position below counts
+// as truncated.
 WriteBatch initial_batch(const NodeOptions& options, Position first);
 
 }  // namespace holdfast

@@ -1,11 +1,12 @@
 #pragma once
 
-// The files of a state machine, in a folder of their own.  Each call is one job of the member's
-// disk: the fiber that calls waits, and the member goes on.
+// Gives a user's state machine files in a folder of its own.  Each call runs as one job on the
+// member's disk port: the calling fiber waits, while the rest of the member keeps running.
 //
-// They behave as on Linux.  Contents survive a loss of power once the file is synced, and names
-// once the folder is; until then a file may be old, empty or cut short.  A lost disk takes all of
-// them.  replace() takes the steps in the right order.
+// The files behave as on Linux.  A file's contents survive a power loss once the file is synced,
+// and its name survives once the folder is synced.  Until then, a power loss may leave the file
+// with old contents, empty or cut short.  If the disk is lost, all files are lost.  replace() does
+// the writes and syncs in the order that is safe against crashes.
 
 #include <cstdint>
 #include <functional>
@@ -24,46 +25,49 @@
 
 namespace holdfast {
 
-// A call that fails may have had a part of its effect.
+// The error of a file operation.  An operation that fails may have had part of its effect.
 struct FileError {
-  // An errno.
+  // An errno value.
   int code = 0;
-  // Names the action, the file and the cause.
+  // A message that names the action, the file and the cause.
   std::string text;
 };
 
 template <typename T = void>
 using FileResult = tl::expected<T, FileError>;
 
-// For fibers.  A name has no slash.
+// Call the functions only from a fiber.  File names must not contain a slash.
 class OwnFiles {
  public:
-  // All references outlive it.  The folder is created with the first file.
+  // `scheduler`, `disk` and `files` must outlive this object.  The folder is created together with
+  // the first file.
   OwnFiles(Scheduler& scheduler, Disk& disk, Files& files, std::string folder);
 
-  // None: there is no such file.
+  // Returns the file's contents, or nullopt if the file does not exist.
   FileResult<std::optional<std::string>> read(std::string_view name);
 
-  // Both create the file if need be; write() empties it first.
+  // write() and append() create the file if it does not exist.  write() discards the old contents.
   FileResult<> write(std::string_view name, std::string bytes);
   FileResult<> append(std::string_view name, std::string bytes);
 
   FileResult<> sync(std::string_view name);
-  // Replaces a file that has the name `to`.
+  // If a file named `to` exists, it is replaced.
   FileResult<> rename(std::string_view from, std::string_view to);
-  // Succeeds if there is no such file.
+  // Also succeeds if the file does not exist.
   FileResult<> remove(std::string_view name);
   FileResult<> sync_folder();
 
-  // Sorted.
+  // Returns the names of the files in the folder, sorted.
   FileResult<std::vector<std::string>> list();
 
-  // Durable on success; after a crash the file is the old one or the new one, whole.  Uses
-  // NAME.new, so only one fiber at a time may replace a file.
+  // Replaces the file's contents atomically: after a crash the file has either the complete old or
+  // the complete new contents.  The new contents are durable when the call succeeds.  Uses the
+  // temporary file NAME.new, so only one fiber at a time may replace a given file.
   FileResult<> replace(std::string_view name, std::string bytes);
 
-  // Any other blocking work; it returns an errno or 0.  In production it runs on another thread,
-  // and goes on if the fiber is cancelled: it must own everything that it touches.
+  // run() executes any other blocking work as a Job, which returns an errno value or 0.  In
+  // production the job runs on another thread and continues even if the calling fiber is cancelled,
+  // so the job must own all data that it touches.
   using Job = std::function<int(Files& files, const std::string& folder)>;
   FileResult<> run(std::string_view action, Job job);
 
@@ -73,7 +77,8 @@ class OwnFiles {
   Disk& disk_;
   Files& files_;
   const std::string folder_;
-  // Shared with jobs, which may end after this object.
+  // Signals that a job has finished.  Shared with the jobs, because a job may finish after this
+  // object is destroyed.
   const std::shared_ptr<Event> ended_;
 };
 
