@@ -1,7 +1,8 @@
 #pragma once
 
-// The port for a stream of frames between two programs: TCP or TLS in production, streams over the
-// simulated network in the simulator.
+// The interface of a connection: a stream of frames (whole messages) between two programs.  It is
+// implemented by TCP or TLS in production, and by streams over the simulated network in the
+// simulator.
 
 #include <cstddef>
 #include <functional>
@@ -14,58 +15,64 @@
 
 namespace holdfast::protocol_link {
 
-// All calls, in both directions, are made on the loop's thread.
+// All methods must be called on the event loop's thread, and all callbacks run on that thread.
 class Connection {
  public:
   struct Limits {
-    // A longer frame that comes in closes the connection.
+    // Maximum size of an incoming frame.  A longer frame closes the connection.
     std::size_t frame_bytes_max = 0;
-    // Frames that wait to be sent, in bytes of memory.  One frame may always wait.
+    // Maximum memory, in bytes, of the frames in the send queue.  An empty queue accepts one frame
+    // of any size.
     std::size_t queue_bytes_max = 0;
-    // What it sends leaves before what other connections send in the same turn of the loop.
+    // If true, this connection's frames are written before those that other connections send in the
+    // same iteration of the event loop.
     bool goes_first = false;
   };
 
-  // None is called inside a call of this class, and none after close().
+  // Callbacks.  They never run from inside a method of this class, and never after close().
   struct Events {
-    // dial() only.
+    // Called when an outgoing connection (dial.h) is established.  Not called for accepted
+    // connections.
     std::function<void()> connected;
     std::function<void(const Frame&)> frame;
-    // Once, last: how it ended, for a log line.
+    // Called once, as the last callback.  `why` describes how the connection ended, for a log line.
     std::function<void(const std::string& why)> closed;
   };
 
   virtual ~Connection() = default;
 
-  // Begins to read.  Once; dial() does it by itself.
+  // Starts reading.  Call it once for an accepted connection; Dial starts outgoing connections
+  // itself.
   virtual void start(Events events) = 0;
 
-  // False, and nothing happens, when the queue is full or the connection is closed.  What is sent
-  // in one call of the loop leaves together afterwards.
+  // Queues `frame`.  Returns false and does nothing if the send queue is full or the connection is
+  // closed.  Frames queued during one callback of the event loop are written together after it.
   virtual bool send(Frame frame) = 0;
 
-  // In memory, of frames that wait to be sent.
+  // Returns the memory used by the frames in the send queue.
   virtual std::size_t queued_bytes() const = 0;
 
-  // For the frames to come.
+  // Sets the limits that apply to future frames.
   virtual void set_limits(const Limits& limits) = 0;
 
-  // While paused nothing more is read, and the sender finds its own queue full in the end.
+  // While reading is paused, no more data is read, so the other side's send queue eventually fills
+  // up.
   virtual void pause_reading() = 0;
   virtual void resume_reading() = 0;
 
-  // What waits to be sent is dropped.
+  // Closes the connection at once and drops the frames in the send queue.
   virtual void close() = 0;
 
-  // Sends what waits, reads nothing any more, and closes.  `closed` is not called.
+  // Stops reading, sends the queued frames and then closes the connection.  Events::closed is not
+  // called.
   virtual void finish() = 0;
 
-  // The other end: a numeric address and a port.
+  // Returns the numeric address and the port of the other end.
   virtual std::string remote() const = 0;
-  // The same without the port: who is at the other end, however often it calls.
+  // Returns remote() without the port, so the result is the same for all connections from one host.
   virtual std::string remote_host() const = 0;
 
-  // Known once a frame has come.
+  // Returns the identity in the other end's certificate.  It is known once a frame has arrived.
   virtual Peer peer() const { return {}; }
 };
 

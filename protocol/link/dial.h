@@ -1,5 +1,7 @@
 #pragma once
 
+// The interface for opening an outgoing connection.
+
 #include <functional>
 
 #include "protocol/link/address.h"
@@ -7,8 +9,9 @@
 
 namespace holdfast::protocol_link {
 
-// The port for making a connection.  It never blocks: `connected` or `closed` follows in a later
-// call of the loop, or neither does, for as long as a name server or the other side is silent.
+// Starts to connect to `to`, and never blocks.  Events::connected or Events::closed is called in a
+// later callback of the event loop.  There is no timeout: neither is called for as long as the name
+// server or the other side does not respond.
 using Dial =
     std::function<ConnectionPtr(const Address& to, const Connection::Limits&, Connection::Events)>;
 

@@ -1,9 +1,11 @@
 #pragma once
 
-// The first frame of every connection, and its answer: who calls whom, and in which version.  It
-// keeps strangers, garbage and members of other clusters out before they cost anything; it proves
-// nothing about who the caller is.  A member proves that it says its hello now: one that somebody
-// has heard and says again is no member's.
+// The handshake of every connection.  The caller's first frame, the hello, says who is calling whom
+// and which protocol versions the caller supports.  The reply is called the welcome.
+//
+// The handshake cheaply rejects unrelated programs, garbage and members of other clusters.  It does
+// not authenticate the caller.  A calling member must also echo a random challenge from the
+// welcome, so that a recorded and replayed hello is not accepted as a member's.
 
 #include <cstdint>
 #include <optional>
@@ -16,43 +18,48 @@
 
 namespace holdfast::protocol_link {
 
-// What this release speaks after the hello.  One that speaks a new version speaks the one before as
-// well, so that members are replaced one by one, and back: each connection uses the latest that
-// both sides know.
+// The newest and the oldest version of the protocol between members that this release supports.  A
+// release that adds a version also supports the previous one, so that members can be upgraded or
+// downgraded one at a time.  Each connection uses the newest version that both sides support.
 inline constexpr std::uint16_t kWireVersion = 3;
 inline constexpr std::uint16_t kWireVersionMin = 1;
-// From this one on a member answers a welcome with the number in it, before it says anything else.
+// From this version on, a calling member must echo Welcome::challenge before it sends anything
+// else.
 inline constexpr std::uint16_t kProvenVersion = 2;
-// From this one on members know that their list can change, and answer machines that are none.
+// From this version on, members support changes of the member list and accept connections from
+// machines that are not members.
 inline constexpr std::uint16_t kListsVersion = 3;
 
-// What clients and members say to each other; from kDiskStatusVersion on a member's status tells of
-// its disk, and from kMembersVersion on there is all else that release 0.1.0 lacks.
+// Versions of the protocol between clients and members.  kClientVersion is the newest.
+// kDiskStatusVersion added the state of the disk to a member's status.  kMembersVersion added
+// everything else that release 0.1.0 lacks.
 inline constexpr std::uint16_t kClientVersion = 4;
 inline constexpr std::uint16_t kDiskStatusVersion = 3;
 inline constexpr std::uint16_t kMembersVersion = 4;
 
-// The longest hello, or answer to one, that anybody reads.
+// Maximum size of a hello or a welcome.  Longer ones are not read.
 inline constexpr std::size_t kHelloBytesMax = 64;
 
 enum class Party : std::uint8_t {
   kMember = 1,
   kClient = 2,
-  kGuest = 3,  // a machine without a vote, or a member that calls one, at the members' port
+  kGuest = 3,  // on the members' port: a listener (non-voting machine), or a member calling one
 };
 
-// Has no incarnation: a member that recovers gets a new one while its connections last, so that
-// every envelope says it (protocol/codec/wire.proto).
+// The first frame of a connection.  It does not contain the member's incarnation, because a member
+// that recovers gets a new incarnation while its connections stay open.  The envelope of every
+// message carries the incarnation instead (protocol/codec/wire.proto).
 struct Hello {
   Party party = Party::kMember;
-  // The versions the caller can speak.
+  // The range of protocol versions that the caller supports.
   std::uint16_t version_min = kWireVersionMin;
   std::uint16_t version_max = kWireVersion;
   std::uint64_t cluster = 0;
   std::uint64_t log = 0;
-  // Members: the digest of the member list.  Clients: 0.
+  // A member sends the digest of the member list here.  A client sends 0.
   std::uint64_t config = 0;
-  // The caller, if it is a member, also where it calls as a client.  Else 0.
+  // The caller's member id, even if the member connects as a client.  0 if the caller is not a
+  // member.
   NodeId sender;
   // The member that the caller expects to reach.  A client may send 0 to accept any machine.
   NodeId receiver;
@@ -62,18 +69,19 @@ struct Hello {
 
 enum class Verdict : std::uint8_t {
   kWelcome = 0,
-  kGarbage = 1,        // no hello
-  kVersion = 2,        // no version in common
-  kParty = 3,          // a client on the members' port, or the reverse
-  kCluster = 4,        // of another cluster
-  kLog = 5,            // of another log
-  kMemberList = 6,     // a member list that differs
-  kWrongReceiver = 7,  // meant for another member
+  kGarbage = 1,        // the first frame is not a hello
+  kVersion = 2,        // the two sides support no common version
+  kParty = 3,          // a client connected to the members' port, or the reverse
+  kCluster = 4,        // the caller belongs to another cluster
+  kLog = 5,            // the caller belongs to another log
+  kMemberList = 6,     // the caller has a different member list
+  kWrongReceiver = 7,  // the hello is addressed to another member
   kNoMember = 8,       // the sender is not in the member list, or is this member itself
   kFull = 9,           // too many connections
 };
 
-// Completes "refused: ..."; says what to do.  Of any number: a later version may have more reasons.
+// Returns the text that follows "refused: " in a message, including what to do.  Accepts any
+// numeric value, because a later release may have more verdicts.
 std::string_view verdict_text(Verdict verdict);
 
 std::string encode(const Hello& hello);
@@ -82,32 +90,36 @@ std::optional<Hello> decode_hello(std::string_view bytes);
 // The answer to a hello.
 struct Welcome {
   Verdict verdict = Verdict::kWelcome;
-  // A longer frame is not read here.
+  // The largest frame that the answering side accepts.
   std::uint32_t frame_bytes_max = 0;
-  // Of a welcome: which is spoken from here on.
+  // If the verdict is kWelcome: the protocol version that the connection uses from now on.
   std::uint16_t version = kWireVersion;
-  // A welcome of a member to a member, from kProvenVersion on: what is to be answered.
+  // A random number that the caller must echo with encode_proof().  It is set only when a member
+  // accepts another member, with kProvenVersion or later.
   std::uint64_t challenge = 0;
 
   bool operator==(const Welcome&) const = default;
 };
 
 std::string encode(const Welcome& welcome);
-// None: not an answer to a hello, so nothing of ours listens there.
+// Returns nullopt if `bytes` is not a welcome, which means that the other side is not a holdfast
+// server.
 std::optional<Welcome> decode_welcome(std::string_view bytes);
 
-// The answer to such a welcome.
+// Encodes the proof: the frame in which the caller echoes Welcome::challenge.
 std::string encode_proof(std::uint64_t challenge);
 std::optional<std::uint64_t> decode_proof(std::string_view bytes);
 
-// Why nothing can be said to who answered the hello `own` so, as verdict_text(); empty: it can.
+// Checks the `welcome` that answered our hello `own`.  Returns why the connection cannot be used,
+// in the style of verdict_text(), or an empty string if it can be used.
 std::string_view refusal_in(const Welcome& welcome, const Hello& own);
 
-// The latest that both speak; none: there is none.
+// Returns the newest version that both sides support, or nullopt if there is none.
 std::optional<std::uint16_t> common_version(const Hello& a, const Hello& b);
 
-// What `hello` is told by the member whose own hello, as it would call others, is `own`.
-// `own.party` says whom the port is for.  Whether the sender is a member the caller has to ask.
+// Decides whether to accept an incoming `hello`.  `own` is the hello that the receiving member
+// itself would send, and `own.party` says whether the port is for members or for clients.  This
+// function does not check that the sender is in the member list; its caller must do that.
 Verdict judge(const Hello& hello, const Hello& own);
 
 }  // namespace holdfast::protocol_link

@@ -1,7 +1,8 @@
 #pragma once
 
-// Where a program says what happens to it, for the operator: one line per event, with named fields.
-// Nothing reads it back.
+// The journal is a program's diagnostic log for the operator: one line per event, with named
+// fields.  The program never reads it back.  This header has the journal's interface and a rate
+// limiter for its lines.
 
 #include <cstdint>
 #include <map>
@@ -16,11 +17,11 @@
 
 namespace holdfast::protocol_link {
 
-// In this order: who wants to hear of one wants to hear of those that follow.
+// Severity, in ascending order.  Enabling one level also enables the levels after it.
 enum class Level : std::uint8_t {
   kInfo,
-  kWarning,  // works on, but somebody should look
-  kError,    // does not work
+  kWarning,  // the program keeps working, but an operator should investigate
+  kError,    // something does not work
 };
 
 class Journal {
@@ -34,12 +35,13 @@ class Journal {
 
   virtual ~Journal() = default;
 
-  // `event` is lower_case and stable: what people search for.
+  // Writes one line.  `event` is a stable lower_case name, because operators search for it.
   virtual void say(Level level, std::string_view event, const Fields& fields) = 0;
 };
 
-// Lets one line per key and minute through, so that whoever knocks a thousand times fills no disk.
-// Bounded: remembers the last 1024 keys at most; all others are one key, kOthers, meanwhile.
+// A rate limiter that allows one log line per key and minute, so that a peer that connects a
+// thousand times does not fill the disk.  It tracks at most 1024 keys; while the table is full, all
+// further keys share the single key kOthers.
 class OncePerMinute {
  public:
   static constexpr const char* kOthers = "others";
@@ -47,11 +49,12 @@ class OncePerMinute {
 
   explicit OncePerMinute(Duration minute = kMinute) : minute_(minute) {}
 
-  // How many lines of this key were held back since the last one that was let through; none: hold
-  // this one back as well.
+  // Returns true if a line with this key may be written now, and then sets `held_back` to the
+  // number of lines with this key that were suppressed since the last written one.  Returns false
+  // if this line must be suppressed too.
   bool allows(const std::string& key, Instant now, std::uint64_t& held_back);
 
-  // NonVoterNetwork that were held back, and that no later one of their key has told of.
+  // The number of suppressed lines of one key that no later line has reported yet.
   struct Owed {
     std::string key;
     std::uint64_t held_back = 0;
@@ -59,11 +62,11 @@ class OncePerMinute {
     bool operator==(const Owed&) const = default;
   };
 
-  // Of the keys whose minute is over: whoever stopped calling is told of all the same.  They are
-  // forgotten.
+  // Forgets all keys whose minute has ended, and returns their unreported counts.  This lets the
+  // caller report suppressed lines even if the key never occurs again.
   std::vector<Owed> take_owed(Instant now);
 
-  // Something was held back that nobody has told of yet.
+  // Returns true if any suppressed line has not been reported yet.
   bool owes() const;
 
  private:

@@ -1,6 +1,7 @@
 #pragma once
 
-// Connections that are over and still read their last answer, as Connection::finish() lets them.
+// Tracks connections that are being closed with Connection::finish() and stay open only until their
+// last reply has been sent.
 
 #include <cstddef>
 #include <deque>
@@ -10,12 +11,14 @@
 
 namespace holdfast::protocol_link {
 
-// At most so many at a time: more would hold as many descriptors as strangers like to call for.
+// Keeps at most `max` such connections open.  Without a limit, unknown callers could tie up any
+// number of file descriptors.
 class LingeringConnections {
  public:
   explicit LingeringConnections(std::size_t max) : max_(max) {}
 
-  // Finishes it; the oldest of too many is closed at once, and may miss its answer.
+  // Calls finish() on `connection`.  If the limit is reached, the oldest lingering connection is
+  // closed at once, and its peer may miss the reply.
   void say(const ConnectionPtr& connection) {
     std::erase_if(leaving_, [](const auto& left) { return left.expired(); });
     while (leaving_.size() >= max_) {

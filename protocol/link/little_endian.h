@@ -1,6 +1,6 @@
 #pragma once
 
-// Numbers of fixed length in frames and files, the lowest byte first.
+// Reads and writes fixed-width little-endian integers, as used in frames and files.
 
 #include <cstddef>
 #include <cstdint>
@@ -13,13 +13,14 @@
 
 namespace holdfast::protocol_link {
 
-// Of a larger number the lowest bytes.
+// Appends the lowest `bytes` bytes of `number` to `out`.
 inline void put_number(std::string& out, std::uint64_t number, std::size_t bytes) {
   for (std::size_t i = 0; i < bytes; ++i)
     out.push_back(static_cast<char>(number >> (8 * i) & 0xff));
 }
 
-// The number in front of `in`, which is left with the rest.  Requires: so many bytes are there.
+// Removes a number of `bytes` bytes from the front of `in` and returns it.  Requires: `in` has at
+// least that many bytes.
 inline std::uint64_t take_number(std::string_view& in, std::size_t bytes) {
   HOLDFAST_REQUIRE(in.size() >= bytes, in.size(), bytes);
   std::uint64_t number = 0;

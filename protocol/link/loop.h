@@ -1,7 +1,7 @@
 #pragma once
 
-// The port for what surrounds a node and runs on its thread: calls that follow each other, and
-// timers.  EventLoop in production, sim::StepLoop in the simulator.
+// The interface of the event loop, which runs tasks and timers one after another on the member's
+// thread.  It is implemented by EventLoop in production and by sim::StepLoop in the simulator.
 
 #include <functional>
 #include <memory>
@@ -15,7 +15,7 @@ namespace holdfast::protocol_link {
 
 class Loop {
  public:
-  // What is behind a Timer.
+  // The loop's implementation of one Timer.
   class Alarm {
    public:
     virtual ~Alarm() = default;
@@ -29,31 +29,32 @@ class Loop {
 
   virtual Instant now() const = 0;
 
-  // Runs `task` later, after everything posted before.
+  // Runs `task` later, after all tasks that were posted before it.
   virtual void post(std::function<void()> task) = 0;
 
-  // Runs `task` at the end of this turn of the loop: when all that had happened was handled, or a
-  // good part of it, and before it waits again.  What several calls want done is done once that
-  // way.
+  // Runs `task` at the end of the current iteration of the loop: after all pending events (or a
+  // large batch of them) have been handled, and before the loop waits again.  Use it to do work
+  // only once that several callbacks ask for.
   virtual void defer(std::function<void()> task) = 0;
 
-  // `fired` may destroy its Timer.
+  // Creates an alarm that calls `fired`.  The callback may destroy the Timer that owns the alarm.
   virtual std::shared_ptr<Alarm> make_alarm(std::function<void()> fired) = 0;
 };
 
-// One alarm.  Belongs to the loop's thread.
+// A one-shot timer that can be set repeatedly.  Use it only on the loop's thread.
 class Timer {
  public:
-  // `loop` outlives it.
+  // `loop` must outlive the timer.
   Timer(Loop& loop, std::function<void()> fired) : alarm_(loop.make_alarm(std::move(fired))) {}
 
-  // Does not fire any more.
+  // Cancels the timer.
   ~Timer() { cancel(); }
 
   Timer(const Timer&) = delete;
   Timer& operator=(const Timer&) = delete;
 
-  // Fires once when the loop's clock shows `at`, as a call of its own; replaces what was set.
+  // Makes the timer fire once, in a separate callback of the loop, when the loop's clock reaches
+  // `at`.  Replaces any earlier setting.
   void set(Instant at) { alarm_->set(at); }
 
   void cancel() { alarm_->cancel(); }

@@ -1,7 +1,7 @@
 #pragma once
 
-// Log lines on their way to a reader that may hang.  They never wait, and nothing is queued: a line
-// that finds no room is dropped and counted.
+// Writes log lines to an output whose reader may hang, such as a pipe.  Writing never blocks and
+// nothing is queued: if the output has no room, the line is dropped and counted.
 
 #include <cstddef>
 #include <cstdint>
@@ -13,33 +13,34 @@
 
 namespace holdfast::protocol_link {
 
-// The port for log output.
+// The interface of the destination of log lines.
 class LogOutput {
  public:
-  // What a pipe with any room takes at once.
+  // The number of bytes that a writable pipe accepts without blocking.
   static constexpr std::size_t kPartBytes = 4096;
 
   virtual ~LogOutput() = default;
 
   virtual bool has_room() = 0;
 
-  // At most kPartBytes.  Blocks unless has_room().
+  // Writes `part`, which has at most kPartBytes bytes.  Blocks unless has_room() is true.
   virtual void write(std::string_view part) = 0;
 };
 
 class LossyLines {
  public:
-  // The line that says how many were lost.
+  // Formats the log line that reports how many lines were dropped.
   using Note = std::function<std::string(std::uint64_t lost)>;
 
-  // NonVoterNetwork end with a newline.
+  // Writes `line`, or drops it if `out` has no room.  If earlier lines were dropped, the line from
+  // `note` is written first.  Both lines must end with a newline.
   void write(LogOutput& out, std::string_view line, const Note& note);
 
  private:
   bool try_write(LogOutput& out, std::string_view line);
 
   std::uint64_t lost_ = 0;
-  // Only the beginning of the last line was written.
+  // True if only the beginning of the last line was written.
   bool is_cut_ = false;
 };
 

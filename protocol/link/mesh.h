@@ -1,6 +1,7 @@
 #pragma once
 
-// The connections between members: whom to call and when again, whom to let in, and what to drop.
+// Manages the connections between members: it connects and reconnects to the other members, accepts
+// or refuses incoming connections, and drops frames that cannot be sent.
 
 #include <cstdint>
 #include <functional>
@@ -31,67 +32,75 @@ struct MemberAddress {
 };
 
 struct NetworkOptions {
-  // The member's own hello; the receiver is filled in per call.
+  // The hello (hello.h) that this member sends.  Its receiver is filled in for each connection.
   Hello hello;
-  // All members, and this machine, also if it is none: its address is where it listens.
+  // All members, plus this machine even if it is not a member.  This machine listens at the address
+  // in its own entry.
   std::vector<MemberAddress> members;
-  // Where it listens instead of that.
+  // If set, this machine listens here instead of at its address in `members`.
   std::optional<Address> listen{};
-  // Members are not called before follow() says that this machine is one.
+  // If true, this machine does not connect to the members until follow() reports that it is a
+  // member.
   bool is_newcomer = false;
 
   Connection::Limits limits{.frame_bytes_max = 16 << 20, .queue_bytes_max = 64 << 20};
 
-  // With it members are called, and listened to, by TLS only.  Only the sockets look at it.
+  // If set, incoming and outgoing connections between members use TLS only.  Only the socket
+  // implementation reads this field.
   std::shared_ptr<real::Tls> tls;
 
-  // Between two attempts to reach a member: at first, and at most.  Each pause is drawn between
-  // half of it and the whole.
+  // The initial and the maximum pause between two attempts to connect to a member.  The actual
+  // pause is random, between half of the current value and all of it.
   Duration reconnect_min = Duration::milliseconds(50);
   Duration reconnect_max = Duration::seconds(2);
-  // An attempt that has not come to a welcome by then is given up: the kernel alone would wait
-  // for minutes where packets vanish.
+  // A connection attempt is abandoned if no welcome has arrived within this time.  The kernel alone
+  // would wait for minutes when packets are lost.
   Duration call_deadline = Duration::seconds(5);
 
-  // A new caller has this long to say hello, and so many may be about to: of those that come
-  // then, the oldest is sent away.
+  // An incoming connection must send its hello within `hello_deadline`.  At most `strangers_max`
+  // connections may wait for their hello; one more closes the oldest.
   Duration hello_deadline = Duration::seconds(5);
   std::size_t strangers_max = 64;
 
-  // By which frames are counted apart; none: they are not.
+  // Returns the kind of a frame, for NetworkCounters::by_kind.  If unset, frames are not counted by
+  // kind.
   std::function<std::size_t(std::string_view frame)> kind_of;
-  // The first wire version with frames of a kind: they are lost on older connections.  None: any.
+  // Returns the first wire version that supports a kind of frame.  Such frames are dropped on
+  // connections with an older version.  If unset, every version supports every frame.
   std::function<std::uint16_t(std::size_t kind)> version_of = {};
 };
 
 struct FrameCounts {
-  std::uint64_t sent = 0;      // given to a connection, or kept for one that is about to stand
-  std::uint64_t dropped = 0;   // not even that: to nobody, no connection, or the queue is full
-  std::uint64_t received = 0;  // handed over
+  std::uint64_t sent = 0;      // passed to a connection, or queued until one is established
+  std::uint64_t dropped = 0;   // not sent: unknown receiver, no connection, or a full queue
+  std::uint64_t received = 0;  // delivered to this member
 };
 
-// Of all frames, and of each kind.
+// Frame counts: the inherited fields hold the totals, and `by_kind` the counts for each kind of
+// frame.
 struct NetworkCounters : FrameCounts {
   std::map<std::size_t, FrameCounts> by_kind;
-  std::uint64_t refused = 0;  // connections that were none of ours
+  // incoming connections that were refused or never completed the handshake
+  std::uint64_t refused = 0;
 };
 
-// The way to one member.
+// The state of the outgoing connection to one member.
 struct LinkState {
   bool up = false;
-  // What it speaks, while there is a connection.
+  // The wire version of the connection, or 0 while there is no connection.
   std::uint16_t version = 0;
-  // In memory, of frames that wait to be sent to it.
+  // The memory used by the frames that wait to be sent to the member.
   std::size_t queued_bytes = 0;
 };
 
-// The network port over connections.
+// Implements the Network interface on top of connections.
 //
-// A member calls every other and sends on that connection only; it receives on those it is called
-// on.  A connection that ends takes what was queued with it, and is dialled again.
+// Each member opens a connection to every other member and uses it only for sending; it receives on
+// the connections that the others have opened.  When a connection ends, its queued frames are lost
+// and the member connects again.
 class Mesh : public Network {
  public:
-  // What is given by reference outlives the mesh.
+  // The mesh's dependencies.  The referenced objects must outlive the mesh.
   struct Host {
     Loop& loop;
     Random& random;
@@ -99,37 +108,40 @@ class Mesh : public Network {
     Dial dial;
   };
 
-  // What arrives, and a member whose connection to this one has ended.
+  // `deliver` is called for each frame from a member.  `disconnected` is called when a member's
+  // incoming connection has ended.
   struct Callbacks {
     std::function<void(const Frame&)> deliver;
     std::function<void(NodeId)> disconnected;
-    // What lines() brings.
+    // Callbacks for the connections of lines(), which link this machine with non-voting machines.
     NonVoterPort::Callbacks lines = {};
   };
 
-  // Of a connection that is given to accept().
+  // The limits that a connection must have when it is passed to accept(): enough for the handshake
+  // only.
   static constexpr Connection::Limits kStrangerLimits{.frame_bytes_max = kHelloBytesMax,
                                                       .queue_bytes_max = kHelloBytesMax};
 
   Mesh(Host host, NetworkOptions options, Callbacks callbacks);
   ~Mesh() override;
 
-  // Calls the members.  Once.
+  // Starts connecting to the other members.  Call it once.
   void begin();
 
-  // Somebody has called the members' port.
+  // Takes over an incoming connection on the members' port and waits for its hello.
   void accept(ConnectionPtr connection);
 
-  // No call can be accepted, and why.
+  // Logs that the listening socket cannot accept connections, with the reason `why`.
   void note_deaf(const std::string& why) { refusals_.note_deaf(why); }
 
-  // Ends all connections; nothing is delivered any more, and what is sent is dropped.
+  // Closes all connections.  Afterwards no frames are delivered, and send() drops its frames.
   void end();
 
   void send(NodeId to, Frame frame) override;
 
-  // The members are these now.  Those that were left out may still call and are still called, so
-  // that they hear of it.  `founders`: the digest that names the log.
+  // Switches to a new member list.  Connections to and from removed members stay allowed, so that
+  // those members learn of their removal.  `founders` is the digest of the founding member list,
+  // which identifies the log in hellos.
   void follow(const std::vector<MemberAddress>& members, std::uint64_t founders);
 
   NonVoterNetwork& lines() { return lines_; }
@@ -138,13 +150,13 @@ class Mesh : public Network {
 
   const NetworkCounters& counters() const { return counters_; }
 
-  // Members to which a connection stands.
+  // Returns the number of members to which an outgoing connection is established.
   std::size_t connected() const;
 
-  // What each of them speaks.
+  // Returns the wire version of each connected member.
   std::map<NodeId, std::uint16_t> versions() const;
 
-  // Of all members but this one.
+  // Returns the state of the outgoing connection to every other member.
   std::map<NodeId, LinkState> links() const;
 
  private:
@@ -156,12 +168,12 @@ class Mesh : public Network {
   void let_in(Caller& caller, NodeId member);
   Verdict judge_hello(const Hello& hello) const;
   void refuse(Caller& caller, Verdict verdict);
-  // Closes what has to give way.
+  // Closes the oldest connections that wait for their handshake, until there is room for one more.
   void make_room_for_stranger();
   void note_refusal(const Caller& caller, const std::string& sort, std::string_view why);
   void drop(Caller& caller);
   std::size_t kind_of(const Frame& frame) const;
-  // One more, or one less, of a kind.
+  // Adds `change` to the counter `what`, in the totals and for frames of this `kind`.
   void count(std::size_t kind, std::uint64_t FrameCounts::*what, int change = 1);
 
   Loop& loop_;
@@ -177,12 +189,12 @@ class Mesh : public Network {
 
   NonVoterPort lines_;
   std::map<NodeId, std::unique_ptr<Link>> links_;
-  // Who may call as a member.
+  // The ids that are allowed to connect as members.
   std::set<NodeId> members_;
-  // Who called and was not let in yet, and who was.
+  // All incoming connections, by serial number, whether or not their handshake is complete.
   std::map<std::uint64_t, std::unique_ptr<Caller>> callers_;
   std::uint64_t last_caller_ = 0;
-  // Of these, who was not let in yet.
+  // The keys of the entries in `callers_` whose handshake is not complete yet.
   std::set<std::uint64_t> strangers_;
 };
 

@@ -1,11 +1,12 @@
 #pragma once
 
-// The namespaces of the three layers that surround a member, in production and in the simulator.
-// Each layer sees the names of the layers below it.  holdfast::real sees all of them, which also
-// keeps the names that releases up to 0.2.0 declared there.
+// Declares the namespaces of protocol/link, protocol/client and protocol/service, the three layers
+// that surround a member both in production and in the simulator.  Each layer sees the names of the
+// layers below it.  holdfast::real sees all of them, which also preserves the names that releases
+// up to 0.2.0 declared there.
 //
-// The namespaces are named by the whole path of their folder.  A short name such as `client` would
-// make a user's own `client` ambiguous after `using namespace holdfast`.
+// The namespaces are named after the whole path of their folder.  A short name such as `client`
+// would make a user's own `client` ambiguous after `using namespace holdfast`.
 
 namespace holdfast {
 
@@ -13,7 +14,7 @@ namespace protocol_link {
 class Timer;
 }  // namespace protocol_link
 
-// The fibers have a Timer and a Channel too; the declarations below hide those.
+// The fiber library also has a Timer and a Channel.  The declarations below hide those two classes.
 namespace protocol_client {
 using namespace protocol_link;
 using protocol_link::Timer;
@@ -30,7 +31,7 @@ namespace real {
 using namespace protocol_service;
 using protocol_client::Channel;
 using protocol_link::Timer;
-// The three layers only pass a pointer to it on (real/wire/tls.h).
+// Defined in real/wire/tls.h.  The three layers above only pass pointers to it along.
 class Tls;
 }  // namespace real
 

@@ -1,5 +1,8 @@
 #pragma once
 
+// Connections that have a non-voting machine, such as a listener, at one end or both.  They use the
+// same TCP port as the connections between members.
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -18,19 +21,20 @@ namespace holdfast::protocol_link {
 
 struct NetworkOptions;
 
-// The port NonVoterNetwork: a line is a connection to the members' port of another machine.
+// Implements the NonVoterNetwork interface.  Each `line` parameter identifies one connection,
+// either opened by this machine or accepted from another one.
 class NonVoterPort final : public NonVoterNetwork {
  public:
-  // NonVoterNetwork on which this machine was called, at the same time.
+  // Maximum number of incoming connections at the same time.
   static constexpr std::size_t kCallersMax = 64;
 
   struct Callbacks {
     std::function<void(ConnectionId, const Frame&)> deliver;
-    // Not for lines that this process hung up.
+    // Called when a connection ends, unless this process closed it.
     std::function<void(ConnectionId, const std::string& why)> ended;
   };
 
-  // What is given by reference outlives it.
+  // The arguments passed by reference must outlive this object.
   NonVoterPort(Loop& loop, const Dial& dial, const NetworkOptions& options, Callbacks callbacks);
   ~NonVoterPort() override;
 
@@ -38,15 +42,16 @@ class NonVoterPort final : public NonVoterNetwork {
   void send(ConnectionId line, Frame frame) override;
   void hang_up(ConnectionId line) override;
 
-  // A machine called this one, and was welcomed.  The caller of this function passes on what
-  // comes, and its end.  None: there are too many.
+  // Registers an incoming connection whose hello was accepted, and returns its id.  The caller of
+  // this function must then report each frame to heard() and the end of the connection to lost().
+  // Returns nullopt if there are already kCallersMax incoming connections.
   std::optional<ConnectionId> take(ConnectionPtr connection);
 
   void heard(ConnectionId line, const Frame& frame) { callbacks_.deliver(line, frame); }
 
   void lost(ConnectionId line, const std::string& why);
 
-  // Ends all lines; nothing is said of that.
+  // Drops all connections without calling Callbacks::ended.
   void close();
 
  private:

@@ -1,16 +1,18 @@
 #pragma once
 
+// The identity of the other end of a connection.
+
 #include <string>
 
 #include "protocol/link/namespaces.h"
 
 namespace holdfast::protocol_link {
 
-// Who is at the other end of a connection, by its certificate.
+// What the TLS certificate of the other end says about it.
 struct Peer {
-  // The common name; empty: there is none, or the connection has no TLS.
+  // The certificate's common name.  Empty if it has none, or if the connection does not use TLS.
   std::string name;
-  // The authority of the members signed it.
+  // True if the certificate was signed by the certificate authority of the members.
   bool is_member = false;
 };
 

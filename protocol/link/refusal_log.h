@@ -1,7 +1,8 @@
 #pragma once
 
-// What one port tells of the connections that it refuses: a line per minute, host and reason, and
-// how many were held back; also of those who have stopped calling, once their minute is over.
+// Logs the connections that one listening port refuses, with a rate limit: one line per minute for
+// each host and reason, including the number of suppressed lines.  If a host stops connecting, its
+// suppressed lines are reported once their minute has ended.
 
 #include <cstdint>
 #include <string>
@@ -14,26 +15,28 @@
 
 namespace holdfast::protocol_link {
 
-// Belongs to the loop's thread.
+// Use it only on the event loop's thread.
 class RefusalLog {
  public:
-  // `port` is a word for it.  What is given by reference outlives it.
+  // `port` is the name of the port in log lines, such as "members".  `loop` and `journal` must
+  // outlive this object.
   RefusalLog(Loop& loop,
              Journal& journal,
              std::string port,
              Duration minute = OncePerMinute::kMinute);
 
-  // `sort` is one of a few texts: reasons of one sort count as the same.
+  // Counts and logs a refusal with the reason `why`.  `sort` is the category of the reason, one of
+  // a few fixed texts; refusals from one host in one category share a rate limit.
   void note(const Connection& connection, const std::string& sort, std::string_view why);
 
-  // Of a caller whose connection is none of those.  The host has no spaces; port 0: it is not
-  // known.
+  // Like the overload above, for a caller that has no Connection object.  `from.host` must not
+  // contain spaces.  `from.port` is 0 if it is unknown.
   void note(const Address& from, const std::string& sort, std::string_view why);
 
-  // No connection can be accepted, and why.
+  // Logs that the port cannot accept any connection, with the reason `why`.
   void note_deaf(const std::string& why);
 
-  // How many were noted.
+  // Returns the number of refusals so far, including those whose line was suppressed.
   std::uint64_t count() const { return count_; }
 
  private:
@@ -49,7 +52,7 @@ class RefusalLog {
   const Duration minute_;
   std::uint64_t count_ = 0;
   OncePerMinute quiet_;
-  // While something is owed.
+  // Set while there are suppressed lines that have not been reported yet.
   Timer again_;
 };
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// Text from users, files and other machines, made safe to print: it cannot move the cursor or
-// give the terminal commands.
+// Makes text from users, files and other machines safe to print, so that it cannot move the cursor
+// or send commands to the terminal.
 
 #include <string>
 #include <string_view>
@@ -10,11 +10,12 @@
 
 namespace holdfast::protocol_link {
 
-// One line.  Control characters (C0, DEL and C1) and bytes that are not UTF-8 become \n, \r, \t or
-// \xNN.  Everything else stays, backslashes too, so a second pass changes nothing.
+// Returns `text` as a single line.  Control characters (C0, DEL and C1) and bytes that are not
+// UTF-8 become backslash escapes: those for newline, carriage return and tab, or else \xNN.
+// Everything else is kept, including backslashes, so a second pass changes nothing.
 std::string terminal_text(std::string_view text);
 
-// The same, but newlines and tabs stay.
+// Like terminal_text(), but keeps newlines and tabs.
 std::string terminal_lines(std::string_view text);
 
 }  // namespace holdfast::protocol_link
