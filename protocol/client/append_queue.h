@@ -1,11 +1,12 @@
 #pragma once
 
-// Many appends in flight on one connection, as a state machine without I/O: what to send, where to
-// connect, and when an append has failed.  AppendStream (real/client/append_stream.h) drives it
-// with a socket and says what it promises.
+// Keeps many appends in flight on one connection.  AppendQueue is a state machine without I/O: it
+// decides what to send, where to connect, and when an append has failed.  Its driver does the I/O.
+// AppendStream (real/client/append_stream.h) is the driver for sockets, and documents the
+// guarantees.
 //
-// Any call but append() may give up on the connection: the driver closes it when is_connected()
-// has become false.
+// Any method except append() may abandon the connection.  The driver must close the connection when
+// is_connected() has become false.
 
 #include <cstdint>
 #include <functional>
@@ -22,22 +23,24 @@ class AppendQueue {
  public:
   using Done = std::function<void(const ClientResult<Position>&)>;
 
-  // `patience` is the time limit of each append.  `random` outlives it.
+  // `patience` is the timeout of each append.  `random` must outlive the queue.
   AppendQueue(ClientOptions options, Duration patience, Random& random);
 
-  // `done` may call it again.  Requires: no other entry uses `key`.
+  // Queues an append.  `done` receives the result and may itself call append().  Requires: no other
+  // entry uses `key`.
   void append(std::string entry, IdempotencyKey key, Done done, Instant now);
 
   std::size_t outstanding() const { return pending_.size(); }
 
-  // Calls of append() so far.
+  // Returns the number of calls of append() so far.
   std::uint64_t appended() const { return last_id_; }
 
   const Route& route() const { return route_; }
 
   bool is_connected() const { return frame_bytes_max_.has_value(); }
 
-  // It is time to connect to the route's target; one of the next two says how that went.
+  // Returns true if the driver should now connect to route().target().  The driver reports success
+  // with on_connected() and failure with disconnect().
   bool is_due_to_connect(Instant now) const;
 
   void on_connected(std::size_t frame_bytes_max, std::uint16_t version) {
@@ -45,25 +48,28 @@ class AppendQueue {
     version_ = version;
   }
 
-  // Also for a connection that ended: all that is outstanding will be sent again.
+  // Reports that a connection attempt failed or that the connection ended.  All outstanding appends
+  // will be sent again on the next connection.
   void disconnect(const Failed& why, Instant now);
 
-  // next_frame() may have one.
+  // Returns true if next_frame() may have a frame to send.
   bool has_frames(Instant now) const { return has_more() && now >= resume_at_; }
 
-  // From now on it counts as sent.  Requires: is_connected().
+  // Returns the next frame to send, if any.  From then on its append counts as sent.  Requires:
+  // is_connected().
   std::optional<std::string> next_frame(Instant now);
 
   void on_frame(std::string_view frame, Instant now);
 
-  // Fails the appends whose time is up.
+  // Fails the appends whose deadline has passed.
   void expire(Instant now);
 
-  // Gives up on a member that owes an answer for too long.  After all that has arrived was given to
-  // on_frame(): the driver may have been busy for longer than that.
+  // Abandons the connection if the member has not replied for ClientOptions::silence while a reply
+  // was due.  First pass all frames that have arrived to on_frame(), because the driver itself may
+  // have been busy for that long.
   void leave_silent(Instant now);
 
-  // When there is something to do even if nothing arrives.
+  // Returns the time at which the queue next has work to do even if no frame arrives.
   Instant wake_at(Instant now) const;
 
  private:
@@ -72,10 +78,11 @@ class AppendQueue {
     IdempotencyKey key;
     Instant deadline;
     Done done;
-    // Whether it may have reached a member on this connection, and on an earlier one.
+    // `sent` is true if the append may have reached a member on the current connection, and
+    // `sent_before` if it may have done so on an earlier connection.
     bool sent = false;
     bool sent_before = false;
-    // The last refusal, which is reported at the deadline.
+    // The most recent error, which is reported if the deadline passes.
     Failed refusal{.kind = ErrorKind::kDeadline, .text = "no member could be asked in time"};
   };
 
@@ -90,21 +97,22 @@ class AppendQueue {
   Route route_;
   Duration patience_;
   Random& random_;
-  // In a row.
+  // The number of failed connections since the last successful append.
   std::size_t refusals_ = 0;
   Instant connect_at_;
-  // What the member reads in one frame; none: there is no connection.
+  // The largest frame that the member accepts, or nullopt while there is no connection.
   std::optional<std::size_t> frame_bytes_max_;
   std::uint16_t version_ = 0;
-  // Since when a reply is due: since the last reply, or the first request after it.  Expired
-  // requests count as well.
+  // The time since which the queue has been waiting for a reply: that of the last reply, or of the
+  // first request sent after it.  Requests that have expired still count as waiting.
   std::optional<Instant> silent_since_;
-  // By id; ids ascend in the order of the calls.
+  // The outstanding appends by request id.  Ids ascend in the order of the calls of append().
   std::map<std::uint64_t, Pending> pending_;
   std::uint64_t last_id_ = 0;
-  // All lower ids have been sent on this connection.
+  // The id of the next append to send.  All lower ids have been sent on this connection.
   std::uint64_t next_to_send_ = 1;
-  // After an overload: when sending resumes, and the length of the next pause.
+  // After the member reported an overload: the time when sending resumes, and the length of the
+  // next pause.
   Instant resume_at_;
   Duration overload_pause_;
 };

@@ -1,6 +1,6 @@
 #pragma once
 
-// What a list of members says of a change that was asked for.
+// Determines from a member list how far a requested change of the members has progressed.
 
 #include <cstdint>
 
@@ -9,15 +9,15 @@
 namespace holdfast::protocol_client {
 
 enum class ChangeProgress : std::uint8_t {
-  kDone,      // what was asked for is true
-  kUnderWay,  // it will be, when the list has reached its goal
-  kAbsent,    // neither: the change has not begun, or was cancelled or replaced
+  kDone,      // the list already has the requested state
+  kUnderWay,  // the list will have the requested state once it reaches ListOfMembers::goal
+  kAbsent,    // the change has not begun, or was cancelled or replaced
 };
 
 ChangeProgress progress_of(const ChangeMembersRequest& request, const ListOfMembers& list);
 
-// The error for a change that may have begun, and is absent from a later list.  Its kind is
-// kUnknown, since every other kind promises that nothing was changed.
+// Returns the error for a change that may have begun but is absent from the later list `list`.  The
+// error's kind is kUnknown, because every other kind promises that nothing was changed.
 Failed overruled(const ListOfMembers& list);
 
 }  // namespace holdfast::protocol_client

@@ -1,7 +1,8 @@
 #pragma once
 
-// The calls of the client library, with deadlines, over the ports of dialer.h.  Client
-// (real/client/client.h) is this on sockets; simulated clients run it on fibers.
+// The blocking calls of the client library, written against the interfaces in dialer.h.  Client
+// (real/client/client.h) runs this class on sockets, and simulated clients run it on fibers.  The
+// parameter `patience` is always the timeout of the call.
 
 #include <cstdint>
 #include <map>
@@ -15,24 +16,25 @@
 
 namespace holdfast::protocol_client {
 
-// What follow() has found.
+// The result of ClusterClient::follow().
 struct Followed {
   enum class Kind : std::uint8_t {
-    kEntries,     // `entries` is empty if the positions before `next` hold none
-    kNothingYet,  // nothing new was learned in time
-    kTruncated,   // the log no longer has that position, and begins at `begin`
+    kEntries,     // the log has advanced; `entries` is empty if the new positions hold no entries
+    kNothingYet,  // the machine learned nothing new before the timeout
+    kTruncated,   // the requested position was truncated; the log now starts at `begin`
   };
 
   Kind kind = Kind::kNothingYet;
   std::vector<ReadEntry> entries = {};
-  // The first position that was not returned or passed; it never skips truncated ones.
+  // The position at which to continue: the first one that was neither returned nor found to hold no
+  // entry.  It never advances past truncated positions.
   Position next = {};
   Position begin = {};
 };
 
 class ClusterClient {
  public:
-  // Does not connect yet.
+  // The constructor does not connect; connections are opened on demand.
   ClusterClient(ClientOptions options, std::unique_ptr<Dialer> dialer);
   virtual ~ClusterClient();
 
@@ -53,51 +55,56 @@ class ClusterClient {
   // the new coordinator.  After kUnknown the hand-over may have happened; repeating it is harmless.
   ClientResult<NodeId> hand_over(NodeId to, Duration patience);
 
-  // These calls ask one member, and do not retry.
+  // Each of these four calls asks only the given member, and does not retry.
   ClientResult<Entries> read(NodeId member, const ReadRequest& range, Duration patience);
   ClientResult<MemberStatus> status(NodeId member, Duration patience);
   ClientResult<std::optional<Position>> catchup(NodeId member, Duration patience);
   ClientResult<ListOfMembers> members(NodeId member, Duration patience);
 
-  // The next entries from `from` on, as soon as the member has any.  It waits for them for at most
-  // `patience`, and for each reply ClientOptions::silence longer.  After an error, go on at the
-  // same position with any member.  No loop around it spins: it pauses before an error or a
-  // truncation.
+  // Returns the next entries starting at `from`, as soon as the member has any.  It waits for new
+  // entries for at most `patience`, and allows ClientOptions::silence in addition for each reply.
+  // After an error, continue at the same position with any member.  The call pauses before it
+  // returns an error or kTruncated, so a loop around it does not spin.
   ClientResult<Followed> follow(NodeId member, Position from, Duration patience);
 
-  // The same at a client port, which need not be that of a member.  An address that is not that of
-  // a member needs release 0.2 there.
+  // These overloads ask the machine with the client address `at`, which need not be a member.  A
+  // machine that is not a member must run release 0.2 or later.
   ClientResult<Entries> read(const Address& at, const ReadRequest& range, Duration patience);
   ClientResult<MemberStatus> status(const Address& at, Duration patience);
   ClientResult<std::optional<Position>> catchup(const Address& at, Duration patience);
   ClientResult<Followed> follow(const Address& at, Position from, Duration patience);
 
-  // Where the entries begin that were appended at this Unix time or later, by what that machine
-  // has learned.
+  // Returns the position at which the entries begin that were appended at the Unix time `since_ms`
+  // or later, according to what the machine at `at` has learned.
   ClientResult<Position> find(const Address& at, std::uint64_t since_ms, Duration patience);
 
-  // Shows or changes what the log keeps.  After kUnknown, repeating it is harmless.
+  // Shows or changes the retention settings, which say how much of the log is kept.  After
+  // kUnknown, repeating the call is harmless.
   ClientResult<RetentionReport> retention(const RetentionRequest& request, Duration patience);
 
-  // From whom a machine learns the log, and who learns it there.
+  // Asks the machine at `at` for its upstream (the machine from which it learns the log) and its
+  // listeners (the non-voting machines that learn the log from it).
   ClientResult<Branch> listeners(const Address& at, Duration patience);
-  // Sends the listener at `address` away from `at`, for a minute.
+  // Makes the machine at `at` disconnect its listener at `address` and refuse it for one minute.
   ClientResult<Branch> kick_listener(const Address& at, std::string address, Duration patience);
-  // Has the listener at `at` learn from these machines only; none: from any.
+  // Restricts the listener at `at` to learning the log from the machines in `upstreams`.  An empty
+  // list allows any machine.
   ClientResult<Branch> reset_upstreams(const Address& at,
                                        std::vector<std::string> upstreams,
                                        Duration patience);
 
-  // The list of members, from the coordinator if the first member that answers knows one, else from
-  // that member.  From now on the client knows where those are that joined since its configuration
-  // was written.
+  // Returns the member list.  It asks the first member that answers, and then the coordinator if
+  // that member knows one.  The client also adopts the list, so from then on it can reach members
+  // that joined after its configuration was written.
   ClientResult<ListOfMembers> members(Duration patience);
 
-  // Asks the coordinator to change the members.  kNewcomerWaits: nothing has changed, and the text
-  // says for what it waits; ask again.  An answer with a goal: the change is under way, and goes on
-  // by itself unless somebody cancels it; progress_of() judges later lists.  kUnknown: the list may
-  // have changed, and need not be the one that was asked for.  The reply may take
-  // ClientOptions::silence longer than `patience`.
+  // Asks the coordinator to change the members.  The reply may take ClientOptions::silence longer
+  // than `patience`.
+  // * If the returned list has a goal, the change is under way and continues by itself unless it is
+  //   cancelled.  Use progress_of() to check later lists.
+  // * After kNewcomerWaits nothing has changed, and the error text says what the change waits for.
+  //   Ask again.
+  // * After kUnknown the list may have changed, and not necessarily to the requested one.
   ClientResult<ListOfMembers> change_members(const ChangeMembersRequest& request,
                                              Duration patience);
 
@@ -112,9 +119,10 @@ class ClusterClient {
                                        Duration patience,
                                        Duration grace = {});
   ClientResult<Channel*> channel(const Address& at, Instant deadline);
-  // 0: no member is known at that address.
+  // Returns the id of the member at that address, or 0 if no member is known there.
   NodeId member_at(const Address& at) const;
-  // The member is given `patience`; its reply may take `grace` longer.
+  // Sends one request to `at`.  The request carries the timeout `patience`, and the client waits
+  // `grace` longer for the reply.
   ClientResult<Response> ask(const Address& at,
                              Request request,
                              Duration patience,
@@ -126,7 +134,7 @@ class ClusterClient {
 
   Route route_;
   const std::unique_ptr<Dialer> dialer_;
-  // By address.
+  // The open connections, keyed by the text of their address.
   std::map<std::string, std::unique_ptr<Channel>> channels_;
   std::uint64_t last_id_ = 0;
 };

@@ -1,9 +1,10 @@
 #pragma once
 
-// The one place where what clients and members say becomes bytes and back (client.proto).  A frame
-// is 8 bytes XXH3-64 (little endian) of the rest, then the serialized message.
+// Encodes and decodes all messages between clients and members (client.proto).  A frame consists of
+// an 8-byte checksum (XXH3-64 of the rest, little endian) followed by the serialized message.
 //
-// A decoder refuses what it does not understand and says why; it never guesses and never aborts.
+// A decoder rejects input that it does not understand and says why; it never guesses and never
+// aborts.
 
 #include <string>
 #include <string_view>
@@ -15,13 +16,15 @@
 
 namespace holdfast::protocol_client {
 
-// What a frame holds besides the entry it carries, at most.
+// The maximum number of bytes that a frame needs in addition to the log entry that it carries.
 inline constexpr std::size_t kClientOverheadBytes = 4096;
 
-// None: the other end of a connection of `version` (kClientVersion) knows such requests.
+// Returns an error if `request` is too new for a connection with the client protocol `version` (see
+// kClientVersion), or nullopt if the other end supports it.
 std::optional<Failed> too_new_for(std::uint16_t version, const Request& request);
 
-// As a connection of `version` understands them.
+// These two encode a message for a connection with the client protocol `version`, omitting fields
+// that this version does not know.
 std::string encode(const Request& request, std::uint16_t version = kClientVersion);
 std::string encode(const Response& response, std::uint16_t version = kClientVersion);
 

@@ -1,6 +1,7 @@
 #pragma once
 
-// The ports of a client.  Calls block: a thread in production, a fiber in the simulator.
+// The interfaces through which a client reaches the network, the clock and randomness.  Their calls
+// block the calling thread in production, and the calling fiber in the simulator.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,19 +17,19 @@
 
 namespace holdfast::protocol_client {
 
-// A connection to a client port that has said welcome.
+// A connection to a machine's client port on which the handshake has succeeded.
 class Channel {
  public:
-  // What went wrong, or empty.
+  // A description of the failure, or an empty string on success.
   using Error = std::string;
 
   virtual ~Channel() = default;
 
-  // As the welcome has them.
+  // The protocol version and the maximum frame size that the server announced in the handshake.
   virtual std::uint16_t version() const = 0;
   virtual std::size_t frame_bytes_max() const = 0;
 
-  // Whether something can be read, which includes the end of the connection.
+  // Returns true if data can be read or the connection has ended.
   virtual bool is_readable() const = 0;
 
   virtual Error send_frame(std::string_view body, Instant deadline) const = 0;
@@ -43,19 +44,22 @@ class Dialer {
   virtual void sleep_until(Instant then) = 0;
   virtual Random& random() = 0;
 
-  // Looks the name up, connects and says hello.  Each of them may hang, and it returns by
-  // `deadline` all the same: kUnreachable.  kRefused: the text says why.
+  // Resolves the host name, connects and performs the handshake.  Returns by `deadline` even if one
+  // of these steps hangs, and then fails with kUnreachable.  If the server rejects the handshake,
+  // the error is kRefused and its text says why.
   virtual ClientResult<std::unique_ptr<Channel>> open(const Address& to,
                                                       const Hello& hello,
                                                       Instant deadline) = 0;
 };
 
-// What a client of these options says to `receiver`; 0: to any machine.
+// Returns the hello (the first frame of a connection) that a client with these options sends to the
+// member `receiver`.  Receiver 0 accepts any machine.
 Hello hello_of(const ClientOptions& options, NodeId receiver);
 
-// Sends `request`, whose patience is filled in, and waits for the answer.  kTooLarge: the member
-// would not read it, so it was not sent.  kBroken: what was asked may have happened; the channel is
-// of no more use.
+// Sets the timeout of `request` from `deadline`, sends the request and waits for the reply.  The
+// error kTooLarge means that the request exceeds the member's frame limit and was not sent.  The
+// error kBroken means that the request may have been carried out, and that the channel can no
+// longer be used.
 ClientResult<Response> exchange(Channel& channel, Request request, Instant now, Instant deadline);
 
 }  // namespace holdfast::protocol_client

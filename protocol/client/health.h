@@ -1,6 +1,7 @@
 #pragma once
 
-// What the status of members means for their clients: for readiness probes and `holdfast status`.
+// Derives from the status of members whether clients can be served.  Used by readiness probes and
+// by `holdfast status`.
 
 #include <span>
 #include <string>
@@ -9,14 +10,16 @@
 
 namespace holdfast::protocol_client {
 
-// What keeps a member with such a disk from coordinating well, for people; empty: nothing.
+// Describes, for people, the disk problem that keeps a member from working well as the coordinator:
+// the disk does not respond or is nearly full.  Returns an empty string if there is no problem.
 std::string trouble_of(const DiskStatus& disk);
 
-// Why a client that comes to this machine is neither served nor sent on; empty: it is.
+// Returns why a machine with this status can neither serve nor redirect clients, or an empty string
+// if the machine is ready.
 std::string why_unready(const MemberStatus& status, const Branch& branch);
 
 struct Health {
-  // A member whose disk does not answer casts no votes.
+  // True if a quorum of members can vote.  A member whose disk does not respond does not count.
   bool quorum_votes = false;
   bool has_coordinator = false;
   bool appends_refused = false;
@@ -24,7 +27,7 @@ struct Health {
   bool appends_work() const { return quorum_votes && has_coordinator && !appends_refused; }
 };
 
-// From the answers of all members.
+// Computes the cluster's health.  `members` has one status, or one error, for every member.
 Health health_of(std::span<const ClientResult<MemberStatus>> members);
 
 }  // namespace holdfast::protocol_client

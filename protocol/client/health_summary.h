@@ -1,6 +1,6 @@
 #pragma once
 
-// The first thing an operator wants to know of a cluster: do appends work, and what is to be done?
+// Summarizes a cluster's health for an operator: whether appends work, and what to do next.
 
 #include <cstddef>
 #include <cstdint>
@@ -15,9 +15,9 @@ namespace holdfast::protocol_client {
 
 struct SeenMember {
   NodeId id;
-  // None: it does not answer.
+  // The member's status, or nullopt if the member did not report one.
   std::optional<MemberStatus> status;
-  // It runs, and says only that it is not ready yet.
+  // True if the member is running but replies only that it is not ready yet.
   bool is_starting = false;
 };
 
@@ -25,23 +25,26 @@ struct HealthSummary {
   enum class Level : std::uint8_t {
     kWell,
     kAtRisk,   // appends work, or will in a moment, but something needs attention
-    kRefused,  // the coordinator has no space
-    kStopped,  // no quorum votes
+    kRefused,  // appends are refused because the coordinator's disk is nearly full
+    kStopped,  // appends do not work because fewer than a quorum of members can vote
   };
 
   Level level = Level::kWell;
-  // One sentence each.  The next step is empty if there is nothing to do.
+  // `answer` says whether appends work.  `next_step` says what the operator should do, and is empty
+  // if there is nothing to do.
   std::string answer;
   std::string next_step;
 };
 
-// "well", "at_risk", "refused", "stopped"
+// Returns "well", "at_risk", "refused" or "stopped".
 std::string_view name_of(HealthSummary::Level level);
 
-// From all members.  It agrees with health_of() on whether a quorum votes and appends are refused.
+// Summarizes the status of all members.  The result agrees with health_of() on whether a quorum can
+// vote and whether appends are refused.
 HealthSummary health_summary_of(std::span<const SeenMember> members);
 
-// What one machine of a cluster with so many members can tell without asking the others.
+// Returns the summary that one machine can give from its `own` status, without asking the others.
+// `members` is the number of members in the cluster.
 HealthSummary health_summary_alone(const MemberStatus& own, std::size_t members);
 
 }  // namespace holdfast::protocol_client

@@ -1,6 +1,7 @@
 #pragma once
 
-// Messages between clients and members, as plain structs; codec.h encodes them.
+// Messages between clients and members, as plain structs; codec.h encodes them.  A listener is a
+// machine that learns the log but does not vote.
 
 #include <cstdint>
 #include <memory>
@@ -22,14 +23,15 @@ namespace holdfast::protocol_client {
 // Why a call did not succeed.
 enum class ErrorKind : std::uint8_t {
   // Errors of writes.  After all except kUnknown nothing was written, and nothing will be.
-  kNotCoordinator = 1,  // ask the named coordinator, or any other member
-  kUnknown = 2,         // may be written now or later; the next election decides
-  kLostElection = 3,    // another member is, or wants to become, the coordinator
-  kTooFewVoters = 4,    // no quorum votes
-  kNotVoting = 5,       // this member does not vote
-  kDeadline = 6,        // no quorum answered in time
-  kTooLarge = 7,        // the entry is over entry_bytes_max
-  kBadTruncate = 8,     // not begin <= to <= the acknowledged end + 1
+  // this member is not the coordinator; ask the one it names, or any other member
+  kNotCoordinator = 1,
+  kUnknown = 2,       // the entry may be written now or later; the next election decides
+  kLostElection = 3,  // another member is, or wants to become, the coordinator
+  kTooFewVoters = 4,  // fewer than a quorum of members can vote
+  kNotVoting = 5,     // this member does not vote
+  kDeadline = 6,      // no quorum answered in time
+  kTooLarge = 7,      // the entry is larger than entry_bytes_max
+  kBadTruncate = 8,   // `to` is below the log's beginning, or above the acknowledged end + 1
 
   // Errors of reads (protocol/model/read_error.h).
   kBadRange = 9,
@@ -49,32 +51,34 @@ enum class ErrorKind : std::uint8_t {
   // An error of appends.
   kDiskLow = 20,  // the coordinator's disk is nearly full
 
-  // Errors of changes of the members; nothing was changed.
-  kChangeRefused = 21,  // it cannot be done as it was asked for
+  // Errors of membership changes.  After these, nothing was changed.
+  kChangeRefused = 21,  // the change cannot be made as requested
   kNewcomerWaits = 22,  // a machine that is to join is not ready yet; ask again
 
-  // The client's certificate lacks the role; nothing was done.
+  // The client's certificate lacks the role that the request needs (roles.h).  Nothing was done.
   kNotAllowed = 23,
 
   // Errors of the client library; members never send them.
-  kUnreachable = 101,  // no connection; nothing was sent
-  kRefused = 102,      // another cluster, or not a holdfast member
-  kBroken = 103,       // invalid reply, or none: the request may have been carried out
+  kUnreachable = 101,  // no connection could be made; nothing was sent
+  kRefused = 102,      // the server belongs to another cluster, or is not a holdfast member
+  kBroken = 103,       // the reply was invalid or missing; the request may have been carried out
 };
 
 inline constexpr ErrorKind kLastSentError = ErrorKind::kNotAllowed;
 
-// The name of the kind, for programs: "not_coordinator".
+// Returns the machine-readable name of `kind`, such as "not_coordinator".
 std::string_view error_name(ErrorKind kind);
 
-// A member as a list of members has it.
+// One entry of a member list, as it is sent to clients.
 struct ListedClient {
-  // 0, in a goal: none yet.
+  // In ListOfMembers::goal, 0 marks a joining machine that has no id yet.
   NodeId id;
-  // Where members, and clients, reach it; empty: as the configuration says.
+  // The member's addresses for other members and for clients.  An empty string means that the
+  // address in the configuration applies.
   std::string address{};
   std::string client_address{};
-  // Empty: nowhere, or as the configuration says.
+  // The member's HTTP and gRPC addresses.  An empty string means that it has none, or that the
+  // address in the configuration applies.
   std::string http_address{};
   std::string grpc_address{};
 
@@ -83,13 +87,13 @@ struct ListedClient {
 
 struct Failed {
   ErrorKind kind = ErrorKind::kBadRequest;
-  // For people: what failed, and why.
+  // A message for people that says what failed and why.
   std::string text;
   // For reads: the first position that caused the error.
   std::optional<Position> position{};
   // For kNotCoordinator: the coordinator, as far as this member knows.
   std::optional<NodeId> coordinator{};
-  // The present members, if they have changed since the log was founded.
+  // The current members if they have changed since the log was founded; otherwise empty.
   std::vector<ListedClient> members{};
 
   bool operator==(const Failed&) const = default;
@@ -105,8 +109,8 @@ struct AppendRequest {
 struct ReadRequest {
   std::optional<Position> from;
   std::optional<Position> to;
-  // First wait until this position is learned or truncated; fails with kNotCaughtUp after the
-  // deadline.
+  // If set, the member first waits until this position is learned or truncated.  The read fails
+  // with kNotCaughtUp if the deadline passes first.
   std::optional<Position> await = std::nullopt;
 };
 
@@ -117,7 +121,7 @@ struct TruncateRequest {
 
 struct StatusRequest {};
 
-// Makes the member learn every entry that was acknowledged to any client before.
+// Makes the member learn every entry that was acknowledged to any client before this request.
 struct CatchupRequest {};
 
 // Asks the coordinator to finish the writes in flight and to step down in favour of `to`.
@@ -128,65 +132,71 @@ struct HandOverRequest {
 // Asks for the list of members.
 struct MembersRequest {};
 
-// Asks the coordinator to change the members: those named leave, machines at those addresses join.
+// Asks the coordinator to change the members: the members in `remove` leave, and the machines at
+// the addresses in `add` join.
 struct ChangeMembersRequest {
   enum class Purpose : std::uint8_t {
     kChange = 0,
-    kCancel = 1,         // the members stay as they are once a step under way is over
-    kFinishUpgrade = 2,  // older releases need not understand the log any more
+    kCancel = 1,         // stop the change in progress once its current step has finished
+    kFinishUpgrade = 2,  // declare that older releases no longer need to understand the log
   };
 
-  // Of the list that the client saw; the request is refused if there is another one.
+  // The version of the member list that the client saw.  If set, the request is refused when the
+  // current version differs.
   std::optional<std::uint64_t> version{};
   std::vector<std::string> add{};
   std::vector<NodeId> remove{};
-  // A member that is reached at other addresses from now on.
+  // An existing member with its new addresses, if the request changes a member's addresses.
   std::optional<ListedClient> moved{};
   Purpose purpose = Purpose::kChange;
-  // In place of a change that is under way.
+  // If true, this change replaces a change that is under way.
   bool instead = false;
-  // Two members, which survive no loss, are wanted.
+  // Confirms that a cluster of two members is intended, although it cannot survive the loss of
+  // either.
   bool two = false;
 };
 
-// Asks a machine from whom it learns the log, and who learns it from there.
+// Asks a machine from which machine it learns the log, and which listeners learn the log from it.
 struct ListenersRequest {};
 
-// Sends a machine without a vote away, by its address; for a minute it may not come back.
+// Asks a machine to disconnect its listener at `address` and to refuse it for one minute.
 struct KickListenerRequest {
   std::string address;
 };
 
-// Asks a machine without a vote to learn from these addresses only; none: from wherever it finds a
-// place.
+// Asks a listener to learn the log only from the machines at these addresses.  An empty list allows
+// any machine that has room for it.
 struct ResetUpstreamsRequest {
   std::vector<std::string> upstreams;
 };
 
-// Asks where the entries begin that were appended at this Unix time or later.
+// Asks for the position at which the entries begin that were appended at the Unix time `since_ms`
+// or later.
 struct FindRequest {
   std::uint64_t since_ms = 0;
 };
 
-// A hundred years.
+// The largest allowed age limit for retention: a hundred years.
 inline constexpr std::uint64_t kRetentionAgeMaxMs = std::uint64_t{36'500} * 86'400'000;
 
-// Asks the coordinator what the log keeps, or to change that (docs/operate/retention.md).
+// Asks the coordinator to show or change how much of the log is kept (docs/operate/retention.md).
+// A hold is a named position; retention does not delete the entries from that position on.
 struct RetentionRequest {
   enum class Purpose : std::uint8_t {
-    kShow = 0,      // as if the limits were those given; changes nothing
-    kSet = 1,       // the limits given
-    kHold = 2,      // adds or moves `hold`
-    kRelease = 3,   // the hold with that name
-    kCarryOut = 4,  // truncates what is due at `now_ms`; the coordinator asks this of itself
+    kShow = 0,      // report the effect that the given limits would have; change nothing
+    kSet = 1,       // set the given limits
+    kHold = 2,      // add `hold`, or move the hold that has its name
+    kRelease = 3,   // remove the hold that has the name of `hold`
+    kCarryOut = 4,  // truncate what is due at `now_ms`; the coordinator sends this to itself
   };
 
   Purpose purpose = Purpose::kShow;
-  // None: as it is.  0: no limit.
+  // The limits on the age of entries and on the size of the log.  An unset limit keeps its current
+  // value, and 0 means no limit.
   std::optional<std::uint64_t> age_ms{};
   std::optional<std::uint64_t> bytes{};
   Retention::Hold hold{};
-  // 0: not known, so that nothing goes by its age.
+  // The current Unix time.  0 means that it is unknown, and then no entry is deleted for its age.
   std::uint64_t now_ms = 0;
 };
 
@@ -209,10 +219,11 @@ struct Request {
                FindRequest,
                RetentionRequest>
       body;
-  // Of an append or a truncation: a member that does not coordinate passes it on to the one that
-  // does, instead of refusing it.
+  // Applies to appends and truncations.  If true, a member that is not the coordinator forwards the
+  // request to the coordinator instead of refusing it.
   bool forward = false;
-  // Not sent: the member fills in who asks.  Null: the member itself.
+  // The identity of the client.  It is not sent; the receiving member fills it in.  Null means that
+  // the member itself made the request.
   std::shared_ptr<const Peer> peer{};
 };
 
@@ -226,10 +237,11 @@ struct ReadEntry {
   Position position;
   Payload bytes;
   IdempotencyKey key;
-  // Unix time in milliseconds by the coordinator's clock; 0: the entry has none.
+  // The Unix time of the append by the coordinator's clock, or 0 if the entry has no timestamp.
   std::uint64_t time_ms = 0;
 
-  // Programs of release 0.1 bind three names to an entry.
+  // Keeps structured bindings at three fields (position, bytes, key), as programs written for
+  // release 0.1 expect.
   template <std::size_t kField>
   auto& get() & {
     return std::get<kField>(std::tie(position, bytes, key));
@@ -247,9 +259,10 @@ struct ReadEntry {
 };
 
 struct Entries {
-  // Ascending.
+  // The entries, in ascending order of position.
   std::vector<ReadEntry> entries;
-  // The next position to read if the range did not fit into one reply; none: it is complete.
+  // The next position to read if the range did not fit into one reply; unset if the reply is
+  // complete.
   std::optional<Position> next;
 };
 
@@ -258,15 +271,16 @@ enum class MemberRole : std::uint8_t {
   kCoordinator = 2,
 };
 
-// Under the name that programs of release 0.1 use.
+// Programs written for release 0.1 expect this function in this namespace.
 using holdfast::status_name;
 
 // The state of a member's disk.
 struct DiskStatus {
   std::uint64_t free_bytes = 0;
-  // The free space that a coordinator needs to accept appends; none: enough is free.
+  // The free space that a coordinator needs to accept appends.  Set only if the disk has too
+  // little.
   std::optional<std::uint64_t> wanted_bytes{};
-  // How long the disk has not completed a job that is due; 0: it responds in time.
+  // For how long the disk has failed to complete a pending job, or 0 if the disk responds in time.
   Duration silent{};
 
   bool operator==(const DiskStatus&) const = default;
@@ -277,82 +291,88 @@ struct MemberStatus {
   Status status = Status::kEmpty;
   MemberRole role = MemberRole::kFollower;
   Position begin;
-  // The highest position with any record.
+  // The highest position for which the member has stored any record.
   std::optional<Position> end;
-  // The member has learned every position from `begin` to this one; none: not even `begin`.
+  // The member has learned every position from `begin` up to this one.  Unset if it has not even
+  // learned `begin`.
   std::optional<Position> learned;
   // The coordinator, as far as this member knows.
   std::optional<NodeId> coordinator;
   Incarnation incarnation;
-  // How many other members it has a connection to.
+  // The number of other members to which this member is connected.
   std::uint32_t connected = 0;
   Duration uptime;
-  // For people: why the member does not vote, and what to do; empty if it votes.
+  // A message for people that says why the member does not vote and what to do.  Empty if it votes.
   std::string waits_for;
-  // None: the member runs release 0.1.0, which does not report it.
+  // Unset if the member runs release 0.1.0, which does not report the state of its disk.
   std::optional<DiskStatus> disk{};
-  // The member coordinates but refuses appends: its disk is nearly full, and no other member can
-  // take over.
+  // True if the member is the coordinator but refuses appends, because its disk is nearly full and
+  // no other member can take over.
   bool refuses_appends = false;
-  // Of its program; empty: release 0.1.0, which reports none of these three.
+  // The release that the member runs.  Empty for release 0.1.0, which reports neither this field
+  // nor the next two.
   std::string version{};
-  // In Unix seconds; none: it has no certificate.
+  // When the member's certificate expires, in Unix seconds.  Unset if it has no certificate.
   std::optional<std::int64_t> certificate_expires{};
-  // What its machine's clock shows, in Unix milliseconds.
+  // The time on the member's wall clock, in Unix milliseconds.
   std::uint64_t clock_ms = 0;
 
   bool operator==(const MemberStatus&) const = default;
 };
 
 struct CaughtUp {
-  // The last position a read may include; none: the log is empty.
+  // The last position that a read may include.  Unset if the log is empty.
   std::optional<Position> upto;
 
   bool operator==(const CaughtUp&) const = default;
 };
 
 struct HandedOver {
-  // The coordinator now, which may be another member than the requested one.
+  // The current coordinator, which may be another member than the requested one.
   NodeId coordinator;
 
   bool operator==(const HandedOver&) const = default;
 };
 
-// The answer to requests about the members.
+// The reply to a MembersRequest or a ChangeMembersRequest.
 struct ListOfMembers {
-  // Rises by one with each step of a change.  0: those that founded the log.
+  // Increases by one with each step of a change.  Version 0 is the list of the founding members.
   std::uint64_t version = 0;
   std::vector<ListedClient> members{};
-  // The members wanted, while a change is under way.
+  // While a change is under way, the members that the cluster will have after it; otherwise empty.
   std::vector<ListedClient> goal{};
-  // The coordinator only: what that change waits for; empty: nothing.
+  // What the change under way is waiting for, or empty if it is not waiting.  Only the coordinator
+  // fills this in.
   std::string waits_for{};
-  // Those that founded the log, as far as the member knows.
+  // The members that founded the log, as far as the replying member knows.
   std::vector<NodeId> founders{};
 
   bool operator==(const ListOfMembers&) const = default;
 };
 
-// One machine of the trees in which those without a vote learn the log.
+// Describes one machine's place in a tree of listeners.  A member is the root of each tree, and
+// every listener learns the log from its parent, which is called its upstream.
 struct Branch {
-  // 0: it has no id.
+  // The machine's member id, or 0 if it has none.
   NodeId member;
   bool votes = false;
-  // The machine it learns from, by address; none: it votes, or has found nobody.
+  // The address of the machine's upstream.  Unset if the machine votes or has not found an
+  // upstream.
   std::optional<std::string> upstream{};
-  // Machines from a member to this one; 0: as above.
+  // The number of hops from a member to this machine, or 0 if the machine has no upstream.
   std::uint32_t depth = 0;
-  // How long ago a member that heard its coordinator said what this machine knows.
+  // The staleness of this machine's data: the time since a member in contact with the coordinator
+  // sent it.
   Duration age{};
-  // As in MemberStatus.
+  // Has the same meaning as MemberStatus::learned.
   std::optional<Position> learned{};
-  // Why it has no upstream.
+  // A message for people that says why the machine has no upstream.
   std::string waits_for{};
-  // Those it may learn from, by an administrator's wish; empty: any.
+  // The upstreams to which an administrator has restricted this machine.  Empty if any is allowed.
   std::vector<std::string> upstreams{};
 
-  // A machine that learns from this one, and where others, clients and browsers reach it; empty:
-  // nowhere.
+  // A listener that learns the log from this machine, with its addresses for other machines, for
+  // clients and for HTTP.  An address is empty if the listener does not offer it.
   struct Fed {
     std::string address;
     std::string client_address;
@@ -362,34 +382,35 @@ struct Branch {
   };
 
   std::vector<Fed> listeners{};
-  // How many it takes.
+  // The maximum number of listeners that this machine accepts.
   std::uint32_t places = 0;
 
   bool operator==(const Branch&) const = default;
 };
 
-// The answer to a FindRequest.  It may lie behind the last entry.
+// The reply to a FindRequest.  The position may be past the last entry.
 struct Found {
   Position position;
 
   bool operator==(const Found&) const = default;
 };
 
-// The answer to a RetentionRequest.  Entries without a stamp count for no bytes.
+// The reply to a RetentionRequest.  Its byte counts exclude entries that have no stamp (the time
+// and size data that the coordinator attaches to new entries).
 struct RetentionReport {
   Retention retention{};
-  // The upgrade is finished, so new entries get a time.
+  // True if the upgrade of the cluster is finished, so that new entries get a timestamp.
   bool has_times = false;
   Position begin{};
   std::uint64_t bytes = 0;
-  // Of the first entry with a time; 0: there is none.
+  // The Unix time of the first entry that has a timestamp, or 0 if there is no such entry.
   std::uint64_t oldest_ms = 0;
-  // What lies below is to go, or has just gone (kCarryOut).
+  // The entries below this position are to be deleted or, for kCarryOut, have just been deleted.
   Position keep_from{};
   std::uint64_t bytes_to_go = 0;
-  // Enough is to go to be worth a truncation.
+  // True if there is enough to delete to make a truncation worthwhile.
   bool is_due = false;
-  // The hold without which more would go; empty: none.
+  // The name of the hold that prevents more entries from being deleted, or empty if there is none.
   std::string held_by{};
 
   bool operator==(const RetentionReport&) const = default;

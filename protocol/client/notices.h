@@ -1,6 +1,7 @@
 #pragma once
 
-// What needs an operator's attention although it does not stop appends.
+// Finds the problems in a Survey of the cluster that need an operator's attention although they do
+// not stop appends.
 
 #include <cstdint>
 #include <optional>
@@ -12,32 +13,35 @@
 namespace holdfast::protocol_client {
 
 struct Notice {
-  // "change", "members", "listeners", "certificate", "versions" or "clock".
+  // One of "change", "members", "listeners", "certificate", "versions" and "clock".
   std::string topic;
-  // Whole sentences.
+  // The problem and the recommended action, each in whole sentences.
   std::string text;
   std::string next_step;
 };
 
-// The most urgent first.
+// Returns the notices for the survey `found`, the most urgent first.
 std::vector<Notice> notices_of(const Survey& found);
 
-// "0.1.0" for a member that does not say.
+// Returns the release that the member runs, or "0.1.0" if it does not report one.
 std::string version_of(const MemberStatus& status);
 
-// Until its certificate expires, by its own clock; negative: since.  None: it has none.
+// Returns the seconds until the member's certificate expires, by the member's own clock.  The
+// result is negative if the certificate has expired, and nullopt if the member has none.
 std::optional<std::int64_t> certificate_seconds_left(const MemberStatus& status);
 
-// "is 12000 positions behind (it has 24% of the log)", and the like; empty: nothing.
+// Describes the listener's problem, such as "is 12000 positions behind (it has 24% of the log)".
+// Returns an empty string if it has no problem.
 std::string trouble_of(const Survey& found, const Survey::Listener& listener);
 
-// "5 s ahead of", "3 min behind"; empty: they agree, as far as the readings can tell.
+// Describes how the clock `one` differs from `other`, such as "5 s ahead of" or "3 min behind".
+// Returns an empty string unless the readings prove a difference of at least two seconds.
 std::string difference_of(const ClockReading& one, const ClockReading& other);
 
-// The member whose clock is in the middle; null: none tells its time.
+// Returns the member whose clock shows the median time, or null if no member reports its time.
 const Survey::Row* middle_clock(const Survey& found);
 
-// "45 s", "12 min", "3 h", "20 d"; rounded down.
+// Formats a duration, rounded down: "45 s", "12 min", "3 h", "20 d".
 std::string seconds_text(std::int64_t seconds);
 
 }  // namespace holdfast::protocol_client

@@ -1,5 +1,7 @@
 #pragma once
 
+// The settings of a client, and the result type of its calls.
+
 #include <cstdint>
 #include <memory>
 #include <vector>
@@ -11,7 +13,7 @@
 
 namespace holdfast::protocol_client {
 
-// Only the sockets of production look into it (real/wire/tls.h).
+// TLS settings (real/wire/tls.h).  Only the production socket code dereferences the pointer.
 using TlsPtr = std::shared_ptr<real::Tls>;
 
 struct ClientOptions {
@@ -20,34 +22,36 @@ struct ClientOptions {
 
   struct Member {
     NodeId id;
-    // Its client port.
+    // The address at which the member listens for clients.
     Address address;
   };
 
-  // Not empty.
+  // The members of the cluster.  Must not be empty.
   std::vector<Member> members;
 
-  // If set, the client connects with TLS only; null: plain text.
+  // If set, the client connects with TLS only.  If null, it uses plain text.
   TlsPtr tls;
 
   // How long to wait for a connection to a member before trying the next one.
   Duration connect_deadline = Duration::seconds(1);
 
-  // How long to wait for a reply to an append with a key before sending it to the next member: the
-  // host may have failed, or the process may be stopped.  An append without a key is never sent
-  // twice; it waits until the deadline of its call.
+  // How long to wait for the reply to an append with an idempotency key before sending the append
+  // to the next member, in case the host has failed or the process is stopped.  An append without a
+  // key is never sent twice; it waits until the deadline of its call.
   Duration silence = Duration::seconds(3);
 
   // The pause before the next attempt after a temporary refusal: a random time between half of
   // this and all of it.
   Duration pause = Duration::milliseconds(100);
 
-  // The client talks to `members` only, and these pass its writes on to the coordinator: for
-  // clients behind a tunnel or a load balancer.  A member may have the id 0: any machine.
+  // If true, the client talks only to the addresses in `members`, and those machines forward its
+  // writes to the coordinator.  This is for clients behind a tunnel or a load balancer.  An entry
+  // of `members` may then have the id 0, which accepts any machine.
   bool forward = false;
 
-  // The client fills this in: `members` as they were before it followed a list.  It calls a member
-  // at that address if the listed one does not answer.
+  // Filled in by the client itself: the original `members`, saved when the client first adopts a
+  // member list from the cluster.  The client falls back to a member's original address if the
+  // address from the list does not answer.
   std::vector<Member> configured{};
 };
 

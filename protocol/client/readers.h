@@ -1,6 +1,7 @@
 #pragma once
 
-// Where to read, so that many readers spread over all machines that have the log.
+// Chooses a machine to read from, so that many reading clients spread over all machines that have
+// the log.
 
 #include <tl/expected.hpp>
 
@@ -9,9 +10,9 @@
 
 namespace holdfast::protocol_client {
 
-// The client port of a machine without a vote, or of a member; of the coordinator only if there is
-// no other.  Every machine is as likely as the next, about.  The error is that of the last member
-// asked.
+// Returns the client address of a randomly chosen member or listener (non-voting machine).  All
+// machines are about equally likely, but the coordinator is chosen only if there is no other.  If
+// no machine is found, returns the error from the last member that was asked.
 ClientResult<Address> choose_reader(ClusterClient& client, Duration patience);
 
 }  // namespace holdfast::protocol_client

@@ -1,6 +1,7 @@
 #pragma once
 
-// Who may do what, by the names in the clients' certificates (docs/operate/access.md).
+// Access control: decides from the name in a client's certificate which requests it may make
+// (docs/operate/access.md).
 
 #include <array>
 #include <cstddef>
@@ -15,26 +16,27 @@
 
 namespace holdfast::protocol_client {
 
-// kAdminister includes the others.
+// kAdminister includes all other roles.
 enum class Role : std::uint8_t { kRead, kAppend, kTruncate, kAdminister };
 
-// As the configuration has them, in the order of Role.
+// The names of the roles in the configuration file, in the order of Role.
 inline constexpr std::array<std::string_view, 4> kRoleNames{
     "read", "append", "truncate", "administer"};
 
-// None: every client may ask that.
+// Returns the role that `request` requires, or nullopt if every client may make the request.
 std::optional<Role> role_for(const Request& request);
 
 class Roles {
  public:
-  // Stands for every client.
+  // A wildcard name that matches every client.
   static constexpr std::string_view kAnybody = "*";
 
   void grant(Role role, std::string name) {
     names_[static_cast<std::size_t>(role)].insert(std::move(name));
   }
 
-  // None: Request::peer may do that.  Members may do everything.
+  // Returns an error if the sender (Request::peer) lacks the role for `request`, or nullopt if the
+  // request is allowed.  Members may make every request.
   std::optional<Failed> refusal_of(const Request& request) const;
 
  private:

@@ -1,6 +1,6 @@
 #pragma once
 
-// When and where those who write through a cluster try again.
+// The client's retry policy for writes: which member to try next, and how long to wait first.
 
 #include <cstddef>
 #include <set>
@@ -12,50 +12,56 @@
 
 namespace holdfast::protocol_client {
 
-// Whether the same write, sent again to this member or another, may succeed within seconds; nothing
-// was written.
+// Returns true if the error is temporary: nothing was written, and the same write may succeed
+// within seconds if it is sent again to this member or another.
 bool is_passing(ErrorKind kind);
 
-// Who is asked after that: whom the refusal names, the same if it is overloaded, else the next in
-// the list.
+// Returns the index in `options.members` of the member to try after the one at index `target`
+// failed with `why`.  This is the same member if it is overloaded, else the coordinator that the
+// error names, else the next member in the list.
 std::size_t next_target(const ClientOptions& options, std::size_t target, const Failed& why);
 
-// Takes over a list of members that a member has sent.  Those without an address stay where they
-// were; false, and nothing changes, if none is left.
+// Replaces `options.members` with a `list` received from a member.  An entry without a client
+// address keeps the address already known for it, or is skipped if none is known.  Returns false
+// and changes nothing if no member would remain.
 bool follow_list(ClientOptions& options, const std::vector<ListedClient>& list);
 
-// The member with its configured address; null: there is none besides those in `members`.
+// Returns the member's entry in `options.configured`, which has its original address.  Returns null
+// if there is no such entry, or if that address is also in `options.members`.
 const ClientOptions::Member* fallback_of(const ClientOptions& options, NodeId member);
 
-// Where the member stands in the list; the first place if it has left.
+// Returns the member's index in `options.members`, or 0 if it is not in the list.
 std::size_t place_of(const ClientOptions& options, NodeId member);
 
-// Between half of it and the whole.
+// Returns a random pause between half of `at_most` and all of it.
 Duration drawn_pause(Random& random, Duration at_most);
 
-// The members as a client knows them, and which of them gets its next write.
+// Holds the members that a client knows, and tracks the target: the member that gets its next
+// write.
 class Route {
  public:
-  // Requires: there are members.
+  // Requires: `options.members` is not empty.
   explicit Route(ClientOptions options);
 
   const ClientOptions& options() const { return options_; }
 
-  // With its configured address, if it was last called at the listed one and failed.
+  // Returns the member that gets the next write.  If the last attempt at its listed address failed,
+  // the result has its originally configured address.
   const ClientOptions::Member& target() const;
 
-  // As follow_list(); the target stays, unless it has left.  Not with ClientOptions::forward.
+  // Adopts `list` as follow_list() does, and keeps the target unless it has left the cluster.  With
+  // ClientOptions::forward, it does nothing and returns false.
   bool follow(const std::vector<ListedClient>& list);
 
-  // The target has refused, or did not answer, for the `refusals`-th time in a row.  Chooses the
-  // next one, and returns how long to wait before asking it.
+  // Reports that the target refused or did not answer, and that this is failure number `refusals`
+  // in a row.  Chooses the next target, and returns how long to wait before asking it.
   Duration move_on(const Failed& why, std::size_t refusals, Random& random);
 
  private:
   ClientOptions options_;
-  // An index into the members.
+  // The index of the target in `options_.members`.
   std::size_t target_ = 0;
-  // Those that did not answer at their listed addresses.
+  // The members that did not answer at their listed addresses.
   std::set<NodeId> silent_;
 };
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// Who is to coordinate when an operator asks for a hand-over, and names nobody.
+// Chooses the next coordinator when an operator asks for a hand-over without naming a member.
 
 #include <optional>
 #include <vector>
@@ -9,9 +9,10 @@
 
 namespace holdfast::protocol_client {
 
-// Asks the members but `leaving` and those that coordinate: of those that vote who has space
-// on a disk that answers, then the first in `preference`, then who has learned most.  None: nobody
-// answered who could.  Blocks, for a moment where a host is gone without a word.
+// Asks the members for their status and picks a voting member that is neither `leaving` nor the
+// coordinator.  It prefers members whose disk responds and has space, then the earliest in
+// `preference`, then the one that has learned most of the log.  Returns nullopt if no suitable
+// member answered.  The call blocks, and waits briefly for each host that does not respond.
 std::optional<NodeId> choose_successor(ClusterClient& client,
                                        const std::vector<NodeId>& preference,
                                        std::optional<NodeId> leaving = std::nullopt);

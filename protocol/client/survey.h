@@ -1,7 +1,7 @@
 #pragma once
 
-// What all members, and the machines that learn from them, say of themselves: for `status`,
-// `doctor` and the status page.
+// Collects the status of all members and listeners (the non-voting machines that learn the log from
+// them).  Used by `holdfast status`, `holdfast doctor` and the status page.
 
 #include <cstddef>
 #include <cstdint>
@@ -14,14 +14,14 @@
 
 namespace holdfast::protocol_client {
 
-// In positions: more than load alone explains.
+// A machine that lags by more than this many positions is further behind than load alone explains.
 inline constexpr std::uint64_t kFarBehind = 10'000;
 
-// A machine's wall clock, as far as one question can tell.
+// An estimate of a machine's wall clock, made from one status request.
 struct ClockReading {
-  // What it showed, less what the clock of the client's dialer showed then.
+  // The time on the machine's clock minus the time on the client's clock (Dialer::now()).
   std::int64_t offset_ms = 0;
-  // By how much that may be wrong either way.
+  // The maximum error of `offset_ms` in either direction.
   std::int64_t doubt_ms = 0;
 };
 
@@ -29,41 +29,45 @@ struct Survey {
   struct Row {
     ClientOptions::Member member;
     ClientResult<MemberStatus> status;
-    // How many positions it has not learned and another member has.
+    // The number of positions by which this member is behind the member that has learned most.
     std::uint64_t lag = 0;
-    // None: it does not answer, or runs release 0.1.0.
+    // Unset if the member does not answer or runs release 0.1.0.
     std::optional<ClockReading> clock{};
   };
 
-  // A machine without a vote.
+  // A machine that learns the log but does not vote.
   struct Listener {
     std::string address;
-    // "member 2", or the address of another listener.
+    // The machine from which it learns the log: a text like "member 2", or another listener's
+    // address.
     std::string upstream;
-    // 1: it learns from a member.
+    // The number of hops from a member; 1 if the listener learns directly from a member.
     std::uint32_t depth = 1;
     ClientResult<Branch> branch;
     std::uint64_t lag = 0;
   };
 
-  // Today's members or, if no member answers, those of the file.
+  // One row for each current member or, if no member answers, for each member in the configuration.
   std::vector<Row> rows;
-  // Each is followed by those below it.  One that has stopped asking its upstream is not found.
+  // The listeners in depth-first order: each is followed by those that learn from it.  A listener
+  // that has stopped polling its upstream is missing from the list.
   std::vector<Listener> listeners;
-  // There are further listeners, or may be, for which there was no time.
+  // True if the survey ran out of time or reached its size limit, so that more listeners may exist.
   bool has_more_listeners = false;
-  // The log as the members that answer have it; `next` is the first position that none has learned.
+  // The range of the log according to the members that answered.  `next` is the first position that
+  // none of them has learned.
   Position begin;
   Position next;
-  // Empty, or a sentence about the change of members that is under way.
+  // A sentence about the membership change that is under way, or empty if there is none.
   std::string change;
   HealthSummary health_summary;
 };
 
-// Each member has `patience` to answer; all listeners together have as long, or two seconds.
+// Surveys the cluster.  `patience` is the timeout for each member.  The search for listeners as a
+// whole is limited to `patience` or two seconds, whichever is shorter.
 Survey survey(ClusterClient& client, Duration patience);
 
-// How much of the log a machine with this lag has, from 0 to 100.
+// Returns the percentage of the log, from 0 to 100, that a machine with this `lag` has learned.
 std::uint64_t percent_learned(const Survey& found, std::uint64_t lag);
 
 }  // namespace holdfast::protocol_client

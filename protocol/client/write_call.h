@@ -1,7 +1,7 @@
 #pragma once
 
-// One request to the coordinator, as a state machine without I/O: whom to ask and for how long,
-// whether to try again, and what to report in the end.
+// The retry logic for one request to the coordinator, as a state machine without I/O.  It decides
+// which member to ask and for how long, whether to try again, and which error to report in the end.
 
 #include <cstddef>
 #include <map>
@@ -14,27 +14,30 @@ namespace holdfast::protocol_client {
 
 class WriteCall {
  public:
-  // `route` outlives it.
+  // `route` must outlive this object.
   WriteCall(Route& route, const Request& request, Instant deadline);
 
-  // How long to wait for the route's target, if it is asked now.
+  // Returns the timeout for an attempt that is sent to the route's target at the time `now`.
   Duration patience(Instant now) const;
 
-  // That attempt failed.  When to make the next one, or the result of the call.
+  // Reports a failed attempt.  Returns the time of the next attempt, or the call's final error.
   ClientResult<Instant> on_failure(Failed failed, Instant now, Random& random);
 
-  // Once it is time for the next attempt: the result of the call, if its time is up.
+  // Call this when the next attempt is due.  Returns the call's final error if the deadline has
+  // passed, or nullopt if the attempt should be made.
   std::optional<Failed> expired(Instant now) const;
 
  private:
   Route& route_;
   const Instant deadline_;
-  // It may be sent again although its outcome is unknown.
+  // True for an append with an idempotency key, which may be sent again even if its outcome is
+  // unknown.
   const bool keyed_;
   const bool is_retention_;
   std::size_t attempts_ = 0;
   std::optional<Failed> unknown_;
-  // The last failure that had a reason of its own.
+  // The most recent informative failure.  A connection attempt that only ran into the deadline does
+  // not replace it.
   std::optional<Failed> reason_;
   std::map<NodeId, std::string> last_of_;
 };
