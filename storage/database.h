@@ -1,7 +1,8 @@
 #pragma once
 
-// Opening a LevelDB database as a replica must: nothing is created over the remains of a log,
-// nothing acknowledged is dropped without a word, and an unfinished write is no damage.
+// Opens a LevelDB database with the checks that a replica needs.  It never creates a new database
+// over the remains of an old one, and never silently drops acknowledged data.  An unfinished write
+// at the end of a file, as a crash leaves it, is not treated as damage.
 
 #include <cstdint>
 #include <map>
@@ -25,17 +26,19 @@ inline std::string_view view(const leveldb::Slice& slice) {
   return {slice.data(), slice.size()};
 }
 
-// How new tables are stored.  Tables of either kind can always be read.
+// The compression of new tables.  Existing tables can be read with either setting.
 enum class Compression : std::uint8_t { kNone, kSnappy };
 
 struct DatabaseOptions {
-  // At least 64 KiB (LevelDB takes less for that).
+  // The size of LevelDB's memtable.  Must be at least 64 KiB, because LevelDB would silently raise
+  // a smaller value.
   std::size_t write_buffer_bytes = 4 << 20;
   Compression compression = Compression::kNone;
 };
 
-// An Env that shows some files shorter than they are: without the unfinished write at their end.
-// The files themselves stay as they are.  A table that is too short for a read is damaged.
+// An Env that makes chosen files appear shorter than they are, to hide an unfinished write at their
+// end from LevelDB.  The files themselves are not changed.  It also reports a short read from a
+// table as corruption.
 class ShortenedFilesEnv : public leveldb::EnvWrapper {
  public:
   explicit ShortenedFilesEnv(leveldb::Env& base) : EnvWrapper(&base) {}
@@ -53,23 +56,24 @@ class ShortenedFilesEnv : public leveldb::EnvWrapper {
   std::map<std::string, std::uint64_t> ends_;
 };
 
-// An open database and everything it needs for as long as it is open.
+// An open database, together with the objects that it needs while it is open.
 class Database {
  public:
-  // An unfinished write is left out; `notes` then says so.
+  // Opens or creates the database in `path`.  An unfinished write is skipped and reported in
+  // notes().
   static StoreResult<std::unique_ptr<Database>> open(leveldb::Env& env,
                                                      const std::string& path,
                                                      const DatabaseOptions& options);
 
   leveldb::DB& db() { return *db_; }
 
-  // What was found and is no error.
+  // Returns messages about what open() found that is not an error.
   const std::vector<std::string>& notes() const { return notes_; }
 
  private:
   struct WrittenLog {
     std::string name;
-    // lengths_add_up(), of the last block that anything was written to.
+    // The result of lengths_add_up() for the last block of the file that is not all zeros.
     bool adds_up = false;
   };
 
@@ -83,23 +87,24 @@ class Database {
   StoreResult<void> leave_out_unfinished(const std::string& name, std::string_view bytes);
   leveldb::Status open_leveldb(const DatabaseOptions& options);
 
-  // The write-ahead logs in use, by number.  One that was begun and not written to holds zeros, and
-  // is left out.
+  // Returns the write-ahead logs in use, by file number.  A log that was created but never written
+  // to contains only zeros and is omitted.
   StoreResult<std::map<std::uint64_t, WrittenLog>> logs();
   StoreResult<std::string> manifest();
-  // None: the log is empty.
+  // Applies lengths_add_up() to the last written block of the write-ahead log `name`.  Returns
+  // nullopt if the log is empty.
   StoreResult<std::optional<bool>> end_adds_up(const std::string& name);
 
   std::string path_;
   NullLogger logger_;
   ShortenedFilesEnv view_;
   std::vector<std::string> notes_;
-  // What the MANIFEST says.
+  // The number of the oldest write-ahead log in use, according to the MANIFEST.
   std::uint64_t oldest_log_ = 0;
   std::unique_ptr<leveldb::DB> db_;
 };
 
-// The names LevelDB gives its files.
+// The kinds of files in a LevelDB directory, as told by their names.
 enum class FileKind : std::uint8_t { kCurrent, kLock, kInfoLog, kManifest, kLog, kTable, kTemp };
 
 struct FileName {
@@ -107,10 +112,11 @@ struct FileName {
   std::uint64_t number = 0;
 };
 
-// None: no file of LevelDB.
+// Returns nullopt if `name` is not the name of a LevelDB file.
 std::optional<FileName> parse_file_name(std::string_view name);
 
-// `doing` completes "while ...".
+// Converts a failed LevelDB status into a StoreError.  `doing` follows the word "while" in the
+// message, for example "reading records".
 StoreError store_error(const leveldb::Status& status,
                        const std::string& path,
                        std::string_view doing);

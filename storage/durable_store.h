@@ -1,5 +1,7 @@
 #pragma once
 
+// Assembles a replica's LevelDB store with all the layers that it needs to survive a power failure.
+
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -14,14 +16,16 @@
 namespace holdfast::storage {
 
 struct DurableOptions {
-  // See FileEnv.
+  // How many bytes of zeros are written ahead of the end of a write-ahead log at a time; see
+  // FileEnv.
   std::size_t log_zeros = kLogZeros;
-  // LevelDB alone does not sync directories.  Tests switch it off to see that the loss is noticed.
+  // Whether to sync directories, which LevelDB alone does not do.  Tests turn this off to check
+  // that the resulting data loss is detected.
   bool syncs_directories = true;
 };
 
-// A replica's store as it must be built: LevelDB over the files of a machine, which must outlive
-// it, with names made durable.
+// Creates a LevelDbStore in the directory `path` that makes file names durable as well as file
+// contents.  `files` must outlive the store.
 std::shared_ptr<ReplicaStore> make_durable_store(Files& files,
                                                  const std::string& path,
                                                  const LevelDbOptions& options = {},

@@ -1,7 +1,7 @@
 #pragma once
 
-// What `holdfast check` and `holdfast dump` do: read a store that nobody has open, without changing
-// a byte of it, and say everything that is wrong with it.
+// Implements `holdfast check` and `holdfast dump`: reads a store that no process has open, without
+// modifying it, and reports every problem in it.
 
 #include <cstdint>
 #include <functional>
@@ -17,18 +17,18 @@
 
 namespace holdfast::storage {
 
-// Worst last.
+// The severity of a finding, in ascending order.
 enum class Severity : std::uint8_t {
   kNote,        // normal after a crash
-  kDamaged,     // a file or record cannot be what was written
-  kUnreadable,  // the disk or the permissions do not let us see
-  kForeign,     // not a log directory
-  kLocked,      // a process has it open
+  kDamaged,     // a file or record differs from what was written
+  kUnreadable,  // an I/O error or missing permissions prevent reading
+  kForeign,     // the directory does not hold a log
+  kLocked,      // a process has the directory open
 };
 
 struct Finding {
   Severity severity = Severity::kNote;
-  // Names the file or record.
+  // The message, which names the affected file or record.
   std::string text;
 };
 
@@ -36,38 +36,40 @@ struct Inspection {
   std::string directory;
   std::vector<Finding> findings;
 
-  // What could be read, even next to damage.
+  // The metadata record, if it could be read.  This and the following fields are filled in even if
+  // other parts of the store are damaged.
   std::optional<Metadata> metadata;
-  // Every intact record, ascending, also below begin.
+  // Every intact record in ascending order of position, including those below `begin`.
   std::vector<Action> records;
   Begin begin;
   std::optional<Position> end;
-  // Positions of [begin, end] without a record.
+  // The positions in [begin, end] that have no record.
   std::vector<Interval> holes;
   std::size_t unlearned = 0;
 
   Severity worst() const;
 };
 
-// Says why the directory is in use, or nothing.
+// Returns a message if the directory `path` is in use, or nullopt if it is not.
 using LockProbe = std::function<std::optional<std::string>(const std::string& path)>;
 
-// Asks the kernel who holds the lock that LevelDB takes, and takes none.  Does not see locks of
-// this process.
+// A LockProbe that asks the kernel which process holds LevelDB's lock, without taking the lock.  It
+// does not detect locks held by the calling process.
 std::optional<std::string> posix_lock_probe(const std::string& path);
 
-// `files` is only read.
+// Inspects the store in the directory `path`.  It only reads from `files`.
 Inspection inspect(leveldb::Env& files, const std::string& path, const LockProbe& locked);
 
-// The exit code of the tools: 0 sound, 3 damaged, 4 foreign, 5 locked, 10 unreadable.
+// Returns the exit code for the worst finding: 0 if the store is intact, 3 for kDamaged, 4 for
+// kForeign, 5 for kLocked and 10 for kUnreadable.
 int exit_code(const Inspection& inspection);
 
-// With or without one line per record.
+// Whether the output is only a summary or also lists every record.
 enum class Detail : std::uint8_t { kSummary, kRecords };
 
 std::string to_text(const Inspection& inspection, Detail detail);
 
-// One object; docs/internals/storage.md lists its members.
+// Returns one JSON object, whose fields are listed in docs/internals/storage.md.
 std::string to_json(const Inspection& inspection, Detail detail);
 
 }  // namespace holdfast::storage

@@ -1,8 +1,9 @@
 #pragma once
 
-// Positions as LevelDB keys, exactly as Mesos writes them: the number position + 1 in decimal, ten
-// digits while it fits, else the letter 'A' and twenty digits.  Number 0 is the metadata record.
-// 'A' sorts after every digit, so keys ascend with positions.
+// Converts between log positions and LevelDB keys, in exactly the format of Mesos.  A key is
+// position + 1 in decimal: ten digits if the number fits, else the letter 'A' and twenty digits.
+// The number 0 is the key of the metadata record.  'A' sorts after every digit, so keys ascend with
+// positions.
 
 #include <array>
 #include <cstdint>
@@ -16,7 +17,7 @@ namespace holdfast::storage {
 
 inline constexpr std::string_view kMetadataKey = "0000000000";
 
-// The text of one key; holds its own bytes.
+// The key of one position.  The object owns the bytes that view() points to.
 class RecordKey {
  public:
   // Requires: position <= Position::max().
@@ -29,11 +30,11 @@ class RecordKey {
   std::uint8_t start_;
 };
 
-// The position whose key `key` is; none for the metadata key and for anything that is no key.
+// Returns the position that `key` encodes, or nullopt for the metadata key and for invalid keys.
 std::optional<Position> position_of(std::string_view key);
 
-// The key under which Mesos up to 1.11.0 stored `position`: from 2^31 - 1 on it wrapped around in
-// 32 bits (MESOS-10216), so that keys collide and do not ascend.
+// Returns the key under which Mesos up to 1.11.0 stored `position`.  From position 2^31 - 1 on, its
+// 32-bit arithmetic wrapped around (MESOS-10216), so that keys collide and do not ascend.
 std::string wrapped_key(Position position);
 
 }  // namespace holdfast::storage

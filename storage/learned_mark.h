@@ -1,17 +1,20 @@
 #pragma once
 
-// What the records of a store say of each other: a vote that turned out to be chosen is not written
-// once more as learned; the next records above it tell how far votes are
-// (docs/internals/storage.md).
+// Avoids writing a record twice.  When a stored vote turns out to be chosen, its record is not
+// rewritten with the flag `learned`.  Instead, a later record at a higher position carries a mark,
+// which says up to which position the stored votes are learned (docs/internals/storage.md).  The
+// mark is said to cover those votes.  A record with the flag `alone` is exempt from all marks.
 //
-// The statement of a record at q with the mark M <= q + 1: every record at a position below M
-// holds what is learned there, unless it is `alone` or has no value.  It is true when it is
-// written, in one batch with what makes it true, and stays true:
-//   - nothing that is learned becomes unlearned again, or another value;
-//   - a vote that is written below the highest mark so far is written `alone`;
-//   - a record that may replace another carries the highest mark so far, up to q + 1, which is no
-//     lower than what that one carried; and records are deleted from below, where they covered
-//     nothing that is left.
+// A record at position q with the mark M <= q + 1 states that every record below position M holds
+// the value learned at its position, unless that record is `alone` or has no value.  The statement
+// is true when it is written, because it is in the same batch as the records that make it true.  It
+// stays true for these reasons:
+// - A learned value never becomes unlearned, and never changes.
+// - A vote that is written below the highest mark so far gets the flag `alone`.
+// - A record that may replace another carries the highest mark so far, capped at q + 1, which is at
+//   least the mark of the replaced record.
+// - Records are deleted from the lowest position up, so the mark of a deleted record covers no
+//   remaining record.
 
 #include <atomic>
 #include <cstdint>
@@ -30,36 +33,39 @@ inline bool is_learned(const Action& stored, const RecordMark& mark, Position le
 
 class LearnedMark {
  public:
-  // What was found: votes that no mark covers, with their payloads or not; of these and others some
-  // that are whole; the highest position with a record; the highest mark.
+  // Initializes the object from the records found when the store is opened.  `votes` are the votes
+  // that no mark covers, with or without their payloads.  `whole` has the complete records of some
+  // of those votes, and may have other records too.  `end` is the highest position with a record,
+  // and `below` is the highest mark.
   void restore(const std::vector<Action>& votes,
                const std::vector<Action>& whole,
                std::optional<Position> end,
                Position below);
 
-  // An action of a batch that must be written, with what its record says besides.
+  // An action of a batch that must be written, and the mark to store in its record.
   struct Written {
     const Action* action;
     RecordMark mark;
   };
 
-  // Which actions of the batch have to be written: all but the votes that others cover now.  The
-  // result is good until the next call.  Then, if the batch is durable, became_durable().
-  // Nothing is stored below `first`.
+  // Returns the actions of `batch` that must be written: all except those whose stored vote a mark
+  // now covers.  The result is valid until the next call.  Call became_durable() once the batch is
+  // durable.  `first` is a position below which the store has no records.
   const std::vector<Written>& plan(const WriteBatch& batch, Position first);
   void became_durable();
 
-  // The highest mark that is durable.  Any lane: of what is read from the store afterwards.
+  // Returns the highest durable mark.  It may be called from any thread, and the result applies to
+  // records that are read from the store after the call.
   Position durable_below() const { return {durable_below_.load(std::memory_order_acquire)}; }
 
  private:
   bool confirms_vote(const Action& action) const;
   Position first_vote_or_end() const;
 
-  // Votes that no mark covers, as they are stored.
+  // The stored votes that no mark covers yet.
   PositionMap<Action> votes_;
   std::optional<Position> end_;
-  // The highest mark, also of the batch under way.
+  // The highest mark so far, including that of the batch being written.
   Position below_;
   std::vector<Written> written_;
   std::vector<const Action*> confirmed_;

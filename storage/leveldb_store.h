@@ -1,5 +1,7 @@
 #pragma once
 
+// The production implementation of ReplicaStore, on top of LevelDB.
+
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -22,26 +24,28 @@ class RecordCheck;
 
 struct LevelDbOptions {
   DatabaseOptions database;
-  // LevelDB does not give back the space of keys that are deleted from the low end while new ones
-  // come in at the high end, so their range is compacted: after so many deletions, and as soon as
-  // so many bytes of tables hold nothing else.  A log that a full disk has stopped is not written
-  // to, and has no other way to become smaller.
+  // LevelDB does not reclaim the space of keys that are deleted at the low end while new keys
+  // arrive at the high end.  The store therefore compacts the deleted range after
+  // `compact_after_erased` deletions, or as soon as `compact_after_bytes` bytes of tables hold only
+  // deleted records.  A log that has stopped because its disk is full gets no writes, so it has no
+  // other way to shrink.
   std::uint64_t compact_after_erased = 10'000;
   std::uint64_t compact_after_bytes = 8 << 20;
 };
 
-// The records of one replica in a LevelDB directory, in the format of the Mesos log
+// Stores the records of one replica in a LevelDB directory, in the format of the Mesos log
 // (docs/internals/storage.md).
 //
-// Every call may block on files.  All background work is what LevelDB hands to Env::Schedule(); no
-// call waits for it unless LevelDB's own limits say so (a second memtable full before the first is
-// written, and a compaction after deletions).  No iterator outlives a call.
+// Every call may block on file I/O.  The only background work is what LevelDB passes to
+// Env::Schedule().  A call waits for that work in two cases: when a second memtable fills up before
+// the first is written, and for a compaction after deletions.  No iterator outlives a call.
 //
-// Lanes: write() belongs to the commit lane, read() and erase_below() to the bulk lane.
+// Calls come from two lanes, which are queues of disk jobs that run concurrently: write() runs on
+// the commit lane, and read() and erase_below() run on the bulk lane.
 class LevelDbStore : public ReplicaStore {
  public:
-  // `env` must outlive the store.  In production and simulation alike it is a DirectorySyncingEnv:
-  // without one a power failure may lose acknowledged writes.
+  // `env` must outlive the store.  In production and in the simulator it is a DirectorySyncingEnv;
+  // without one, a power failure may lose acknowledged writes.
   LevelDbStore(leveldb::Env& env, std::string path, LevelDbOptions options = {});
 
   ~LevelDbStore() override;
@@ -50,18 +54,20 @@ class LevelDbStore : public ReplicaStore {
   StoreResult<void> write(const WriteBatch& batch) override;
   StoreResult<std::vector<Action>> read(Position from, Position to, std::size_t bytes_max) override;
 
-  // Synced, although the contract asks for less: so an unfinished batch is always the last thing in
-  // its log, which is how Database tells it from damage.
+  // Syncs the deletions, although ReplicaStore does not require that.  As a result, an unfinished
+  // batch is always at the very end of its write-ahead log, which is how Database distinguishes it
+  // from damage.
   StoreResult<std::size_t> erase_below(Position bound, std::size_t records_max) override;
 
-  // What open() left out as unfinished writes, a sentence each.  Requires: it has succeeded.
+  // Returns one message for each unfinished write that open() skipped.  Requires: open() succeeded.
   const std::vector<std::string>& notes() const { return database_->notes(); }
 
  private:
   struct Erasing;
 
   StoreResult<void> alive() const;
-  // Of what LevelDB was told to do, as far as the files did it.
+  // Returns the real result of a LevelDB call that returned `said`: the file error that FailStopEnv
+  // hid from LevelDB if there is one, else `said`.
   leveldb::Status outcome(const leveldb::Status& said) const;
   tl::unexpected<StoreError> die(StoreError error);
   tl::unexpected<StoreError> die(const leveldb::Status& status, std::string_view doing);
@@ -80,29 +86,30 @@ class LevelDbStore : public ReplicaStore {
 
   LearnedMark learned_;
 
-  // The commit lane's.
+  // The following fields are used by the commit lane.
   Codec write_codec_;
   leveldb::WriteBatch write_batch_;
   std::string value_;
-  // Of the last batch.
+  // The value of WriteBatch::apart in the last batch.
   bool apart_ = false;
-  // Of the last metadata.  Behind a change of status another stretch of the log may follow: a
-  // member that has recovered votes far above what it fetched.
+  // The status in the last metadata record, and whether the last batch changed it.  After a change
+  // the store begins a new table, because a distant range of the log may follow: a member that has
+  // recovered votes at positions far above those that it fetched.
   Status status_ = Status::kEmpty;
   bool status_changed_ = false;
 
-  // The bulk lane's.
+  // The following fields are used by the bulk lane.
   Codec read_codec_;
   std::uint64_t erased_since_compaction_ = 0;
-  // What the last compaction left of the tables below its bound.
+  // The bytes of tables that remained below the bound of the last compaction.
   std::uint64_t left_by_compaction_ = 0;
 
-  // No record lies below it.  Both lanes move it.
+  // The store has no record below this position.  Both lanes update it.
   std::atomic<std::uint64_t> erase_from_ = 0;
 
   std::atomic<bool> dead_ = false;
   mutable std::mutex mutex_;
-  // Why the store is dead; guarded by mutex_.
+  // The error that stopped the store.  Guarded by mutex_.
   std::optional<StoreError> first_error_;
 };
 

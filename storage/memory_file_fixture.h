@@ -1,6 +1,6 @@
 #pragma once
 
-// For tests.
+// An OpenFile that keeps its contents in a string, for tests.
 
 #include <algorithm>
 #include <cstring>

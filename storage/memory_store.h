@@ -1,7 +1,8 @@
 #pragma once
 
-// The store without a disk, for runs where the protocol is the subject: the same contract, the same
-// crashes, no bytes.
+// A ReplicaStore in memory, for runs that test the protocol and not the storage.  It has the same
+// contract and the same behaviour in crashes as the LevelDB store, but does not serialize its
+// records.
 
 #include <cstdint>
 #include <map>
@@ -12,27 +13,29 @@
 
 namespace holdfast::storage {
 
-// What one replica's disk holds; outlives the lives that use it.
+// The contents of one replica's disk.  The image outlives the stores that open it, one for each
+// boot.
 class MemoryImage {
  public:
   MemoryImage() = default;
-  // Requires: no store is open.
+  // Requires: no store has this image open.
   ~MemoryImage();
 
   MemoryImage(const MemoryImage&) = delete;
   MemoryImage& operator=(const MemoryImage&) = delete;
 
-  // The machine lost power: deletions after the last write may be undone, a suffix of them that
-  // `key` chooses.  Requires: no store is open.
+  // Simulates a power failure, which may undo the most recent deletions since the last write.
+  // `key` is the random seed that decides how many are undone.  Requires: no store has this image
+  // open.
   void power_fail(std::uint64_t key);
 
-  // Nothing is left.  Requires: no store is open.
+  // Erases all contents.  Requires: no store has this image open.
   void wipe();
 
-  // It holds what `other` holds now.  Requires: no store is open on this one.
+  // Replaces the contents with a copy of those of `other`.  Requires: no store has this image open.
   void copy_from(const MemoryImage& other);
 
-  // What a store that opens it finds, also while one has it open.
+  // These two return the current contents.  They may be called while a store has the image open.
   const std::optional<Metadata>& metadata() const { return metadata_; }
 
   const std::map<Position, Action>& records() const { return records_; }
@@ -43,7 +46,7 @@ class MemoryImage {
   bool open_ = false;
   std::optional<Metadata> metadata_;
   std::map<Position, Action> records_;
-  // One entry per deletion since the last write, in order: its records as they were.
+  // The records removed by each call of erase_below() since the last write, oldest call first.
   std::vector<std::vector<Action>> unsynced_erasures_;
 };
 

@@ -1,6 +1,7 @@
 #pragma once
 
-// One LevelDB entry against the rules of the format: used by the store and by the inspection.
+// Decodes one LevelDB key and value and checks them against the storage format.  Used by the store
+// and by inspect().
 
 #include <string>
 #include <string_view>
@@ -11,22 +12,23 @@
 
 namespace holdfast::storage {
 
-// A legacy PROMISE record is already turned into the metadata it means.
+// A decoded record.  A legacy PROMISE record is converted to the equivalent Metadata.
 using Entry = std::variant<Metadata, Action>;
 
 class RecordCheck {
  public:
-  // Both must outlive this.
+  // `path` and `codec` must outlive this object.
   RecordCheck(const std::string& path, Codec& codec) : path_(path), codec_(codec) {}
 
-  // kForeign: a key or record that no log has.  kCorrupt: one of ours that cannot be what was
-  // written.  The text names key and directory.
+  // Decodes the complete record.  Fails with kForeign for a key or record that cannot belong to a
+  // log, and with kCorrupt for a damaged log record.  The error text names the key and the
+  // directory.
   StoreResult<Entry> whole(std::string_view key, std::string_view value);
 
-  // An empty payload stands for every append's.
+  // Like whole(), but skips the payload of an append, which is left empty in the result.
   StoreResult<Entry> outline(std::string_view key, std::string_view value);
 
-  // What the last of them that was an action's said besides.
+  // Returns the mark (learned_mark.h) of the last action record that whole() or outline() decoded.
   const RecordMark& mark() const { return mark_; }
 
  private:

@@ -1,36 +1,42 @@
 #pragma once
 
-// What is left of a log when a majority of its members is lost for good: the records of the
-// directories that survive, merged into one log (docs/operate/maintenance.md, A majority is lost).
+// Rescues a log after a majority of its members is permanently lost, by merging the records of the
+// surviving data directories into one log (docs/operate/maintenance.md, A majority is lost).
 //
-// At each position from the highest `begin` on it takes the value that anybody has learned, which
-// is certain.  Otherwise it takes the vote of the highest ballot that no settled pair makes void:
-// if a value was chosen at a ballot up to that one, this is it (docs/internals/proofs.md, 2), but
-// another may have been chosen above it, or none at all.  Otherwise there is a gap.
+// For each position from the highest `begin` on, the merge takes a value that any directory has
+// learned; such a value is certain.  Otherwise it takes the vote with the highest ballot, ignoring
+// votes that any directory's Metadata::settled declares void.  If a value was chosen at that ballot
+// or a lower one, it is the value of this vote (docs/internals/proofs.md, 2).  However, another
+// value may have been chosen at a higher ballot, or none at all.  If there is no such vote either,
+// the position is a gap.
 //
-// Whether a value that was chosen may be missing altogether:
+// The merge also determines whether a chosen value may be missing altogether, as follows.
 //
-// A value is chosen by the votes of a quorum Q of one list of n members.  Let D be the directories
-// here that belong to members of that list and vote, or that it names and that have yet to begin.
-// D *suffices* if it has more than n - q of them: then Q and D share a directory, which holds the
-// vote, or what was learned later.  Fewer than a quorum suffice only if n is even, and a quorum is
-// not to be merged but started.  A member that recovers has lost its votes, and a listener never
-// cast any, so neither is in D; only what they learned counts.
+// A value is chosen by the votes of a quorum Q, of size q, from one member list of size n.  Let D
+// be the surviving directories that belong to voting members of that list, or that the list names
+// but that have not begun to vote.  D *suffices* if it has more than n - q directories.  Then Q and
+// D share a directory, which holds either the vote or the value learned later.  Fewer directories
+// than a quorum suffice only if n is even; a surviving quorum should be restarted, not merged.  A
+// recovering member has lost its votes, and a listener never cast any, so neither is in D; only
+// their learned values count.
 //
-// D has to suffice for these lists, where `top` is the highest version that anybody here has
-// learned or voted for:
-//   - `top` itself.  Then no higher version was chosen either, since that takes votes of a quorum
-//     of `top`.  If it was only voted for, there may be several, by rivals; each may be the one.
-//   - The version before it.  Older ones need not be looked at: before a list is written, a quorum
-//     of the list before it has learned everything below its position (docs/internals/proofs.md,
-//     12), and D shares a directory with that quorum.
-//   - Not the version before, if `top` was chosen and everything below its position is learned
-//     here: its predecessor chose nothing else.
-// If nobody here knows the version before, because its record is truncated, nothing is promised.
-// If the members never changed, the founders are the only list.
+// Let `top` be the highest version of the member list that any surviving directory has learned or
+// voted for.  D must suffice for these lists:
+// - Version `top`.  Then no higher version was chosen either, since that needs the votes of a
+//   quorum of `top`.  If `top` was only voted for, rival coordinators may have proposed several
+//   lists with that version, and D must suffice for each.
+// - The version before `top`.  Older versions need no check: before a list is written, a quorum of
+//   the previous list has learned everything below the new list's position
+//   (docs/internals/proofs.md, 12), and D shares a directory with that quorum.
 //
-// All this takes the last directory of each member.  An older copy is not counted if another
-// directory knows of a later one that voted; otherwise nothing shows that it is one.
+// The version before `top` needs no check if `top` was chosen and the survivors have learned
+// everything below its position, because the previous list chose nothing else.  If the check is
+// needed but no survivor knows that version, because its record was truncated, the merge cannot
+// rule out missing entries.  If the members never changed, the founding list is the only list.
+//
+// All of this assumes the most recent directory of each member.  An older copy is not counted in D
+// if another directory knows that a later incarnation of the member voted.  Otherwise an older copy
+// cannot be detected.
 
 #include <cstdint>
 #include <optional>
@@ -42,17 +48,19 @@
 
 namespace holdfast::storage {
 
-// One directory, but for its records.
+// Describes one surviving data directory.  Its records are read separately, through
+// SurvivorRecords.
 struct Survivor {
-  // For messages.
+  // The name of the directory in messages.
   std::string name;
   Metadata metadata;
-  // Who founded the log; empty: a newcomer's directory does not know.
+  // The members that founded the log.  Empty if unknown, as in the directory of a member that
+  // joined later.
   std::vector<NodeId> founders;
   Begin begin;
   // The highest position with a record.
   std::optional<Position> end;
-  // The records that hold lists of members, also below begin.
+  // The records that hold member lists, including those below `begin`.
   std::vector<Action> lists;
 
   bool operator==(const Survivor&) const = default;
@@ -62,72 +70,77 @@ class SurvivorRecords {
  public:
   virtual ~SurvivorRecords() = default;
 
-  // Ascending; none: there are no more.
+  // Returns the directory's next record in ascending order of position, or nullopt at the end.
   virtual StoreResult<std::optional<Action>> next() = 0;
 };
 
-// Why these are not the directories of one log, each once; none: they are.  kForeign.
+// Checks that all `survivors` belong to the same log and that no directory appears twice.  Returns
+// a kForeign error if not, and nullopt if they can be merged.
 std::optional<StoreError> refuse_to_merge(const std::vector<Survivor>& survivors);
 
-// The members of the latest list whose directories are here and vote, if they are a quorum: then
-// nothing is lost.  Otherwise empty.
+// Returns the voting members of the latest member list whose directories are among `survivors`,
+// provided that they form a quorum, in which case nothing is lost.  Otherwise returns an empty
+// vector.
 std::vector<NodeId> quorum_among(const std::vector<Survivor>& survivors);
 
-// The limits and holds of the latest list that is known to be chosen.  A later list that was only
-// voted for may have been acknowledged too, so whatever such a list keeps is kept as well.
+// Returns the retention limits and holds of the latest member list that is known to be chosen.  A
+// later list that was only voted for may have been acknowledged too, so the result is widened to
+// keep every entry that such a list would keep.
 Retention retention_among(const std::vector<Survivor>& survivors);
 
 enum class Certainty : std::uint8_t {
-  kLearned,  // chosen
-  kVoted,    // perhaps chosen, perhaps never acknowledged, perhaps not what was chosen
-  kUnknown,  // nobody has anything: an entry that was chosen here is lost
+  kLearned,  // the value is known to be chosen
+  kVoted,    // only a vote: this value, another one or none may have been chosen
+  kUnknown,  // no directory has a value; if an entry was chosen here, it is lost
 };
 
 struct Rescued {
   Position position;
-  // kLearned or kVoted.
+  // Either kLearned or kVoted.
   Certainty certainty = Certainty::kLearned;
   Value value;
 };
 
 struct UncertainRange {
   Interval positions;
-  // kVoted or kUnknown.
+  // Either kVoted or kUnknown.
   Certainty why = Certainty::kUnknown;
 
   bool operator==(const UncertainRange&) const = default;
 };
 
 struct RescueReport {
-  // Everything from begin to here is learned; none: not even begin is.
+  // Every position from the beginning of the log up to this one is learned.  Unset if not even the
+  // first position is.
   std::optional<Position> certain_upto;
-  // Ascending.
+  // The ranges of positions that are not learned, in ascending order.
   std::vector<UncertainRange> uncertain;
-  // Why entries that were acknowledged may be missing, there or behind the end; empty: none is.
+  // Explains why acknowledged entries may be missing, in the uncertain ranges or after the end of
+  // the log.  Empty if no acknowledged entry can be missing.
   std::string may_miss;
 };
 
-// Holds one record of each directory at a time.
+// Performs the merge as a stream, keeping only one record of each directory in memory.
 class Rescue {
  public:
   struct Source {
     Survivor survivor;
-    // Outlives the rescue.
+    // Must outlive the Rescue.
     SurvivorRecords* records = nullptr;
   };
 
-  // Requires: one source or more, which refuse_to_merge() accepts.
+  // Requires: `sources` is not empty, and refuse_to_merge() accepts its survivors.
   explicit Rescue(std::vector<Source> sources);
 
-  // The range of the merged log.  It is empty, and end below begin, if all was truncated.
+  // The merged log spans begin() to end().  If all of it was truncated, end() is below begin().
   Position begin() const { return begin_; }
 
-  // None: there is no record anywhere.
+  // Returns nullopt if no directory has any record.
   std::optional<Position> end() const { return end_; }
 
-  // The next position that has a value, ascending; none: that was all, and report() is complete.
-  // kConflict: two directories have learned different values.  Other errors are those of the
-  // records.
+  // Returns the next position that has a value, in ascending order.  Returns nullopt at the end,
+  // after which report() is complete.  Fails with kConflict if two directories have learned
+  // different values for one position, and passes on the errors of SurvivorRecords::next().
   StoreResult<std::optional<Rescued>> next();
 
   const RescueReport& report() const { return report_; }
@@ -136,7 +149,7 @@ class Rescue {
   struct Reader {
     Survivor survivor;
     SurvivorRecords* records = nullptr;
-    // The next record.
+    // The directory's next record that has not been merged yet.
     std::optional<Action> action;
   };
 
@@ -150,7 +163,7 @@ class Rescue {
   std::vector<Reader> readers_;
   Position begin_;
   std::optional<Position> end_;
-  // The next position to take.
+  // The next position to merge.
   Position next_;
   bool started_ = false;
   RescueReport report_;

@@ -1,5 +1,7 @@
 #pragma once
 
+// Computes the state of a replica from its stored records when a store is opened.
+
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,19 +11,21 @@
 
 namespace holdfast::storage {
 
-// Rebuilds what a replica knows from its records, given one by one.
+// Builds a Restored from records that are added one by one.  A mark in a record declares the votes
+// below a position to be learned (learned_mark.h).
 class Restorer {
  public:
-  // Whole or without its payload; Restored::unlearned is made of what is given.
-  // Requires: positions ascend.
+  // Adds one record, with or without its payload.  Restored::unlearned will hold the actions
+  // exactly as they are passed here.  Requires: positions ascend from call to call.
   void add(const Action& action, const RecordMark& mark = {});
 
   Restored take(Metadata metadata);
 
-  // The highest that a mark said.
+  // Returns the highest mark in the records so far.
   Position learned_below() const { return learned_below_; }
 
-  // What is not learned and does not stand alone, as it was given; also below begin.
+  // Returns the actions that are neither learned nor flagged RecordMark::alone, as they were passed
+  // to add(), including those below the beginning of the log.
   const std::vector<Action>& votes() const { return votes_; }
 
  private:
@@ -32,14 +36,17 @@ class Restorer {
   void add_key(const Action& action);
 
   Restored restored_;
-  // The run of learned positions that is still growing; whole runs are cheaper to add than members.
+  // The current run of consecutive learned positions.  Adding a whole run to the set of learned
+  // positions is cheaper than adding each position.
   std::optional<Interval> run_;
-  // Of the learned entries among the last positions, and some older ones.
+  // The idempotency keys of the learned entries in the last Restored::kKeyPositionsMax positions,
+  // plus some older keys that have not been removed yet.
   std::vector<KeyedPosition> keys_;
   Position learned_below_;
-  // Where restored_.begin is from.
+  // The position of the record from which restored_.begin was taken.
   Position made_from_;
-  // Not learned by what they say themselves, nor by a mark so far; ascending.
+  // The actions that are not flagged as learned and that no mark has covered so far, in ascending
+  // order.
   std::vector<Action> votes_;
 };
 

@@ -1,10 +1,11 @@
 #pragma once
 
-// What every ReplicaStore must do, as one suite.  A fixture names the store and its disk:
+// A typed test suite for the contract that every ReplicaStore must fulfil.  To run it, write a
+// fixture that owns a disk and creates stores on it:
 //
 //   struct Disk {
-//     std::unique_ptr<ReplicaStore> make();   // a new life over the same disk
-//     void power_fail(std::uint64_t key);     // no store lives
+//     std::unique_ptr<ReplicaStore> make();   // a new store on the same disk, as after a restart
+//     void power_fail(std::uint64_t key);     // called only while no store exists
 //   };
 //   INSTANTIATE_TYPED_TEST_SUITE_P(Name, StoreConformance, Disk);
 
@@ -24,7 +25,8 @@ namespace holdfast::storage {
 template <typename Disk>
 class StoreConformance : public testing::Test {
  protected:
-  // A new life; what it restored is in restored().
+  // Replaces the store with a new one on the same disk, opens it, and puts the result in
+  // `restored_`.
   void boot() {
     store_.reset();
     store_ = disk_.make();
@@ -125,7 +127,7 @@ TYPED_TEST_P(StoreConformance, ReadsARangeInOrderWithinItsBound) {
   EXPECT_EQ(positions(this->read(2, 8)), (std::vector<std::uint64_t>{4}));
   EXPECT_EQ(positions(this->read(5, 8)), (std::vector<std::uint64_t>{}));
   EXPECT_EQ(positions(this->read(8, 5)), (std::vector<std::uint64_t>{}));
-  // The record that reaches the bound is the last; one always comes.
+  // A read stops after the record that reaches the byte limit, so it returns at least one record.
   EXPECT_EQ(positions(this->read(0, 100, 6)), (std::vector<std::uint64_t>{1, 4}));
   EXPECT_EQ(positions(this->read(0, 100, 5)), (std::vector<std::uint64_t>{1}));
   EXPECT_EQ(positions(this->read(0, 100, 0)), (std::vector<std::uint64_t>{1}));

@@ -1,7 +1,7 @@
 #pragma once
 
-// The directory of a machine that survived, read for a rescue: record by record, without changing a
-// byte of it.
+// Reads the data directory of a surviving machine for a rescue (rescue.h), record by record and
+// without modifying it.
 
 #include <memory>
 #include <string>
@@ -15,8 +15,10 @@ namespace holdfast::storage {
 
 class SurvivorDirectory final : public SurvivorRecords {
  public:
-  // Reads all of it once.  kLocked: a process has it open.  kForeign: it is not the log of a
-  // member.  kCorrupt: it is damaged.  The founders are left open.  `files` outlives this.
+  // Opens the directory and scans all of it once.  Fails with kLocked if a process has it open,
+  // with kForeign if it is not the log of a member, and with kCorrupt if it is damaged.
+  // Survivor::founders is left empty for the caller to fill in.  `files` must outlive the returned
+  // object.
   static StoreResult<std::unique_ptr<SurvivorDirectory>> open(leveldb::Env& files,
                                                               const std::string& path,
                                                               LockProbe locked);
@@ -25,8 +27,9 @@ class SurvivorDirectory final : public SurvivorRecords {
 
   const Survivor& survivor() const { return survivor_; }
 
-  // Says of each record whether it is learned, whichever record told.  kLocked instead of the end:
-  // a process opened the directory meanwhile.
+  // Returns the next record.  Its flag `learned` is also set if only the mark of another record
+  // (learned_mark.h) says so.  At the end, fails with kLocked if a process has opened the directory
+  // in the meantime.
   StoreResult<std::optional<Action>> next() override;
 
  private:

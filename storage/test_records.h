@@ -1,6 +1,6 @@
 #pragma once
 
-// Records for tests, in few words.
+// Short helper functions that build records and batches for tests.
 
 #include <memory>
 #include <string>

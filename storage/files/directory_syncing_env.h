@@ -1,9 +1,9 @@
 #pragma once
 
-// LevelDB as it comes makes the bytes of its files durable but not their names: a new log file, a
-// new table and the rename of CURRENT can vanish in a power failure together with every
-// acknowledged write in them, while the old files are already gone.  This Env makes a name durable
-// before LevelDB can rely on it.
+// Unmodified LevelDB makes the contents of its files durable, but not their directory entries.  A
+// power failure can therefore lose a new log file, a new table or the rename of CURRENT, together
+// with the acknowledged writes in them, after the old files are already gone.  This Env syncs the
+// directory before LevelDB can rely on a file name.
 
 #include <atomic>
 #include <functional>
@@ -15,24 +15,24 @@ namespace holdfast::storage {
 
 class DirectorySyncingEnv : public leveldb::EnvWrapper {
  public:
-  // Makes the entries of a directory durable; false when the device failed.  Called from every
-  // thread that calls LevelDB, and from its background work.
+  // Syncs a directory, and returns false if the device failed.  It is called from every thread that
+  // calls LevelDB, and from LevelDB's background work.
   using SyncDirectory = std::function<bool(const std::string& path)>;
 
-  // `base` must outlive this.
+  // `base` must outlive this object.
   DirectorySyncingEnv(leveldb::Env& base, SyncDirectory sync_directory);
 
-  // Each fails with IOError when the directory cannot be synced, and from then on always: after one
-  // failed sync a later one may succeed without having written what the first one lost.
+  // These four methods fail with IOError if the directory cannot be synced, and always fail after
+  // that.  The reason is that a later sync may succeed without writing what the failed sync lost.
   leveldb::Status NewWritableFile(const std::string& name, leveldb::WritableFile** file) override;
   leveldb::Status NewAppendableFile(const std::string& name, leveldb::WritableFile** file) override;
   leveldb::Status RenameFile(const std::string& from, const std::string& to) override;
   leveldb::Status CreateDir(const std::string& name) override;
 
-  // Removal is not synced: LevelDB removes a file only after its replacement is durable, and
-  // ignores one that comes back.  After a failed sync nothing is removed any more: LevelDB takes a
-  // rename of CURRENT that fails for one that did not happen and removes the MANIFEST that CURRENT
-  // by then names.
+  // Does not sync the removal, because LevelDB removes a file only after its replacement is
+  // durable, and ignores a file that reappears.  After a failed sync this method removes nothing.
+  // Otherwise LevelDB would assume that a failed rename of CURRENT did not happen, and would remove
+  // the MANIFEST that CURRENT already names.
   leveldb::Status RemoveFile(const std::string& name) override;
 
  private:
@@ -43,7 +43,7 @@ class DirectorySyncingEnv : public leveldb::EnvWrapper {
   std::atomic<bool> failed_ = false;
 };
 
-// What lies before the last slash; "." when there is none, "/" for an entry of the root.
+// Returns the directory part of `path`: "." if it has no slash, and "/" for an entry of the root.
 std::string parent_directory(const std::string& path);
 
 }  // namespace holdfast::storage

@@ -1,12 +1,12 @@
 #pragma once
 
-// Keeps errors from LevelDB, which does not stop at them.  After a write that failed the next one,
-// perhaps of another thread, may succeed and stand behind a hole in the log; and if a write fails
-// while somebody waits for a compaction, LevelDB 1.23 reads through a null pointer.
+// An Env that stops modifying files after the first error, and hides that error from LevelDB.
+// LevelDB does not stop at errors by itself.  After a failed write, the next write, perhaps from
+// another thread, may succeed and leave a hole in the write-ahead log.  And if a write fails while
+// a thread waits for a compaction, LevelDB 1.23 dereferences a null pointer.
 //
-// After the first change that fails, the files are no longer changed.  LevelDB carries on in memory
-// and is told that every write succeeded, so its owner must check failure() before it relies on
-// one.
+// After the first error, LevelDB continues in memory and is told that every write succeeded.  The
+// owner of the database must therefore check failure() before it relies on a write.
 
 #include <atomic>
 #include <map>
@@ -20,10 +20,11 @@ namespace holdfast::storage {
 
 class FailStopEnv final : public leveldb::EnvWrapper {
  public:
-  // `base` must outlive this.
+  // `base` must outlive this object.
   explicit FailStopEnv(leveldb::Env& base) : EnvWrapper(&base) {}
 
-  // Why the first change failed; OK: none has.  From any thread.
+  // Returns the first error, or OK if no file operation has failed.  It may be called from any
+  // thread.
   leveldb::Status failure() const;
 
   leveldb::Status NewWritableFile(const std::string& name, leveldb::WritableFile** file) override;
@@ -39,7 +40,8 @@ class FailStopEnv final : public leveldb::EnvWrapper {
   class TableReader;
   using Bytes = std::shared_ptr<std::string>;
 
-  // Makes a change, unless one has failed.
+  // Runs the file operation `make` and records its error.  Does nothing if an earlier operation
+  // failed.
   template <typename Change>
   void change(Change make);
   template <typename Open>
@@ -48,8 +50,8 @@ class FailStopEnv final : public leveldb::EnvWrapper {
   std::atomic<bool> failed_ = false;
   mutable std::mutex mutex_;
   leveldb::Status failure_;
-  // LevelDB reads a table as soon as it is written.  These are the last one, and all that were
-  // written since a change failed.
+  // In-memory copies of the most recently written table and of all tables written since the first
+  // error.  They are needed because LevelDB reads a table as soon as it has written it.
   std::map<std::string, Bytes> tables_;
 };
 

@@ -1,18 +1,20 @@
 #pragma once
 
-// LevelDB's files on the file port (protocol/env/files.h).  Production and the simulator use the
-// same code between LevelDB and that port.
+// Implements LevelDB's Env on top of the Files interface (protocol/env/files.h).  Production and
+// the simulator both use this code.
 //
-// A sync of a file that grows also has to make its new size durable, perhaps through the journal of
-// the file system, which all members on one disk share; one of bytes that are there does not.  So a
-// log ("*.log") is written over one that LevelDB removed (SpareLogs), in sectors that tell the two
-// apart (log_sectors.h), and where that ends into zeros, a large piece at a time, that were synced
-// with a batch before.  LevelDB sees a log that ends with zeros, which it skips.
+// Syncing a file that grows must also make its new size durable.  That may go through the file
+// system's journal, which all members on one disk share.  Syncing overwritten bytes avoids this
+// cost.  A write-ahead log ("*.log") therefore reuses the file of a log that LevelDB removed
+// (SpareLogs), in a sector format that distinguishes new data from old (log_sectors.h).  Beyond the
+// end of the old file, the log overwrites zeros, which are appended in large pieces and synced with
+// an earlier batch.  LevelDB sees a log that ends with zeros, and skips them.
 //
-// Where there is no space for zeros, a log grows by what is written to it; and so it does while
-// batches are large, since zeros would then cost more than they save.
+// No zeros are written ahead if the disk has no space for them, or while batches are so large that
+// the zeros would cost more than they save.  The log then simply grows with each write.
 //
-// Flush() does nothing: LevelDB calls it after each piece of a batch, and every batch is synced.
+// Flush() does nothing, because LevelDB calls it after each piece of a batch and every batch is
+// synced anyway.
 
 #include <atomic>
 #include <cstddef>
@@ -28,13 +30,14 @@
 
 namespace holdfast::storage {
 
-// Zeros written ahead of a log at a time.
+// The default number of zero bytes that are appended ahead of a write-ahead log at a time.
 inline constexpr std::size_t kLogZeros = 256 << 10;
 
-// For one database.
+// Each FileEnv serves a single database.
 class FileEnv final : public leveldb::Env {
  public:
-  // `files` must outlive this, and every file opened through it.  `log_zeros` may be 0.
+  // `files` must outlive this object and every file opened through it.  If `log_zeros` is 0, no
+  // zeros are written ahead.
   explicit FileEnv(Files& files, std::size_t log_zeros = kLogZeros)
       : files_(files),
         log_zeros_(log_zeros),
@@ -60,12 +63,13 @@ class FileEnv final : public leveldb::Env {
 
   void Schedule(void (*work)(void*), void* argument) override { files_.schedule(work, argument); }
 
-  // LevelDB 1.23 never calls it.
+  // Aborts, because LevelDB 1.23 never calls this method.
   void StartThread(void (*work)(void*), void* argument) override;
   leveldb::Status GetTestDirectory(std::string* path) override;
   leveldb::Status NewLogger(const std::string& path, leveldb::Logger** logger) override;
 
-  // The time spent in pauses: LevelDB needs a clock for its statistics only.
+  // Returns the total time spent in SleepForMicroseconds() instead of the real time.  LevelDB needs
+  // a clock only for its statistics.
   std::uint64_t NowMicros() override { return slept_; }
 
   void SleepForMicroseconds(int micros) override;
@@ -77,7 +81,7 @@ class FileEnv final : public leveldb::Env {
   std::atomic<std::uint64_t> slept_ = 0;
 };
 
-// The status that LevelDB gets for an errno.
+// Converts an errno value, or 0 for success, into a LevelDB status.
 leveldb::Status status_of(int error, const std::string& path);
 
 }  // namespace holdfast::storage

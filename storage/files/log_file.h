@@ -1,17 +1,17 @@
 #pragma once
 
-// LevelDB's log format, read for its damage.  Write-ahead logs and MANIFESTs are written in it:
-// blocks of 32 KiB of records, each with a masked CRC-32C, a length and a type; a batch that does
-// not fit its block is cut into fragments.
+// Scans files in LevelDB's log format for damage.  Write-ahead logs and MANIFESTs use this format.
+// A file consists of 32 KiB blocks of records, each with a masked CRC-32C, a length and a type.  A
+// batch that does not fit into its block is split into fragments.
 //
-// LevelDB's reader ends quietly at a length that runs past the end of the file, since an unfinished
-// write looks so.  A flipped bit in a length looks so too, and every acknowledged batch behind it
-// would be lost without a word.  What tells them apart: our store syncs every batch before it
-// writes the next, so an unfinished write is the last thing in its file.  Damage with an intact
-// batch behind it cannot be one.
+// LevelDB's own reader stops silently at a length that runs past the end of the file, because an
+// unfinished write looks like that.  But a flipped bit in a length looks the same, and every
+// acknowledged batch after it would be silently lost.  The two cases can be distinguished because
+// our store syncs every batch before it writes the next.  An unfinished write is therefore always
+// at the end of its file, and a bad record that is followed by an intact batch is real damage.
 //
-// A log may be written into zeros that were there before, so zeros at the end of a file are no part
-// of what was written, and no damage.
+// A log may be written over preallocated zeros, so zeros at the end of a file are neither data nor
+// damage.
 
 #include <cstdint>
 #include <optional>
@@ -23,26 +23,28 @@ namespace holdfast::storage {
 inline constexpr std::size_t kLogBlockBytes = 32'768;
 
 struct LogDamage {
-  // Where the first record that is not intact begins.
+  // The file offset of the first record that is not intact.
   std::size_t offset = 0;
   std::string text;
-  // An intact batch begins further on.
+  // True if an intact batch begins somewhere after the damage.
   bool intact_behind = false;
 };
 
 struct LogScan {
-  // The end of the last batch before any damage.
+  // The file offset of the end of the last complete batch before any damage.
   std::size_t intact_bytes = 0;
   std::size_t batches = 0;
-  // Nothing but an unfinished fragmented batch at the very end counts as no damage.
+  // The first damage, if there is any.  A fragmented batch that is cut off at the very end of the
+  // file, after an intact fragment, does not count as damage.
   std::optional<LogDamage> damage;
 };
 
-// Verifies every checksum.
+// Scans the contents of a whole file and verifies every checksum.
 LogScan scan_log(std::string_view file);
 
-// Whether the lengths in the last block of a file lead exactly to its end, or to where it holds
-// nothing but zeros.  Looks at no checksum.  `last_block` begins at last_block_start().
+// Returns true if the record lengths in the last block of a file lead exactly to the end of the
+// block, or to a point after which it has only zeros.  Does not verify checksums.  `last_block` is
+// the part of the file from last_block_start() on.
 bool lengths_add_up(std::string_view last_block);
 
 constexpr std::uint64_t last_block_start(std::uint64_t file_bytes) {
@@ -54,8 +56,8 @@ static_assert(last_block_start(kLogBlockBytes + 1) == kLogBlockBytes);
 
 bool all_zeros(std::string_view bytes);
 
-// The number of the oldest write-ahead log that the intact part of a MANIFEST says is in use; none
-// if it does not say.
+// Returns the number of the oldest write-ahead log in use according to the intact part of a
+// MANIFEST, or nullopt if that part names none.
 std::optional<std::uint64_t> oldest_log_in_use(std::string_view manifest);
 
 }  // namespace holdfast::storage

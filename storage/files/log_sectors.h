@@ -1,19 +1,19 @@
 #pragma once
 
-// How LevelDB's logs stand in their files: in sectors that say whose they are, so that a log can be
-// written over an older one that nobody wiped.
+// The on-disk layout of LevelDB's write-ahead logs.  Each sector identifies the log that it belongs
+// to, so a new log can overwrite the file of an older one without erasing it first.
 //
-// A disk writes a sector whole or not at all.  The first of a file holds the generation of its log,
-// one higher than that of the log before it in that file, and is durable before any other is
-// written.  Each of the others has a stamp, made of the generation and of its own number, and then
-// kSectorData bytes of the log.
+// A disk writes a sector either completely or not at all.  The first sector of a file holds the
+// generation of its log, a number one higher than that of the previous log in the same file.  This
+// sector is durable before any other is written.  Every other sector holds a stamp, computed from
+// the generation and the sector's number, followed by kSectorData bytes of the log.
 //
-// What an older generation left reads as zeros, like what was never written: to LevelDB, and to
-// what looks for damage (log_file.h), each log was begun in a file of zeros.  A sector with any
-// other stamp was damaged, and reads as bytes that fit no checksum.
+// Sectors left by an older generation read as zeros, like sectors that were never written.  To
+// LevelDB and to the damage scan (log_file.h), each log therefore appears to start in a file full
+// of zeros.  A sector with any other stamp is damaged, and reads as bytes that match no checksum.
 //
-// Logs of Mesos, and of directories of version 1, have no such first sector, and are read as they
-// are.
+// Logs written by Mesos, and logs in data directories of format version 1, lack the first sector
+// and are read unchanged.
 
 #include <cstddef>
 #include <cstdint>
@@ -28,53 +28,55 @@ namespace holdfast::storage {
 inline constexpr std::size_t kLogSectorBytes = 512;
 inline constexpr std::size_t kSectorData = kLogSectorBytes - 8;
 
-// At least 1.
+// Counts the logs that have been written to one file, starting at 1.
 using Generation = std::uint32_t;
 
-// Begins a log in a file, durably.  Returns an errno.
+// Starts a new, empty log in `file` and syncs it.  Returns 0 or an errno value.
 int begin_log(OpenFile& file, Generation generation);
 
-// Of the log that was last begun in the file; 0: it is no file of sectors.  Returns an errno:
-// EBADMSG if it is one, but does not begin like one any more.
+// Sets `*generation` to that of the most recent log in `file`, or to 0 if the file does not use
+// this layout.  Returns 0 or an errno value, which is EBADMSG if the file uses this layout but its
+// first sector is damaged.
 int generation_of(const OpenFile& file, Generation* generation);
 
-// As OpenFile::read(), of the log instead of the file.
+// Like OpenFile::read(), but reads the contents of the log: `at` is an offset in the log, and the
+// stamps are removed.
 int read_log(const OpenFile& file,
              Generation generation,
              std::uint64_t at,
              std::span<char> to,
              std::size_t* got);
 
-// How much of a log a file of `file_bytes` holds, with the zeros behind it.
+// Returns the size of the log, including trailing zeros, in a file of `file_bytes` bytes.
 constexpr std::uint64_t log_bytes(std::uint64_t file_bytes) {
   const std::uint64_t sectors = file_bytes / kLogSectorBytes;
   return sectors == 0 ? 0 : (sectors - 1) * kSectorData;
 }
 
-// The size of a file with a new, empty log.
+// The size of a page, which is also the size of a file with a new, empty log.
 inline constexpr std::size_t kLogPageBytes = 4096;
 
-// Puts the bytes of a log into its file, whole pages at a time: the kernel reads the rest of one
-// that is written in part.
+// Writes the bytes of a log to its file in this layout.  It always writes whole pages, because the
+// kernel would first have to read a page that is written only in part.
 class SectorWriter {
  public:
-  // What begin_log() did is done.
+  // Requires: begin_log() has been called for the file with the same `generation`.
   explicit SectorWriter(Generation generation);
 
   void append(std::string_view bytes);
 
-  // Of the log, appended since the last write.
+  // Returns the number of log bytes appended since the last write().
   std::size_t waiting() const { return waiting_; }
 
-  // Writes what waits.  Returns an errno.
+  // Writes the appended bytes to `file`.  Returns 0 or an errno value.
   int write(OpenFile& file);
 
-  // The file is written up to there.
+  // Returns the file offset up to which write() has written.
   std::uint64_t end() const { return end_; }
 
  private:
   Generation generation_;
-  // The file from `at_` on, the beginning of a page.
+  // The contents of the file from the offset `at_` on.  `at_` is always the start of a page.
   std::string pages_;
   std::uint64_t at_ = 0;
   std::size_t waiting_ = 0;

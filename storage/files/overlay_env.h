@@ -1,10 +1,10 @@
 #pragma once
 
-// Files in memory, over the files of another Env or over nothing.  What lies below is only ever
-// read: LevelDB, which writes even to open a database, can so look at a directory without touching
-// it.  Locks are its own; nothing is locked below.
+// An Env that keeps files in memory, optionally as an overlay on another Env.  The underlying Env
+// is only read.  LevelDB writes even when it merely opens a database, and with this overlay it can
+// read a directory without modifying it.  File locks also exist only in the overlay.
 //
-// Background work goes to a thread of the Env given, or of Env::Default().
+// Background work runs on a thread of the underlying Env, or of Env::Default() if there is none.
 
 #include <cstdint>
 #include <map>
@@ -20,18 +20,18 @@ namespace holdfast::storage {
 
 class OverlayEnv : public leveldb::EnvWrapper {
  public:
-  // Nothing below.
+  // Creates an empty in-memory file system with no underlying Env.
   OverlayEnv();
-  // `below` must outlive this.
+  // Creates an overlay on `below`, which must outlive this object.
   explicit OverlayEnv(leveldb::Env* below);
 
   ~OverlayEnv() override;
 
-  // What every file above contains.
+  // Returns the contents of every in-memory file, by name.
   std::map<std::string, std::string> files() const;
-  // Puts a file there, as if it were durable.
+  // Creates or replaces an in-memory file, and treats its contents as synced.
   void put(const std::string& name, std::string bytes);
-  // Everything that was not synced is lost.  Requires: no file is open.
+  // Simulates a power failure by discarding all unsynced bytes.  Requires: no file is open.
   void power_fail();
 
   leveldb::Status NewSequentialFile(const std::string& name,
@@ -55,19 +55,19 @@ class OverlayEnv : public leveldb::EnvWrapper {
  private:
   struct Data;
 
-  // The file above, or a copy of the one below.
+  // Finds the in-memory file `name`, first copying it from the underlying Env if necessary.
   leveldb::Status find(const std::string& name, std::shared_ptr<Data>& data);
   leveldb::Status open(const std::string& name, std::shared_ptr<Data>& data);
 
   leveldb::Env* below_;
   mutable std::mutex mutex_;
   std::map<std::string, std::shared_ptr<Data>> files_;
-  // Files below that were removed here.
+  // The files of the underlying Env that have been removed in the overlay.
   std::set<std::string> removed_;
   std::set<std::string> locked_;
 };
 
-// The whole file.
+// Reads the whole file `name` into `bytes`.
 leveldb::Status read_file(leveldb::Env& env, const std::string& name, std::string& bytes);
 
 }  // namespace holdfast::storage

@@ -1,5 +1,7 @@
 #pragma once
 
+// Spreads the disk writes of a large file over time.
+
 #include <cstddef>
 #include <cstdint>
 
@@ -14,12 +16,14 @@ class PacedWrites {
  public:
   static constexpr std::size_t kPieceBytes = 256 << 10;
 
-  // The file is written up to there; of the page that is not full the rest is waited for.  Waits
-  // for the piece before the last.  Returns an errno.
+  // Reports that the file has been written up to the offset `end`.  Once a full piece has
+  // accumulated, this waits until the previous piece is on the disk and starts writing back the new
+  // one.  A partly filled last page is left for a later call.  Returns 0 or an errno value.
   int wrote(OpenFile& file, std::uint64_t end);
 
  private:
-  // The piece that the disk was last told to write.
+  // The most recent piece whose write-back was started spans the offsets from `before_` to
+  // `begun_`.
   std::uint64_t before_ = 0;
   std::uint64_t begun_ = 0;
 };

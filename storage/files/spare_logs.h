@@ -1,5 +1,7 @@
 #pragma once
 
+// Recycles the files of LevelDB's write-ahead logs.
+
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -13,45 +15,46 @@
 
 namespace holdfast::storage {
 
-// Logs of one database that are no longer needed, to be written over by the next ones
+// Keeps the files of one database's obsolete logs, so that later logs can overwrite them
 // (log_sectors.h).
 //
-// LevelDB begins a log with each memtable and removes the one before it.  The blocks of a removed
-// file are given back to the disk, which may take longer than many syncs, and a new one needs new
-// blocks.  In a file that is there, a sync writes bytes and nothing else.
+// LevelDB starts a new log for each memtable and removes the previous one.  Freeing the blocks of a
+// removed file can take longer than many syncs, and a new file has to allocate new blocks.  In an
+// existing file, a sync only writes the data.
 //
-// What another life left behind has a name by which LevelDB removes it (000007.dbtmp).  From any
-// thread.
+// Spare files have names like 000007.dbtmp, so LevelDB removes those that an earlier process left
+// behind.  All methods may be called from any thread.
 class SpareLogs {
  public:
-  // Larger ones are removed.
+  // Files larger than this are not kept.
   static constexpr std::uint64_t kBytesMax = 64 << 20;
-  // A member that catches up begins two logs one right after the other.
+  // The maximum number of spare files.  A member that is catching up starts two logs in quick
+  // succession.
   static constexpr std::size_t kLogsMax = 2;
 
   struct Spare {
     std::unique_ptr<OpenFile> file;
     std::uint64_t bytes = 0;
-    // Of the log that was begun in it.
+    // The generation (log_sectors.h) of the empty log that has been started in the file.
     Generation generation = 0;
   };
 
   explicit SpareLogs(Files& files) : files_(files) {}
 
-  // Takes over a log that nobody needs any more, and begins the next one in it.  False: it does
-  // not, and the file is there as it was.  Where that cannot be written, it removes the file.
+  // Takes over the obsolete log file `log`: renames it and starts an empty log in it, or removes it
+  // if that write fails.  Returns false if it does not take over the file, which is then unchanged.
   bool keep(const std::string& log);
 
-  // Gives one of them the name `log`; nothing if there is none.
+  // Renames a spare file to `log` and returns it.  Returns nullopt if no spare file is available.
   std::optional<Spare> take(const std::string& log);
 
-  // Whether the file is one of these, by its whole path.
+  // Returns true if `name`, a full path, is one of the spare files.
   bool has(const std::string& name) const;
 
  private:
   Files& files_;
   mutable std::mutex mutex_;
-  // By the whole path.  Nothing while the next log is begun in it.
+  // The spare files by full path.  The value is nullopt while keep() is still preparing the file.
   std::map<std::string, std::optional<Spare>> kept_;
 };
 
