@@ -1,11 +1,13 @@
 #pragma once
 
-// For programs that use a cluster as clients (docs/program/cpp.md, "From another process").
+// The public header for programs that use a cluster as clients (docs/program/cpp.md, "From another
+// process").
 //
 //   auto client = holdfast::Client::open("client.toml");
 //   const auto position = (*client)->append("an entry", holdfast::Duration::seconds(5));
 //
-// Compiler messages may name these types in holdfast::real, where they are declared.
+// Compiler messages may show these types in the namespaces holdfast::real,
+// holdfast::protocol_client or holdfast::protocol_link, where they are declared.
 
 #include "protocol/client/readers.h"
 
@@ -14,12 +16,13 @@
 
 namespace holdfast {
 
-// Client blocks for one call at a time; AppendStream has many appends in flight.
+// Client makes one blocking call at a time; AppendStream keeps many appends in flight.
 using real::AppendStream;
 using real::Client;
 using real::ClientOptions;
 using real::ClientResult;
-// Where to read, so that many readers spread over all machines that have the log.
+// Picks a random machine to read from, so that many readers spread over all machines that have the
+// log.
 using real::choose_reader;
 
 // Arguments and results of calls.

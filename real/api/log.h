@@ -1,7 +1,8 @@
 #pragma once
 
-// For code that runs on fibers of a member (docs/program/cpp.md): Log::Reader, Log::Writer and
-// their results; Follower; and StateMachine with its Host and OwnFiles.
+// The public header for code that runs on the fibers of a member (docs/program/cpp.md).  It
+// provides Log::Reader and Log::Writer with their result types, Follower, and StateMachine with its
+// Host and OwnFiles.
 
 #include "protocol/fiber/event.h"
 #include "protocol/follower.h"

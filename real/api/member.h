@@ -1,7 +1,7 @@
 #pragma once
 
-// For programs that run a member of a cluster in their own process (docs/program/cpp.md, "Linking
-// it").
+// The public header for programs that run a member of a cluster in their own process
+// (docs/program/cpp.md, "Linking it").
 //
 //   const auto config = holdfast::load_config("member.toml");
 //   holdfast::TextJournal journal(stderr, config->logging);
@@ -29,7 +29,7 @@ using real::ConfigError;
 using real::ConfigErrors;
 using real::load_config;
 
-// Where a member logs messages for operators.
+// The destination of a member's log messages for operators.
 using real::Journal;
 using real::TextJournal;
 

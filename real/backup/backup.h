@@ -1,7 +1,7 @@
 #pragma once
 
-// A copy of the log in one file, and the making of a new cluster from it
-// (docs/operate/maintenance.md, Backups).
+// Writes and reads backups, and restores a new cluster from one.  A backup is a copy of the log in
+// a single file (docs/operate/maintenance.md, Backups).
 
 #include <cstdint>
 #include <functional>
@@ -21,34 +21,34 @@ struct BackupHead {
   std::uint64_t cluster = 0;
   std::uint64_t log = 0;
   std::string cluster_name;
-  // Both inclusive.
+  // The first and the last position that the backup covers, both inclusive.
   Position begin;
   Position end;
-  // Seconds since 1970.
+  // When the backup was taken, in Unix seconds.
   std::uint64_t taken = 0;
-  // The limits and holds of the log; none: the backup does not say.
+  // The log's retention limits and holds, or nullopt if the backup does not record them.
   std::optional<Retention> retention{};
 
   bool operator==(const BackupHead&) const = default;
 };
 
-// Writes FILE.part, which becomes FILE when it is whole and on the disk.
+// Writes a backup.  The data goes to FILE.part, which finish() syncs and renames to FILE.
 class BackupWriter {
  public:
-  // The error says what to do; FILE must not exist.
+  // Starts a backup in `file`, which must not exist yet.  The error text says what to do.
   static BackupResult<std::unique_ptr<BackupWriter>> create(const std::string& file,
                                                             const BackupHead& head);
 
-  // Writes to `stream` instead, which stays open.
+  // Starts a backup on `stream` instead of in a file.  The writer does not close the stream.
   static BackupResult<std::unique_ptr<BackupWriter>> create(std::FILE* stream,
                                                             const BackupHead& head);
-  // What was not finished is removed.
+  // Removes the partial file unless finish() has completed it.
   ~BackupWriter();
 
   BackupWriter(const BackupWriter&) = delete;
   BackupWriter& operator=(const BackupWriter&) = delete;
 
-  // In the order of positions.
+  // Adds one entry.  Entries must be added in ascending order of position.
   BackupResult<void> add(const ReadEntry& entry);
 
   BackupResult<void> finish();
@@ -61,8 +61,8 @@ class BackupWriter {
   std::unique_ptr<RecordFileWriter> out_;
 };
 
-// Reads a backup once, from its beginning; what was not written by a BackupWriter, as it was, is an
-// error that names the file and the place.
+// Reads a backup once, from start to end.  If the file is not an unmodified backup, the error names
+// the file and the byte offset.
 class BackupReader {
  public:
   static BackupResult<std::unique_ptr<BackupReader>> open(const std::string& file);
@@ -74,7 +74,8 @@ class BackupReader {
 
   const BackupHead& head() const { return head_; }
 
-  // None: all were read, and the file is whole.
+  // Returns the next entry, or nullopt when all entries have been read and the file's checksum is
+  // correct.
   BackupResult<std::optional<ReadEntry>> next();
 
  private:
@@ -87,42 +88,44 @@ class BackupReader {
   std::optional<Position> last_;
 };
 
-// Hears of each position that is read.
+// A progress callback, called with the position of each entry that is read.
 using BackupProgress = std::function<void(const BackupHead&, Position)>;
 
 struct BackupSurvey {
   BackupHead head;
   std::uint64_t entries = 0;
-  // The id of the cluster that the backup makes: of its entries and its range, so that members made
-  // from different ones are never of one cluster.
+  // The cluster id that a cluster restored from this backup must use.  It is a hash of the backup's
+  // header and entries, so members restored from different backups never form one cluster.
   std::uint64_t restored_cluster = 0;
 };
 
-// Reads all of it, once; `at` hears of each position on the way.  The error is BackupReader's.
+// Reads and verifies the whole backup, calling `at` for each entry.  Errors are those of
+// BackupReader.
 BackupResult<BackupSurvey> survey_backup(
     const std::string& file, const std::function<void(const BackupHead&, Position)>& at = nullptr);
 
-// The limits and holds that a cluster restored from this backup begins with: those of the backup,
-// and restored_hold() if there is an age limit.  Where that hold cannot be added, the age limit is
-// left out instead.
+// Returns the retention limits and holds with which a cluster restored from this backup starts:
+// those of the backup, plus restored_hold() if there is an age limit.  If that hold cannot be
+// added, the age limit is dropped instead.
 Retention restored_retention(const BackupHead& head);
 
-// Whether `config` is for a member of the cluster that this backup makes.  kForeign: config.cluster
-// is not BackupSurvey::restored_cluster, and the text says which it is.  Reads all of it, and
-// changes nothing.
+// Checks that `config` has the cluster id that this backup requires
+// (BackupSurvey::restored_cluster).  If not, fails with kForeign and a text that gives the required
+// id.  Reads the whole backup and changes nothing.
 StoreResult<void> check_restored_cluster(const std::string& file, const Config& config);
 StoreResult<void> check_restored_cluster(const std::string& file,
                                          const Config& config,
                                          const BackupProgress& at);
 
-// Makes the empty directory of the member that `config` is for hold what the backup does, at the
-// same positions.  kForeign: the directory is not empty, or what check_restored_cluster() says;
-// nothing was changed then.  After any other error the directory is to be removed.  Requires:
-// config.self, and that this member never voted in that cluster: what it promised would be
-// forgotten.
+// Fills the empty data directory of the member in `config` with the backup's entries, at their
+// original positions.  Fails with kForeign, and changes nothing, if the directory is not empty or
+// check_restored_cluster() rejects the cluster id.  After any other error the directory must be
+// removed.  Requires: config.self is set, and this member has never voted in the new cluster,
+// because its promises would be forgotten.
 StoreResult<void> restore(const std::string& file, const Config& config);
 
-// The same; `at` hears of each position twice, when it is checked and when it is written.
+// Like the overload above, but calls `at` twice for each entry: when it is checked and when it is
+// written.
 StoreResult<void> restore(const std::string& file, const Config& config, const BackupProgress& at);
 
 }  // namespace holdfast::real

@@ -1,5 +1,7 @@
 #pragma once
 
+// Imports the log of a Mesos replica into a member's data directory.
+
 #include <string>
 
 #include "protocol/model/replica_store.h"
@@ -8,11 +10,12 @@
 
 namespace holdfast::real {
 
-// Makes the empty directory of the member that `config` is for hold a copy of the log that a Mesos
-// replica kept in the directory `source`, which nobody has open and which is not changed. kForeign:
-// the source is none, or is a member's already, or the directory is not empty; nothing was changed
-// then.  After another error the directory is to be removed.  Requires: config.self, and that this
-// member never voted in the cluster of `config`: what it promised there would be forgotten.
+// Copies the Mesos log in the directory `source` into the empty data directory of the member in
+// `config`.  No process may have `source` open, and it is not modified.  Fails with kForeign, and
+// changes nothing, if `source` holds no log, if it belongs to a holdfast member, or if the data
+// directory is not empty.  After any other error the data directory must be removed.  Requires:
+// config.self is set, and this member has never voted in the cluster of `config`, because its
+// promises would be forgotten.
 StoreResult<void> import_mesos(const std::string& source, const Config& config);
 
 }  // namespace holdfast::real

@@ -1,7 +1,7 @@
 #pragma once
 
-// What the files of this folder have in common: a line that says what they are, records, and a
-// checksum of it all at the end (backup.proto).
+// The file format that backups and survivor files share: a magic line that identifies the kind of
+// file, a head record, further records, and a final checksum of all that (backup.proto).
 
 #include <cstdint>
 #include <cstdio>
@@ -22,19 +22,20 @@ class BackupSum;
 template <typename T>
 using BackupResult = tl::expected<T, std::string>;
 
-// Writes FILE.part, which becomes FILE when it is whole and on the disk.
+// Writes a record file.  The data goes to FILE.part, which finish() syncs and renames to FILE.
 class RecordFileWriter {
  public:
-  // The error says what to do; FILE must not exist.
+  // Starts writing `file`, which must not exist yet.  The error text says what to do.
   static BackupResult<std::unique_ptr<RecordFileWriter>> create(const std::string& file,
                                                                 std::string_view magic,
                                                                 const backup::Record& head);
 
-  // Writes to `stream`, which stays open.  What was not finished lacks its checksum.
+  // Starts writing to `stream`, which the writer does not close.  Without a call of finish(), the
+  // output lacks its checksum.
   static BackupResult<std::unique_ptr<RecordFileWriter>> create(std::FILE* stream,
                                                                 std::string_view magic,
                                                                 const backup::Record& head);
-  // What was not finished is removed.
+  // Removes the partial file unless finish() has completed it.
   ~RecordFileWriter();
 
   RecordFileWriter(const RecordFileWriter&) = delete;
@@ -44,7 +45,7 @@ class RecordFileWriter {
 
   BackupResult<void> finish();
 
-  // Besides the head.
+  // Returns the number of records added so far, not counting the head.
   std::uint64_t records() const { return records_; }
 
  private:
@@ -56,18 +57,19 @@ class RecordFileWriter {
 
   std::string part() const { return is_stream() ? "the output" : file_ + ".part"; }
 
-  // Empty for a stream.
+  // The name of the file, or empty when writing to a stream.
   std::string file_;
   std::FILE* out_;
   std::unique_ptr<BackupSum> sum_;
   std::uint64_t records_ = 0;
 };
 
-// Reads such a file once, from its beginning; what was not written by a RecordFileWriter, as it
-// was, is an error that names the file and the place.
+// Reads a record file once, from start to end.  If the file is not exactly what a RecordFileWriter
+// wrote, the error names the file and the byte offset.
 class RecordFileReader {
  public:
-  // `what` completes "not ..." if the file begins with another line.
+  // Opens `file` and checks that it begins with `magic`.  If it does not, the error says "not "
+  // followed by `what`.
   static BackupResult<std::unique_ptr<RecordFileReader>> open(const std::string& file,
                                                               std::string_view magic,
                                                               std::string_view what);
@@ -77,10 +79,11 @@ class RecordFileReader {
   RecordFileReader(const RecordFileReader&) = delete;
   RecordFileReader& operator=(const RecordFileReader&) = delete;
 
-  // Of the head, which comes first.
+  // Reads the head record.  Call it once, before next().
   BackupResult<void> take(backup::Record& record);
 
-  // False: all were read, and the file is whole.
+  // Reads the next record.  Returns false when all records have been read and the checksum is
+  // correct.
   BackupResult<bool> next(backup::Record& record);
 
   tl::unexpected<std::string> damaged(const std::string& what) const;

@@ -1,15 +1,17 @@
 #pragma once
 
+// The checksum of backup files.
+
 #include <cstdint>
 #include <string_view>
 
-// The header is the library.
+// Use xxHash as a header-only library.
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
 namespace holdfast::real {
 
-// XXH3-64 of what it is given, in pieces.
+// Computes the XXH3-64 hash of data that is added piece by piece.
 class BackupSum {
  public:
   BackupSum() { XXH3_64bits_reset(&state_); }

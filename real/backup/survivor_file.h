@@ -1,7 +1,8 @@
 #pragma once
 
-// What the directory of a machine that survived knows of the log, as one file
-// (docs/operate/maintenance.md, A majority is lost).
+// Writes and reads survivor files.  After a majority of members is lost, a survivor file holds
+// everything that one surviving data directory knows of the log (docs/operate/maintenance.md, A
+// majority is lost).
 
 #include <cstdint>
 #include <memory>
@@ -16,18 +17,20 @@
 
 namespace holdfast::real {
 
-// Who founded the log, as `identity` in a member's directory says.  Empty: there is no such file,
-// or it is about other founders than `digest` names, as that of a machine which joined may be.
+// Returns the founding members that the file `identity` of a data directory lists.  Returns an
+// empty vector if the file is missing, or if the listed members do not have the digest `digest`,
+// which can happen on a machine that joined later.
 std::vector<NodeId> founders_in(const std::string& identity_file, std::uint64_t digest);
 
 class SurvivorWriter {
  public:
-  // The error says what to do; FILE must not exist.  `taken`: seconds since 1970.
+  // Starts writing `file`, which must not exist yet.  `taken` is the current time in Unix seconds.
+  // The error text says what to do.
   static BackupResult<std::unique_ptr<SurvivorWriter>> create(const std::string& file,
                                                               const storage::Survivor& survivor,
                                                               std::uint64_t taken);
 
-  // In the order of positions.
+  // Adds one record.  Records must be added in ascending order of position.
   BackupResult<void> add(const Action& action);
 
   BackupResult<void> finish();
@@ -41,16 +44,16 @@ class SurvivorWriter {
 
 class SurvivorFile final : public storage::SurvivorRecords {
  public:
-  // Reads all of it once, so that nothing is concluded from a damaged file.  The error names file
-  // and place.
+  // Opens the file and first verifies all of it, so that no conclusion is drawn from a damaged
+  // file.  The error names the file and the byte offset.
   static BackupResult<std::unique_ptr<SurvivorFile>> open(const std::string& file);
 
-  // By the name of the file.
+  // Describes the surviving directory.  Survivor::name is the name of this file.
   const storage::Survivor& survivor() const { return survivor_; }
 
   std::uint64_t taken() const { return taken_; }
 
-  // kCorrupt: the file has changed since open().
+  // Returns the next record.  Fails with kCorrupt if the file has changed since open().
   StoreResult<std::optional<Action>> next() override;
 
  private:

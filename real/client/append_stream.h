@@ -28,11 +28,11 @@ namespace holdfast::real {
 
 class AppendStream {
  public:
-  // Gets the position of the entry, or an error.  After kUnknown the entry may be in the log, or
-  // may still be added; after any other error it is not in the log.
+  // A callback that receives the position of the entry, or an error.  After kUnknown the entry may
+  // be in the log, or may still be added; after any other error it is not in the log.
   using Done = std::function<void(const ClientResult<Position>&)>;
 
-  // `patience` is the time limit of each append: whole milliseconds, at least one.
+  // `patience` is the timeout of each append: whole milliseconds, at least one.
   AppendStream(ClientOptions options, Duration patience);
   ~AppendStream();
 
@@ -49,9 +49,10 @@ class AppendStream {
   // May take longer by ClientOptions::connect_deadline if it has to connect.
   void wait(Instant until);
 
-  // For programs with their own event loop: wait for events() on handle(), or until wake_at(); then
-  // call progress().  The handle is -1 without a connection.  A new connection may have the same
-  // handle as the last one: register it with epoll again when connections() changes.
+  // For programs with their own event loop: wait until the poll events in events() occur on the
+  // file descriptor handle(), or until the time wake_at(); then call progress().  The handle is -1
+  // while there is no connection.  A new connection may have the same handle as the last one, so
+  // register it with epoll again whenever connections() changes.
   int handle() const;
 
   std::uint64_t connections() const { return connections_; }
@@ -70,7 +71,7 @@ class AppendStream {
   OsRandom random_;
   AppendQueue queue_;
   std::unique_ptr<ClientSocket> socket_;
-  // Connections so far, including the current one.
+  // The number of connections opened so far, including the current one.
   std::uint64_t connections_ = 0;
   std::string out_;
   std::size_t out_sent_ = 0;

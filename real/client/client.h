@@ -23,7 +23,7 @@ namespace holdfast::real {
 // lists every mistake in the parts that a client needs, one per line: "FILE:LINE: KEY: TEXT".
 tl::expected<ClientOptions, std::string> load_client_options(const std::string& file);
 
-// The calls are those of ClusterClient.
+// A ClusterClient on real sockets.  Its methods are documented in protocol/client/cluster_client.h.
 class Client : public ClusterClient {
  public:
   explicit Client(ClientOptions options);

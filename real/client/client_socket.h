@@ -1,7 +1,7 @@
 #pragma once
 
-// One connection to one member's client port, for those who ask: a socket that never blocks by
-// itself, with frames and deadlines on top.
+// A client's connection to one member's client port: a non-blocking socket, with framing and
+// deadlines on top.
 
 #include <array>
 #include <cstddef>
@@ -24,11 +24,12 @@ namespace holdfast::real {
 
 struct SocketAddress;
 
-// Belongs to one thread.  Deadlines are of monotonic_now().
+// Use a ClientSocket on one thread only.  Deadlines refer to the clock of monotonic_now().
 class ClientSocket final : public Channel {
  public:
-  // Connects, by TLS if there is `tls`, and says hello.  kUnreachable: nobody answered by
-  // `deadline`; kRefused: the text says why.
+  // Connects, with TLS if `tls` is set, and performs the handshake with `hello`.  Fails with
+  // kUnreachable if no server answered by `deadline`, and with kRefused if the handshake was
+  // rejected; the error text says why.
   static tl::expected<std::unique_ptr<ClientSocket>, Failed> open(const Address& to,
                                                                   const Hello& hello,
                                                                   Instant deadline,
@@ -39,42 +40,44 @@ class ClientSocket final : public Channel {
   ClientSocket(const ClientSocket&) = delete;
   ClientSocket& operator=(const ClientSocket&) = delete;
 
-  // For poll().
+  // Returns the file descriptor, for poll().
   int handle() const { return fd_; }
 
-  // What both sides speak (kClientVersion).
+  // Returns the version of the client protocol that both sides agreed on (see kClientVersion).
   std::uint16_t version() const override { return version_; }
 
-  // What the member reads in one frame.
+  // Returns the largest frame that the member accepts.
   std::size_t frame_bytes_max() const override { return frame_bytes_max_; }
 
-  // Blocks until all is sent, or a frame is there.
+  // These two block until the whole frame has been sent or received, or until `deadline`.
   Error send_frame(std::string_view body, Instant deadline) const override;
   Error receive_frame(Frame& frame, Instant deadline) override;
 
   bool is_readable() const override;
 
-  // Takes bytes from the front of `bytes`, as many as go without waiting.
+  // Sends as many bytes as possible without blocking, and removes them from the front of `bytes`.
   Error send_some(std::string_view& bytes) const;
 
-  // The next frame, if it is there; without waiting.
+  // Sets `frame` to the next frame if it has fully arrived, and to null otherwise.  Never blocks.
   Error receive_some(Frame& frame);
 
-  // Waits for poll events; "" also if nothing came by `deadline`.
+  // Waits until one of the poll `events` occurs or `deadline` passes.  A timeout is not an error.
   Error wait(short events, Instant deadline) const;
 
  private:
   ClientSocket() = default;
 
-  // Whether one came is left in `came`.
+  // Like wait(), but also sets `came` to whether an event occurred.
   Error poll_until(short events, Instant deadline, bool& came) const;
-  // It is an error if none comes.
+  // Like wait(), but a timeout is an error.
   Error await(short events, Instant deadline) const;
   Error connect(const Address& to, Instant deadline);
   Error connect(const SocketAddress& address, Instant deadline);
   Error send(std::string_view bytes, Instant deadline) const;
   Error secure(const Tls& tls, Instant deadline);
-  // As send() and recv() of the kernel; -1 with errno EAGAIN: not now.  EPROTO: last_tls_error().
+  // These two work like the system calls send() and recv(), with or without TLS.  On failure they
+  // return -1 and set errno: EAGAIN if the call would block, or EPROTO for a TLS error, which
+  // last_tls_error() describes.
   std::ptrdiff_t write_bytes(std::string_view bytes) const;
   std::ptrdiff_t read_bytes();
 
@@ -83,12 +86,13 @@ class ClientSocket final : public Channel {
   };
 
   int fd_ = -1;
-  // None: in clear text.
+  // The TLS session, or null for a plain-text connection.
   std::unique_ptr<ssl_st, EndSession> secured_;
   FrameDecoder decoder_{kHelloBytesMax};
   std::array<char, 64 << 10> buffer_{};
   std::string_view arrived_;
-  // The last read took all there was; a read more, only to hear that, is saved.
+  // True if the last read emptied the socket's buffer.  This saves a system call that would only
+  // return EAGAIN.
   bool drained_ = false;
   std::size_t frame_bytes_max_ = kHelloBytesMax;
   std::uint16_t version_ = kClientVersion;

@@ -1,7 +1,7 @@
 #pragma once
 
-// What a configuration file says of a cluster to those who call it.  Members read the same file,
-// and more of it (real/config/config.h).
+// The part of a configuration file that clients need to reach a cluster.  Members read the same
+// file, including further tables (real/config/config.h).
 
 #include <cstdint>
 #include <optional>
@@ -21,14 +21,14 @@ namespace holdfast::real {
 
 struct ConfigError {
   std::string file;
-  // 0: the error is not about a line.
+  // The line number, or 0 if the error does not concern a particular line.
   unsigned line = 0;
-  // "members[2].address"; empty when the file as a whole is meant.
+  // The key, such as "members[2].address".  Empty if the error concerns the whole file.
   std::string key;
   // What is wrong, and what to do.
   std::string text;
 
-  // "FILE:LINE: KEY: TEXT".
+  // Formats the error as "FILE:LINE: KEY: TEXT".
   std::string to_text() const;
 };
 
@@ -37,20 +37,21 @@ using ConfigErrors = std::vector<ConfigError>;
 struct ClusterConfig {
   struct Member {
     NodeId id;
-    // Where the other members reach it, and where clients do.
+    // The member's addresses for other members and for clients.
     Address address;
     Address client_address;
-    // Where it answers metrics, probes and browsers, if it does.
+    // The address at which the member serves metrics, probes and the status page, if it has one.
     std::optional<Address> http_address;
-    // Where it answers clients of the gRPC API, if it does.
+    // The address at which the member serves the gRPC API, if it has one.
     std::optional<Address> grpc_address = std::nullopt;
   };
 
-  // Absolute paths.
+  // The [tls] table.  All paths are absolute.
   struct Security {
-    // Of this member or client, and of those who sign the members.
+    // The certificate and key of this member or client, and the authority that signs the members'
+    // certificates.
     TlsFiles files;
-    // Of those who sign the clients.
+    // The file of the authority that signs the clients' certificates.
     std::string client_authority;
     TlsMode mode = TlsMode::kRequire;
   };
@@ -58,17 +59,18 @@ struct ClusterConfig {
   std::string name;
   std::uint64_t cluster = 0;
   std::uint64_t log = 1;
-  // Ascending by id, not empty.
+  // The members, sorted by id.  Never empty.
   std::vector<Member> members;
-  // None: in clear text.
+  // Unset if connections use plain text.
   std::optional<Security> tls;
 
-  // How to call the members.  The error names a file of [tls].
+  // Returns the options for a client of this cluster.  The error names the file of [tls] that could
+  // not be loaded.
   tl::expected<ClientOptions, std::string> client_options() const;
 };
 
-// Everything that is wrong at once, by line; the tables that only a member reads are not looked
-// into.
+// Reads the configuration `file`.  The error lists every mistake, sorted by line.  Tables that only
+// members read are not checked.
 tl::expected<ClusterConfig, ConfigErrors> load_cluster_config(const std::string& file);
 
 }  // namespace holdfast::real

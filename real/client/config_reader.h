@@ -1,7 +1,7 @@
 #pragma once
 
-// Walks the tables of a configuration file and gathers what is wrong.  Those that a client needs it
-// knows itself; a reader of more tables derives from it.
+// Reads the tables of a configuration file and collects all errors in them.  ConfigReader itself
+// reads the tables that a client needs; a derived class reads the additional tables of a member.
 
 #include <cstdint>
 #include <functional>
@@ -16,7 +16,7 @@
 
 namespace holdfast::real {
 
-// At most 1 MiB.  The error says why it cannot be read.
+// Returns the text of `file`, which may have at most 1 MiB.  The error says why it cannot be read.
 tl::expected<std::string, ConfigErrors> read_config_file(const std::string& file);
 
 tl::expected<toml::table, ConfigErrors> parse_toml(std::string_view text, const std::string& file);
@@ -24,14 +24,14 @@ tl::expected<toml::table, ConfigErrors> parse_toml(std::string_view text, const 
 class ConfigReader {
  public:
   static constexpr std::size_t kMembersMax = 255;
-  // The keys that a file may have.
+  // The top-level keys that a file may have.
   static inline const std::vector<std::string_view> kTables{
       "cluster", "listen", "log", "member", "members", "roles", "store", "tls", "tunables"};
 
-  // Both outlive it.
+  // `root` and `file` must outlive the reader.
   ConfigReader(const toml::table& root, const std::string& file) : root_(root), file_(file) {}
 
-  // [cluster], [[members]] and [tls].
+  // These three read the tables [cluster], [[members]] and [tls] into cluster().
   void read_cluster();
   void read_members();
   void read_tls();
@@ -40,7 +40,7 @@ class ConfigReader {
 
   const ConfigErrors& errors() const { return errors_; }
 
-  // By line.
+  // Returns the collected errors, sorted by line.
   ConfigErrors take_errors();
 
  protected:
@@ -48,18 +48,21 @@ class ConfigReader {
 
   const toml::table& root() const { return root_; }
 
-  // Errors name the keys of this table from now on; empty: those of the file.
+  // Sets the current table, whose name prefixes the keys in later errors.  An empty name means the
+  // top level of the file.
   void enter(std::string table) { prefix_ = std::move(table); }
 
-  // The name of a key of the table that was entered.
+  // Returns `key` prefixed with the name of the current table.
   std::string full(std::string_view key) const;
 
   void fail(const toml::node& where, const std::string& key, const std::string& text);
 
-  // Complains about all other keys of the table that was entered.
+  // Records an error for each key of the table `in` that is not among `keys`.
   void known(const toml::table& in, const std::vector<std::string_view>& keys);
 
-  // None when it is missing or of the wrong type; both have been said then.
+  // The following getters return null or nullopt if the value is missing or has the wrong type.
+  // They then record an error, unless the value is missing and optional.  `type` describes the
+  // expected value in that error.
   const toml::table* table(const std::string& key, Need need);
   const toml::array* array(const toml::table& in,
                            const std::string& key,
@@ -74,7 +77,7 @@ class ConfigReader {
                                   std::string_view type,
                                   Need need);
 
-  // A text that `parse` understands.
+  // Reads a string value and converts it with `parse`.  Records the error if `parse` fails.
   template <typename Parse>
   auto parsed(
       const toml::table& in, const std::string& key, std::string_view type, Need need, Parse parse)
@@ -87,10 +90,11 @@ class ConfigReader {
     return std::nullopt;
   }
 
-  // None: the address is missing, wrong, or used twice; the error was added.
+  // Reads an address.  Records an error if it is required but missing, invalid, or used twice.
+  // Returns nullopt if it is missing or invalid.
   std::optional<Address> read_address(const toml::table& member, const std::string& key, Need need);
 
-  // From the file's folder.
+  // Resolves `path` relative to the folder of the configuration file.
   std::string absolute(const std::string& path) const;
 
  private:

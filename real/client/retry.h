@@ -1,6 +1,6 @@
 #pragma once
 
-// Pauses between attempts, by this machine's clock and chance.
+// Pauses between retries, using the real clock and the operating system's random numbers.
 
 #include "protocol/env/time.h"
 
@@ -10,7 +10,7 @@
 
 namespace holdfast::real {
 
-// Between half of it and the whole.
+// Returns a random pause between half of `at_most` and all of it.
 Duration drawn_pause(Duration at_most);
 
 void sleep_until(Instant then);

@@ -1,5 +1,7 @@
 #pragma once
 
+// A low-level client that talks to a single member, without retries or redirects.
+
 #include <memory>
 #include <string>
 
@@ -15,10 +17,11 @@
 
 namespace holdfast::real {
 
-// One connection to one member's client port, and one question at a time.  Blocks; for one thread.
+// One connection to one member's client port, with one request at a time.  Its calls block.  Use it
+// on one thread only.
 class Session {
  public:
-  // As ClientSocket::open().
+  // Connects to `to`.  The arguments and errors are those of ClientSocket::open().
   static tl::expected<std::unique_ptr<Session>, Failed> open(const Address& to,
                                                              const Hello& hello,
                                                              Instant deadline,
@@ -29,12 +32,13 @@ class Session {
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
-  // False when the member closed the connection meanwhile: nothing should be asked here any more.
+  // Returns false if the member has closed the connection, so that no more requests should be sent.
   bool is_alive() const;
 
-  // Sends `request` (its id and patience are filled in) and waits for the answer.  kTooLarge: the
-  // member would not read it, so it was not sent.  kBroken: what was asked may have happened; the
-  // session is of no more use.
+  // Fills in the id and the timeout of `request`, sends it and waits for the reply.  The error
+  // kTooLarge means that the request exceeds the member's frame limit and was not sent.  The error
+  // kBroken means that the request may have been carried out, and that the session can no longer be
+  // used.
   tl::expected<Response, Failed> call(Request request, Instant deadline);
 
  private:

@@ -1,6 +1,6 @@
 #pragma once
 
-// Members for the tests of those who call them.
+// Fake members for the tests of the client library.
 
 #include <atomic>
 #include <functional>
@@ -22,13 +22,16 @@
 namespace holdfast::real {
 
 inline constexpr Duration kPatience = Duration::seconds(5);
-// ClientOptions::silence where it is to come: longer than a busy machine takes to answer.
+// The value of ClientOptions::silence for tests that expect this timeout to expire.  It is still
+// longer than a busy machine takes to answer.
 inline constexpr Duration kSilence = Duration::milliseconds(250);
 
-// Members on a loop of their own; a test says what each answers.
+// A fixture with three fake members, which run on a separate thread.  The test sets each member's
+// reply.
 class TestMembers : public ::testing::Test {
  protected:
-  // None: the connection ends instead of an answer.  One with id 0: there is none.
+  // Computes a member's reply to a request.  Returning nullopt closes the connection instead of
+  // replying.  Returning a response with the id 0 makes the member send nothing.
   using Answer = std::function<std::optional<Response>(const Request&)>;
 
   TestMembers() {
@@ -69,7 +72,7 @@ class TestMembers : public ::testing::Test {
     return [](const Request&) { return Response{0, Written{}}; };
   }
 
-  // Nobody listens there any more.
+  // Closes the listening socket of member `id`.
   void take_down(std::uint8_t id) {
     std::atomic<bool> done = false;
     loop_.post([&] {
@@ -80,7 +83,7 @@ class TestMembers : public ::testing::Test {
       std::this_thread::yield();
   }
 
-  // Which members were asked, in order.
+  // Returns the ids of the members that received requests, in the order of the requests.
   std::vector<int> asked() {
     const std::lock_guard lock(mutex_);
     return asked_;

@@ -1,11 +1,13 @@
 #pragma once
 
-// toml++ as our library compiles it (holdfast_toml in CMakeLists.txt); only sources include it.
+// Includes toml++ with the settings of our build (holdfast_toml in CMakeLists.txt).  The public
+// headers do not include this file.
 
 #include <toml++/impl/preprocessor.h>
 
-// Its tables of characters take it for impossible that a letter such as an umlaut comes by.  One
-// that gets there is not what is looked for.
+// The character tables of toml++ mark some inputs as unreachable that can in fact occur, such as an
+// umlaut.  For those inputs the right answer is that the character is not in the class being
+// tested.
 #pragma push_macro("TOML_UNREACHABLE")
 #undef TOML_UNREACHABLE
 // NOLINTNEXTLINE(readability-identifier-naming): toml++'s name

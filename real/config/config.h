@@ -30,32 +30,36 @@ struct Config {
   // Sorted by id; not empty.
   std::vector<Member> members;
 
-  // The member that this file configures; none: a client's file, without a [member] table.
+  // The member that this file configures.  `self` is unset for a client's file, which has no
+  // [member] table.
   struct Self {
-    // 0: a machine that may join, and was not told its id yet (give_id()).
+    // The member's id, or 0 for a machine that may join and has not been given an id yet
+    // (give_id()).
     NodeId id;
     // An absolute path.
     std::string data_directory;
-    // Its addresses: of its [[members]] table or, of a machine that may join, of [member].
+    // The addresses at which others reach this machine.  They come from its [[members]] table or,
+    // for a machine that may join, from [member].
     Member reached{};
 
-    // From [listen]: where it listens instead.
+    // The [listen] table: addresses to listen at instead of those in `reached`.
     struct Listen {
       std::optional<Address> address, client_address, http_address, grpc_address;
     };
 
     Listen listen{};
 
-    // `reached`, with what `listen` has.
+    // Returns the addresses to listen at: those of `listen` where they are set, else those of
+    // `reached`.
     Member listens() const;
   };
 
   std::optional<Self> self;
 
-  // None: plain text.
+  // Unset if connections use plain text.
   std::optional<Security> tls;
 
-  // None: every client may do everything.
+  // The access rights of clients.  If unset, every client may do everything.
   std::optional<Roles> roles;
 
   LogOptions logging;
@@ -64,43 +68,47 @@ struct Config {
   std::string file;
   std::string text;
 
-  // Complete only if `self` is set.
+  // The options of the log's protocol.  They are complete only if `self` is set.
   NodeOptions node;
   std::size_t write_buffer_bytes = 8 << 20;
   // Free space that a coordinator needs on its file system to accept appends.
   std::uint64_t disk_reserve_bytes = 64 << 20;
 
-  // What is valid, but probably a mistake.
+  // Settings that are valid but probably mistakes.
   ConfigErrors warnings = {};
 
-  // Requires: `id` is in the member list.
+  // Returns the member with this id.  Requires: `id` is in `members`.
   const Member& member(NodeId id) const;
 
-  // Those that founded the log, as a list of members has them.
+  // Returns the entries of `members` that founded the log, converted to entries of a member list.
   std::vector<ListedMember> founders() const;
 
-  // A machine that joins learns its id from the cluster.  Requires: `self` is set.
+  // Sets this machine's id, which a joining machine learns from the cluster.  Requires: `self` is
+  // set.
   void give_id(NodeId id);
 
-  // The options that the member runs with: `node`, except for those that must be the same at all
-  // members whatever their files say.
+  // Returns the options that the member runs with.  They equal `node`, except that options which
+  // must be the same on all members have their fixed values, whatever the file says.
   NodeOptions member_options() const;
 
-  // The longest frames that members, and clients, may send to a member.
+  // Returns the largest frame that a member accepts from another member.  client_frame_bytes_max()
+  // is the same limit for frames from clients.
   std::size_t member_frame_bytes_max() const;
-  // How many bytes may be queued for one member: a window of entries of the maximum size, up to a
-  // fixed limit.
+  // Returns how many bytes may be queued for sending to one member: enough for a full window of
+  // entries of the maximum size, but at least 64 MiB and at most 256 MiB.
   std::size_t member_queue_bytes_max() const;
   std::size_t client_frame_bytes_max() const;
 
-  // Options for a client of this cluster.  The error names the file of [tls] that failed.
+  // Returns the options for a client of this cluster.  The error names the file of [tls] that could
+  // not be loaded.
   tl::expected<ClientOptions, std::string> client_options() const;
 };
 
-// The error lists every mistake, sorted by line.
+// Reads the configuration `file`.  The error lists every mistake, sorted by line.
 tl::expected<Config, ConfigErrors> load_config(const std::string& file);
 
-// The same for `text`, as if it were in `file`: relative paths start at the folder of `file`.
+// Like load_config(), but parses `text` as if it were the contents of `file`.  Relative paths start
+// at the folder of `file`.
 tl::expected<Config, ConfigErrors> parse_config(std::string_view text, const std::string& file);
 
 }  // namespace holdfast::real

@@ -1,21 +1,23 @@
 #pragma once
 
-// Open files: how many this process may have, and how many of them strangers and clients may take.
+// The process's limit of open file descriptors, and the share of it that incoming connections may
+// use.
 
 #include <cstddef>
 #include <cstdint>
 
 namespace holdfast::real {
 
-// How many this process may have; 0: that cannot be known.
+// Returns how many descriptors this process may have open, or 0 if the limit cannot be read.
 std::uint64_t descriptor_limit();
 
-// Makes that as many as is allowed without a privilege.  Before LevelDB is used, which shares out
-// what it finds then.
+// Raises the soft limit to the hard limit.  Call it before LevelDB is first used, because LevelDB
+// derives its own budget from the limit at that time.
 void raise_descriptor_limit();
 
-// How many connections there may be at a time, for each port.  Of strangers as many again may be
-// about to read why they are sent away.
+// The maximum number of simultaneous connections of each kind.  `strangers` counts connections that
+// have not completed their handshake.  The same number again may stay open to receive their
+// refusal.
 struct ConnectionLimits {
   std::size_t clients = 0;
   std::size_t grpc = 0;
@@ -25,11 +27,12 @@ struct ConnectionLimits {
   bool operator==(const ConnectionLimits&) const = default;
 };
 
-// Of so many descriptors.  The rest is the store's, which fails for good when it cannot open a
-// file, and that of the connections between members.
+// Returns the limits for a process that may open `descriptors` files.  The remaining descriptors
+// are reserved for the connections between members and for the store, which stops permanently if it
+// cannot open a file.
 ConnectionLimits connection_limits_for(std::uint64_t descriptors);
 
-// Fewer than this are worth a warning.
+// A descriptor limit below this value deserves a warning.
 inline constexpr std::uint64_t kDescriptorsWanted = 8192;
 
 }  // namespace holdfast::real

@@ -1,6 +1,6 @@
 #pragma once
 
-// How the programs end (docs/operate/deploy.md lists them).
+// The exit codes of the programs (docs/operate/deploy.md lists them).
 
 #include "protocol/model/replica_store.h"
 
@@ -9,24 +9,25 @@ namespace holdfast::real {
 enum class ExitCode : int {
   kDone = 0,
   kUsage = 2,      // the command line or the configuration is wrong
-  kDamaged = 3,    // the directory holds what cannot be what was written
-  kForeign = 4,    // the directory is not this member's
-  kInUse = 5,      // another process has the directory
-  kRefused = 6,    // the cluster answered, and said no: nothing was done
-  kNoAnswer = 7,   // nobody answered in time, or nobody could: nothing was done
-  kUnknown = 8,    // a write was sent, and whether it happened is unknown
-  kAddress = 9,    // cannot listen where the configuration says
+  kDamaged = 3,    // the data directory is corrupt
+  kForeign = 4,    // the data directory does not belong to this member
+  kInUse = 5,      // another process is using the data directory
+  kRefused = 6,    // the cluster refused the request; nothing was done
+  kNoAnswer = 7,   // no member could answer in time; nothing was done
+  kUnknown = 8,    // a write was sent, but its outcome is unknown
+  kAddress = 9,    // cannot listen at a configured address
   kStorage = 10,   // the disk failed
   kDiskFull = 11,  // the disk is full
-  kConflict = 12,  // another member has learned something else than this one
+  kConflict = 12,  // another member has learned a different value than this one
 };
 
 ExitCode exit_code_of(StoreError::Kind kind);
 
-// What an operator should do about it.
+// Returns what an operator should do about a store error of this kind.
 std::string_view advice_for(StoreError::Kind kind);
 
-// The same by the cause, where the kind does not tell it.
+// Like the overload above, but gives more specific advice for I/O errors whose text shows the
+// cause.
 std::string_view advice_for(const StoreError& error);
 
 }  // namespace holdfast::real

@@ -1,5 +1,7 @@
 #pragma once
 
+// Writes a program's log messages for operators to a stream, as text or as JSON.
+
 #include <atomic>
 #include <cstdint>
 #include <cstdio>
@@ -13,33 +15,35 @@
 namespace holdfast::real {
 
 struct LogOptions {
-  // One JSON object a line, instead of name=value.
+  // If true, each line is a JSON object instead of name=value pairs.
   bool json = false;
   Level lowest = Level::kInfo;
 };
 
-// One line per event: time (UTC), level, event, fields as name=value; values with anything but
-// plain characters in quotes.  From any thread.
+// Writes one line per event, with the time (UTC), the level, the event's name and its fields as
+// name=value.  Values that contain special characters are quoted.  It may be called from any
+// thread.
 //
-// Never blocks: lines that a pipe or a terminal has no room for are dropped, and the next line is
-// preceded by their number.
+// It never blocks.  Lines for which a pipe or a terminal has no room are dropped, and their number
+// is reported before the next line that is written.
 class TextJournal final : public Journal {
  public:
-  // `out` outlives it.
+  // `out` must outlive the journal.
   explicit TextJournal(std::FILE* out, LogOptions options = {})
       : out_(out),
         json_(options.json),
         lowest_(options.lowest) {}
 
-  // Lower ones are not said.
+  // From now on, events below the level `lowest` are not written.
   void set_level(Level lowest) { lowest_ = lowest; }
 
   void say(Level level, std::string_view event, const Fields& fields) override;
 
-  // The line without its time: level=info event=NAME field=value.
+  // Formats an event without the time: "level=info event=NAME field=value".
   static std::string line(Level level, std::string_view event, const Fields& fields);
 
-  // One JSON object, with `time` first if there is any.  What is no UTF-8 is replaced.
+  // Formats an event as one JSON object, which starts with `time` unless that is empty.  Invalid
+  // UTF-8 is replaced.
   static std::string json_line(std::string_view time,
                                Level level,
                                std::string_view event,

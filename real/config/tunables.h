@@ -1,6 +1,6 @@
 #pragma once
 
-// The table [tunables] of a configuration, for people.
+// Formats the [tunables] table of a configuration for people.
 
 #include <cstdint>
 #include <string>
@@ -9,10 +9,11 @@
 
 namespace holdfast::real {
 
-// A value as a configuration has it, without quotes: "250", "136KiB", "8ms".
+// Formats a value as it is written in a configuration, but without quotes: "250", "136KiB", "8ms".
 std::string value_text(const NodeOptions::Setting& setting, std::int64_t value);
 
-// The whole table with its defaults, as TOML; comments say what each key is, and its range.
+// Returns the whole table with its defaults as TOML, with comments that give each key's meaning and
+// range.
 std::string tunables_text();
 
 }  // namespace holdfast::real

@@ -1,5 +1,8 @@
 #pragma once
 
+// The ballast is a file that reserves disk space.  It is deleted when the disk runs full, so that
+// the member can keep writing.
+
 #include <cstdint>
 #include <string>
 
@@ -8,7 +11,7 @@
 
 namespace holdfast::real {
 
-// The ballast on a file system of this machine.
+// A BallastKeeper that works on the real file system.
 class Ballast : public BallastKeeper {
  public:
   static constexpr std::uint64_t kBytes = BallastSizes{}.bytes;
@@ -16,10 +19,11 @@ class Ballast : public BallastKeeper {
   static constexpr std::uint64_t kRemovedBelow = BallastSizes{}.removed_below();
   static constexpr std::uint64_t kMadeAbove = BallastSizes{}.made_above();
 
-  // `journal` outlives it.
+  // `journal` must outlive this object.
   Ballast(std::string path, Journal& journal);
 
-  // give_up() from any thread; on return the space is free, even if another one removed it.
+  // Deletes the ballast that belongs to `file`, like BallastKeeper::give_up(), but may be called
+  // from any thread.  On return the space is free, even if another thread did the deletion.
   static void give_up_for(const std::string& file);
 };
 

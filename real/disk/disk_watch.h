@@ -1,5 +1,7 @@
 #pragma once
 
+// Monitors the free space of a real file system.
+
 #include <string>
 
 #include "protocol/client/health.h"
@@ -9,12 +11,12 @@
 
 namespace holdfast::real {
 
-// The gauge of a file system of this machine.
+// A DiskGauge, plus the function that measures free space on this machine.
 class DiskWatch : public DiskGauge {
  public:
   using DiskGauge::DiskGauge;
 
-  // Of the file system that `directory` is in.
+  // Returns a function that measures the free space of the file system that contains `directory`.
   static FreeBytes free_bytes_of(std::string directory);
 };
 

@@ -1,13 +1,15 @@
 #pragma once
 
+// The implementation of the Files interface on the real file system.
+
 #include "protocol/env/files.h"
 
 namespace holdfast::real {
 
-// The files of this machine.  The object is never destroyed.
+// Returns the process-wide Files object, which is never destroyed.
 //
-// Background work runs on LevelDB's thread, which all databases of the process share, at a lower
-// priority: tables can wait, clients cannot.
+// Background work runs on LevelDB's thread, which all databases of the process share.  That thread
+// gets a lower priority, because writing tables is less urgent than serving clients.
 Files& machine_files();
 
 }  // namespace holdfast::real

@@ -1,11 +1,12 @@
 #pragma once
 
-// When a disk has time for tables: right after the sync of a log, while the votes travel and the
-// next batch gathers.
+// Schedules the writing of LevelDB tables into the gaps between syncs of the write-ahead log.
+// Right after such a sync the disk is idle, while the votes are sent and the next batch is
+// collected.
 //
-// A sync waits until the disk has made durable all that it was given before, so the sync of a log
-// also pays for the piece of a table that was written meanwhile.  In a gap that piece is durable
-// before the next batch comes.
+// A sync waits until the disk has made all earlier writes durable, so a sync of the log also waits
+// for any piece of a table that was written before it.  A piece written in a gap is already durable
+// when the next batch arrives.
 
 #include <condition_variable>
 #include <cstdint>
@@ -15,27 +16,30 @@
 
 namespace holdfast::real {
 
-// From any thread.
+// All methods may be called from any thread.
 class SyncGaps {
  public:
-  // Who waits so long takes the next gap, and none if there was no sync for so long.
+  // `patience` limits wait().  After waiting that long, wait() takes the next gap regardless of the
+  // byte count.  If there is no sync for that long, wait() gives up.
   explicit SyncGaps(Duration patience) : patience_(patience) {}
 
-  // A log was synced, with so many bytes since its last sync.
+  // Reports a completed sync of a write-ahead log, to which `bytes` bytes were written since its
+  // last sync.
   void synced(std::uint64_t bytes, Instant began, Instant ended);
 
-  // Of logs, so far.
+  // Returns the total bytes reported to synced() so far.
   std::uint64_t synced_bytes() const;
 
-  // Returns in the first gap in which synced_bytes() has reached `bytes`.  False: this is none, and
-  // waiting for one is no use.  No log is written, or the disk is busy with logs for most of the
-  // time, or they are past `bytes` by kLateBytes, so that a piece in each gap would be too slow.
+  // Blocks until the first gap in which synced_bytes() has reached `bytes`, and returns true.
+  // Returns false if waiting for a gap is pointless: no log is being written, or log syncs keep the
+  // disk busy most of the time, or synced_bytes() is already kLateBytes past `bytes`, so that one
+  // piece per gap would be too slow.
   bool wait(std::uint64_t bytes);
 
   static constexpr std::uint64_t kLateBytes = 256 << 10;
 
  private:
-  // Below this the disk is busy with logs.
+  // If `short_syncs_` is below this value, the disk counts as busy with log syncs.
   static constexpr double kShortSyncsMin = 0.35;
 
   const Duration patience_;
@@ -43,9 +47,10 @@ class SyncGaps {
   std::condition_variable synced_;
   std::uint64_t syncs_ = 0;
   std::uint64_t bytes_ = 0;
-  // When the last one ended.
+  // The time when the last sync ended.
   Instant last_;
-  // Which part of the last syncs, some 32, took less time than the gap before them.
+  // The fraction of recent syncs that took less time than the gap before them, as a moving average
+  // over about 32 syncs.
   double short_syncs_ = 0;
 };
 

@@ -1,5 +1,7 @@
 #pragma once
 
+// Creates, locks and initialises the data directory of a member.
+
 #include <functional>
 #include <memory>
 #include <optional>
@@ -11,13 +13,15 @@
 
 namespace holdfast::real {
 
-// The directory of one member: `lock`, held for as long as this lives; `identity`, whose it is;
-// `log`, LevelDB's; and `flight` (real/record/flight_record.h).
+// The data directory of one member.  It contains `lock`, a file that is locked while this object
+// exists; `identity`, which says which member owns the directory; `log`, the LevelDB database; and
+// `flight`, the member's recent events (real/record/flight_record.h).
 class DataDirectory {
  public:
-  // Makes the directory if there is none (its parent must exist), and takes it for the member that
-  // `config` is for.  kForeign: it is another's, or holds something that is not a member's.
-  // kLocked: another process has it.  Nothing that was there is changed.  Requires: config.self.
+  // Locks the directory for the member in `config`, first creating it if necessary (its parent must
+  // exist).  Fails with kForeign if it belongs to another member or contains unrelated files, and
+  // with kLocked if another process is using it.  Existing data is not changed, except that
+  // `identity` is updated from the previous format version.  Requires: config.self is set.
   static StoreResult<DataDirectory> take(const Config& config);
 
   DataDirectory(DataDirectory&& other) noexcept;
@@ -28,15 +32,15 @@ class DataDirectory {
 
   std::string log_path() const { return path_ + "/log"; }
 
-  // The machine is to join as that member, and starts as such from now on.
+  // Durably records the member id under which this machine joins.  Later starts use that id.
   StoreResult<void> give_id(NodeId id);
 
-  // Has the empty directory filled, and marked.  What is cut short, or fails, leaves a directory
-  // that nobody takes, until it is removed.
+  // Calls `fill_it` to fill the empty directory, and then calls mark().  If that fails or is
+  // interrupted, take() refuses the directory until it is removed.
   StoreResult<void> fill(const std::function<StoreResult<void>()>& fill_it) const;
 
-  // Writes down whose it is, durably, if that is not written down yet.  To be called once the log
-  // in it was opened, and so is known to be this member's.
+  // Durably writes the file `identity` if it does not exist yet.  Call this once the log in the
+  // directory has been opened, and is therefore known to belong to this member.
   StoreResult<void> mark() const;
 
  private:
@@ -52,25 +56,28 @@ class DataDirectory {
   int lock_;
 };
 
-// An error if the directory is not that of the member that `config` is for; also while it runs.
+// Returns an error if the directory belongs to another member than the one in `config`.  It takes
+// no lock, so it also works while the member runs.
 StoreResult<void> check_owner(const Config& config);
 
-// The id that the directory was given, of a machine whose file has none; none: it has yet to be
-// told.
+// For a machine whose configuration has no member id, returns the id that give_id() recorded in its
+// directory.  Returns nullopt if it has not been given one yet.
 std::optional<NodeId> given_id(const Config& config);
 
-// LevelDB's memtable at that member, 1 to 1.5 times `write_buffer_bytes`.
+// Returns the size of LevelDB's memtable for this member, between 1 and 1.5 times
+// `write_buffer_bytes`.
 //
-// All members append the same, and each writes a table when its memtable is full.  With one size
-// for all they would do so at the same moment, and no majority would be left whose disks and cores
-// have nothing else to do.
+// All members append the same entries, and each writes a table when its memtable is full.  With
+// equal sizes they would all do so at the same moment, and there would be no majority with idle
+// disks and processors.
 std::size_t memtable_bytes(std::size_t write_buffer_bytes, NodeId member);
 
-// The store of the member that `config` is for, on the files of this machine.
+// Creates the store of the member in `config`, on the real file system.
 std::shared_ptr<ReplicaStore> make_store(const DataDirectory& directory, const Config& config);
 
-// What makes an empty directory a VOTING member's.  kForeign: it holds a member's records already,
-// or those of something else; nothing was changed then.  Requires: config.self.
+// Initialises an empty data directory for a VOTING member.  Fails with kForeign, and changes
+// nothing, if the directory already holds this member's records or any other data.  Requires:
+// config.self is set.
 StoreResult<void> initialise(const Config& config);
 
 }  // namespace holdfast::real

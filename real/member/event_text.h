@@ -1,6 +1,6 @@
 #pragma once
 
-// What a member says it did, as lines for an operator.
+// Converts a member's trace events into log lines for operators.
 
 #include "protocol/link/journal.h"
 
@@ -8,10 +8,11 @@
 
 namespace holdfast::real {
 
-// Rare, and worth a line in everybody's log.
+// Returns true for the rare kinds of events that are important enough to be logged on every member.
 bool is_for_operators(EventKind kind);
 
-// The words by name; by number if the event is not for operators.
+// Converts the event's words (its numeric arguments) into log fields.  The fields have descriptive
+// names if is_for_operators() is true for the event, and are otherwise named w0, w1 and so on.
 Journal::Fields event_fields(const TracedEvent& event);
 
 }  // namespace holdfast::real

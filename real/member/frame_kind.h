@@ -1,19 +1,21 @@
 #pragma once
 
+// Identifies the type of message in a frame between members without decoding all of it.
+
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
 
 namespace holdfast::real {
 
-// Which message a frame between members holds: the number of its field in wire.proto's Envelope; 0
-// for none that is known here.  Looks at the frame's beginning only.
+// Returns the frame's kind, which is the field number of its message in the Envelope of wire.proto.
+// Returns 0 if this release does not know the message.  Only the beginning of the frame is read.
 std::size_t frame_kind(std::string_view frame);
 
-// As in wire.proto; "unknown" for 0.
+// Returns the name of the kind's field in wire.proto, or "unknown" for 0.
 std::string_view frame_kind_name(std::size_t kind);
 
-// The first wire version that has such frames.
+// Returns the first wire version that supports frames of this kind.
 std::uint16_t version_of_kind(std::size_t kind);
 
 }  // namespace holdfast::real

@@ -6,7 +6,7 @@
 //   if (!hosted) return static_cast<int>(hosted.error());
 //   return static_cast<int>((*hosted)->run());
 //
-// Other threads reach the machine through call().
+// Other threads access the state machine through call().
 
 #include <concepts>
 #include <functional>
@@ -24,22 +24,25 @@
 
 namespace holdfast::real {
 
-// What does not depend on the type of the machine.  It belongs to the thread that calls run().
+// The part of HostedMember that does not depend on the type of the state machine.  It belongs to
+// the thread that calls run().
 class HostedMemberBase {
  public:
-  // As end().  No other thread may use the object any more.
+  // Calls end().  No other thread may still be using the object.
   ~HostedMemberBase();
 
   HostedMemberBase(const HostedMemberBase&) = delete;
   HostedMemberBase& operator=(const HostedMemberBase&) = delete;
 
-  // Runs the member until SIGTERM or SIGINT comes or Member::run_until() returns, then ends it.
+  // Runs the member until SIGTERM or SIGINT arrives or Member::run_until() returns, and then calls
+  // end().
   ExitCode run();
 
-  // As Member::end(); also releases the threads that wait in call().
+  // Stops the member like Member::end(), and also releases the threads that are waiting in call().
   ExitCode end();
 
-  // For a loop of your own, in place of run().  It is booted already.
+  // Returns the member, for programs that run their own loop instead of run().  Member::boot() has
+  // already been called.
   Member& member() { return *member_; }
 
  protected:
@@ -49,7 +52,8 @@ class HostedMemberBase {
 
   tl::expected<void, ExitCode> start(const Config& config, Journal& journal, Host::Make make);
 
-  // From any thread.  `body` is destroyed when it has returned, or when the member ends.
+  // Queues `body` to run on a fiber of the member.  May be called from any thread.  `body` is
+  // destroyed after it has returned, or when the member ends.
   void post(Body body);
 
  private:
@@ -60,15 +64,17 @@ class HostedMemberBase {
   bool has_ended_ = false;
   bool is_signalled_ = false;
   std::unique_ptr<Member> member_;
-  // After the member, whose node it uses until it is destroyed.
+  // Declared after `member_`, because the host uses the member's node until it is destroyed.
   std::optional<Host> host_;
 };
 
-// The machine's files are in the folder log/state of the data directory.
+// A member with a state machine of the type `Machine`.  The state machine's files are in the folder
+// log/state of the data directory.
 template <std::derived_from<StateMachine> Machine>
 class HostedMember final : public HostedMemberBase {
  public:
-  // As Member::open() and boot().  Machine(host, arguments...) is made when the log is open.
+  // Opens and boots the member, like Member::open() and Member::boot().  The state machine is
+  // constructed as Machine(host, arguments...) once the log is open.
   template <typename... Arguments>
   static tl::expected<std::unique_ptr<HostedMember>, ExitCode> open(const Config& config,
                                                                     Journal& journal,
@@ -81,12 +87,13 @@ class HostedMember final : public HostedMemberBase {
     return hosted;
   }
 
-  // From any thread but the member's own: runs `body(machine)` on a fiber, once the log is open,
-  // and waits for its result.  None: the member ended first, and `body` may have run in part.
+  // Runs `body(machine)` on a fiber once the log is open, and waits for its result.  Call it from
+  // any thread except the member's own.  Returns nullopt if the member ended first, in which case
+  // `body` may have run in part.
   template <typename Function, typename Result = std::invoke_result_t<const Function&, Machine&>>
   std::optional<Result> call(const Function& body) {
-    // RequestHandler when it is destroyed, which also happens if the fiber is unwound or never
-    // begins.
+    // Delivers the result in its destructor, so the caller also wakes up if the fiber is unwound or
+    // never starts.
     struct Answer {
       ~Answer() { promise.set_value(std::move(result)); }
 

@@ -1,11 +1,14 @@
 #pragma once
 
-// One member inside this process: its data directory, its connections and its node.  holdfastd adds
-// ports for clients; an application that embeds a member uses its log directly:
+// One member inside this process: its data directory, its connections and its Node, which runs the
+// protocol.  holdfastd adds ports for clients; an application that embeds a member uses its log
+// directly:
 //
 //   auto member = Member::open(*config, journal);
 //   (*member)->boot({.elected = [&] { ... node().scheduler().spawn(...) ... }});
 //   (*member)->run_until([&] { return finished; });
+//
+// A step is one call into the node, which runs until all of its fibers wait.  Steps never nest.
 
 #include <cstdint>
 #include <functional>
@@ -27,26 +30,29 @@
 
 namespace holdfast::real {
 
-// TLS contexts for connections of members and of clients; both null means plain text.
+// The TLS contexts for connections with members and with clients.  Both are null for plain text.
 struct Security {
   TlsPtr members;
   TlsPtr clients;
 };
 
-// The files that the member or client of `config` uses.  Requires: config.tls is set.
+// Returns the certificate files that the member or client in `config` uses.  Requires: config.tls
+// is set.
 Certificates::Source certificate_source(const Config& config);
 
 // Reads the files of the [tls] section; the error names the file that failed.
 tl::expected<Security, std::string> load_security(const Config& config);
 
-// Log Config::warnings, and Certificates::overlap() and warnings().
+// These two write warnings to `journal`: the first those in Config::warnings, the second those from
+// Certificates::overlap() and Certificates::warnings().
 void say_warnings(const Config& config, Journal& journal);
 void say_warnings(const Certificates& certificates, Journal& journal);
 
 // Options for debugging and tests.
 struct MemberExtras {
-  // A new file to record the run in (real/record/recording.h), with the name of this build; empty:
-  // no recording. What the application's callbacks do to the member is not recorded.
+  // If `recording_file` is not empty, the run is recorded in that new file
+  // (real/record/recording.h), and `build` identifies the program in the recording.  What the
+  // application's callbacks do to the member is not recorded.
   std::string recording_file = {};
   Build build = {};
   ClockRate clock_rate = {};
@@ -55,18 +61,18 @@ struct MemberExtras {
 // A Member belongs to one thread, which runs its event loop.
 class Member {
  public:
-  // Called inside steps of the node: they may spawn fibers on its scheduler, and must not call
-  // act().
+  // These callbacks run inside steps of the node.  They may spawn fibers on its scheduler, and must
+  // not call act().
   struct Callbacks {
-    // The directory is open: node().log() may be used from now on.
+    // Called when the directory has been opened.  node().log() may be used from then on.
     std::function<void()> ready = {};
-    // This member became the coordinator, so log().current_writer() can append; and it stopped
-    // being the coordinator.
+    // `elected` is called when this member becomes the coordinator, so that log().current_writer()
+    // can append.  `lost` is called when it stops being the coordinator.
     std::function<void()> elected = {};
     std::function<void()> lost = {};
-    // Another list of members took effect.
+    // Called when a new member list takes effect.
     std::function<void()> members = {};
-    // Called for every trace event, and for every disk job.
+    // `watch` is called for every trace event, and `watch_jobs` for every completed disk job.
     std::function<void(const TracedEvent&)> watch = {};
     StorageThreads::Watch watch_jobs = {};
   };
@@ -83,8 +89,8 @@ class Member {
   Member(const Member&) = delete;
   Member& operator=(const Member&) = delete;
 
-  // Also writes every event to a new file, for `holdfast-sim judge`.  Call it before boot().  The
-  // error says what to do.
+  // Makes the member also write every trace event to the new file `file`, for `holdfast-sim judge`.
+  // Call it before boot().  The error says what to do.
   tl::expected<void, std::string> trace_to(const std::string& file);
 
   // Listens for other members; the log is opened when the event loop first runs.  Call it once.
@@ -92,17 +98,18 @@ class Member {
 
   // Runs the event loop until `done` returns true or the storage fails.
   void run_until(const std::function<bool()>& done);
-  // The same, for at most `time`.
+  // Like run_until(), but returns after `time` at the latest.
   void run_for(Duration time, const std::function<bool()>& done);
 
   bool failed() const { return failure_.has_value(); }
 
-  // The id under which this machine is to join: end this object, and open another one with the same
-  // file.  The directory remembers the id, and run_until() has returned.
+  // Returns the member id under which this machine has been invited to join, if any.  An invitation
+  // makes run_until() return.  End this object then, and open a new Member with the same
+  // configuration file; the data directory remembers the id.
   std::optional<NodeId> invited() const { return invited_; }
 
-  // The present members, and where other members reach them.  Empty before the first change, or
-  // where their list does not say.
+  // Returns the current members with their addresses for other members.  The result is empty before
+  // the first membership change, and omits members whose address is not in the member list.
   std::vector<MemberAddress> listed() const;
 
   // Stops the member and unwinds its fibers: objects that fibers use must live until then.  Logs
@@ -126,7 +133,7 @@ class Member {
 
   FlightRecord& flight() { return flight_; }
 
-  // Null: the run is not recorded.
+  // Returns null if the run is not being recorded.
   Recording* recording() { return recording_.get(); }
 
  private:
@@ -162,7 +169,7 @@ class Member {
   Callbacks callbacks_;
   std::optional<StoreError> failure_;
   std::optional<NodeId> invited_;
-  // Of the last list that was reported.
+  // The version of the last member list that was logged and reported to Callbacks::members.
   std::uint64_t members_version_ = 0;
   bool ended_ = false;
   EventLoop loop_;

@@ -1,6 +1,6 @@
 #pragma once
 
-// Connections by TCP, with or without TLS.
+// Opens and accepts TCP connections, with or without TLS.
 
 #include <cstddef>
 #include <functional>
@@ -15,23 +15,24 @@
 
 namespace holdfast::real {
 
-// Calls `to`.  `connected` or `closed` follows.  With `tls`, unless its mode is kAllow,
-// `connected` comes after its handshake.
+// Starts to connect to `to`.  Events::connected or Events::closed is called later.  If `tls` is set
+// and its mode is not kAllow, `connected` is called only after the TLS handshake.
 ConnectionPtr dial(EventLoop& loop,
                    const Address& to,
                    const Connection::Limits& limits,
                    Connection::Events events,
                    const TlsPtr& tls = nullptr);
 
-// Takes calls.
+// A listening socket that accepts incoming connections.
 class Listener {
  public:
   using Accepted = std::function<void(ConnectionPtr)>;
   using Failed = std::function<void(const std::string& why)>;
 
-  // Connections come with `limits`, and not yet started.  With `tls` they begin with its handshake
-  // then; in mode kRequire a caller that does not take part in it is gone.  The error names the
-  // address and says what to do.
+  // Listens at `at`.  Each new connection is passed to `accepted` with the given `limits`, and is
+  // not started yet.  If `tls` is set, the TLS handshake begins when the connection is started, and
+  // in mode kRequire a peer without TLS is disconnected.  The error names the address and says what
+  // to do.
   static tl::expected<std::unique_ptr<Listener>, std::string> open(EventLoop& loop,
                                                                    const Address& at,
                                                                    const Connection::Limits& limits,
@@ -40,11 +41,11 @@ class Listener {
 
   virtual ~Listener() = default;
 
-  // The one it was given, unless that was 0.
+  // Returns the port that the socket listens on, which the kernel chose if port 0 was requested.
   virtual std::uint16_t port() const = 0;
 
-  // Is told of calls that could not be taken, for want of descriptors or memory.  They are tried
-  // again.
+  // Sets a callback for when accepting fails, for example for lack of descriptors or memory.
+  // Accepting is then retried.
   virtual void tell_failures(Failed failed) = 0;
 };
 

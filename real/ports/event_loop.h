@@ -1,7 +1,8 @@
 #pragma once
 
-// The thread that owns the core.  Sockets, timers, signals and the ends of disk jobs become calls
-// on it, one after the other; other threads only post().
+// The event loop of the thread that runs a member.  It turns activity on sockets, timers, signals
+// and completed disk jobs into callbacks, and runs those one at a time.  Other threads may only
+// call post().
 
 #include <cstddef>
 #include <functional>
@@ -27,31 +28,35 @@ class EventLoop final : public Loop {
   EventLoop(const EventLoop&) = delete;
   EventLoop& operator=(const EventLoop&) = delete;
 
-  // From any thread.
+  // May be called from any thread.
   void post(std::function<void()> task) override;
 
-  // Without asking the kernel in between.  On the loop's thread.
+  // Runs `task` at the end of the current iteration; the loop does not poll the kernel between
+  // deferred tasks.  Call it only on the loop's thread.
   void defer(std::function<void()> task) override;
 
-  // The same, but before everything that is deferred already.
+  // Like defer(), but `task` runs before all tasks that are already deferred.
   void defer_first(std::function<void()> task);
 
-  // Runs what happens until `done` holds; it is asked at the beginning and after every call.
+  // Runs callbacks until `done` returns true.  `done` is checked at the start and after every
+  // callback.
   void run_until(const std::function<bool()>& done);
 
   Instant now() const override { return monotonic_now(); }
 
   std::shared_ptr<Alarm> make_alarm(std::function<void()> fired) override;
 
-  // Calls `on_signal` with the number of each of these signals, instead of what they do otherwise.
-  // At most one call at a time is set up; lasts as long as the loop.
+  // Handles these signals by calling `on_signal` with the signal's number, instead of their default
+  // action.  Only one handler can be set at a time, and it stays in effect as long as the loop
+  // exists.
   void catch_signals(std::initializer_list<int> signals, std::function<void(int)> on_signal);
 
-  // For what is read and looked at in one call: the next one may write over it.
+  // The size of read_buffer(), a shared buffer for data that is read and processed within one
+  // callback.  The next callback may overwrite it.
   static constexpr std::size_t kReadBytes = 256 << 10;
   std::span<char> read_buffer();
 
-  // For the other files of this folder that speak Asio.
+  // Gives the other files of this folder access to Boost.Asio.
   boost::asio::io_context& context();
 
  private:

@@ -1,6 +1,7 @@
 #pragma once
 
-// A port that answers GET over HTTP/1.1: for scrapers, probes and browsers.
+// A small HTTP/1.1 server that answers GET and HEAD requests from metrics scrapers, probes and
+// browsers.
 
 #include <cstddef>
 #include <cstdint>
@@ -25,50 +26,56 @@ struct HttpAnswer {
   unsigned status = 200;
   std::string content_type = "text/plain; charset=utf-8";
   std::string body;
-  // If set, the port sends what this returns instead.  It asks at once, with the query of the
-  // request, and then every few milliseconds until there is an answer; so there must be one in
-  // time.
+  // For answers that are not ready yet.  If this is set, the server sends the answer that it
+  // returns instead of this one.  The server calls it at once with the request's query string, and
+  // again every few milliseconds while it returns nullopt.  There is no timeout, so the function
+  // must eventually return an answer.
   std::function<std::optional<HttpAnswer>(std::string_view query, Duration waited)> instead = {};
-  // The origins ("http://HOST:PORT") of other pages that a browser may show this answer to.
+  // The origins ("http://HOST:PORT") whose pages a browser allows to read this answer (CORS).
   std::vector<std::string> readers = {};
 };
 
 class HttpPort {
  public:
-  // What there is under a path, without its query.  Called on the loop's thread.
+  // Returns the answer for `path`, from which the query string has been removed.  Called on the
+  // loop's thread.
   using Answer = std::function<HttpAnswer(std::string_view path)>;
 
   struct Limits {
-    // Of those that come when there are so many, the oldest that waits for a request is closed.
+    // Maximum number of connections.  One more closes the oldest idle connection, or is refused if
+    // none is idle.
     std::size_t connections_max = 64;
-    // A larger header gets the answer 431.  Browsers send the cookies of all ports of a host.
+    // A larger request header gets the status 431.  The limit is generous because browsers send the
+    // cookies of all ports of a host.
     std::size_t header_bytes_max = 32 << 10;
-    // Without a whole request, or while an answer is not taken.
+    // The timeout for receiving a whole request, and for sending an answer.
     Duration patience = Duration::seconds(10);
   };
 
-  // Listens.  The error names the address and says what to do.  `loop` outlives it.
+  // Starts listening at `at`.  The error names the address and says what to do.  `loop` must
+  // outlive the server.
   static tl::expected<std::unique_ptr<HttpPort>, std::string> open(EventLoop& loop,
                                                                    const Address& at,
                                                                    const Limits& limits,
                                                                    Answer answer);
 
-  // Ends all connections.
+  // Closes all connections.
   virtual ~HttpPort() = default;
 
-  // The one it was given, unless that was 0.
+  // Returns the port that the server listens on, which the kernel chose if port 0 was requested.
   virtual std::uint16_t port() const = 0;
 
-  // Is told of calls that could not be taken, for want of descriptors or memory.  They are tried
-  // again.
+  // Sets a callback for when accepting fails, for example for lack of descriptors or memory.
+  // Accepting is then retried.
   virtual void tell_failures(std::function<void(const std::string& why)> failed) = 0;
 
-  // Is told of each that refused() counts: who called, and why.
+  // A callback that receives the peer's address and the reason for each refusal that refused()
+  // counts.
   using Refused = std::function<void(const Address& from, const std::string& why)>;
   virtual void tell_refusals(Refused refused) = 0;
 
-  // So far: what is no request of HTTP, or asks for more than GET, and connections for which there
-  // was no room.
+  // Returns the number of refusals so far: input that is not HTTP, methods other than GET and HEAD,
+  // and connections that arrived while the limit was reached.
   virtual std::uint64_t refused() const = 0;
 };
 

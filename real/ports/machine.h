@@ -1,6 +1,8 @@
 #pragma once
 
-// The ports of one process on this machine, and its steps.
+// Runs one Process on the real machine.  It provides the process's ports (clock, network, disk,
+// randomness and tracer) and drives its steps.  A step is one call into the process, for example to
+// deliver a frame.
 
 #include <cstddef>
 #include <functional>
@@ -17,39 +19,39 @@ namespace holdfast::real {
 
 struct MachineOptions {
   NetworkOptions network;
-  // Events of the tracer that are remembered.
+  // The number of recent trace events to keep in memory.
   std::size_t trace_events = 4096;
-  // See TraceRing.
+  // Called for every trace event; see TraceRing.
   std::function<void(const TracedEvent&)> watch;
   StorageThreads::Watch watch_jobs;
   ClockRate clock_rate;
 };
 
-// Owns the ports.  Everything is called on the loop's thread.
+// Owns the ports.  All methods must be called on the loop's thread.
 //
 //   Machine machine(loop, journal, options);
 //   MyProcess process(machine.ports());
 //   machine.boot(process);       ...       machine.halt();
 class Machine {
  public:
-  // `loop` and `journal` outlive it.
+  // `loop` and `journal` must outlive the machine.
   Machine(EventLoop& loop, Journal& journal, MachineOptions options);
 
   Machine(const Machine&) = delete;
   Machine& operator=(const Machine&) = delete;
 
-  // The machine outlives whoever uses them.
+  // The machine must outlive every user of the returned ports.
   Ports ports() { return {clock_, network_, disk_, random_, tracer_, &network_.lines()}; }
 
-  // Opens the network, and lets the process begin with its first step soon.  The error says what to
-  // do; nothing happens then.
+  // Opens the network and schedules the first step of `process`.  On failure nothing is started,
+  // and the error says what to do.
   tl::expected<void, std::string> boot(Process& process);
 
-  // One step of the process, from outside: `body` calls it.  Not from inside a step.
+  // Runs `body`, which calls into the process, as one step.  Must not be called inside a step.
   void step(const std::function<void()>& body);
 
-  // Ends the life of the process: waits for the disk jobs that run, and from then on nothing
-  // reaches it and its ports do nothing.  Idempotent.  Not from inside a step.
+  // Stops the process.  It waits for the running disk jobs; afterwards nothing calls the process,
+  // and its ports do nothing.  Idempotent.  Must not be called inside a step.
   void halt();
 
   const MemberNetwork& network() const { return network_; }
@@ -58,13 +60,14 @@ class Machine {
 
   const TraceRing& tracer() const { return tracer_; }
 
-  // Jobs of the disk that wait or run.
+  // Returns the number of disk jobs that are queued or running.
   std::size_t jobs_pending() const { return disk_.pending(); }
 
-  // How long the disk has been at the oldest of those that others wait for.
+  // Returns for how long the oldest unfinished disk job of the commit lane has been pending, or 0
+  // if there is none.
   Duration commit_waits() const { return disk_.waiting(Lane::kCommit); }
 
-  // No job is under way and no alarm set.
+  // Returns true if no disk job is pending and no alarm is set.
   bool idle() const { return disk_.pending() == 0 && !clock_.alarm_is_set(); }
 
  private:
@@ -75,7 +78,7 @@ class Machine {
   TraceRing tracer_;
   MemberNetwork network_;
   StorageThreads disk_;
-  // The first step; a timer, so that it dies with the machine.
+  // Triggers the first step.  It is a timer so that destroying the machine cancels it.
   Timer first_step_;
 };
 

@@ -1,5 +1,7 @@
 #pragma once
 
+// The production network between members.
+
 #include <memory>
 #include <string>
 
@@ -9,20 +11,20 @@
 
 namespace holdfast::real {
 
-// The connections between members over TCP, with or without TLS.
+// A Mesh whose connections use TCP, with or without TLS.
 class MemberNetwork final : public Mesh {
  public:
-  // Everything given by reference outlives it.
+  // The arguments passed by reference must outlive this object.
   MemberNetwork(EventLoop& loop,
                 Random& random,
                 Journal& journal,
                 NetworkOptions options,
                 Callbacks callbacks);
 
-  // Listens and calls.  The error says what to do.
+  // Starts listening and connecting to the other members.  The error says what to do.
   tl::expected<void, std::string> open();
 
-  // Stops listening, and end()s.
+  // Stops listening and closes all connections with Mesh::end().
   void close();
 
  private:

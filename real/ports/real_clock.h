@@ -1,5 +1,7 @@
 #pragma once
 
+// The production implementation of the Clock interface.
+
 #include <cstdint>
 #include <functional>
 #include <utility>
@@ -11,7 +13,8 @@
 
 namespace holdfast::real {
 
-// How fast a clock runs, in thousandths of how fast the machine's does: to try what drift does.
+// The speed of a clock, in thousandths of the speed of the machine's clock.  It is for testing the
+// effects of clock drift.
 struct ClockRate {
   static constexpr std::int64_t kMin = 100;
   static constexpr std::int64_t kMax = 10'000;
@@ -21,10 +24,11 @@ struct ClockRate {
   constexpr bool is_valid() const { return kMin <= permille && permille <= kMax; }
 };
 
-// The machine's monotonic clock, standing still during a step.
+// The machine's monotonic clock, scaled by a ClockRate.  The time does not advance during a step,
+// which is one call into the member.
 class RealClock final : public Clock {
  public:
-  // `loop` outlives it.  Requires: rate.is_valid().
+  // `loop` must outlive the clock.  Requires: rate.is_valid().
   RealClock(EventLoop& loop, ClockRate rate, std::function<void()> alarm)
       : loop_(loop),
         rate_(rate),
@@ -34,22 +38,22 @@ class RealClock final : public Clock {
     HOLDFAST_REQUIRE(rate.is_valid(), rate.permille);
   }
 
-  // A step begins.
+  // Reads the machine's clock.  Call it at the start of each step.
   void tick() { machine_now_ = loop_.now(); }
 
-  // As of the present step, or the last.
+  // Returns the time at the start of the current or most recent step.
   Instant now() const override {
     return born_ + scaled(machine_now_ - born_, rate_.permille, 1000, 0);
   }
 
-  // The same moment by the machine's own clock, which all processes share.
+  // Like now(), but unscaled, so it is comparable between the processes on this machine.
   Instant machine_now() const { return machine_now_; }
 
   void set_alarm(Instant at) override {
     if (at == Instant::never()) {
       timer_.cancel();
     } else {
-      // Rounded up, because an alarm is never early.
+      // Round up, because an alarm must never fire early.
       timer_.set(at < born_ ? born_
                             : born_ + scaled(at - born_, 1000, rate_.permille, rate_.permille - 1));
     }

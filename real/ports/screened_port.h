@@ -1,7 +1,8 @@
 #pragma once
 
-// Takes calls over TCP for a library that speaks its protocol itself.  Whoever does not begin as
-// everyone who speaks it must is refused here, where his address is known.
+// Accepts TCP connections on behalf of a library that implements its own protocol, such as gRPC.  A
+// connection that does not begin with that protocol's greeting is refused here, where the peer's
+// address is known.  The other connections are handed over to the library.
 
 #include <cstddef>
 #include <cstdint>
@@ -20,25 +21,29 @@
 
 namespace holdfast::real {
 
-// Belongs to the loop's thread.
+// Use it only on the event loop's thread.
 class ScreenedPort {
  public:
   struct Limits {
-    // What everyone sends first, and how soon.
+    // The bytes that every peer must send first, and the timeout for sending them.
     std::string greeting;
     Duration patience = Duration::seconds(5);
-    // Connections that have not sent it yet.  The oldest goes when there is one more.
+    // Maximum number of connections that have not sent the greeting yet.  One more closes the
+    // oldest.
     std::size_t waiting_max = 64;
-    // Connections that were handed over and are still open.  One more is refused.
+    // Maximum number of open connections that have been handed over.  Further ones are refused.
     std::size_t taken_max = 1024;
-    // What callers may send instead of `greeting`; it begins with another byte.  Empty: nothing.
+    // An alternative greeting, or empty if there is none.  Its first byte must differ from that of
+    // `greeting`.
     std::string other_greeting = {};
   };
 
-  // `descriptor` belongs to who is called, who closes it, and does not block; `read` is what came
-  // on it so far.
+  // Receives a connection that has sent the greeting.  The callback takes ownership of the
+  // non-blocking socket `descriptor`, and must close it eventually.  `read` holds the bytes already
+  // read from it.
   using Taken = std::function<void(int descriptor, std::string_view read, const Address& from)>;
-  // `sort` is one of a few texts.
+  // Reports a refused connection.  `sort` is the category of the reason `why`, one of a few fixed
+  // texts.
   using Refused =
       std::function<void(const Address& from, const std::string& sort, const std::string& why)>;
   using Failed = std::function<void(const std::string& why)>;
@@ -46,20 +51,21 @@ class ScreenedPort {
   struct Events {
     Taken taken;
     Refused refused;
-    // A call could not be taken, for want of descriptors or memory.  It is tried again.
+    // Called when accepting fails, for example for lack of descriptors or memory.  Accepting is
+    // then retried.
     Failed failed;
   };
 
-  // The error names the address and says what to do.
+  // Starts listening at `at`.  The error names the address and says what to do.
   static tl::expected<std::unique_ptr<ScreenedPort>, std::string> open(EventLoop& loop,
                                                                        const Address& at,
                                                                        Limits limits,
                                                                        Events events);
 
-  // Nothing is called any more, and who waits is dropped.
+  // Closes the connections that have not been handed over.  No callback runs afterwards.
   virtual ~ScreenedPort() = default;
 
-  // The one it was given, unless that was 0.
+  // Returns the port that the socket listens on, which the kernel chose if port 0 was requested.
   virtual std::uint16_t port() const = 0;
 };
 

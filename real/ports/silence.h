@@ -1,11 +1,14 @@
 #pragma once
 
+// Detects dead TCP peers with keepalive probes.
+
 namespace holdfast::real {
 
 inline constexpr int kSilenceSeconds = 10;
 
-// Has the kernel end a connection whose other side vanished without closing it, after about
-// kSilenceSeconds.  A failure is ignored: then a lost connection is only noticed later.
+// Makes the kernel close the connection of `socket` about kSilenceSeconds after its peer has
+// vanished without closing it.  Errors are ignored, because they only delay the detection of a lost
+// connection.
 void notice_silence(int socket);
 
 }  // namespace holdfast::real

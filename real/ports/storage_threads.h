@@ -1,5 +1,7 @@
 #pragma once
 
+// The production implementation of the Disk interface, which runs disk jobs in the background.
+
 #include <array>
 #include <cstddef>
 #include <deque>
@@ -12,36 +14,38 @@
 
 namespace holdfast::real {
 
-// The disk port: one thread per lane, so that bulk work blocks no commit.
+// Runs each lane (queue of disk jobs) on its own thread, so that bulk work never blocks a commit.
 class StorageThreads final : public Disk {
  public:
-  // Told on the loop's thread of each job that ended: how long it waited for its thread, and how
-  // long it ran.
+  // Called on the loop's thread for each completed job, with how long it waited in its queue and
+  // how long it ran.
   using Watch = std::function<void(Lane lane, Duration waited, Duration ran)>;
 
-  // `run_done` gets every `done` on the loop's thread, in the order in which the jobs of its lane
-  // ended; `watch`, if any, is told before that.  `loop` outlives it.
+  // When a job has completed, `watch` is called if it is set, and then `run_done` is called with
+  // the job's `done` callback.  Both run on the loop's thread, in the order in which the jobs of
+  // that lane completed.  `loop` must outlive this object.
   StorageThreads(EventLoop& loop, std::function<void(const Done&)> run_done, Watch watch = nullptr);
 
-  // As stop().
+  // Calls stop().
   ~StorageThreads() override;
 
   void submit(Lane lane, Job job, Done done) override;
 
-  // Waits for the jobs that run; those that wait are dropped, no `done` runs any more, and what is
-  // submitted later is dropped as well.  Idempotent.
+  // Waits for the running jobs, and drops the queued jobs and all that are submitted later.  No
+  // `done` callback runs afterwards.  Idempotent.
   void stop();
 
-  // Jobs whose `done` has not run yet.
+  // Returns the number of jobs whose `done` callback has not run yet.
   std::size_t pending() const { return pending_; }
 
-  // How long the oldest job of `lane` has been there; 0: there is none.
+  // Returns the time since the oldest pending job of `lane` was submitted, or 0 if there is none.
   Duration waiting(Lane lane) const;
 
  private:
   class Worker;
 
-  // Tells dones that are on their way that nobody waits for them any more.
+  // Shared with the completions that are posted to the loop.  stop() sets `threads` to null, so
+  // that those completions do nothing.
   struct Owner {
     StorageThreads* threads;
   };

@@ -1,6 +1,7 @@
 #pragma once
 
-// Takes calls over TCP; for the files of this folder that speak Asio.
+// Accepts TCP connections as Boost.Asio sockets.  It is for the other files of this folder that use
+// Asio.
 
 #include <cstdint>
 #include <functional>
@@ -21,12 +22,13 @@ class TcpAcceptor {
   using Accepted = std::function<void(boost::asio::ip::tcp::socket)>;
   using Failed = std::function<void(const std::string& why)>;
 
-  // Listens at the first address of `at` that can be had.  The error names it and says what to do.
+  // Resolves `at` and listens at the first of its addresses that can be bound.  The error names the
+  // address and says what to do.
   static tl::expected<std::unique_ptr<TcpAcceptor>, std::string> open(EventLoop& loop,
                                                                       const Address& at,
                                                                       Accepted accepted);
 
-  // Nothing is accepted any more.
+  // Stops accepting connections.
   ~TcpAcceptor();
 
   TcpAcceptor(const TcpAcceptor&) = delete;
@@ -34,8 +36,8 @@ class TcpAcceptor {
 
   std::uint16_t port() const;
 
-  // Is told of calls that could not be taken, for want of descriptors or memory.  They are tried
-  // again.
+  // Sets a callback for when accepting fails, for example for lack of descriptors or memory.
+  // Accepting is then retried.
   void tell_failures(Failed failed);
 
  private:

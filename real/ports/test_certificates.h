@@ -1,6 +1,7 @@
 #pragma once
 
-// For tests only: an authority, and certificates that it signs, as files of a folder.
+// For tests only: a certificate authority that writes its own certificate, and those that it
+// issues, as files into a folder.
 
 #include <cstdio>
 #include <filesystem>
@@ -20,7 +21,7 @@ namespace holdfast::real {
 
 class TestAuthority {
  public:
-  // Files begin with `name`.
+  // The names of all files that this authority writes begin with `name`.
   TestAuthority(std::filesystem::path folder, const std::string& name)
       : folder_(std::move(folder)),
         name_(name),
@@ -29,8 +30,8 @@ class TestAuthority {
     write(file(".authority.pem"), *certificate_);
   }
 
-  // A certificate that it signed, for so long from now on, and what its bearer trusts: this
-  // authority.
+  // Issues a certificate with the common name `bearer` that is valid for `seconds` from now.
+  // Returns the files of the certificate, of its key and of this authority.
   TlsFiles issue(const std::string& bearer, long seconds = 3600) {
     const Key key(::EVP_EC_gen("P-256"), ::EVP_PKEY_free);
     const TlsFiles files{.certificate = file("." + bearer + ".pem"),

@@ -1,6 +1,6 @@
 #pragma once
 
-// For tests only: machines on loopback that share one loop.
+// For tests only: helpers that run several machines on the loopback interface in one event loop.
 
 #include <array>
 #include <cstdint>
@@ -20,7 +20,7 @@
 
 namespace holdfast::real {
 
-// Keeps what was said.
+// A Journal that keeps its lines in memory.
 class KeptJournal final : public Journal {
  public:
   void say(Level, std::string_view event, const Fields& fields) override {
@@ -41,8 +41,9 @@ class KeptJournal final : public Journal {
   std::vector<std::string> lines;
 };
 
-// Ports that were free a moment ago, for members 1 to `count`, and that no outgoing connection of
-// another test takes by chance: those are given ports from 32768 on.
+// Returns loopback addresses for the members 1 to `count`, with ports that were free a moment ago.
+// The ports are below 32768, so the kernel does not assign them to the outgoing connections of
+// other tests.
 inline std::vector<MemberAddress> loopback_members(EventLoop& loop, std::uint8_t count) {
   OsRandom random;
   std::vector<std::unique_ptr<Listener>> held;
@@ -66,22 +67,24 @@ inline NetworkOptions network_options(NodeId self, std::vector<MemberAddress> me
   return options;
 }
 
-// To look at an object's type UBSan wants a pipe.  Without descriptors it takes sound objects for
-// wrong ones, so tests without them are for builds without it (preset dev has both sanitizers).
+// UBSan opens a pipe to check an object's type.  When no descriptors are left, it reports valid
+// objects as invalid, so tests that exhaust the descriptors must be skipped under UBSan.  The macro
+// below detects ASan, which the preset dev enables together with UBSan.
 #ifdef __SANITIZE_ADDRESS__
 inline constexpr bool kSanitizerWantsDescriptors = true;
 #else
 inline constexpr bool kSanitizerWantsDescriptors = false;
 #endif
 
-// Calls a port of this machine while the process has hardly a descriptor left to take calls with.
+// Lowers the process's descriptor limit and then connects to a local port, so that the server runs
+// out of descriptors when it accepts the connections.
 class CallsWithoutDescriptors {
  public:
   explicit CallsWithoutDescriptors(std::uint16_t port) {
     for (int& caller : callers_)
       caller = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     HOLDFAST_CHECK(::getrlimit(RLIMIT_NOFILE, &before_) == 0);
-    // Descriptors are given out from below.
+    // The kernel assigns the lowest free descriptor, so those below the last socket are in use.
     rlimit full = before_;
     full.rlim_cur = static_cast<rlim_t>(callers_.back());
     HOLDFAST_CHECK(::setrlimit(RLIMIT_NOFILE, &full) == 0);
@@ -100,7 +103,7 @@ class CallsWithoutDescriptors {
   CallsWithoutDescriptors(const CallsWithoutDescriptors&) = delete;
   CallsWithoutDescriptors& operator=(const CallsWithoutDescriptors&) = delete;
 
-  // There are descriptors again.
+  // Restores the original descriptor limit.
   void relent() { HOLDFAST_CHECK(::setrlimit(RLIMIT_NOFILE, &before_) == 0); }
 
  private:
@@ -108,7 +111,8 @@ class CallsWithoutDescriptors {
   rlimit before_{};
 };
 
-// Runs the loop until `condition` holds; false after `patience`.
+// Runs the loop until `condition` is true.  Returns false if it is still false after the timeout
+// `patience`.
 inline bool run_until(EventLoop& loop,
                       const std::function<bool()>& condition,
                       Duration patience = Duration::seconds(20)) {

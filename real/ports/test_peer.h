@@ -1,6 +1,6 @@
 #pragma once
 
-// For tests only: who calls a port and speaks byte by byte.
+// For tests only: a raw TCP client that sends arbitrary bytes to a local port.
 
 #include <atomic>
 #include <cstdint>
@@ -18,13 +18,13 @@
 
 namespace holdfast::real {
 
-// A connection that says what it is told to, and reads until the other side closes.
+// A blocking connection to `port` on the loopback interface.
 class TestPeer {
  public:
   explicit TestPeer(std::uint16_t port) : fd_(::socket(AF_INET, SOCK_STREAM, 0)) {
     sockaddr_in to{.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {}};
     ::inet_pton(AF_INET, "127.0.0.1", &to.sin_addr);
-    // So that a test that goes wrong ends.
+    // A receive timeout, so that a failing test does not hang.
     const timeval late{.tv_sec = 20, .tv_usec = 0};
     ::setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &late, sizeof(late));
     EXPECT_EQ(::connect(fd_, reinterpret_cast<const sockaddr*>(&to), sizeof(to)), 0);
@@ -34,7 +34,7 @@ class TestPeer {
 
   void say(const std::string& text) { ::send(fd_, text.data(), text.size(), MSG_NOSIGNAL); }
 
-  // Until so many bytes of it are there, or the end.
+  // Reads until at least `bytes` bytes have arrived or the connection has ended, and returns them.
   std::string hear(std::size_t bytes = SIZE_MAX) {
     std::string heard;
     char buffer[4096];
@@ -50,7 +50,7 @@ class TestPeer {
   int fd_;
 };
 
-// Runs `body` on a thread of its own, while the loop runs.
+// Runs `body` on a separate thread, and runs the loop until `body` returns.
 inline void with_peers(EventLoop& loop,
                        std::uint16_t port,
                        const std::function<void(std::uint16_t port)>& body) {

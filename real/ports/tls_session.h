@@ -1,6 +1,7 @@
 #pragma once
 
-// One end of TLS on one connection, apart from how its bytes travel.
+// One end of a TLS connection, without any I/O: the owner passes in the bytes that it receives, and
+// sends the bytes that the session produces.
 
 #include <cstddef>
 #include <cstdint>
@@ -21,39 +22,43 @@ namespace holdfast::real {
 
 class TlsSession {
  public:
-  // What TLS hands over at a time, at most.
+  // The maximum amount of plain text in one TLS record.
   static constexpr std::size_t kRecordBytes = 16 << 10;
 
-  // Takes what Tls::new_session() made.
+  // Takes ownership of `session`, which comes from Tls::new_session().
   explicit TlsSession(ssl_st* session, std::uint64_t records_per_key = kRecordsPerKey);
   ~TlsSession();
   TlsSession(const TlsSession&) = delete;
   TlsSession& operator=(const TlsSession&) = delete;
 
-  // What the other side says with the bytes that came from it, in `into`.  That needs room for as
-  // many, and kRecordBytes more: a part of a record may have come before.  A caller begins with no
-  // bytes.  There may be something to be sent afterwards, also after an error, which is for people.
+  // Decrypts the received bytes `sealed` into the buffer `into`, and returns the plain text.
+  // `into` must have room for sealed.size() + kRecordBytes bytes, because part of a record may have
+  // arrived earlier.  The connecting side starts the handshake by calling this with no bytes.
+  // After any call, even one that failed, there may be outgoing bytes to send.  The error text is
+  // for people.
   tl::expected<std::string_view, std::string> open(std::string_view sealed, std::span<char> into);
 
-  // The other side's certificate is good.  A caller may hear later that its own is not.
+  // Returns true once the handshake is complete and the peer's certificate is accepted.  The
+  // connecting side may still learn later that its own certificate was rejected.
   bool established() const;
 
-  // Requires: established().
+  // Returns the identity in the peer's certificate.  Requires: established().
   Peer peer() const { return Tls::peer_of(session_.get()); }
 
-  // Requires: established(), and `tls` made the session.
+  // Returns Tls::is_outdated() for this session.  Requires: established(), and `tls` created the
+  // session.
   bool is_outdated_by(const Tls& tls) const { return tls.is_outdated(session_.get()); }
 
-  // Adds to what is to be sent.  Only when established.
+  // Encrypts `bytes` and appends the result to the outgoing bytes.  Requires: established().
   tl::expected<void, std::string> seal(std::string_view bytes);
 
   bool has_outgoing() const { return !outgoing_.empty(); }
 
-  // To be sent, after what was taken before.
+  // Removes and returns the outgoing bytes.  Send them in the order in which they were taken.
   std::string take_outgoing() { return std::exchange(outgoing_, {}); }
 
  private:
-  // How OpenSSL reaches the other side.
+  // Returns the BIO method through which OpenSSL reads `incoming_` and writes `outgoing_`.
   static const bio_method_st* way();
   static int on_read(bio_st* bio, char* into, int bytes);
   static int on_write(bio_st* bio, const char* from, int bytes);

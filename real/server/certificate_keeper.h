@@ -1,8 +1,8 @@
 #pragma once
 
-// The certificates of a running member: renews them at SIGHUP, follows their files for the gRPC
-// port, and notices that they are about to expire.  No port gets certificates that were not
-// checked.
+// Manages the certificates of a running member: it reloads them on SIGHUP, watches their files on
+// behalf of the gRPC port, and detects that they are about to expire.  Certificates are always
+// validated before any port uses them.
 
 #include <cstdint>
 #include <functional>
@@ -21,27 +21,31 @@ namespace holdfast::real {
 
 class CertificateKeeper {
  public:
-  // `loop` and `journal` outlive it.  It calls `looked` every second, outside steps of the node.
+  // `loop` and `journal` must outlive this object.  If the member uses TLS, `looked` is called
+  // after each periodic check, once a second and outside the steps of the node.
   CertificateKeeper(Loop& loop, Journal& journal, Security security, std::function<void()> looked);
 
-  // `endpoint` gets the present certificates, and renewed ones also without SIGHUP.  It must live
-  // for as long as the loop runs.
+  // Gives `endpoint` the current certificates, and renewed ones whenever their files change, even
+  // without SIGHUP.  `endpoint` must exist as long as the loop runs.
   void supply(ClientEndpoint& endpoint);
 
-  // Reads the files again for all ports, and logs the result.  False: the old ones stay.
+  // Reads the files again for all ports, and logs the result.  Returns false if the new
+  // certificates are rejected, in which case the old ones stay in use.
   bool reload(Certificates::WithRoles roles);
 
-  // Logs that the old ones stay.
+  // Logs that the old certificates stay in use, with the reason `why`.
   void keep(const std::string& why);
 
-  // None: the member has no TLS.
+  // Returns the next expiry date, or nullopt if the member does not use TLS.
   std::optional<Certificates::Expiry> expiry() const;
 
-  // Within a minute clients cannot connect any more, or already cannot.
+  // Returns true if the certificates have expired or will expire within a minute, after which
+  // clients cannot connect.
   bool are_ending() const { return are_ending_; }
 
  private:
-  // Changes when one of the files does.
+  // The inodes, sizes and change times of the certificate files.  It differs whenever one of the
+  // files has changed.
   using Stamp = std::vector<std::int64_t>;
 
   void look();
@@ -54,7 +58,7 @@ class CertificateKeeper {
   const Security security_;
   const std::function<void()> looked_;
   ClientEndpoint* endpoint_ = nullptr;
-  // Of the files at the last look, of those that the endpoint has, and of those last refused.
+  // The stamps of the files as last checked, as last given to the endpoint, and as last rejected.
   Stamp seen_;
   Stamp supplied_;
   Stamp refused_;

@@ -1,7 +1,7 @@
 #pragma once
 
-// What a member says over HTTP: /metrics, /healthz, /readyz, /status.json, /cluster.json, and a
-// page for people.
+// The HTTP pages of a member: /metrics, /healthz, /readyz, /status.json, /cluster.json, and a
+// status page for people.
 
 #include <functional>
 #include <optional>
@@ -27,21 +27,24 @@ class HttpPages {
     std::function<ListOfMembers()> members;
     std::function<Branch()> branch;
     std::function<std::string()> metrics;
-    // Surveyor::look(); without it, the others are not asked.
+    // Returns the status of the whole cluster, like Surveyor::look().  If unset, the other members
+    // are not asked.
     std::function<tl::expected<AgedSurvey, std::string>()> survey = {};
   };
 
-  // `config` outlives it, and has a `self`.
+  // `config` must outlive this object, and its `self` must be set.
   HttpPages(const Config& config, Sources sources);
 
-  // What the answer holds is valid for as long as this object lives.
+  // Returns the answer for `path`.  Its callback HttpAnswer::instead is valid only while this
+  // object exists.
   HttpAnswer answer(std::string_view path) const;
 
-  // Where /status.json has its events from; null: there are none.
+  // Sets the source of the events in /status.json.  With null, that page lists no events.
   void show(const RecentEvents* recent_events) { recent_events_ = recent_events; }
 
  private:
-  // What the others said, or why there is nothing: empty if they are still being asked.
+  // The survey of the cluster, or the reason why there is none.  An empty error means that the
+  // survey is still in progress.
   using Asked = tl::expected<AgedSurvey, std::string>;
   using Page = HttpAnswer (HttpPages::*)(const Asked&) const;
 

@@ -1,7 +1,6 @@
 #pragma once
 
-// What a member counts and measures, as Prometheus reads it.  docs/operate/deploy.md lists the
-// names.
+// A member's metrics for Prometheus.  docs/operate/deploy.md lists their names.
 
 #include <cstdint>
 #include <map>
@@ -21,21 +20,21 @@
 
 namespace holdfast::real {
 
-// What is so at the moment of a scrape.
+// A snapshot of the member's state at the time of a scrape.
 struct MetricsMoment {
-  // Frames of members that were thrown away.
+  // The numbers of frames from other members that were discarded, by reason.
   struct RefusedFrames {
-    std::uint64_t corrupt = 0;             // do not decode; also of a later version
-    std::uint64_t foreign = 0;             // of another cluster, log or member list
-    std::uint64_t stale = 0;               // answers to an earlier life, or too late
-    std::uint64_t former_incarnation = 0;  // votes of a disk that was lost
+    std::uint64_t corrupt = 0;             // undecodable, which includes frames of a later version
+    std::uint64_t foreign = 0;             // from another cluster, log or member list
+    std::uint64_t stale = 0;               // replies that came too late, or are for an earlier boot
+    std::uint64_t former_incarnation = 0;  // votes cast from a disk that has since been lost
   };
 
   MemberStatus status;
   std::size_t members = 0;
   std::uint64_t members_version = 0;
   bool members_change = false;
-  // From whom it learns, and who learns from it.
+  // This machine's upstream, and the listeners that learn the log from it.
   Branch branch{};
   NetworkCounters network;
   std::map<NodeId, LinkState> links;
@@ -43,25 +42,27 @@ struct MetricsMoment {
   std::uint64_t clients_refused = 0;
   std::uint64_t http_refused = 0;
   std::uint64_t grpc_refused = 0;
-  // Certificates::expiry(), in seconds since 1970, and its file; none: it has no certificate.
+  // The date, in Unix seconds, and the file that Certificates::expiry() returns.  The date is unset
+  // if the member has no certificate.
   std::optional<std::int64_t> certificate_expires;
   std::string certificate_file = {};
   std::size_t requests_waiting = 0;
   std::size_t jobs_pending = 0;
   std::uint64_t disk_free_bytes = 0;
   bool disk_is_low = false;
-  // Writes passed on to the coordinator.
+  // The number of writes that were forwarded to the coordinator.
   std::uint64_t forwarded = 0;
   Retention retention{};
-  // As RetentionKeeper has them.
+  // The latest retention report and the total bytes that retention has removed, both from
+  // RetentionKeeper.
   std::optional<RetentionReport> kept{};
   std::uint64_t removed_bytes = 0;
 };
 
-// By what the member's tracer was told.
+// Reads the counts of discarded frames from the member's tracer.
 MetricsMoment::RefusedFrames refused_frames_of(const TraceRing& tracer);
 
-// Belongs to the loop's thread.
+// Use it only on the event loop's thread.
 class Metrics {
  public:
   Metrics(std::string_view cluster, NodeId member, const Build& build = {});
@@ -70,16 +71,16 @@ class Metrics {
   Metrics(const Metrics&) = delete;
   Metrics& operator=(const Metrics&) = delete;
 
-  // A client's request was answered; `kind` is its Request::body.index().
+  // Records that a client's request was answered.  `kind` is the request's Request::body.index().
   void answered(std::size_t kind, const Response& response, Duration took);
 
-  // A job of the disk ended: how long it waited for its thread, and how long it ran.
+  // Records a completed disk job: how long it waited for its thread, and how long it ran.
   void job_ended(Lane lane, Duration waited, Duration ran);
 
-  // Counts what the member records, and measures its elections.
+  // Counts the member's trace events, and uses them to measure the duration of its elections.
   void on_event(const TracedEvent& event);
 
-  // In the text format of Prometheus, version 0.0.4.
+  // Returns all metrics in the text format of Prometheus, version 0.0.4.
   std::string text(const MetricsMoment& now) const;
 
  private:

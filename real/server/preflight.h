@@ -1,6 +1,6 @@
 #pragma once
 
-// What can be known of a member's start without starting it, for `holdfastd --check`.
+// Checks whether a member could start, without starting it.  Used by `holdfastd --check`.
 
 #include <string>
 #include <vector>
@@ -13,18 +13,20 @@
 namespace holdfast::real {
 
 struct Obstacle {
-  // What the member would end with.
+  // The exit code with which the member would fail.
   ExitCode code;
   // What is wrong, and what to do.
   std::string text;
 };
 
-// Reads the certificates and looks at the directory: what there is to say of both, when nothing is
-// wrong.  A directory that a member has open is no obstacle, so that a new configuration can be
-// tried beside the member that it is for.  Nothing is changed.  Requires: config.self.
+// Checks the certificates and the data directory.  Returns a short summary of both, or the first
+// problem.  It is not a problem if the member is running in the directory, so a new configuration
+// can be checked before a restart.  The member's data is not changed.  Requires: config.self is
+// set.
 tl::expected<std::string, Obstacle> look_before_start(const Config& config);
 
-// What the member would warn of at its start: its configuration, and the dates of certificates.
+// Returns the warnings that the member would log at its start, about its configuration and its
+// certificates.
 std::vector<std::string> warnings_before_start(const Config& config);
 
 }  // namespace holdfast::real

@@ -1,19 +1,20 @@
 #pragma once
 
-// What Prometheus' clients in all languages report of their process.
+// The standard process metrics (CPU time, memory, open files) that Prometheus client libraries
+// report.
 
 #include <vector>
 
 namespace holdfast::real {
 
 struct ProcessFigure {
-  // "process_open_fds"; a name that ends in _total is a counter's.
+  // The metric's name, such as "process_open_fds".  A name that ends in _total denotes a counter.
   const char* name;
   const char* help;
   double value;
 };
 
-// Those that the kernel tells now.
+// Returns the current values.  Metrics that cannot be read from the kernel are omitted.
 std::vector<ProcessFigure> process_figures();
 
 }  // namespace holdfast::real

@@ -1,7 +1,7 @@
 #pragma once
 
-// Log lines that say how far a machine is while it learns what it missed: `catching_up` after two
-// seconds and then every five, and `caught_up` at the end.
+// Logs the progress of a machine that is catching up with the log: `catching_up` after two seconds
+// and then every five seconds, and `caught_up` at the end.
 
 #include <cstdint>
 #include <functional>
@@ -18,24 +18,25 @@ class ProgressLog {
   struct Moment {
     Instant now;
     Position begin;
-    // The first position that it has not learned.
+    // The first position that the machine has not learned.
     Position next;
-    // How often it has fetched entries from others, instead of learning them by its vote.
+    // How often the machine has learned entries by fetching them from others instead of by voting.
     std::uint64_t fetches = 0;
-    // While it recovers: the first position that it need not learn.
+    // Set while the machine recovers: the first position after the range that it has to learn.
     std::optional<Position> recovers_to{};
-    // It has no vote, and so fetches everything.
+    // True if the machine is a listener, which does not vote and therefore fetches all entries.
     bool listens = false;
   };
 
-  // The first position that no member has learned.  It asks them, and never waits; none: they have
-  // not answered yet.
+  // Asks the members for the first position that none of them has learned.  It never blocks, and
+  // returns nullopt while they have not answered.
   using Ask = std::function<std::optional<Position>()>;
 
-  // `journal` outlives it.
+  // `journal` must outlive this object.
   ProgressLog(Journal& journal, Ask ask) : journal_(journal), ask_(std::move(ask)) {}
 
-  // About once a second.
+  // Takes a new snapshot of the machine's state, and logs a line if one is due.  Call it about once
+  // a second.
   void note(const Moment& moment);
 
  private:
@@ -45,13 +46,14 @@ class ProgressLog {
   Journal& journal_;
   Ask ask_;
   std::uint64_t fetches_ = 0;
-  // Since when it has been fetching, or has been known to be behind; and when that last held.
+  // The time when the current catch-up began, and the last time at which it was seen to be in
+  // progress.
   std::optional<Instant> since_;
   Instant busy_;
-  // The last line: when, and at which position.
+  // The time of the last `catching_up` line, and the position that the machine had reached then.
   std::optional<Instant> said_;
   Position said_at_;
-  // The members are left alone until then.
+  // The members are not asked again before this time.
   Instant asks_again_;
 };
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// The last things that happened to a member, in words, for those who open its page afterwards.  In
-// memory only: the member's log lines are the full record.
+// A short history of what happened to a member, as sentences for its status page.  It is kept in
+// memory only; the member's log lines are the full record.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,29 +19,30 @@ class RecentEvents {
  public:
   static constexpr std::size_t kEventsMax = 10;
 
-  // What the member knows at one time, which is `status.clock_ms`.
+  // A snapshot of the member's state, taken at the time `status.clock_ms`.
   struct Moment {
     MemberStatus status;
     ListOfMembers list{};
-    // The members that it has a connection to.
+    // The other members to which this member is connected.
     std::set<NodeId> connected{};
-    // The addresses of the machines that learn from it.
+    // The addresses of the listeners that learn the log from this member.
     std::set<std::string> listeners{};
   };
 
   struct Event {
-    // Unix time.
+    // The time of the event, in Unix milliseconds.
     std::uint64_t time_ms = 0;
     std::string text;
   };
 
-  // Records what differs from the last moment.
+  // Adds an event for each change since the previous snapshot.
   void note(Moment now);
 
-  // The latest first.
+  // Returns the last kEventsMax events, the newest first.
   const std::deque<Event>& events() const { return events_; }
 
-  // The last moment with a connection to that member, as Unix time; none: there was none.
+  // Returns the Unix time of the last snapshot in which `member` was connected, or nullopt if it
+  // never was.
   std::optional<std::uint64_t> last_seen_ms(NodeId member) const;
 
  private:

@@ -1,5 +1,7 @@
 #pragma once
 
+// Converts the status of a member or of the whole cluster to JSON.
+
 #include <nlohmann/json.hpp>
 
 #include "protocol/client/messages.h"
@@ -7,17 +9,17 @@
 
 namespace holdfast::real {
 
-// What a member says of itself, for programs: status, role, positions, and so on.
+// Returns a member's status as JSON: its state, its role, its positions, and so on.
 nlohmann::ordered_json status_json(const MemberStatus& status);
 
-// "coordinator" or "follower".
+// Returns "coordinator" or "follower".
 std::string_view role_name(MemberRole role);
 
-// What `holdfast status --json` prints.
+// Returns the JSON that `holdfast status --json` prints.
 nlohmann::ordered_json survey_json(const Survey& found, const std::string& cluster);
 
-// With a newline; on one line unless `indent` is given.  What another machine has said need not be
-// UTF-8.
+// Serializes `json` with a final newline, on one line unless `indent` is given.  Invalid UTF-8,
+// which another machine may have sent, is replaced.
 std::string json_text(const nlohmann::ordered_json& json, int indent = -1);
 
 }  // namespace holdfast::real

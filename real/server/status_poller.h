@@ -1,7 +1,8 @@
 #pragma once
 
-// Looks at a member once a second, for its recent events and its lines of progress.  That needs
-// neither the disk nor the network, unless the member is behind.
+// Samples a member's status once a second and passes it to RecentEvents and ProgressLog.  It uses
+// neither the disk nor the network, except that it asks the other members for their positions while
+// this one is behind.
 
 #include "protocol/service/dispatcher.h"
 
@@ -15,7 +16,7 @@ namespace holdfast::real {
 
 class StatusPoller {
  public:
-  // All outlive it.  `pages` show its recent events.
+  // All arguments must outlive the poller.  The poller makes `pages` show its recent events.
   StatusPoller(Member& member,
                const Dispatcher& dispatcher,
                Journal& journal,

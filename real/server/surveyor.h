@@ -1,7 +1,8 @@
 #pragma once
 
-// A member asks the others for their status, so that one address shows the whole cluster, also
-// through a tunnel.  It asks as a client, on a thread of its own, and only while somebody looks.
+// Lets a member ask the others for their status, so that one HTTP address can show the whole
+// cluster, even through a tunnel.  The Surveyor asks as an ordinary client, on its own thread, and
+// only while look() is being called.
 
 #include <condition_variable>
 #include <mutex>
@@ -19,22 +20,23 @@ namespace holdfast::real {
 
 struct AgedSurvey {
   Survey survey;
-  // Since it was complete.
+  // The time since the survey was completed.
   Duration age;
 };
 
 class Surveyor {
  public:
-  // It calls with `tls`, the member's own; null: with the files of the configuration, if any.
+  // `tls` is the member's own TLS context, which the Surveyor uses to connect.  If it is null, the
+  // Surveyor loads the certificate files in `config`, if there are any.
   explicit Surveyor(Config config, TlsPtr tls = nullptr)
       : config_(std::move(config)),
         tls_(std::move(tls)) {}
 
-  // Waits for a survey that is under way: a second for each member that does not answer.
+  // Waits for a survey in progress, which can take a second for each member that does not answer.
   ~Surveyor();
 
-  // Never waits.  Returns the latest survey, and has another one made soon.  The error is why the
-  // others cannot be asked; it is empty while there is no recent survey yet.
+  // Returns the latest survey without blocking, and requests a new one.  The error text says why
+  // the other members cannot be asked.  An empty error means that there is no recent survey yet.
   tl::expected<AgedSurvey, std::string> look();
 
  private:

@@ -1,7 +1,8 @@
 #pragma once
 
-// Tells systemd that the loop turns, as often as the unit's WatchdogSec asks for: a member that
-// hangs is ended, with a flight record, and started again.
+// Notifies systemd that the event loop is running, as often as the unit's WatchdogSec requires.  If
+// the member hangs, systemd aborts it, which leaves a flight record of its last events, and starts
+// it again.
 
 #include "real/ports/event_loop.h"
 
@@ -9,7 +10,8 @@ namespace holdfast::real {
 
 class Watchdog {
  public:
-  // Does nothing unless systemd asked this process for it (WATCHDOG_USEC).  `loop` outlives it.
+  // The watchdog does nothing unless systemd has enabled it for this process (WATCHDOG_USEC).
+  // `loop` must outlive this object.
   explicit Watchdog(EventLoop& loop);
 
  private:

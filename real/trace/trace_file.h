@@ -1,12 +1,14 @@
 #pragma once
 
-// Events of a member in a file that outlives its process, however that dies: each is in the
-// kernel's pages when the step that said it goes on.  (A machine that dies takes some with it:
-// nothing is synced.)  A ring of the last events stays in memory until save().
+// Stores a member's trace events in a file.  A growing file is memory-mapped, so every recorded
+// event survives however the process dies.  Nothing is synced, so a crash of the machine can lose
+// events.  A file can instead be a ring, which keeps only the latest events, and keeps them in
+// memory until save().
 //
-// A page with the head, as text and numbers, then windows of equal size.  A window begins with its
-// number, which rises by one from window to window in time; then records, 8 bytes aligned: size
-// (32 bits, 0: there are no more), kind (16), words (16), time (64), the words, the bytes.
+// The file consists of one header page, with text and numbers, followed by windows of equal size.
+// A window begins with its sequence number, which increases by one for each new window.  Then come
+// the records, aligned to 8 bytes.  A record has its size (32 bits; 0 ends the window), the event's
+// kind (16 bits), the number of its words (16 bits), its time (64 bits), its words and its bytes.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,28 +25,28 @@
 
 namespace holdfast::real {
 
-// Whose events they are.
+// The header of a trace file, which identifies the member that wrote it.
 struct TraceHead {
   std::uint64_t cluster = 0;
   std::uint64_t log = 0;
   NodeId member;
-  // Seconds since 1970.
+  // When the process started, in Unix seconds.
   std::uint64_t started = 0;
-  // How many lives just before this one aborted, one after the other.
+  // How many consecutive runs of the member aborted immediately before this one.
   std::uint64_t crashes = 0;
 };
 
-// How the life ended that wrote a file.
+// How the process that wrote a file ended.
 struct LifeEnd {
   enum class Kind : std::uint32_t {
-    kNone = 0,  // it goes on; or it was killed, or the machine died
+    kNone = 0,  // the process is still running, was killed, or died with its machine
     kEnded = 1,
     kAborted = 2,
   };
   Kind kind = Kind::kNone;
-  // kEnded: the exit code; kAborted: the signal.
+  // The exit code for kEnded, or the signal number for kAborted.
   std::uint32_t number = 0;
-  // Seconds since 1970.
+  // When the process ended, in Unix seconds.
   std::uint64_t at = 0;
 };
 
@@ -54,36 +56,38 @@ class TraceFile {
 
   struct Size {
     std::size_t window_bytes = 16 << 20;
-    // 0: as many as there are events for; the file must not exist.  Otherwise, at least 2, the last
-    // events are kept; what was there is replaced.
+    // If 0, the file grows as needed and must not exist yet.  Otherwise the file is a ring of this
+    // many windows, at least 2, which keeps the latest events and replaces any existing file.
     std::size_t windows = 0;
   };
 
-  // Space is taken window by window, of a ring at once; a full disk is noticed then.
+  // Creates the file.  Disk space is allocated one window at a time, or all at once for a ring, and
+  // a full disk is detected at those points.
   static Result create(const std::string& path, const TraceHead& head, Size size);
 
   static Result create(const std::string& path, const TraceHead& head) {
     return create(path, head, Size());
   }
 
-  // Cuts off what is not used.
+  // Truncates a growing file to the part that was used.
   ~TraceFile();
 
   TraceFile(const TraceFile&) = delete;
   TraceFile& operator=(const TraceFile&) = delete;
 
-  // What a ring has in memory: all of its file.
+  // For a ring only: returns its memory, which is an image of the whole file.
   std::string_view ring() const;
 
-  // Writes that to the file, as it is or as it was copied; an error loses it.  From any thread, and
-  // allowed in handlers of signals.
+  // Writes `ring`, the result of ring() or a copy of it, to the file.  Write errors are ignored.
+  // May be called from any thread and from signal handlers.
   void save(std::string_view ring) const;
 
-  // False: there is no space for it, nor for any later one.  Never of a ring.
+  // Appends `event`.  Returns false if the disk is full, and then for all later events too.  A ring
+  // never returns false.
   bool record(const TracedEvent& event);
 
-  // What the file is to say of this life, a ring's once it is saved.  Allowed in handlers of
-  // signals.
+  // Records in the header how the process ended.  For a ring, this reaches the file with the next
+  // save().  May be called from signal handlers.
   void mark(LifeEnd end);
 
  private:
@@ -94,9 +98,10 @@ class TraceFile {
 
   bool is_ring() const { return size_.windows > 0; }
 
-  // What is mapped while the file is open: the head, and all of a ring.  To map its windows one by
-  // one let a member that writes one take up to a fifth fewer appends: each page mapped anew is a
-  // fault in the loop's thread.
+  // Returns the size of the part that stays mapped while the file is open: the header and, for a
+  // ring, all windows.  Mapping a ring's windows one at a time would cost up to a fifth of the
+  // member's append throughput, because each newly mapped page causes a page fault on the event
+  // loop's thread.
   std::size_t first_bytes() const;
 
   bool open_window();
@@ -109,12 +114,12 @@ class TraceFile {
   Head* head_ = nullptr;
   char* window_ = nullptr;
   std::uint64_t windows_opened_ = 0;
-  // In the window: where the next record goes.
+  // The offset of the next record in the current window.
   std::size_t at_ = 0;
   bool full_ = false;
 };
 
-// Reads such a file, also one that is being written.
+// Reads a trace file, even while it is being written.
 class TraceReader {
  public:
   static tl::expected<std::unique_ptr<TraceReader>, std::string> open(const std::string& path);
@@ -128,10 +133,11 @@ class TraceReader {
 
   LifeEnd end() const { return end_; }
 
-  // The next in time; false: there is none, or damage().
+  // Reads the next event in the order of time.  Returns false at the end of the file or at a
+  // damaged record, which damage() then describes.
   bool next(TracedEvent& event);
 
-  // What cannot be read, and where; empty: all could.
+  // Says where the file is damaged, or is empty if next() has found no damage.
   const std::string& damage() const { return damage_; }
 
  private:
@@ -146,7 +152,7 @@ class TraceReader {
   TraceHead head_;
   LifeEnd end_;
   std::size_t window_bytes_ = 0;
-  // Offsets of the windows not yet read, the next one last.
+  // The file offsets of the unread windows, in reverse order, so the next window is at the back.
   std::vector<std::size_t> windows_;
   std::size_t at_ = 0;
   std::size_t window_end_ = 0;

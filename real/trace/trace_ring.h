@@ -1,5 +1,7 @@
 #pragma once
 
+// The production implementation of the Tracer interface.
+
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -10,27 +12,27 @@
 
 namespace holdfast::real {
 
-// What the tracer remembers of one event.
+// One recorded trace event.
 struct TracedEvent {
   Instant at;
   EventKind kind{};
   std::vector<std::uint64_t> words;
-  // The beginning of them.
+  // The event's bytes, cut off after TraceRing::kBytesKept.
   std::string bytes;
 };
 
-// The tracer port: the last events, in memory, for whoever asks how it came to this; and how often
-// each point was reached.
+// Keeps the most recent events in memory, to help diagnose a failure.  It also counts how often
+// each coverage point (Point) was reached.
 class TraceRing final : public Tracer {
  public:
-  // Of an event's bytes.
+  // The maximum number of bytes kept for each event.
   static constexpr std::size_t kBytesKept = 128;
 
-  // `watch`, if any, is told of every event in the step that records it.
+  // Keeps at most `events_max` events.  If `watch` is set, record() calls it for every event.
   explicit TraceRing(std::size_t events_max,
                      std::function<void(const TracedEvent&)> watch = nullptr);
 
-  // What is recorded from now on happens then.
+  // Sets the timestamp for the events that are recorded from now on.
   void begin_step(Instant now) { now_ = now; }
 
   void record(EventKind kind,
@@ -39,7 +41,7 @@ class TraceRing final : public Tracer {
 
   void reach(Point point) override;
 
-  // Oldest first.
+  // Returns the kept events, the oldest first.
   std::vector<TracedEvent> events() const;
 
   std::uint64_t reached(Point point) const;
@@ -48,7 +50,7 @@ class TraceRing final : public Tracer {
   Instant now_;
   std::size_t events_max_;
   std::function<void(const TracedEvent&)> watch_;
-  // Once it is full, the oldest is at `next_`.
+  // A ring buffer.  Once it is full, the oldest event is at the index `next_`.
   std::vector<TracedEvent> events_;
   std::size_t next_ = 0;
   std::vector<std::uint64_t> reached_;

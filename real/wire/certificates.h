@@ -1,7 +1,9 @@
 #pragma once
 
-// The PEM files of [tls] as they were at one moment, and what follows from them: who is a member,
-// and until when connections can be made.  Times are seconds since 1970.
+// A snapshot of the PEM files that the [tls] table names.  It determines whether a certificate
+// belongs to a member or a client, and until when connections can be made.  All times are Unix
+// seconds.  An authority is a certificate authority, and "our certificate" is the one in
+// TlsFiles::certificate.
 
 #include <cstdint>
 #include <memory>
@@ -19,22 +21,25 @@ struct x509_store_st;
 
 namespace holdfast::real {
 
-// The first common name of the subject; empty: there is none.
+// Returns the first common name of the certificate's subject, or an empty string if it has none.
 std::string common_name_of(const x509_st* certificate);
 
-// Never changes, and may be used on any thread.
+// Immutable, so it may be used on any thread.
 class Certificates {
  public:
-  // Of each file.  A bundle of all public authorities has a quarter of a MiB.
+  // The maximum size of each file.  For comparison, a bundle of all public authorities has a
+  // quarter of a MiB.
   static constexpr std::uint64_t kFileBytesMax = 16 << 20;
 
-  // With roles it matters who passes for a member.
+  // Whether access control with [roles] is enabled.  If so, members must be distinguishable from
+  // clients, because members may do everything.
   enum class WithRoles : std::uint8_t { kNo, kYes };
 
   struct Source {
-    // Its `authority` signs members.
+    // `files.authority` is the authority that signs the members' certificates.
     TlsFiles files;
-    // Empty: the same file.
+    // The file of the authority that signs the clients' certificates.  If empty, `files.authority`
+    // is used.
     std::string client_authority = {};
     WithRoles roles = WithRoles::kNo;
   };
@@ -44,56 +49,63 @@ class Certificates {
   struct Expiry {
     std::int64_t at = 0;
     std::string file;
-    // Which certificate of that file: its common name.
+    // The common name of the certificate in `file` that expires.
     std::string name;
 
-    // "FILE: expires on DATE (...)", or "expired".
+    // Returns "FILE: expires on DATE (...)", or "FILE: expired on DATE (...)" if the date is before
+    // `now`.
     std::string text(std::int64_t now) const;
   };
 
   using List = std::vector<std::shared_ptr<x509_st>>;
   using Chain = std::span<x509_st* const>;
 
-  // With roles it refuses authorities that do not tell members from clients.  The error names the
-  // file and what is wrong with it.
+  // Reads the files.  With roles, it rejects authorities that cannot distinguish members from
+  // clients.  The error names the file and what is wrong with it.
   static tl::expected<CertificatesPtr, std::string> read(Source source);
 
-  // Reads the same files again.  It is also an error if others would refuse the new certificates,
-  // for a reason that the old ones do not have.
+  // Reads the same files again.  In addition to the errors of read(), it fails if peers would
+  // reject the new certificates for a reason that does not apply to the current ones.
   tl::expected<CertificatesPtr, std::string> read_again(WithRoles roles) const;
 
-  // By the nearest configured authority above the first certificate of `chain`; a tie is a client,
-  // except at the authority of the own certificate.  Authorities are compared by key, so a second
-  // certificate for the clients' authority changes nothing.  Only `chain` can make a member;
-  // `extra` can make a client.  Dates are not looked at.
+  // Decides whether the first certificate of `chain` belongs to a member or a client, by the
+  // nearest configured authority above it.  If an authority of each kind is equally near, the
+  // result is kClient, unless that authority signed our certificate.  Authorities are compared by
+  // key, so a second certificate for the clients' authority changes nothing.  The certificates in
+  // `extra` are also considered, but can only lead to kClient, never to kMember.  Validity dates
+  // are ignored.
   Bearer bearer_of(Chain chain, Chain extra) const;
 
-  // With roles: a warning that the own authority is in both files.  Empty: it is not.
+  // With roles, returns a warning if the authority that signed our certificate is listed for both
+  // members and clients.  Otherwise returns an empty string.
   std::string overlap() const;
 
-  // The members' authority is, or vouches for, every authority of clients.
+  // Returns true if every authority of the clients is the members' authority or is signed by it.
   bool members_vouch_for_clients() const;
 
-  // Why the members' authority does not vouch for the own certificate as a member's, whatever the
-  // date; empty: it does.
+  // Returns why the members' authority does not validate our certificate as a member's, ignoring
+  // dates.  Returns an empty string if it does.
   std::string distrust() const;
 
-  // Why the dates let nobody connect, with the file; empty: they do not.
+  // Returns a message that names the file if validity dates prevent all connections at the time
+  // `now`.  Otherwise returns an empty string.
   std::string untimely(std::int64_t now) const;
 
-  // After this no client can connect: the first date of the own chain with its authority, or the
-  // last one of a file of authorities.
+  // Returns the date after which no client can connect.  That is when the first certificate in our
+  // chain expires, including its authority, or when the last certificate in a file of authorities
+  // expires, whichever is earlier.
   const Expiry& end() const { return end_; }
 
-  // The earlier of end() and the next date on which any authority expires.
+  // Returns the earlier of end() and the next date on which any authority expires.
   Expiry expiry(std::int64_t now) const;
 
-  // What expires within 30 days or has expired, each with its file and what to do.
+  // Returns a warning for each certificate that has expired or expires within 30 days, with its
+  // file and what to do.
   std::vector<std::string> warnings(std::int64_t now) const;
 
   const Source& source() const { return source_; }
 
-  // The own certificate, and those that follow it in its file.
+  // Returns our certificate, followed by the other certificates in its file.
   const List& own() const { return own_; }
 
   evp_pkey_st* key() const { return key_.get(); }
@@ -106,7 +118,8 @@ class Certificates {
   struct Authorities {
     List all;
     std::shared_ptr<x509_store_st> store;
-    // One for each authority: of several certificates for one, the last date counts.
+    // The expiry of each authority in `all`.  If an authority has several certificates, the latest
+    // date counts.
     std::vector<Expiry> dates;
 
     static tl::expected<Authorities, std::string> read(const std::string& file);
@@ -124,7 +137,7 @@ class Certificates {
   std::shared_ptr<evp_pkey_st> key_;
   Authorities members_;
   Authorities clients_;
-  // Those of `clients_` that make a certificate a client's.
+  // The authorities in `clients_` whose signature identifies a certificate as a client's.
   List client_signers_;
   Expiry end_;
 };

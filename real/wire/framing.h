@@ -1,6 +1,7 @@
 #pragma once
 
-// Frames on a stream of bytes: four bytes of length, little endian, then as many bytes.
+// Frames on a byte stream.  Each frame is a four-byte little-endian length followed by that many
+// bytes.
 
 #include <array>
 #include <cstddef>
@@ -16,26 +17,27 @@ namespace holdfast::real {
 
 inline constexpr std::size_t kFrameHeaderBytes = 4;
 
-// Requires: bytes < 4 GiB.
+// Returns the length prefix for a frame of `bytes` bytes.  Requires: bytes < 4 GiB.
 std::array<char, kFrameHeaderBytes> frame_header(std::size_t bytes);
 
-// Cuts what a stream delivers into frames.  Holds no more than what has arrived: a length alone
-// makes it allocate nothing.
+// Splits a byte stream into frames.  It allocates memory only for bytes that have arrived, so a
+// large length prefix alone costs nothing.
 class FrameDecoder {
  public:
   explicit FrameDecoder(std::size_t frame_bytes_max) : frame_bytes_max_(frame_bytes_max) {}
 
-  // For the frames whose length has not arrived yet.
+  // Changes the size limit for all frames whose length prefix has not arrived yet.
   void set_frame_bytes_max(std::size_t bytes) { frame_bytes_max_ = bytes; }
 
-  // Takes the whole of the next frame out of the front of `bytes`, or all of `bytes` towards it.
-  // None: more bytes are needed, or the stream is refused().
+  // Consumes bytes from the front of `bytes` until a frame is complete, and returns that frame.
+  // Returns null if more bytes are needed, or if refused() is true.
   Frame next(std::string_view& bytes);
 
-  // A frame was longer than allowed.  Nothing after it can be understood.
+  // Returns true once a frame has exceeded the size limit.  The rest of the stream cannot be
+  // decoded then.
   bool refused() const { return refused_; }
 
-  // The length that was refused.
+  // Returns the length of the frame that exceeded the limit.
   std::size_t refused_bytes() const { return length_; }
 
  private:

@@ -1,12 +1,15 @@
 #pragma once
 
+// The real clocks of the machine.
+
 #include <cstdint>
 
 #include "protocol/env/time.h"
 
 namespace holdfast::real {
 
-// The machine's monotonic clock: never goes back, stands still while the machine sleeps.
+// Returns the time on the monotonic clock, which never goes back, and stops while the machine is
+// suspended.
 Instant monotonic_now();
 
 // The machine's wall clock, in milliseconds since 1970.  It may jump in either direction.

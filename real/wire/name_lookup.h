@@ -1,7 +1,8 @@
 #pragma once
 
-// A name server may take long or never answer, and a lookup cannot be cancelled.  So each name is
-// looked up in a thread of its own, and the caller can stop waiting at any time.
+// Resolves host names without blocking the caller.  A name server may be slow or never answer, and
+// a lookup cannot be cancelled.  So each name is looked up on its own thread, and the caller can
+// stop waiting at any time.
 
 #include <functional>
 #include <memory>
@@ -16,7 +17,7 @@
 
 namespace holdfast::real {
 
-// An IP address with its port, as the kernel takes it.
+// An IP address and a port, in the form that socket calls take.
 struct SocketAddress {
   sockaddr_storage bytes{};
   socklen_t size = 0;
@@ -24,7 +25,7 @@ struct SocketAddress {
 
 struct FoundAddresses {
   std::vector<SocketAddress> all;
-  // Why there is none; empty: there is.
+  // Why no address was found.  Empty on success.
   std::string error;
 };
 
@@ -32,10 +33,11 @@ class NameLookup {
  public:
   using Done = std::function<void(FoundAddresses)>;
 
-  // Calls `done` once: inside this call for a numeric address, else on another thread.
+  // Starts the lookup.  `done` is called once: inside the constructor for a numeric address, and
+  // otherwise on another thread.
   NameLookup(const Address& host, Done done);
 
-  // From here on `done` is neither called nor running.
+  // After the destructor has returned, `done` is not running and will not be called.
   ~NameLookup();
 
   NameLookup(const NameLookup&) = delete;
@@ -47,7 +49,8 @@ class NameLookup {
   std::shared_ptr<Shared> shared_;
 };
 
-// Waits for the result, until `deadline` of monotonic_now().
+// Looks up `host` and waits for the result, at most until `deadline` on the clock of
+// monotonic_now().
 FoundAddresses look_up(const Address& host, Instant deadline);
 
 }  // namespace holdfast::real

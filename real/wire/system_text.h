@@ -1,10 +1,12 @@
 #pragma once
 
+// Error messages for failed system calls.
+
 #include <string>
 
 namespace holdfast::real {
 
-// What the kernel means by an errno.
+// Returns the standard message for the errno value `code`.
 std::string system_text(int code);
 
 }  // namespace holdfast::real

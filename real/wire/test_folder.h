@@ -1,6 +1,7 @@
 #pragma once
 
-// A folder of a test's own, gone when it ends.
+// For tests: a temporary folder that is removed with its object, and helpers that read and write
+// whole files.
 
 #include <cstddef>
 #include <filesystem>
@@ -41,7 +42,7 @@ class TestFolder {
 
   std::string path(const std::string& name) const { return path_ + "/" + name; }
 
-  // Files and folders directly in it.
+  // Returns the number of files and folders directly in this folder.
   std::ptrdiff_t count() const {
     return std::distance(std::filesystem::directory_iterator(path_),
                          std::filesystem::directory_iterator());

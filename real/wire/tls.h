@@ -1,9 +1,10 @@
 #pragma once
 
-// Who a connection is with, and that nobody listens: TLS 1.3 with certificates on both sides.
+// Authenticates and encrypts connections with TLS 1.3, with certificates on both sides.
 //
-// Every certificate that the authority signed is let in.  Members and clients are told apart by who
-// signs them; names matter for roles only.
+// Every certificate signed by a trusted certificate authority is accepted.  Members and clients are
+// distinguished by which authority signed their certificate.  The names in certificates matter only
+// for access control with [roles].
 
 #include <atomic>
 #include <cstdint>
@@ -22,81 +23,88 @@ struct ssl_ctx_st;
 
 namespace holdfast::real {
 
-// PEM files.
+// The paths of the PEM files that one side of a connection needs.
 struct TlsFiles {
-  // Its own certificate, followed by those that lead to the authority's, and its key.
+  // The file with this side's certificate, followed by any intermediate certificates, and the file
+  // with its private key.
   std::string certificate;
   std::string key;
-  // The certificates of those who sign whom it trusts.
+  // The file with the certificates of the authorities that this side trusts.
   std::string authority;
 
   bool operator==(const TlsFiles&) const = default;
 };
 
-// The steps by which a cluster changes from clear text to TLS.
+// The stages in which a running cluster moves from plain text to TLS.
 enum class TlsMode : std::uint8_t {
-  kAllow,    // calls in clear text, and takes both kinds of calls
-  kPrefer,   // calls by TLS, and takes both kinds
-  kRequire,  // TLS only
+  kAllow,    // connects in plain text; accepts both plain text and TLS
+  kPrefer,   // connects with TLS; accepts both plain text and TLS
+  kRequire,  // connects with TLS; accepts only TLS
 };
 
-// real/wire/certificates.h
+// Defined in real/wire/certificates.h.
 class Certificates;
 using CertificatesPtr = std::shared_ptr<const Certificates>;
 
-// May be used on any thread.
+// A TLS context, which creates a session for each connection.  It may be used on any thread.
 class Tls {
  public:
   enum class Side : std::uint8_t { kCaller, kCalled };
 
-  // Who may be at the other end.  With roles, kMembers refuses a peer that is a client.
+  // The kinds of peers that the context accepts.  If [roles] is configured, kMembers refuses a peer
+  // with a client's certificate.
   enum class Others : std::uint8_t { kMembers, kMembersAndClients };
 
-  // The error names a file that OpenSSL does not take.
+  // Creates a context from certificates that have been read already.  The error names the file that
+  // OpenSSL rejects.
   static tl::expected<std::shared_ptr<Tls>, std::string> make(const CertificatesPtr& certificates,
                                                               Others others,
                                                               TlsMode mode);
 
-  // The error names the file and what is wrong with it.
+  // Reads `files` and creates a context in mode kRequire.  The error names the file and what is
+  // wrong with it.
   static tl::expected<std::shared_ptr<Tls>, std::string> load(const TlsFiles& files);
 
-  // For a port of a member.  Certificates of `members_authority`, if there is one, are trusted as
-  // well, and are those of members.
+  // Creates a context for a port of a member.  If `members_authority` is not empty, certificates
+  // signed by the authority in that file are trusted too, and identify members.
   static tl::expected<std::shared_ptr<Tls>, std::string> load(const TlsFiles& files,
                                                               TlsMode mode,
                                                               const std::string& members_authority);
 
   TlsMode mode() const { return mode_; }
 
-  // Requires: its handshake is complete.
+  // Returns the identity of the session's peer.  Requires: the session's handshake is complete.
   static Peer peer_of(ssl_st* session);
 
-  // Whether `members_authority` is, or vouches for, every authority that this trusts: then each
-  // client could pass for a member.
+  // Returns true if every authority that this context trusts for clients is the members' authority
+  // or is signed by it.  In that case every client could pose as a member.
   bool knows_members_only() const;
 
-  // Reads the files of all again, for new connections.  On an error, all of them keep what they
-  // read before.  Certificates::read_again() says what is an error.
+  // Makes every context in `all` read its files again, for new connections.  If any of them fails,
+  // all keep their old certificates.  Certificates::read_again() describes the errors.
   static tl::expected<void, std::string> reload(std::span<const std::shared_ptr<Tls>> all);
 
-  // All of them use `certificates` for new connections; on an error, none does.
+  // Makes every context in `all` use `certificates` for new connections.  On an error, no context
+  // is changed.
   static tl::expected<void, std::string> use(std::span<const std::shared_ptr<Tls>> all,
                                              const CertificatesPtr& certificates);
 
   CertificatesPtr certificates() const;
 
-  // How often its certificates were replaced.
+  // Returns how often the context's certificates have been replaced.
   std::uint64_t changes() const { return changes_; }
 
-  // For a session that began before the last change: with roles, the other side must not keep a
-  // standing that the present certificates deny it.  Requires: its handshake is complete.
+  // Checks a session that began before the certificates were last replaced.  Returns true if
+  // [roles] is configured and the current certificates classify the peer differently, as a client
+  // instead of a member or the reverse.  Such a connection must be closed.  Requires: the session's
+  // handshake is complete.
   bool is_outdated(ssl_st* session) const;
 
-  // When its own certificate expires: seconds since 1970; none: that is no date.
-  // Certificates::expiry() looks at the authorities as well.
+  // Returns when this side's certificate expires, in Unix seconds, or nullopt if its date is
+  // invalid.  Certificates::expiry() also considers the authorities.
   std::optional<std::int64_t> expires() const;
 
-  // Of one connection that is about to stand; who asks owns it.
+  // Creates the OpenSSL session for one new connection.  The caller owns the session.
   ssl_st* new_session(Side side) const;
 
  private:
@@ -115,7 +123,7 @@ class Tls {
 
 using TlsPtr = std::shared_ptr<Tls>;
 
-// What OpenSSL has to say about the last thing that went wrong on this thread.
+// Returns a description of the last OpenSSL error on this thread, and clears OpenSSL's error queue.
 std::string last_tls_error();
 
 }  // namespace holdfast::real

@@ -1,6 +1,7 @@
 #pragma once
 
-// What OpenSSL leaves to the program that uses it.
+// Helpers for the tasks that OpenSSL leaves to the application: renewing session keys, explaining
+// rejected certificates, and converting dates.
 
 #include <cstdint>
 #include <optional>
@@ -13,24 +14,27 @@ struct x509_store_ctx_st;
 
 namespace holdfast::real {
 
-// Why members that trust the same authority would refuse the certificate of `tls`, as a caller or
-// when it is called; empty: they would not.  Dates are not looked at.
+// Returns why members that trust the same authority would reject the certificate of `tls`, on
+// either incoming or outgoing connections.  Returns an empty string if they would accept it.
+// Validity dates are ignored.
 std::string why_members_refuse(const Tls& tls);
 
-// RFC 8446, 5.5, allows 2^24.5 records under one key of AES-GCM.
+// The number of TLS records after which the key is renewed.  RFC 8446, 5.5, allows 2^24.5 records
+// under one AES-GCM key.
 inline constexpr std::uint64_t kRecordsPerKey = std::uint64_t{1} << 23;
 
-// Call it before each SSL_write(): after so many, the write changes the key of its direction.  The
-// other side does not answer that, so it never has to read while it expects nothing.
+// Call this before each SSL_write().  After `records_per_key` calls, it makes the next write renew
+// the key for sending.  The peer is not asked to reply, so this side never has to read when it
+// expects no data.
 void renew_key_if_due(ssl_st* session, std::uint64_t records_per_key = kRecordsPerKey);
 
-// Why a verification failed, with the date where that is the cause.
+// Returns why the verification of a certificate failed, including the date if a date is the cause.
 std::string why_rejected(x509_store_ctx_st* check);
 
-// A date of a certificate as seconds since 1970; none: it is no date.
+// Converts a date in a certificate to Unix seconds.  Returns nullopt if the date is invalid.
 std::optional<std::int64_t> seconds_of(const asn1_string_st* time);
 
-// Seconds since 1970 as YYYY-MM-DD, in UTC.
+// Formats a time in Unix seconds as YYYY-MM-DD, in UTC.
 std::string date_text(std::int64_t seconds);
 
 }  // namespace holdfast::real

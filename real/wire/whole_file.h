@@ -1,7 +1,7 @@
 #pragma once
 
-// Reads a file into memory, up to a limit.  Inline, so that the simulator's programs can use it
-// without linking TLS.
+// Reads a file into memory, up to a size limit.  The functions are inline so that the simulator's
+// programs can use them without linking this folder's library, which needs TLS.
 
 #include <array>
 #include <cerrno>
@@ -18,8 +18,9 @@
 
 namespace holdfast::real {
 
-// The rest of an open file or pipe.  The error is an errno, and EFBIG for more than `bytes_max`
-// bytes: a regular file is then not read at all, and a pipe only up to the limit.
+// Reads the rest of an open file or pipe.  The error is an errno value.  It is EFBIG if there are
+// more than `bytes_max` bytes; a regular file is then not read at all, and a pipe only up to the
+// limit.
 inline tl::expected<std::string, int> read_to_end(int file, std::uint64_t bytes_max) {
   std::string content;
   struct stat status = {};
@@ -40,14 +41,14 @@ inline tl::expected<std::string, int> read_to_end(int file, std::uint64_t bytes_
   }
 }
 
-// An error of read_to_end() in words, without the name of the file.
+// Returns a message for an error of read_to_end(), without the name of the file.
 inline std::string read_problem(int error, std::uint64_t bytes_max) {
   if (error != EFBIG) return std::generic_category().message(error);
   return "it is larger than the limit of " + size_text(bytes_max) +
          "; check that it is the right file";
 }
 
-// The whole file.  The error is that of read_problem().
+// Reads the whole file at `path`.  The error is the message from read_problem().
 inline tl::expected<std::string, std::string> read_whole_file(const std::string& path,
                                                               std::uint64_t bytes_max) {
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);

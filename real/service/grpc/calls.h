@@ -1,10 +1,10 @@
 #pragma once
 
-// The calls of clients under way, as gRPC's callback API wants them.
+// The gRPC calls in progress, implemented as reactors of gRPC's callback API.
 //
-// gRPC's threads make a call, and tell it what happened; each such thing is posted to the loop's
-// thread, where alone the state of a call is touched, and where it is ended.  A call that has ended
-// is gone when gRPC has done with it.
+// gRPC's threads create a call and notify it of events.  Each event is posted to the event loop's
+// thread, which is the only thread that touches the call's state or ends the call.  An ended call
+// is destroyed once gRPC no longer needs it.
 
 #include <cstddef>
 #include <cstdint>
@@ -28,10 +28,10 @@ namespace holdfast::real::grpc_api {
 
 class Call;
 
-// What all calls of an endpoint have in common.
+// The set of calls in progress on one endpoint, and the state that they share.
 class Calls {
  public:
-  // Everything given by reference outlives it.
+  // The arguments passed by reference must outlive this object.
   Calls(EventLoop& loop,
         const Config& config,
         const Credentials& credentials,
@@ -41,20 +41,23 @@ class Calls {
         credentials_(credentials),
         handle_(std::move(handle)) {}
 
-  // From any thread.  It is kept until it is removed.  False: no call begins any more.
+  // Registers `call` and keeps it alive until remove().  Returns false after stop(), in which case
+  // the call must not begin.  May be called from any thread.
   bool add(const std::shared_ptr<Call>& call);
   void remove(const std::shared_ptr<Call>& call);
 
-  // On the loop's thread.  What is asked from now on is refused.
+  // Makes ask() refuse all further requests with kStopping.  Call it on the loop's thread.
   void wind_down() { winding_down_ = true; }
 
-  // On the loop's thread.  Ends all that are under way (Call::stop()); none begins any more.
+  // Ends all calls in progress with Call::stop(), and lets no new call begin.  Call it on the
+  // loop's thread.
   void stop();
 
-  // Writes that wait for their answers.
+  // Returns the number of writes that are waiting for the member's response.
   std::size_t waiting() const { return waiting_; }
 
-  // Asks the member.  `answered` is not called when the call is gone by then.
+  // Passes `request` to the member, and its response to `answered`.  `answered` is not called if
+  // `call` has been destroyed by then.
   void ask(const std::shared_ptr<Call>& call,
            Request request,
            std::function<void(const Response&)> answered);
@@ -87,16 +90,17 @@ class Call : public std::enable_shared_from_this<Call> {
   Call(const Call&) = delete;
   Call& operator=(const Call&) = delete;
 
-  // The first that happens on the loop's thread.
+  // Starts processing the call.  This is the first method that runs on the loop's thread.
   virtual void begin() = 0;
 
-  // On the loop's thread; later ones do nothing.
+  // Ends the call with `status`; further calls of end() do nothing.  Call it on the loop's thread.
   void end(const grpc::Status& status);
-  // For kTruncated it first asks the member where the log begins.
+  // Ends the call with an error.  For kTruncated it first asks the member where the log begins, and
+  // adds that position to the error.
   void fail(const Failed& failed);
 
-  // The member ends: kUnknown if the client has not been told of a write that was handed on, else
-  // kStopping.
+  // Ends the call because the member is shutting down.  The error is kUnknown if the member has
+  // received a write whose result the client has not been sent, and kStopping otherwise.
   void stop();
 
   bool ended() const { return ended_; }
@@ -104,12 +108,13 @@ class Call : public std::enable_shared_from_this<Call> {
   const std::shared_ptr<const Peer>& peer() const { return peer_; }
 
  protected:
-  // Once.
+  // Sends the final status to gRPC.  end() calls it exactly once.
   virtual void finish(const grpc::Status& status) = 0;
 
   virtual bool owes_outcome() const { return is_writing_; }
 
-  // From gRPC's threads: `happened` runs on the loop's thread, unless the call has ended by then.
+  // Called from gRPC's threads to run `happened` on the loop's thread.  It is skipped if the call
+  // has ended by then.
   template <typename Happened>
   void post(Happened happened) {
     calls_.loop().post([self = shared_from_this(), happened = std::move(happened)] {
@@ -117,7 +122,8 @@ class Call : public std::enable_shared_from_this<Call> {
     });
   }
 
-  // gRPC has done with it.  Its end is for the loop's thread as well.
+  // Called when gRPC no longer needs the call.  Unregisters it, and leaves its destruction to the
+  // loop's thread.
   void gone() {
     auto self = shared_from_this();
     EventLoop& loop = calls_.loop();
@@ -125,7 +131,8 @@ class Call : public std::enable_shared_from_this<Call> {
     loop.post([self = std::move(self)] {});
   }
 
-  // `answered` is not called after the end.
+  // Sends a request to the member.  `answered` receives the response, unless the call has ended by
+  // then.
   void ask(decltype(Request::body) body, std::function<void(const Response&)> answered) {
     ask(std::move(body), patience(), std::move(answered));
   }
@@ -134,7 +141,7 @@ class Call : public std::enable_shared_from_this<Call> {
            Duration patience,
            std::function<void(const Response&)> answered);
 
-  // What is left of the client's.
+  // Returns the time left until the client's deadline, or a default timeout if the client set none.
   Duration patience() const;
 
   Calls& calls() { return calls_; }
@@ -146,11 +153,11 @@ class Call : public std::enable_shared_from_this<Call> {
   grpc::CallbackServerContext& context_;
   const std::shared_ptr<const Peer> peer_;
   bool ended_ = false;
-  // A write that ask() handed on has no answer yet.
+  // True while a write that ask() passed to the member has no response yet.
   bool is_writing_ = false;
 };
 
-// A call that ends when its client gives it up, whatever kind it is.
+// The base class for all kinds of reactors.  It ends the call when the client cancels it.
 template <typename Reactor>
 class ReactorCall : public Reactor, public Call {
  public:
@@ -166,7 +173,7 @@ class ReactorCall : public Reactor, public Call {
   void finish(const grpc::Status& status) override { this->Finish(status); }
 };
 
-// One that writes more than one message, one after the other.
+// A call that streams several messages to the client, one at a time.
 template <typename Reactor>
 class WriterCall : public ReactorCall<Reactor> {
  public:
@@ -177,7 +184,7 @@ class WriterCall : public ReactorCall<Reactor> {
   }
 
  protected:
-  // The next one after written().
+  // Starts sending `message`.  Do not send the next message before written() has been called.
   void write(const google::protobuf::MessageLite& message) {
     outgoing_ = payload_of(message);
     this->StartWrite(&outgoing_);
@@ -189,10 +196,11 @@ class WriterCall : public ReactorCall<Reactor> {
   grpc::ByteBuffer outgoing_;
 };
 
-// What a client asks of the member, or why that is refused.
+// The body of a client's request to the member, or the error with which the request is rejected.
 using Question = tl::expected<decltype(Request::body), Failed>;
 
-// One question, one answer: `fill(out, body)` puts it into the client's terms.
+// A call with one request and one response.  `fill(out, body, config)` converts the member's
+// response into the gRPC message.
 template <typename Out, typename Body>
 class UnaryCall final : public ReactorCall<grpc::ServerUnaryReactor> {
  public:
@@ -225,17 +233,17 @@ class UnaryCall final : public ReactorCall<grpc::ServerUnaryReactor> {
   Fill fill_;
 };
 
-// What a stream of pages is to hold.
+// The parameters of a Read or Tail call, which streams pages of entries.
 struct Reading {
   std::optional<Position> from;
   std::optional<Position> to;
   std::optional<Position> await;
-  // Instead of `from`.
+  // If set, the stream starts at the entries appended at this Unix time, instead of at `from`.
   std::optional<std::uint64_t> since_ms = std::nullopt;
   bool linearizable = false;
-  // On and on.
+  // If true, the stream does not stop at the end of the log but waits for new entries.
   bool follow = false;
-  // It asks for what cannot be.
+  // Set if the request is invalid.  The call then fails with this error.
   std::optional<Failed> wrong = std::nullopt;
 };
 
@@ -256,10 +264,10 @@ class ReadCall final : public WriterCall<grpc::ServerWriteReactor<grpc::ByteBuff
   void written() override;
 
   Reading reading_;
-  // Fixed once it begins to read.
+  // The next and the last position of the range being read.  They are set when reading begins.
   Position next_;
   Position last_;
-  // The member had too much to do.
+  // Retries the read after the member has reported an overload.
   Timer again_;
 };
 
@@ -273,14 +281,16 @@ class AppendStreamCall final
   void OnReadDone(bool ok) override;
 
  private:
-  // So many entries are with the member at a time.  Beyond any of these nothing more is read.
+  // At most kEntriesMax entries wait for the member's response at a time.  The call reads no
+  // further request while its unfinished batches reach any of these three limits.
   static constexpr std::size_t kEntriesMax = 4096;
   static constexpr std::size_t kBatchesMax = 256;
   static constexpr std::size_t kBytesMax = 32 << 20;
-  // Of the failures of one response, which must fit the 4 MiB that clients take by default.
+  // Limits the error texts in one response, because the response must fit into the 4 MiB that
+  // clients accept by default.
   static constexpr std::size_t kTextBytesMax = 1 << 20;
 
-  // One request, until its response is written.
+  // The state of one request message, kept until its response has been written.
   struct Batch {
     v1::AppendStreamResponse response;
     int missing = 0;
@@ -302,20 +312,21 @@ class AppendStreamCall final
   void end_if_done();
 
   grpc::ByteBuffer incoming_;
-  // That of the last batch, and how many of its entries the member has got.
+  // The request of the newest batch, and how many of its entries have been passed to the member.
   v1::AppendStreamRequest request_;
   int handed_on_ = 0;
   bool will_hand_on_ = false;
   std::size_t unanswered_ = 0;
   bool reading_ = true;
   bool has_read_all_ = false;
-  // Of the last request; the call ends with it when those before are answered.
+  // The error of an invalid last request.  The call ends with this error once the earlier requests
+  // have been answered.
   std::optional<Failed> refusal_;
   bool writing_ = false;
-  // Of all batches.
+  // The total number and size of the entries in `batches_`.
   std::size_t entries_ = 0;
   std::size_t entry_bytes_ = 0;
-  // In the order of the requests.
+  // The unfinished batches, in the order of their requests.
   std::deque<std::unique_ptr<Batch>> batches_;
 };
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// What the members' own structs are in the API, and back.
+// Converts between the structs of protocol/client/messages.h and the messages of the gRPC API.
 
 #include <string>
 
@@ -15,7 +15,7 @@ namespace holdfast::real::grpc_api {
 
 namespace v1 = ::holdfast::v1;
 
-// Of trailing metadata.
+// The key of the trailing metadata in which a failed call carries its serialized v1::Failure.
 inline constexpr const char* kFailureKey = "holdfast-failure-bin";
 
 AppendRequest request_of(v1::AppendRequest&& in);
@@ -28,7 +28,7 @@ void fill(v1::MembersResponse& out, const ListOfMembers& list, const Config& con
 
 ChangeMembersRequest request_of(const v1::ChangeMembersRequest& in);
 
-// Its code by the table in holdfast.proto.
+// Converts an error into a gRPC status, whose code follows the table in holdfast.proto.
 grpc::Status status_of(const Failed& failed);
 
 }  // namespace holdfast::real::grpc_api

@@ -1,6 +1,6 @@
 #pragma once
 
-// The certificates of the gRPC port, and who a caller is by them.
+// Supplies the TLS certificates of the gRPC port, and identifies clients by their certificates.
 
 #include <memory>
 #include <mutex>
@@ -17,28 +17,30 @@ namespace holdfast::real {
 
 class Credentials {
  public:
-  // The configuration outlives it.
+  // `config` must outlive this object.
   explicit Credentials(const Config& config) : config_(config) {}
 
-  // As ClientEndpoint::use_certificates().
+  // Makes new connections use the already validated certificates of `checked`; see
+  // ClientEndpoint::use_certificates().
   void use(TlsPtr checked);
 
-  // Only clients of tls.client_authority are let in.  Requires: the configuration has [tls], and
-  // this object outlives the server.
+  // Returns server credentials that accept only clients whose certificate tls.client_authority has
+  // signed.  Requires: the configuration has [tls], and this object outlives the server.
   std::shared_ptr<grpc::ServerCredentials> for_server();
 
-  // May be called on any thread.
+  // Returns the identity of the client that made a call.  May be called on any thread.
   std::shared_ptr<const Peer> peer_of(const grpc::CallbackServerContext& context) const;
 
  private:
-  // gRPC asks when it starts, and before each handshake.
+  // The callback through which gRPC fetches the certificates, at its start and before each
+  // handshake.
   static grpc_ssl_certificate_config_reload_status fetch(void* self,
                                                          grpc_ssl_server_certificate_config** out);
 
   const Config& config_;
   // Guards `next_`.
   std::mutex mutex_;
-  // What gRPC has not fetched yet.
+  // New certificates that gRPC has not fetched yet, or null.
   CertificatesPtr next_;
 };
 

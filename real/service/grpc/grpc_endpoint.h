@@ -2,14 +2,15 @@
 
 // The gRPC API of a member (holdfast.proto).
 //
-// gRPC has threads of its own; a call crosses to the loop's thread once per message, and its state
-// is touched there only.
+// gRPC has its own threads.  Each message of a call is passed to the event loop's thread, which is
+// the only thread that touches the call's state.
 
 #include "real/service/client_endpoint.h"
 
 namespace holdfast::real {
 
-// An OpenEndpoint.
+// Starts the gRPC server, which passes its requests to `handle`.  Returns null if the member has no
+// grpc_address.  The function has the signature of OpenEndpoint (real/service/client_endpoint.h).
 tl::expected<std::unique_ptr<ClientEndpoint>, std::string> open_grpc_endpoint(
     EventLoop& loop, Journal& journal, const Config& config, ClientPort::Handle handle);
 

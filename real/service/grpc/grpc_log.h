@@ -1,6 +1,7 @@
 #pragma once
 
-// What gRPC has to say, as lines of the journal.
+// Writes the error messages of the gRPC library, and the connections that the gRPC port refuses, to
+// the journal.
 
 #include <cstdint>
 #include <map>
@@ -14,48 +15,50 @@
 
 namespace holdfast::real {
 
-// gRPC has one function for all of a process, so there is at most one of these.  Belongs to the
-// loop's thread, except for what gRPC says, which comes from its own.
+// gRPC has one log function for the whole process, so at most one GrpcLog may exist at a time.
+// Call its methods only on the event loop's thread.  gRPC's own messages arrive on gRPC's threads.
 class GrpcLog {
  public:
-  // A handshake that takes longer fails.
+  // The timeout of a connection's handshake.
   static constexpr Duration kHandshakeMax = Duration::seconds(5);
 
-  // What is given outlives it.
+  // `loop` and `journal` must outlive this object.
   GrpcLog(EventLoop& loop, Journal& journal);
   ~GrpcLog();
 
   GrpcLog(const GrpcLog&) = delete;
   GrpcLog& operator=(const GrpcLog&) = delete;
 
-  // gRPC has a new connection.
+  // Records that a connection from `from` was handed to gRPC, so that the log can name the likely
+  // host if a handshake fails.
   void note_caller(const Address& from);
 
-  // A connection that it never had.
+  // Logs a connection that was refused before it reached gRPC.
   void note_refusal(const Address& from, const std::string& sort, const std::string& why) {
     refusals_.note(from, sort, why);
   }
 
   void note_deaf(const std::string& why) { refusals_.note_deaf(why); }
 
-  // How many connections came to nothing.
+  // Returns the number of connections that were refused or whose handshake failed.
   std::uint64_t refused() const { return refusals_.count(); }
 
  private:
-  // From any thread, one at a time.
+  // Handles one of gRPC's log messages.  It is called from any thread, but never concurrently.
   void hear(const std::string& place, const std::string& message);
 
-  // gRPC tells why, and not whose handshake it was.
+  // Logs a failed handshake.  gRPC reports the reason but not the peer, so the line names the hosts
+  // that connected recently.
   void note_failed_handshake(const std::string& why);
   std::string callers() const;
 
   EventLoop& loop_;
   RefusalLog refusals_;
-  // By host, when it last called.
+  // The time of the latest connection from each host.
   std::map<std::string, Instant> lately_;
 
   Journal& journal_;
-  // For hear() alone.
+  // The rate limiter for gRPC's messages.  Only hear() uses it.
   OncePerMinute quiet_;
 };
 

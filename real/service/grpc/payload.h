@@ -1,7 +1,8 @@
 #pragma once
 
-// The bytes of gRPC's messages.  Requests are inflated and parsed here, within the limits that
-// holdfast.proto states: gRPC 1.51 would inflate a message whole before it looks at its size.
+// Converts between gRPC's byte buffers and messages.  Requests are decompressed and parsed here,
+// within the limits that holdfast.proto states, because gRPC 1.51 would decompress a whole message
+// before checking its size.
 
 #include <cstddef>
 #include <optional>
@@ -16,11 +17,12 @@
 
 namespace holdfast::real::grpc_api {
 
-// Makes the server hand requests over as they came.  Its health service gets them inflated.
+// Configures the server to pass requests on without decompressing them.  Only the requests for
+// gRPC's health service are still decompressed for it.
 void receive_payloads(grpc::ServerBuilder& builder, const Config& config);
 
-// Fills `request`, and releases the memory of `payload`.  The refusal is kTooLarge or kBadRequest.
-// From any thread.
+// Parses `payload` into `request`, and releases the memory of `payload`.  Returns nullopt on
+// success, or else the error kTooLarge or kBadRequest.  May be called from any thread.
 std::optional<Failed> parse_payload(grpc::ByteBuffer& payload,
                                     const Config& config,
                                     google::protobuf::MessageLite& request);
