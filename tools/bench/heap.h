@@ -1,11 +1,13 @@
 #pragma once
 
+// Tunes malloc for benchmarks that create many simulated worlds, one after the other.
+
 #include <malloc.h>
 
 namespace holdfast {
 
-// For programs that build one world after the other: memory that a world gave back stays with the
-// process, instead of being returned to the system and faulted in again page by page.
+// Makes malloc keep freed memory in the process, instead of returning it to the system and faulting
+// it in again page by page for the next world.
 inline void keep_heap() {
   constexpr int kKept = 1 << 30;
   mallopt(M_TRIM_THRESHOLD, kKept);

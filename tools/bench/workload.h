@@ -1,7 +1,8 @@
 #pragma once
 
-// The fixed worlds that are timed.  They are the same in every run and on every machine; change
-// one, and its figures can no longer be compared with those of earlier builds.
+// The simulated workloads that the benchmarks time.  They are identical in every run and on every
+// machine.  If a workload is changed, its results can no longer be compared with those of earlier
+// builds.
 
 #include <cstdint>
 
@@ -11,7 +12,7 @@
 
 namespace holdfast::bench {
 
-// What a world did while it was timed.
+// The amount of work that the simulator did during a timed run.
 struct Work {
   std::uint64_t delivered = 0;
   std::uint64_t events = 0;
@@ -21,18 +22,20 @@ struct Work {
   Work& operator+=(const Work& other);
 };
 
-// Whether the world keeps fingerprint, digests and the ring of last events.
+// Whether the simulator keeps its records of the run: the fingerprint, the digests and the ring
+// buffer of recent events.
 enum class Account : std::uint8_t { kKept, kNone };
 
-// 5 replicas, all judges on; node 1 is elected and appends 100 bytes 50 times a second of virtual
-// time.  Links take 0.5 to 1.5 ms, nothing goes wrong, entries are never truncated.
+// A cluster of 5 replicas with all judges (the checkers of correctness properties) enabled.  Node 1
+// is elected and appends 100 bytes 50 times per second of virtual time.  Links take 0.5 to 1.5 ms,
+// there are no faults, and the log is never truncated.
 class SteadyAppends {
  public:
   static constexpr std::size_t kEntryBytes = 100;
 
   SteadyAppends(scenarios::StoreKind store, StackPool& stacks, Account account = Account::kKept);
 
-  // So many seconds of virtual time.  Requires: every judge is content.
+  // Runs for `seconds` of virtual time.  Aborts if a judge reports a violation.
   Work run(std::int64_t seconds);
 
  private:
@@ -47,7 +50,7 @@ class Restarts {
  public:
   Restarts(std::int64_t records, StackPool& stacks);
 
-  // The process is killed, boots, and has restored its log.
+  // Kills the process, boots it again, and runs until it has restored its log.
   void restart();
 
  private:
@@ -57,7 +60,7 @@ class Restarts {
   scenarios::Cluster cluster_;
 };
 
-// Runs the swarm's plan of one seed.  Requires: every judge is content.
+// Runs the random plan that the swarm generates for `seed`.  Aborts if a judge reports a violation.
 Work run_swarm_seed(std::uint64_t seed, StackPool& stacks);
 
 }  // namespace holdfast::bench

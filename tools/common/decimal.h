@@ -1,18 +1,20 @@
 #pragma once
 
-// Whole numbers on a command line.  By itself CLI11 reads 0100 as 64, an empty value as 0, and -1
-// or a number of too many digits as the largest number.
+// Strict parsing of integers on a command line.  By default CLI11 reads 0100 as octal 64, an empty
+// value as 0, and both -1 and a number with too many digits as the largest unsigned number.
 
 #include <CLI/CLI.hpp>
 
 namespace holdfast::tools {
 
-// For Option::transform(): the value is decimal, or hexadecimal after 0x, and not negative.
+// Returns a validator for Option::transform() that accepts a non-negative integer, in decimal or,
+// after 0x, in hexadecimal.
 CLI::Validator decimal();
 
-// Makes every integer option and positional of `app` and its subcommands decimal; signed ones may
-// be negative.  Call it when all options are added.  It knows them by their type names, so an
-// option with a type_name() of its own needs transform(decimal()).
+// Applies this strict parsing to every integer option and positional argument of `app` and its
+// subcommands; signed ones may be negative.  Call it after all options have been added.  It
+// recognizes integers by their type names, so an option with a custom type_name() needs its own
+// transform(decimal()).
 void make_integers_decimal(CLI::App& app);
 
 }  // namespace holdfast::tools

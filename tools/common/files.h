@@ -1,5 +1,7 @@
 #pragma once
 
+// File helpers for the command-line programs, with error messages for their users.
+
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -8,24 +10,28 @@
 
 namespace holdfast::tools {
 
-// Opens /dev/null in the place of standard files that are closed: the next file that is opened
-// would be written to as one of them.  To write to these remains an error.
+// Opens /dev/null in place of each of stdin, stdout and stderr that is closed.  Otherwise the next
+// file that the program opens would get that descriptor, and receive the program's output.
+// /dev/null is opened read-only, so writing to a closed stream still fails.
 void open_standard_files();
 
 constexpr std::uint64_t kFileBytesMax = std::uint64_t{256} << 20;
 
-// The whole content.  A larger file is refused unread, and a pipe when it passes the limit.  An
-// error names the file and says what is wrong.
+// Returns the whole contents of a file.  A file larger than `bytes_max` is refused without being
+// read, and a pipe is refused when it exceeds that limit.  The error names the file and says what
+// is wrong.
 tl::expected<std::string, std::string> read_file(const std::string& path,
                                                  std::uint64_t bytes_max = kFileBytesMax);
 
-// Makes the folder if it is missing.  The file is replaced in one step, and is on the disk before
-// it has its name: nobody ever sees a half of it, on this machine or, where the folder is shared,
-// on another.  A link stays one, and a device or a pipe is written to.  Returns what is wrong and
-// what to do, or nothing.
+// Replaces the file `name` atomically, and creates its folder if that is missing.  The contents are
+// synced before the file gets its name, so no reader ever sees a partial file, even from another
+// machine on a shared folder.  A symbolic link is followed, and a device or a pipe is written to
+// directly.  Returns an empty string on success, or else a message that says what is wrong and what
+// to do.
 std::string write_file(const std::string& name, std::string_view content);
 
-// Adds to the end of a file in one write, and makes it if it is missing.  Returns as write_file().
+// Appends `content` to a file in a single write, and creates the file if it is missing.  The result
+// is an empty string or an error message, as for write_file().
 std::string append_file(const std::string& path, std::string_view content);
 
 }  // namespace holdfast::tools

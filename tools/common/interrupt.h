@@ -1,12 +1,14 @@
 #pragma once
 
+// Lets a long-running command finish cleanly after Ctrl-C.
+
 namespace holdfast::tools {
 
-// From now on Ctrl-C and a request to terminate are noted instead of ending the process; the second
-// one ends it.
+// From now on, the first SIGINT (Ctrl-C) or SIGTERM is only recorded.  A second signal of the same
+// kind ends the process.
 void note_interrupts();
 
-// The signal that came, or 0.
+// Returns the number of the recorded signal, or 0 if none has arrived.
 int interrupt_signal();
 
 }  // namespace holdfast::tools

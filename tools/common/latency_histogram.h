@@ -1,6 +1,7 @@
 #pragma once
 
-// Counts of times, of which a percentile is known to 1.6 %: from a nanosecond to hours, in 30 kB.
+// A histogram of durations from a nanosecond to hours.  It takes 30 kB, and gives percentiles with
+// an error of at most 1.6 %.
 
 #include <array>
 #include <bit>
@@ -25,8 +26,8 @@ class LatencyHistogram {
 
   Duration max() const { return Duration::nanoseconds(static_cast<std::int64_t>(max_)); }
 
-  // No less than so many thousandths of the times, rounded up to the end of their step.  Zero:
-  // there are none.
+  // Returns the duration that `thousandths`/1000 of the samples do not exceed, rounded up to the
+  // end of its bucket.  Returns zero if there are no samples.
   Duration percentile(std::uint64_t thousandths) const {
     if (count_ == 0) return Duration();
     const std::uint64_t wanted = (count_ * thousandths + 999) / 1000;
@@ -41,7 +42,7 @@ class LatencyHistogram {
     return max();
   }
 
-  // How many there are up to the end of each step, of those that have any, from the shortest on.
+  // Returns the upper bound and the sample count of each non-empty bucket, in ascending order.
   std::vector<std::pair<Duration, std::uint64_t>> steps() const {
     std::vector<std::pair<Duration, std::uint64_t>> steps;
     for (std::size_t i = 0; i < counts_.size(); ++i) {
@@ -52,7 +53,7 @@ class LatencyHistogram {
   }
 
  private:
-  // Each power of two has so many steps.
+  // Each power of two is divided into kSteps buckets.
   static constexpr unsigned kStepBits = 6;
   static constexpr std::uint64_t kSteps = 1u << kStepBits;
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// Manual pages and completions of our programs, from what they know of their own command lines.
+// Generates the manual pages and shell completions of our programs from their CLI11 definitions.
 
 #include <string>
 #include <vector>
@@ -10,11 +10,11 @@
 namespace holdfast::tools {
 
 struct Manual {
-  // 1: commands; 8: for administrators.
+  // The section of the manual: 1 for user commands, 8 for administration.
   int section = 1;
-  // A paragraph each, in plain words.
+  // The plain text of the DESCRIPTION section.
   std::string description;
-  // Programs and files to see besides, as "holdfastd(8)".
+  // The related programs and files for the SEE ALSO section, written like "holdfastd(8)".
   std::string see_also;
 
   struct Example {
@@ -25,18 +25,20 @@ struct Manual {
   std::vector<Example> examples = {};
 };
 
-// In the language of man(7).
+// Returns the manual page in the format of man(7).
 std::string man_page(const CLI::App& app, const Manual& manual);
 
-// A file that bash reads: subcommands, options, and files where an option takes one.
+// Returns a bash script that completes subcommands, options, and file names as the values of
+// options.
 std::string bash_completion(const CLI::App& app);
 
-// The same for zsh and fish, which also show what each is for.
+// These two return completion scripts for zsh and fish, which also show a description of each
+// subcommand and option.
 std::string zsh_completion(const CLI::App& app);
 std::string fish_completion(const CLI::App& app);
 
 // Adds the hidden options --print-manual, --print-completion (for bash), --print-zsh-completion and
-// --print-fish-completion, which print these and end the program.
+// --print-fish-completion.  Each prints the corresponding text and ends the program.
 void add_manual(CLI::App& app, const Manual& manual);
 
 }  // namespace holdfast::tools

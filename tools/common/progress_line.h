@@ -1,7 +1,7 @@
 #pragma once
 
-// A line on the terminal that says how far a command is, once there is something to wait for; gone
-// when the command ends.
+// A line on the terminal that shows the progress of a slow command.  It is erased when the
+// ProgressLine is destroyed.
 
 #include <chrono>
 #include <cstdio>
@@ -26,7 +26,8 @@ class ProgressLine {
 
   bool is_on_terminal() const { return on_terminal_; }
 
-  // It is time for another one: not before two seconds, and then every half of one.
+  // Returns true if stderr is a terminal and it is time to call show(): first after two seconds,
+  // and then every half second.
   bool is_due() const { return on_terminal_ && Time::now() >= next_; }
 
   void show(const std::string& text) {

@@ -1,6 +1,7 @@
 #pragma once
 
-// The commands of `holdfast` that copy a log, and make a cluster from a copy.
+// The commands of `holdfast` that back up a log, check a backup, and create a new cluster from a
+// backup or from a Mesos log.
 
 #include <cstdio>
 #include <functional>
@@ -16,10 +17,11 @@ namespace holdfast::tools {
 
 void add_backup_commands(CLI::App& app, const std::function<void(int exit_code)>& done);
 
-// The limits and holds of a backup: "age 7d, no size limit, hold billing from 12".
+// Describes a backup's retention limits and holds, for example "age 7d, no size limit, hold billing
+// from 12".
 std::string stored_retention_text(const std::optional<Retention>& retention);
 
-// Prints a summary of a backup as one line of JSON, with these added as `retention`.
+// Prints `summary` as one line of JSON, after adding the limits and holds as its field "retention".
 void print_backup_json(std::FILE* to,
                        nlohmann::ordered_json summary,
                        const std::optional<Retention>& retention);

@@ -1,6 +1,6 @@
 #pragma once
 
-// What the commands of `holdfast` that call a running cluster have in common.
+// Helpers shared by the commands of `holdfast` that contact a running cluster.
 
 #include <optional>
 #include <string>
@@ -20,33 +20,36 @@ struct CommonArguments {
   bool json = false;
 };
 
-// The arguments, understood.
+// The parsed form of CommonArguments: the configuration, the client's options and the timeout.
 struct Call {
   real::Config config;
   real::ClientOptions client;
   Duration patience;
 };
 
-// Say what is wrong on stderr, as one line with control characters escaped; the exit code.
+// These two print an error on stderr, as one line with control characters escaped, and return the
+// exit code for it.
 int complain(const std::string& text, real::ExitCode code);
 int complain(const real::Failed& failed);
 
-// The same for what does not stop the command.
+// Prints a warning in the same way, for a problem that does not stop the command.
 void warn(const std::string& text);
 
-// None: what is wrong was said, and the exit code is kUsage.
+// The first function parses --deadline, and the second also loads the configuration.  On failure
+// they print the error and return nullopt, and the command should exit with kUsage.
 std::optional<Duration> patience_or_complain(const CommonArguments& common);
 std::optional<Call> prepare(const CommonArguments& common);
 
-// Asks any member who the members are today; if one answers, `call` has those instead of the
-// file's.
+// Asks the cluster for its current members.  If a member answers, they replace the members from the
+// configuration file in `call.client`.
 void learn_members(Call& call);
 
-// The member with this id, after learn_members().  None: there is no such member, which was said;
-// `flag` named it.
+// Calls learn_members() and returns the member with this `id`.  If there is none, prints an error
+// that names the command-line option `flag`, and returns nullopt.
 std::optional<NodeId> find_member(Call& call, unsigned id, const char* flag);
 
-// With --config and --deadline.
+// Adds a subcommand with the description `what` and the options --config and --deadline, which are
+// stored in `common`.
 CLI::App* add_command(CLI::App& app, const char* name, const char* what, CommonArguments& common);
 
 }  // namespace holdfast::tools

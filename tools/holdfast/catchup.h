@@ -1,6 +1,7 @@
 #pragma once
 
-// `holdfast catchup`, and the same wait for other commands.
+// The command `holdfast catchup`, which waits until members have learned every acknowledged entry,
+// and a helper that lets other commands do the same.
 
 #include <functional>
 #include <optional>
@@ -11,7 +12,8 @@
 
 namespace holdfast::tools {
 
-// Client::catchup().  If that takes long, a terminal shows how far the machine is.
+// Calls Client::catchup().  If that takes long and stderr is a terminal, shows the machine's
+// progress.
 real::ClientResult<std::optional<Position>> catch_up_visibly(real::Client& client,
                                                              const real::Address& at,
                                                              Duration patience);

@@ -10,7 +10,8 @@
 
 namespace holdfast::tools {
 
-// Each command, once parsed, runs and says how it ended.  `output` outlives them.
+// Adds these commands to `app`.  Each one runs when it is parsed, and passes its exit code to
+// `done`.  `output` must outlive the commands.
 void add_client_commands(CLI::App& app,
                          Output& output,
                          const std::function<void(int exit_code)>& done);

@@ -1,5 +1,7 @@
 #pragma once
 
+// Finds and loads the configuration file for the commands of `holdfast`.
+
 #include <optional>
 #include <string>
 #include <vector>
@@ -8,18 +10,21 @@
 
 namespace holdfast::tools {
 
-// None: everything that is wrong with the file was said on stderr.
+// Loads `file`.  On failure, prints all its errors on stderr and returns nullopt.
 std::optional<real::Config> load_or_complain(const std::string& file);
 
-// The paths of a folder's configurations, sorted, without the package's example.
+// Returns the sorted paths of the *.toml files in `folder`, except the example.toml that the
+// package installs.
 std::vector<std::string> configurations_in(const std::string& folder);
 
-// The file for commands without --config: the one that HOLDFAST_CONFIG names; else one in the
-// folder that it names or in /etc/holdfast, if all there are of one cluster; a client's comes
-// first. None: there is no such file, which was said on stderr.
+// Returns the configuration file for a command without --config.  If HOLDFAST_CONFIG names a file,
+// that file is used.  Otherwise the file is chosen from the folder that HOLDFAST_CONFIG names, or
+// from /etc/holdfast if it is unset.  All files in the folder must then belong to one cluster, and
+// a client's file is preferred.  If no file can be chosen, prints an error on stderr and returns
+// nullopt.
 std::optional<std::string> default_config_or_complain();
 
-// As load_or_complain(), for a file that must be a member's.
+// Like load_or_complain(), but also fails if the file has no [member] table.
 std::optional<real::Config> load_member_or_complain(const std::string& file);
 
 }  // namespace holdfast::tools

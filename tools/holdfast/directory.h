@@ -9,14 +9,17 @@
 
 namespace holdfast::tools {
 
-// Members name their data directory, the storage the log in it: either will do.
+// Returns the path of the LevelDB database, given either a member's data directory or the folder
+// `log` in it.
 std::string log_in(const std::string& directory);
 
-// After root has made a member in a folder of another user, such as /var/lib/holdfast: gives the
-// data directory to that user, who could not start the member otherwise.  Says so on stderr.
+// If root has created the data directory inside a folder of another user, such as
+// /var/lib/holdfast, this makes that user its owner and reports the change on stderr.  Otherwise
+// that user could not start the member.
 void give_to_owner_of_parent(const std::string& directory);
 
-// Each command, once parsed, runs and says how it ended.
+// Adds these commands to `app`.  Each one runs when it is parsed, and passes its exit code to
+// `done`.
 void add_directory_commands(CLI::App& app, const std::function<void(int exit_code)>& done);
 
 }  // namespace holdfast::tools

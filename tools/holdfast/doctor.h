@@ -1,6 +1,7 @@
 #pragma once
 
-// `holdfast doctor`: says what is wrong with a machine and its cluster, or soon will be.
+// The command `holdfast doctor`, which reports current and imminent problems of a machine and its
+// cluster.
 
 #include <functional>
 

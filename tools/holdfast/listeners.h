@@ -1,6 +1,7 @@
 #pragma once
 
-// `holdfast listeners`: the trees in which machines without a vote learn the log.
+// The command `holdfast listeners`, which shows and manages the trees of listeners.  A listener is
+// a machine that learns the log from a member or another listener, and does not vote.
 
 #include <functional>
 
@@ -8,7 +9,8 @@
 
 namespace holdfast::tools {
 
-// Each command, once parsed, runs and says how it ended.
+// Adds the command and its subcommands to `app`.  Each one runs when it is parsed, and passes its
+// exit code to `done`.
 void add_listener_commands(CLI::App& app, const std::function<void(int exit_code)>& done);
 
 }  // namespace holdfast::tools

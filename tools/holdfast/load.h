@@ -1,6 +1,7 @@
 #pragma once
 
-// `holdfast bench`: how fast a running cluster appends.
+// The command `holdfast bench`, which measures the throughput and latency of appends on a running
+// cluster.
 
 #include <functional>
 

@@ -1,6 +1,7 @@
 #pragma once
 
-// A load of appends on a running cluster, and how long each took.
+// The load generator of `holdfast bench`.  It sends appends to a running cluster and measures their
+// latency.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,50 +20,57 @@
 namespace holdfast::tools {
 
 struct LoadOptions {
-  // The client keeps each entry until it is acknowledged.
+  // The limit on the total size of the entries in flight, because the client keeps each entry in
+  // memory until it is acknowledged.
   static constexpr std::uint64_t kBytesUnderWayMax = std::uint64_t{4} << 30;
 
   real::ClientOptions client;
-  // Of each append.
+  // The timeout of each append.
   Duration patience = Duration::seconds(10);
   std::size_t connections = 1;
-  // Of each entry.
+  // The size of each entry.
   std::size_t bytes = 100;
-  // Not counted, then counted.
+  // The run consists of a warm-up, which is not measured, followed by the measured `time`.
   Duration warm_up = Duration::seconds(1);
   Duration time = Duration::seconds(10);
-  // Closed loop: whenever one is done, the next is sent; so many are under way in all.
+  // For a closed loop: the total number of appends in flight.  Each completed append is followed by
+  // a new one.
   std::size_t outstanding = 64;
-  // Open loop, if not 0: so many a second, at even times, whatever becomes of those before.  A time
-  // is counted from when it was due, so that what had to wait to be sent counts as well.
+  // If not 0, the load is an open loop: this many appends per second, evenly spaced and regardless
+  // of whether earlier ones have completed.  Latency is measured from the scheduled time, so it
+  // includes any wait before sending.
   std::uint64_t rate = 0;
 };
 
-// What was acknowledged within a second, or within more where nothing was for so long.
+// The latencies of the appends acknowledged in one interval.  An interval lasts a second, or longer
+// if no append was acknowledged for that long.
 struct LoadSecond {
   Instant from;
   Instant until;
   Duration p99;
-  // As LatencyHistogram::steps().
+  // The histogram, as LatencyHistogram::steps() returns it.
   std::vector<std::pair<Duration, std::uint64_t>> latencies;
 };
 
 struct LoadResult {
   Duration time;
-  // Acknowledged; of a closed loop within the time, of an open one of those that were due in it.
+  // The latencies of the acknowledged appends.  A closed loop counts those that completed during
+  // the measured time, and an open loop those that were scheduled in it.
   LatencyHistogram latencies;
-  // A disk that stalled once is in one of them, and decides the percentiles of `latencies`.
+  // The latencies second by second.  A single stall of a disk can dominate the percentiles of
+  // `latencies`, but affects only one of these intervals.
   std::vector<LoadSecond> seconds;
-  // By the word of the error.
+  // The number of failed appends, by the error's name (error_name()).
   std::map<std::string, std::uint64_t> errors;
-  // Why the load did not begin: the first append of a connection failed so.
+  // Set if the load never began, because the first append on a connection failed with this error.
   std::optional<real::Failed> not_begun;
-  // Of this process, while it was counted.
+  // The CPU time that this process used during the measured time.
   Duration processor;
-  // The open loop was ended because too many were under way: the cluster is slower than the rate.
+  // True if the open loop was ended early because too many appends were in flight, which means that
+  // the cluster cannot sustain the rate.
   bool overloaded = false;
 
-  // Acknowledged in a second.
+  // Returns the acknowledged appends per second.
   double throughput() const;
 };
 
@@ -74,22 +82,25 @@ class LoadRun {
   LoadRun(const LoadRun&) = delete;
   LoadRun& operator=(const LoadRun&) = delete;
 
-  // Called a few times a second; false ends it early.
+  // A callback that is called a few times a second with the results so far.  Returning false ends
+  // the run early.
   using GoOn = std::function<bool(const LoadResult& so_far)>;
 
-  // The warm-up begins when each connection has had an answer.  If one gets none, that is all.
+  // Runs the load.  The warm-up begins once one append has succeeded on every connection.  If one
+  // of those appends fails, the run ends there.
   LoadResult run(const GoOn& go_on);
 
  private:
   struct Stream {
     std::unique_ptr<real::AppendStream> appends;
-    // What `ready_` was told last: of which connection, and what it waits for.
+    // The connection (AppendStream::connections()) and the poll events that were last registered
+    // with the epoll instance `ready_`.
     std::uint64_t connection = 0;
     short events = 0;
   };
 
-  // One append on each connection.  With TLS that takes a while: over many connections more than a
-  // warm-up.
+  // Sends one append on each connection and waits for the results.  This happens before the
+  // warm-up, because the TLS handshakes of many connections can take longer than the warm-up.
   bool connect(const GoOn& go_on);
   void send(real::AppendStream& stream, real::AppendStream::Done done);
   void append(real::AppendStream& stream, Instant due);
@@ -103,19 +114,19 @@ class LoadRun {
 
   LoadOptions options_;
   std::vector<Stream> streams_;
-  // An epoll of their connections.
+  // The epoll instance that watches the connections of all streams.
   int ready_;
-  // Before that no stream has anything to do by itself.
+  // The earliest time at which a stream may have a timeout or a retry to handle.
   Instant look_at_;
   std::uint64_t client_ = 0;
   std::uint64_t sequence_ = 0;
   Instant from_;
   Instant to_;
-  // Open loop.
+  // For an open loop: when the load began, and how many appends it has sent.
   Instant began_;
   std::uint64_t sent_ = 0;
   bool ending_ = false;
-  // What was acknowledged since then.
+  // The latencies of the current interval, which began at `second_from_`.
   LatencyHistogram second_;
   Instant second_from_;
   LoadResult result_;

@@ -1,6 +1,7 @@
 #pragma once
 
-// `holdfast append --in-flight`: lines are appended without waiting for the ones before them.
+// Implements `holdfast append --in-flight`, which appends lines without waiting for the results of
+// earlier lines.
 
 #include <cstddef>
 
@@ -12,12 +13,12 @@ namespace holdfast::tools {
 
 struct ManyLines {
   std::size_t in_flight = 1;
-  // Of the first line; the others have the next sequence numbers.
+  // The idempotency key of the first line.  The following lines get the next sequence numbers.
   IdempotencyKey key;
 };
 
-// Prints the positions in the order of the lines.  Returns the exit code; a problem of `reader` is
-// the caller's to report.
+// Appends all lines of `reader`, and prints their positions in the order of the lines.  Returns the
+// exit code.  The caller must report any LineReader::problem().
 int append_many_lines(const Call& call, LineReader& reader, const ManyLines& lines, Output& output);
 
 }  // namespace holdfast::tools

@@ -1,6 +1,7 @@
 #pragma once
 
-// `holdfast new-cluster`: writes the files of all members.
+// The command `holdfast new-cluster`, which writes the configuration files, and optionally the
+// certificates, for all members of a new cluster.
 
 #include <functional>
 

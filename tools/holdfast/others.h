@@ -1,7 +1,8 @@
 #pragma once
 
-// What the other members say, before one is made that votes at once: an empty directory may be a
-// lost one, and what its member had promised must not be forgotten by making it a second time.
+// Checks that a cluster is really new before a command creates the data directory of a member that
+// votes at once.  An empty directory may also mean that the member lost its disk.  Creating the
+// directory again would then let the member vote although it has forgotten its promises.
 
 #include <optional>
 #include <vector>
@@ -11,7 +12,7 @@
 
 namespace holdfast::tools {
 
-// Follows what proves it, in what is said to the operator.
+// The second half of an error message, which follows the evidence that the cluster has been in use.
 inline constexpr const char* kInUse =
     ", so this cluster has been in use, and this member may have voted in it: start the member "
     "with an empty directory, and it recovers by itself (docs/operate/maintenance.md, A disk is "
@@ -22,13 +23,15 @@ struct OtherMember {
   real::ClientResult<real::MemberStatus> status;
 };
 
-// Each for a second or two.  Requires: config.self.
+// Asks each of the other members for its status, waiting a second or two for each.  Requires:
+// config.self is set.
 std::vector<OtherMember> ask_others(const real::Config& config, const real::ClientOptions& options);
 
-// Whether the member that `config` is for may be made from a copy of a log.  Not if another answers
-// and is not EMPTY: the cluster was in use.  One that does not answer proves nothing, and then
-// `never_started`, the operator's word for this member, decides.  None: it may; else what is wrong
-// was said, and this is the exit code.
+// Decides whether the member in `config` may be created from a backup or another copy of a log.  It
+// may not if another member answers with a status other than EMPTY, because the cluster has then
+// been in use.  If some member does not answer, the operator must confirm with `never_started` that
+// this member has never run.  Returns nullopt if the member may be created.  Otherwise prints the
+// reason and returns the exit code.
 std::optional<int> refuse_to_make(const real::Config& config, bool never_started);
 
 }  // namespace holdfast::tools

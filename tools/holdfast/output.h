@@ -1,8 +1,8 @@
 #pragma once
 
-// Standard output of `holdfast`, of which nothing is lost unnoticed: the disk that it goes to may
-// be full, and its reader may have gone.  On a terminal, control characters other than
-// newlines and tabs are escaped, whichever command prints them.
+// Wraps the standard output of `holdfast` so that no write error goes unnoticed, such as a full
+// disk or a pipe whose reader has exited.  On a terminal it also escapes control characters other
+// than newlines and tabs, for all commands.
 
 #include <cstdio>
 #include <string>
@@ -14,27 +14,30 @@ namespace holdfast::tools {
 
 class Output {
  public:
-  // All that is printed to `stdout` goes through it while it lives.  One in a process.
+  // While this object exists, everything printed to `stdout` goes through it.  A process may have
+  // only one.
   Output();
   ~Output();
 
   Output(const Output&) = delete;
   Output& operator=(const Output&) = delete;
 
-  // Hands over what was printed so far.  False: it got lost, and so does what is printed later; a
-  // command that goes on printing ends.
+  // Flushes the output.  Returns false if a write has failed, in which case all later output is
+  // lost too, and a command that would keep printing should stop.
   bool flush();
 
   bool is_terminal() const { return is_terminal_; }
 
-  // For text with colours of our own.  Requires: all foreign text in it is escaped.
+  // Prints `text` without escaping it, for text that contains our own colour codes.  Requires: all
+  // parts of `text` that come from users or other machines are already escaped.
   void print_unescaped(std::string_view text);
 
-  // How the program ends whose command ended with `code`.  Says what is wrong, but for a reader who
-  // went away: that ends with kReaderGone, and without a word, as it does elsewhere.
+  // Flushes the output and returns the program's exit code.  That is the command's exit code
+  // `code`, unless `code` is 0 and a write has failed.  A write error is reported on stderr, except
+  // for a closed pipe, which silently yields kReaderGone as in other Unix programs.
   int end(int code);
 
-  // As a shell shows a program that SIGPIPE ended.
+  // The exit code that a shell shows for a program killed by SIGPIPE.
   static constexpr int kReaderGone = 128 + 13;
 
  private:
@@ -43,9 +46,10 @@ class Output {
 
   std::FILE* const inherited_;
   bool is_terminal_ = false;
-  // What may be the first bytes of a character whose other bytes stdio still has.
+  // The last bytes written, held back because they may begin a UTF-8 character whose remaining
+  // bytes are still in stdio's buffer.
   std::string unfinished_;
-  // The first error; 0: none.
+  // The errno value of the first failed write, or 0.
   int error_ = 0;
 };
 

@@ -22,19 +22,22 @@ struct Reading : CommonArguments {
   std::string at;
 };
 
-// Adds --member and --at; `otherwise` is what the command does without them.
+// Adds the options --member and --at to `command`.  `otherwise` tells the help text which machines
+// the command uses without them.
 void add_places(CLI::App& command, Reading& arguments, const char* otherwise);
 
-// The client port of --member or --at, or none.  False: there is no such machine, which was said.
+// Sets `found` to the client address that --member or --at selects, and leaves it unset if neither
+// option was given.  If the option is invalid, prints an error and returns false.
 bool find_wanted(const Reading& arguments,
                  const CLI::App& command,
                  Call& call,
                  std::optional<real::Address>& found);
 
-// The first that answers and votes.
+// Returns the first member that answers and is voting.
 tl::expected<NodeId, real::Failed> choose_member(real::Client& client, const Call& call);
 
-// Each command, once parsed, runs and says how it ended.  `output` outlives them.
+// Adds these commands to `app`.  Each one runs when it is parsed, and passes its exit code to
+// `done`.  `output` must outlive the commands.
 void add_read_commands(CLI::App& app,
                        Output& output,
                        const std::function<void(int exit_code)>& done);

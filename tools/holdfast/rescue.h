@@ -1,6 +1,7 @@
 #pragma once
 
-// The commands of `holdfast` for a log that lost a majority of its members.
+// The `holdfast rescue` commands, which recover a log after a majority of its members has been
+// lost.
 
 #include <functional>
 

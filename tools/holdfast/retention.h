@@ -1,6 +1,6 @@
 #pragma once
 
-// `holdfast retention`: what the log keeps.
+// The `holdfast retention` commands, which show and change how much of the log is kept.
 
 #include <functional>
 
@@ -8,7 +8,8 @@
 
 namespace holdfast::tools {
 
-// Each command, once parsed, runs and says how it ended.
+// Adds these commands to `app`.  Each one runs when it is parsed, and passes its exit code to
+// `done`.
 void add_retention_commands(CLI::App& app, const std::function<void(int exit_code)>& done);
 
 }  // namespace holdfast::tools

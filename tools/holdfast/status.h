@@ -1,6 +1,6 @@
 #pragma once
 
-// What `holdfast status` and `holdfast read --json` print.
+// Formats the output of `holdfast status` and `holdfast read --json`.
 
 #include <string>
 
@@ -11,17 +11,20 @@
 
 namespace holdfast::tools {
 
-// Asks every member and prints whether appends work and a table, or one JSON object; returns the
-// exit code.
+// Asks every member for its status.  Prints whether appends work and a table of the members or,
+// with `json`, one JSON object.  Returns the exit code.
 int show_status(const Call& call, bool json, Output& output);
 
-// The same every second, with JSON as one line each, until the output is closed.
+// Repeats show_status() every second until the output is closed.  With `json`, each report is one
+// line.
 int watch_status(const Call& call, bool json, Output& output);
 
-// On a terminal, with DEL and the C1 control characters as JSON escapes; else as it is.
+// Returns `json` unchanged unless `output` is a terminal, in which case DEL and the C1 control
+// characters are replaced by JSON escapes.
 std::string json_for(const Output& output, std::string json);
 
-// One line: position, and the bytes as text where they are UTF-8, else in hexadecimal digits.
+// Formats an entry as one line of JSON with its position and its bytes.  The bytes are given as
+// text if they are valid UTF-8, and otherwise in hexadecimal.
 std::string entry_json(const real::ReadEntry& entry);
 
 }  // namespace holdfast::tools

@@ -1,7 +1,8 @@
 #pragma once
 
-// What the loads on peers have in common: how they are told what to do, what is counted when, and
-// the report, with the names that `holdfast bench` uses.
+// Shared code of the load generators that benchmark comparable systems ("peers"): their
+// command-line arguments, the measurement interval, and the JSON report, whose field names are
+// those of `holdfast bench`.
 
 #include <charconv>
 #include <cstdint>
@@ -39,7 +40,7 @@ Number number_of(const char* text) {
   return value;
 }
 
-// A closed loop: so many operations are always under way.
+// The settings of a closed-loop load, which always keeps `outstanding` operations in flight.
 struct Load {
   std::string host;
   std::uint16_t port = 0;
@@ -48,7 +49,8 @@ struct Load {
   std::size_t bytes = 100;
   double seconds = 1;
   std::int64_t warm_up_ns = 0;
-  // What ends between these counts: set when the connections are there, which may take a while.
+  // The measurement interval: only operations that complete within it are counted.  begin() sets it
+  // once the connections are established, which may take a while.
   std::int64_t from_ns = std::numeric_limits<std::int64_t>::max();
   std::int64_t to_ns = std::numeric_limits<std::int64_t>::max();
 
@@ -70,13 +72,14 @@ struct Load {
     return load;
   }
 
-  // Now it begins.
+  // Starts the warm-up now.  The measurement interval follows it.
   void begin() {
     from_ns = now_ns() + warm_up_ns;
     to_ns = from_ns + static_cast<std::int64_t>(seconds * 1e9);
   }
 
-  // How many of them are connection `number`'s, counted from 0.
+  // Returns how many of the outstanding operations belong to the connection with the index
+  // `number`, counted from 0.
   std::size_t share(std::size_t number) const {
     return outstanding / connections + (number < outstanding % connections ? 1 : 0);
   }
@@ -96,7 +99,8 @@ class Counted {
     }
   }
 
-  // Calls `progress` until the load is over.  Returns an exit code.
+  // Calls `progress` repeatedly until the measurement interval has ended, and prints the report.
+  // Returns the exit code, which is 1 if an operation failed or none completed.
   int run(const std::function<void()>& progress) {
     double processor = 0;
     bool began = false;

@@ -1,6 +1,6 @@
 #pragma once
 
-// The client's end of a TCP connection to a server that is measured.
+// A load generator's non-blocking TCP connection to the server under test.
 
 #include <array>
 #include <cerrno>
@@ -24,7 +24,7 @@ namespace holdfast::peers {
 
 class Socket {
  public:
-  // Connects, and does not return otherwise.
+  // Connects to the server, or exits the program if that fails.
   Socket(const std::string& host, std::uint16_t port) : fd_(::socket(AF_INET, SOCK_STREAM, 0)) {
     sockaddr_in to{.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {}};
     if (::inet_pton(AF_INET, host.c_str(), &to.sin_addr) != 1) fail("the address must be numeric");
@@ -41,7 +41,8 @@ class Socket {
   Socket(const Socket&) = delete;
   Socket& operator=(const Socket&) = delete;
 
-  // What to wait for: `more` if something is to be sent that was not put yet.
+  // Returns the descriptor and the events to poll for.  Set `more` if the caller has data to send
+  // that it has not passed to put() yet.
   pollfd handle(bool more) const {
     const int events = more || sent_ < out_.size() ? POLLIN | POLLOUT : POLLIN;
     return {.fd = fd_, .events = static_cast<short>(events), .revents = 0};
@@ -49,7 +50,7 @@ class Socket {
 
   void put(std::string_view bytes) { out_ += bytes; }
 
-  // Sends as much of what was put as the kernel takes now.
+  // Sends as many of the bytes queued by put() as the kernel accepts without blocking.
   void flush() {
     while (sent_ < out_.size()) {
       const ssize_t sent = ::send(fd_, out_.data() + sent_, out_.size() - sent_, MSG_NOSIGNAL);
@@ -61,7 +62,7 @@ class Socket {
     sent_ = 0;
   }
 
-  // Gives what is there by now to `use`, in parts.
+  // Reads all bytes that have arrived, and passes them to `use` in one or more pieces.
   template <typename Use>
   void receive(const Use& use) {
     std::array<char, 64 << 10> buffer;
@@ -80,8 +81,9 @@ class Socket {
   std::size_t sent_ = 0;
 };
 
-// Waits until one of `lines`, pointers to what has `handle` and `progress`, can go on, and lets
-// them.
+// Waits up to 100 ms until one of the connections in `lines` is ready, and then calls progress() on
+// all of them.  The elements of `lines` are pointers to objects with the methods handle() and
+// progress().
 template <typename NonVoterNetwork>
 void progress_all(const NonVoterNetwork& lines) {
   std::vector<pollfd> handles;

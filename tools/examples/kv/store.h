@@ -6,10 +6,11 @@
 // standby that serves reads; the coordinator appends the writes.  There are two kinds of snapshot:
 //
 //   save()      writes a local file, which only makes the next start faster;
-//   compact()   puts a snapshot into the log and then truncates what that covers, so that a member
-//               that has lost its disk or is far behind comes back from the log alone.
+//   compact()   appends a snapshot to the log and then truncates the entries that it covers, so a
+//               member that has lost its disk or is far behind can recover from the log alone.
 //
-// The lines that test `bug_` plant mistakes for the simulation to find.  Leave them out of a copy.
+// The lines that test `bug_` insert deliberate bugs for the simulator to find.  Remove them when
+// you copy this file.
 
 #include <algorithm>
 #include <array>
@@ -32,16 +33,16 @@ using holdfast::Position;
 
 enum class Bug : std::uint8_t {
   kNone,
-  kAppliedTwice,        // the file has only the values, so a restart applies the log to them again
-  kReadWithoutBarrier,  // a read returns whatever this member has
-  kTruncationIgnored,   // a member that has missed truncated entries just goes on
-  kSavedInPlace,        // the file is overwritten piece by piece
-  kRenamedBeforeSync,   // the file gets its name before its contents are durable
-  kServesTooEarly,      // a read does not wait until what was learned is applied
+  kAppliedTwice,        // a restart applies the log again to the values from the file
+  kReadWithoutBarrier,  // a read returns this member's possibly stale value
+  kTruncationIgnored,   // a member that has missed truncated entries skips them
+  kSavedInPlace,        // the snapshot file is overwritten in place, piece by piece
+  kRenamedBeforeSync,   // the snapshot file is renamed before its contents are durable
+  kServesTooEarly,      // a read does not wait until the learned entries are applied
   kTruncatesFirst,      // the log is truncated before the snapshot is in it
-  kTruncatesTooFar,     // the truncation takes one position that the snapshot does not cover
+  kTruncatesTooFar,     // the truncation removes one position that is not in the snapshot
   kSnapshotWithoutIds,  // a snapshot forgets which writes were applied
-  kAcknowledgesEarly,   // a write is acknowledged while it is still on its way
+  kAcknowledgesEarly,   // a write is acknowledged before its append has completed
 };
 
 inline constexpr std::array<std::pair<Bug, std::string_view>, 10> kBugs = {{
@@ -57,7 +58,8 @@ inline constexpr std::array<std::pair<Bug, std::string_view>, 10> kBugs = {{
     {Bug::kAcknowledgesEarly, "acknowledges_early"},
 }};
 
-// Entries and snapshots consist of numbers, "12 ", and of texts after their length, "3 abc".
+// Entries and snapshots are sequences of fields.  A number is encoded like "12 ", and a string as
+// its length followed by its bytes, like "3 abc".
 inline std::string field(std::uint64_t number) {
   return std::to_string(number) + ' ';
 }
@@ -66,7 +68,7 @@ inline std::string field(std::string_view text) {
   return field(text.size()).append(text);
 }
 
-// Takes fields from the front of `rest`.  After a malformed one, `ok` is false.
+// Parses fields from the front of `rest`.  After a malformed field, `ok` is false.
 struct Fields {
   std::string_view rest;
   bool ok = true;
@@ -98,8 +100,9 @@ class Store final : public holdfast::StateMachine {
         follower_(host.node()),
         advanced_(host.scheduler()) {}
 
-  // At the coordinator.  A client numbers its writes in ascending order and has one under way at a
-  // time.  Repeated under the same id, at any time and at any member, a write takes effect once.
+  // Call put() and append() on the coordinator.  A client must number its writes in ascending order
+  // and have only one in flight at a time.  A write that is repeated with the same `id`, at any
+  // time and on any member, takes effect only once.
   Outcome put(std::string_view key, std::string_view value, IdempotencyKey id) {
     return write(kPut, key, value, id);
   }
@@ -108,7 +111,8 @@ class Store final : public holdfast::StateMachine {
     return write(kAppend, key, value, id);
   }
 
-  // At any member; linearizable.  A missing key is "".  None: ask again, or ask another member.
+  // A linearizable read, which works on any member.  A missing key has the value "".  Returns
+  // nullopt if the read could not be completed; try again, or ask another member.
   std::optional<std::string> get(const std::string& key) {
     if (bug_ == Bug::kReadWithoutBarrier) return value_of(key);
     const auto end = host_.log().reader().barrier(kPatience);
@@ -119,7 +123,8 @@ class Store final : public holdfast::StateMachine {
     return value_of(key);
   }
 
-  // At any member.  After a failure the file is the old one or the new one.
+  // Writes a snapshot to a local file, on any member.  After a failure the file holds either the
+  // old snapshot or the new one.
   Outcome save() {
     if (saving_) return Outcome::kFailed;
     const Raised saving(saving_);
@@ -129,15 +134,17 @@ class Store final : public holdfast::StateMachine {
     return Outcome::kOk;
   }
 
-  // At the coordinator.  Wherever this is interrupted, the log still has all that a member needs.
+  // Appends a snapshot to the log and truncates the entries that it covers.  Call it on the
+  // coordinator.  If it is interrupted at any point, the log still has everything that a member
+  // needs.
   Outcome compact() {
     if (!leads()) return Outcome::kFailed;
     holdfast::Log::Writer writer = host_.log().current_writer();
-    // Taken together, before the first wait: writes go on meanwhile.
+    // Take both before the first wait, because other writes continue while this fiber waits.
     const Position covered = applied_;
     const std::string bytes = snapshot();
     if (bug_ == Bug::kTruncatesFirst) writer.truncate(covered);
-    // In pieces, since the size of an entry is limited.
+    // Append the snapshot in pieces, because the size of an entry is limited.
     for (std::size_t offset = 0; offset < bytes.size();) {
       const std::string head =
           field(kPiece) + field(covered.value) + field(bytes.size()) + field(offset);
@@ -161,9 +168,9 @@ class Store final : public holdfast::StateMachine {
     }
   }
 
-  // Takes over once it has applied what earlier coordinators wrote.  From then on its state is
-  // current, which a snapshot needs to be of use, and a write that depends on the state to be
-  // right.
+  // Runs when this member becomes the coordinator.  The store accepts writes only after it has
+  // applied all entries of earlier coordinators.  From then on its state is current, which matters
+  // for snapshots and for any write that depends on the state.
   void lead() override {
     has_taken_over_ = false;
     const std::optional<Position> inherited = host_.log().reader().learned();
@@ -172,13 +179,14 @@ class Store final : public holdfast::StateMachine {
     host_.moment("took_over");
   }
 
-  // Whether it takes writes.
+  // Returns true if this member accepts writes.
   bool leads() const { return has_taken_over_ && host_.node().coordinating(); }
 
-  // The first position that it has not applied.
+  // Returns the first position that the store has not applied.
   Position applied() const { return applied_; }
 
-  // Equal on all members that have come equally far: "a=x b=y; ids 7.1 8.3".
+  // Returns the state as text, such as "a=x b=y; ids 7.1 8.3".  It is equal on all members that
+  // have applied the same entries.
   std::string state() const {
     std::string text;
     for (const auto& [key, value] : values_)
@@ -189,7 +197,7 @@ class Store final : public holdfast::StateMachine {
     return text;
   }
 
-  // Everything that its future depends on, for the model checker.
+  // Returns all state that affects future behaviour, so that the model checker can compare states.
   std::string digest() const {
     std::string text = field(snapshot()) + field(follower_.position().value) +
                        field(has_taken_over_) + field(saving_);
@@ -201,21 +209,25 @@ class Store final : public holdfast::StateMachine {
   }
 
  private:
-  // The first field of an entry.
+  // The kinds of entries.  The kind is the first field of each entry, and kPiece is a piece of a
+  // snapshot.
   static constexpr std::uint64_t kPut = 1, kAppend = 2, kPiece = 3;
   static constexpr std::string_view kFile = "snapshot";
   static constexpr holdfast::Duration kPatience = holdfast::Duration::seconds(5);
 
-  // Entries that this member needs are truncated, so it searches the log for a snapshot.
+  // The state of a search for a snapshot in the log, which begins when entries that this member
+  // needs have been truncated.
   struct Gap {
-    // Where the log begins now, and the position before which a snapshot must be complete.
+    // The log's current first position, and the position by which the search must have found a
+    // complete snapshot.
     Position begin;
     Position search_end;
-    // The pieces seen so far, by the first position that their snapshot does not cover.
+    // The bytes collected so far of each snapshot, keyed by the first position that the snapshot
+    // does not cover.
     std::map<Position, std::string> snapshots = {};
   };
 
-  // Lowers the flag again even if the fiber is cancelled.
+  // Sets a flag for the duration of a scope, and clears it even if the fiber is cancelled.
   struct Raised {
     explicit Raised(bool& raised) : flag(raised) { flag = true; }
 
@@ -235,7 +247,8 @@ class Store final : public holdfast::StateMachine {
     return found == values_.end() ? "" : found->second;
   }
 
-  // There is no need to wait until it is applied: every read does that.
+  // Appends a write to the log.  It need not wait until the write is applied, because every read
+  // waits for that.
   Outcome write(std::uint64_t kind,
                 std::string_view key,
                 std::string_view value,
@@ -250,7 +263,8 @@ class Store final : public holdfast::StateMachine {
     return outcome;
   }
 
-  // Never waits, so no other fiber sees a part of a batch.
+  // Processes one batch from the log.  It never waits, so no other fiber sees a partly applied
+  // batch.
   void follow(const holdfast::Follower::Batch& batch) {
     if (batch.kind == holdfast::Follower::Kind::kTruncated) {
       follower_.seek(batch.next);
@@ -274,7 +288,8 @@ class Store final : public holdfast::StateMachine {
       host_.stop("the entry at position " + std::to_string(entry.position.value) +
                  " is not one of this store; run the program that wrote it");
     }
-    // The log drops a repeated write only while it has the first one, so the state keeps the ids.
+    // The log detects a repeated write only while it still has the original, so the state must keep
+    // the ids too.
     if (entry.key != IdempotencyKey{}) {
       const auto [last, is_new] = sequences_.try_emplace(entry.key.client, entry.key.sequence);
       if (!is_new && entry.key.sequence <= last->second) return;
@@ -284,7 +299,8 @@ class Store final : public holdfast::StateMachine {
     values_[key] += fields.rest;
   }
 
-  // Snapshots that cover the same positions are equal, so their pieces may be mixed.
+  // Collects the snapshot pieces in `batch`.  Snapshots that cover the same positions are
+  // identical, so their pieces may be mixed.
   void search(const holdfast::Follower::Batch& batch) {
     for (const holdfast::Entry& entry : batch.entries) {
       Fields fields{*entry.bytes};
@@ -295,7 +311,7 @@ class Store final : public holdfast::StateMachine {
       if (!fields.ok || covered < gap_->begin) continue;
       std::string& bytes = gap_->snapshots[covered];
       if (offset <= bytes.size()) bytes.replace(offset, fields.rest.size(), fields.rest);
-      // Goes back to the writes that were appended while the snapshot was on its way.
+      // restore() seeks back, so that the writes appended between the pieces are applied too.
       if (bytes.size() == size && restore(bytes)) return gap_.reset();
     }
     if (batch.next <= gap_->search_end) return;
@@ -312,7 +328,8 @@ class Store final : public holdfast::StateMachine {
     return bytes;
   }
 
-  // False: the snapshot is malformed, and nothing has changed.
+  // Replaces the state with the snapshot `bytes`.  Returns false and changes nothing if the
+  // snapshot is malformed.
   bool restore(std::string_view bytes) {
     Fields fields{bytes};
     const Position covered{fields.number()};
@@ -367,10 +384,11 @@ class Store final : public holdfast::StateMachine {
   holdfast::Host& host_;
   const Bug bug_;
 
-  // The replicated state: all that a snapshot holds.
+  // The next three fields are the replicated state, which is exactly what a snapshot holds.
   Position applied_;
   std::map<std::string, std::string> values_;
-  // The last write of each client.  With short-lived clients, let them expire by position.
+  // The sequence number of each client's last write.  If your clients are short-lived, expire these
+  // entries based on the log position.
   std::map<std::uint64_t, std::uint64_t> sequences_;
 
   holdfast::Follower follower_;

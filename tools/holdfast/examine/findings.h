@@ -1,6 +1,6 @@
 #pragma once
 
-// What `holdfast doctor` looks at.
+// The checks that `holdfast doctor` runs, and their results.
 
 #include <cstdint>
 #include <string>
@@ -13,25 +13,27 @@ namespace holdfast::tools {
 struct Finding {
   enum class Level : std::uint8_t {
     kFine,
-    kWarning,  // it works, and may not for long
+    kWarning,  // everything works now, but may soon fail
     kProblem,
   };
 
   Level level = Level::kFine;
-  // One word: "disk".
+  // One word for the subject of the check, such as "disk".
   std::string topic;
   std::string text;
-  // Empty if it is fine.
+  // What the operator should do.  Empty if the level is kFine.
   std::string next_step = {};
 };
 
 using Findings = std::vector<Finding>;
 
-// Clock and certificates; for a member's file also its directory, disk and limits.  Syncs a file
-// without a name a few dozen times, and changes nothing.
+// Checks this machine's clock and certificates.  With a member's configuration it also checks the
+// data directory, the disk and the resource limits.  To time the disk it syncs an unnamed temporary
+// file a few dozen times; it changes nothing else.
 Findings examine_machine(const real::Config& config);
 
-// Names, and what the members say: also their versions, clocks and certificates.
+// Checks that the members' host names resolve, and examines the status that the members report,
+// including their versions, clocks and certificates.
 Findings examine_cluster(const real::Config& config, Duration patience);
 
 }  // namespace holdfast::tools

@@ -1,6 +1,6 @@
 #pragma once
 
-// The lines that `holdfast append` reads from a file or from its standard input.
+// Reads the lines that `holdfast append` appends, from a file or from standard input.
 
 #include <cstddef>
 #include <cstdint>
@@ -10,15 +10,15 @@
 
 namespace holdfast::tools {
 
-// No cluster accepts a larger entry: it is the highest value of tunables.entry_bytes_max.
+// The highest allowed value of tunables.entry_bytes_max, so no cluster accepts a larger entry.
 constexpr std::uint64_t kEntryBytesMax = std::uint64_t{64} << 20;
 
 class LineReader {
  public:
   using Warn = std::function<void(const std::string& text)>;
 
-  // `path` "-" is the standard input.  `warn` is told once each of a byte order mark, UTF-16 and
-  // carriage returns; the lines keep those bytes.
+  // Opens `path`, where "-" means standard input.  `warn` is called at most once for each of these:
+  // a byte order mark, UTF-16, and carriage returns.  Those bytes are not removed from the lines.
   LineReader(const std::string& path, Warn warn);
   ~LineReader();
 
@@ -27,14 +27,15 @@ class LineReader {
 
   enum class Wait : std::uint8_t { kNo, kYes };
 
-  // Without its newline.  None: the input has ended or failed, or with kNo, no whole line has come
-  // yet.
+  // Returns the next line without its newline.  Returns nullopt if the input has ended or failed
+  // or, with Wait::kNo, if no whole line has arrived yet.
   std::optional<std::string> next(Wait wait);
 
-  // Why the input was not read to its end, naming it; empty: nothing is wrong.
+  // Returns a message that names the input and says why it could not be read to its end.  Empty if
+  // there was no error.
   const std::string& problem() const { return problem_; }
 
-  // The problem is a line of more than kEntryBytesMax bytes.
+  // Returns true if the error is a line of more than kEntryBytesMax bytes.
   bool met_long_line() const { return met_long_line_; }
 
  private:
@@ -46,7 +47,8 @@ class LineReader {
   const Warn warn_;
   int file_ = -1;
   std::string buffer_;
-  // Of the next line; it has no end before `searched_`.
+  // The next line starts at the offset `begin_` in `buffer_`, and has no newline before the offset
+  // `searched_`.
   std::size_t begin_ = 0;
   std::size_t searched_ = 0;
   std::size_t lines_ = 0;

@@ -1,6 +1,7 @@
 #pragma once
 
-// A certificate authority of a new cluster's own.
+// A small certificate authority that issues the certificates of a new cluster, for `holdfast
+// new-cluster`.
 
 #include <memory>
 #include <string>
@@ -10,13 +11,13 @@
 
 namespace holdfast::tools {
 
-// Both in PEM.
+// A certificate and its private key, both in PEM format.
 struct Credentials {
   std::string certificate;
   std::string key;
 };
 
-// Keys are P-256.  Errors are OpenSSL's.
+// All keys use the curve P-256.  Error texts come from OpenSSL.
 class Authority {
  public:
   static constexpr int kOwnDays = 3650;
@@ -26,7 +27,9 @@ class Authority {
 
   tl::expected<Credentials, std::string> own() const;
 
-  // With a `host`, of a member there, which calls and is called; else of a client.
+  // Issues a certificate with the common name `name`.  With a `host`, it is a member's certificate
+  // for that host, valid for both TLS servers and TLS clients.  Without one, it is a client's
+  // certificate.
   tl::expected<Credentials, std::string> sign(const std::string& name,
                                               const std::string& host = {}) const;
 
