@@ -23,15 +23,14 @@ namespace holdfast::protocol_client {
 // Why a call did not succeed.
 enum class ErrorKind : std::uint8_t {
   // Errors of writes.  After all except kUnknown nothing was written, and nothing will be.
-  // this member is not the coordinator; ask the one it names, or any other member
-  kNotCoordinator = 1,
-  kUnknown = 2,       // the entry may be written now or later; the next election decides
-  kLostElection = 3,  // another member is, or wants to become, the coordinator
-  kTooFewVoters = 4,  // fewer than a quorum of members can vote
-  kNotVoting = 5,     // this member does not vote
-  kDeadline = 6,      // no quorum answered in time
-  kTooLarge = 7,      // the entry is larger than entry_bytes_max
-  kBadTruncate = 8,   // `to` is below the log's beginning, or above the acknowledged end + 1
+  kNotCoordinator = 1,  // ask the coordinator that the error names, or any other member
+  kUnknown = 2,         // the entry may be written now or later; the next election decides
+  kLostElection = 3,    // another member is, or wants to become, the coordinator
+  kTooFewVoters = 4,    // fewer than a quorum of members can vote
+  kNotVoting = 5,       // this member does not vote
+  kDeadline = 6,        // no quorum answered in time
+  kTooLarge = 7,        // the entry is larger than entry_bytes_max
+  kBadTruncate = 8,     // `to` is below the log's beginning, or above the acknowledged end + 1
 
   // Errors of reads (protocol/model/read_error.h).
   kBadRange = 9,

@@ -80,7 +80,7 @@ struct FrameCounts {
 // frame.
 struct NetworkCounters : FrameCounts {
   std::map<std::size_t, FrameCounts> by_kind;
-  // incoming connections that were refused or never completed the handshake
+  // The incoming connections that were refused or never completed the handshake.
   std::uint64_t refused = 0;
 };
 

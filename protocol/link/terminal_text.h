@@ -11,8 +11,8 @@
 namespace holdfast::protocol_link {
 
 // Returns `text` as a single line.  Control characters (C0, DEL and C1) and bytes that are not
-// UTF-8 become backslash escapes: those for newline, carriage return and tab, or else \xNN.
-// Everything else is kept, including backslashes, so a second pass changes nothing.
+// UTF-8 become \n, \r, \t or \xNN.  Everything else is kept, including backslashes, so a second
+// pass changes nothing.
 std::string terminal_text(std::string_view text);
 
 // Like terminal_text(), but keeps newlines and tabs.
