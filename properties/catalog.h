@@ -1,5 +1,8 @@
 #pragma once
 
+// The catalog of all properties, and the factory for their judges.  A judge checks one property
+// against the events of a run.
+
 #include <memory>
 #include <span>
 #include <vector>
@@ -13,16 +16,16 @@ struct CatalogEntry {
   std::unique_ptr<Judge> (*make)(const Bench& bench) = nullptr;
 };
 
-// Every property there is, in the order in which the judges are asked.
+// Returns all properties, in the order in which their judges are called.
 std::span<const CatalogEntry> catalog();
 
-// What the run was allowed to do to the cluster.
+// Says which faults a run may inject, and therefore which judges are active.
 enum class Profile : std::uint8_t {
-  kBudget,  // what the protocol promises to survive: every judge sits
-  kBeyond,  // more: only the judges whose property still holds
+  kBudget,  // Only faults that the protocol promises to survive: all judges are active.
+  kBeyond,  // Worse faults too: only judges of properties that still hold are active.
 };
 
-// Whether the judge of a property sits in runs of a profile.
+// Returns true if the judge of this property is active in runs with `profile`.
 constexpr bool sits(const PropertyInfo& info, Profile profile) {
   return profile == Profile::kBudget || info.beyond == Beyond::kHolds;
 }

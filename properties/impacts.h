@@ -1,13 +1,14 @@
 #pragma once
 
-// Why a broken property matters to somebody who only uses the log.
+// Explains, for each property, what its violation would mean to a user of the log.
 
 #include <string_view>
 
 namespace holdfast::properties {
 
-// What a client could lose, in one sentence.  Empty if the catalog has no such property: a judge
-// from elsewhere has its sentence in PropertyInfo::impact.
+// Returns one sentence on what a client could lose if `property` is violated.  Returns an empty
+// string for a property that is not in the catalog; such a property has its sentence in
+// PropertyInfo::impact.
 std::string_view impact_of(std::string_view property);
 
 }  // namespace holdfast::properties

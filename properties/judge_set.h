@@ -23,13 +23,14 @@
 
 namespace holdfast::properties {
 
-// All judges over one run.  The runner hands over every event in the order of the run and says
-// what the world did to the nodes; the judge set passes to each judge only what it asked for.
+// Holds all judges of one run; each judge checks one property.  The code that runs the simulation
+// passes in every event in order, and reports boots, crashes and other faults.  The set forwards
+// each event to the judges that subscribed to its kind.
 class JudgeSet {
  public:
   explicit JudgeSet(Members members, Profile profile = Profile::kBudget);
 
-  // The judges hold on to the facts inside.
+  // Not copyable, because the judges hold references to this object's facts.
   JudgeSet(const JudgeSet&) = delete;
   JudgeSet& operator=(const JudgeSet&) = delete;
 
@@ -40,50 +41,50 @@ class JudgeSet {
   void on_storage_fault(NodeId node);
   void on_heal(std::span<const NodeId> core);
 
-  // A process died in a way no event shows: an abort, an exception out of a step.
+  // Reports that a process died without emitting an event, through an abort or an uncaught
+  // exception.
   void on_abort(NodeId node, std::string_view text);
 
-  // Once, at the end of the run.
+  // Call this once, at the end of the run.
   void finish();
 
   const Verdict& verdict() const { return verdict_; }
 
   const Facts& facts() const { return facts_; }
 
-  // Where the liveness phase says what must complete; null when the profile does not judge that.
+  // Returns the judge that is told which operations must complete in the last, fault-free phase of
+  // the run.  This accessor and the following ones return null if the profile disables the judge.
   Progress* progress() { return progress_; }
 
-  // Where a scenario says how often coordinators may change; null when the profile does not judge
-  // that.
+  // Returns the judge that is told how often the coordinator may change.
   Steady* steady() { return steady_; }
 
-  // Where the runner says how long machines may learn from themselves, through others; null when
-  // the profile does not judge that.
+  // Returns the judge that is told how long listeners may follow each other in a cycle.
   Feeds* feeds() { return feeds_; }
 
-  // Where the runner says what took too much; null when the profile does not judge that.
+  // Returns the judge that is told when a resource limit was exceeded.
   Bounded* bounded() { return bounded_; }
 
-  // Where the runner says what its clients find; null when the profile does not judge that.
+  // Return the judges that are told what the simulated clients observe.
   Available* available() { return available_; }
 
   Truthful* truthful() { return truthful_; }
 
   Times* times() { return times_; }
 
-  // Never null.
+  // Never returns null, because this judge is active in every profile.
   Conflict* conflict() { return conflict_; }
 
-  // One more judge, before the first event.  It is made with bench().
+  // Adds a judge that was constructed with bench().  Call this before the first event.
   void seat(std::unique_ptr<Judge> judge);
 
   Bench bench() { return {.facts = facts_, .verdict = verdict_}; }
 
-  // Of the judges that sit.
+  // Returns the properties of the active judges.
   std::vector<const PropertyInfo*> sitting() const;
 
  private:
-  // How often truncation may move before memory is looked at.
+  // State about truncated positions is discarded once per this many kBegin events.
   static constexpr std::uint64_t kForgetEvery = 64;
 
   void forget();

@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge that checks that no append enters the log more often than a client called it.
+
 #include <optional>
 
 #include "properties/facts/claim.h"
@@ -19,11 +21,11 @@ inline constexpr PropertyInfo kExactlyOnce{
     .reference = "docs/internals/protocol.md 8.1, I12",
 };
 
-// A client may append the same value under the same key again (a retry after an unknown outcome);
-// each such call may be chosen once.
+// A client may append the same value with the same idempotency key again, to retry after an unknown
+// outcome.  The value may be chosen once for each such call.
 //
-// Cannot see: which of two calls with equal bytes and one key an entry belongs to.  That they are
-// one entry is for once_per_key.
+// This judge cannot tell which of two calls with the same bytes and key produced an entry.  The
+// judge once_per_key checks that such calls produce only one entry.
 class ExactlyOnce : public Judge {
  public:
   explicit ExactlyOnce(const Bench& bench);
@@ -38,14 +40,15 @@ class ExactlyOnce : public Judge {
     std::uint32_t chosen = 0;
     Claim first;
     Claim latest;
-    // The last event that said that it failed.
+    // The sequence number of the last event that reported a failed append of this value.
     std::uint64_t failed_seq = 0;
   };
 
   void check(const Event& e, std::uint64_t digest, const Appended& appended);
 
-  FlatMap<std::uint64_t> pending_;  // op -> digest
-  FlatMap<Appended> appended_;      // by digest
+  // The value's digest for each append in progress, by operation id.
+  FlatMap<std::uint64_t> pending_;
+  FlatMap<Appended> appended_;  // Indexed by the value's digest.
 };
 
 }  // namespace holdfast::properties

@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge that checks that everything clients observed is consistent with a single log.
+
 #include <optional>
 #include <vector>
 
@@ -21,11 +23,12 @@ inline constexpr PropertyInfo kHistory{
     .reference = "docs/internals/protocol.md 8; Herlihy and Wing, Linearizability",
 };
 
-// Sees client events only: what a user of the real system could check.  Nothing that replicas or
-// proposers say goes into its judgement, but that a position was there before the run.
+// Uses only client events, so it checks what a user of the real system could check.  The one
+// exception is that it knows which positions were already in the log before the run.
 //
-// Cannot see: what no client saw.  Positions below the furthest truncate that was called are not
-// checked, and gaps of more than 2^20 positions in one read are skipped.
+// This judge cannot detect errors that no client observed.  It does not look for missing entries
+// below the highest position that a client asked to truncate to, nor in a gap of more than 2^20
+// positions within one read.
 class History : public Judge {
  public:
   explicit History(const Bench& bench);
@@ -37,25 +40,25 @@ class History : public Judge {
  private:
   enum class Known : std::uint8_t {
     kNothing,
-    kAppend,  // this append is here
-    kOther,   // no append is here: a truncate is, or a read passed over it
+    kAppend,  // The position holds the append with `Slot::digest`.
+    kOther,   // The position holds no append: it holds a truncate, or a read skipped it.
   };
 
   struct Slot {
     Known known = Known::kNothing;
-    // The operation acknowledged here; 0 when it is known from reads only.
+    // The id of the operation acknowledged at this position, or 0 if only reads have shown it.
     std::uint64_t op = 0;
     std::uint64_t digest = 0;
-    // The event that showed it.
+    // The sequence number of the event that showed what the position holds.
     std::uint64_t seq = 0;
-    // The one that acknowledged `op`.
+    // The sequence number of the event that acknowledged `op`.
     std::uint64_t op_seq = 0;
   };
 
   struct Op {
     std::uint64_t digest = 0;
-    // The highest position acknowledged when it was called; of several appends with one key, when
-    // the first was.
+    // The highest position that had been acknowledged when the operation was called.  For appends
+    // that share an idempotency key, the time of the first call counts.
     std::optional<Claim> floor;
     bool keyed = false;
   };
@@ -64,9 +67,10 @@ class History : public Judge {
     std::uint32_t calls = 0;
     std::uint32_t failed = 0;
     std::uint32_t places = 0;
-    // Of the first call.
+    // The highest position that had been acknowledged when this value was first appended.
     std::optional<Claim> floor;
-    // The last events that said that it failed, and that showed it at a new position.
+    // The sequence numbers of the last event that reported a failed append of this value, and of
+    // the last event that showed the value at a new position.
     std::uint64_t failed_seq = 0;
     std::uint64_t placed_seq = 0;
   };
@@ -85,24 +89,25 @@ class History : public Judge {
   void append_called(const Event& e);
   void append_returned(const Event& e);
   void truncate_returned(const Event& e);
-  // Of elections and barriers.
+  // Checks the end of the log that an election or a barrier returned.
   void end_returned(const Event& e);
   void read_entry(const Event& e);
   void read_returned(const Event& e);
   void check_read(const Event& e, const Read& read, Position from, Position to);
   std::optional<Op> take(std::uint64_t op);
   void check_floor(const Event& e, const OpResult& result, const Op& op);
-  // The append with this digest is at `p`; returns the slot to note who was acknowledged.
+  // Records that position `p` holds the append with this digest.  Returns the slot, so that the
+  // caller can record which operation was acknowledged.
   Slot& place(const Event& e, Position p, std::uint64_t digest);
-  // No append is in [first, last].
+  // Records that a read found no append in [first, last].
   void pass_over(const Event& e, Position first, Position last);
   void no_append(const Event& e, Position p);
 
   std::optional<Claim> acknowledged_;
-  // The furthest that any client asked to truncate.
+  // The highest position that any client asked to truncate to.
   Position truncate_called_;
   FlatMap<Op> ops_;
-  FlatMap<Appended> appended_;  // by digest
+  FlatMap<Appended> appended_;  // Indexed by the value's digest.
   PositionWindow<Slot> slots_;
   std::vector<Read> reads_;
 };

@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge that checks that appends with the same idempotency key produce only one entry.
+
 #include <optional>
 
 #include "properties/facts/claim.h"
@@ -19,8 +21,8 @@ inline constexpr PropertyInfo kOncePerKey{
     .reference = "docs/internals/proofs.md 8, I20",
 };
 
-// Cannot see: a key that was forgotten too early where the client gave none; what a client takes
-// for the bytes of a key.
+// This judge ignores appends for which the client gave no key.  It sees keys only as events report
+// them, so it cannot check how a client derives a key from bytes.
 class OncePerKey : public Judge {
  public:
   explicit OncePerKey(const Bench& bench);
@@ -29,14 +31,14 @@ class OncePerKey : public Judge {
   void on_chosen(const Event& e, const Decision& decision) override;
 
  private:
-  // A key, by its hash; 0 is none.
+  // The hash of an idempotency key; 0 means no key.
   using Key = std::uint64_t;
 
   void place(const Event& e, Key key, Position p);
 
-  FlatMap<Key> keys_;                     // by digest
-  FlatMap<Key> pending_;                  // by op
-  FlatMap<std::optional<Claim>> places_;  // by key: the highest position seen
+  FlatMap<Key> keys_;                     // The key of each appended value, by the value's digest.
+  FlatMap<Key> pending_;                  // The key of each append in progress, by operation id.
+  FlatMap<std::optional<Claim>> places_;  // The highest position seen for each key.
 };
 
 }  // namespace holdfast::properties

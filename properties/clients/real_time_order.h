@@ -1,5 +1,8 @@
 #pragma once
 
+// The judge that checks that the order of entries in the log agrees with the order in which clients
+// called and completed their operations.
+
 #include <array>
 #include <optional>
 
@@ -20,8 +23,9 @@ inline constexpr PropertyInfo kRealTimeOrder{
     .reference = "docs/internals/protocol.md 8.1, I15; Herlihy and Wing, Linearizability",
 };
 
-// Cannot see: the order of operations whose outcome is unknown, except that their value is chosen
-// above everything acknowledged before the first call with it.
+// This judge cannot check the order of operations whose outcome is unknown.  For those it only
+// checks that the value is chosen above all positions acknowledged before the value was first
+// appended.
 class RealTimeOrder : public Judge {
  public:
   explicit RealTimeOrder(const Bench& bench);
@@ -30,17 +34,17 @@ class RealTimeOrder : public Judge {
   void on_chosen(const Event& e, const Decision& decision) override;
 
  private:
-  // A call under way, or one whose value may yet be chosen.
+  // An append or truncate that is in progress, or whose value may still be chosen.
   struct Call {
-    // The highest position acknowledged when it began; none below all.
+    // The highest position that had been acknowledged when the call began, if there was one.
     std::optional<Claim> floor;
-    // Counts the calls of the node.
+    // The number of this call among the calls made on its node, counted from 1.
     std::uint64_t number = 0;
-    // An append under a key that was appended before.
+    // True for an append that repeats the value and idempotency key of an earlier append.
     bool again = false;
   };
 
-  // The acknowledged call of a node that landed highest.
+  // Among the acknowledged calls of one node, the call with the highest position.
   struct Latest {
     std::uint64_t number = 0;
     Position position;
@@ -52,10 +56,11 @@ class RealTimeOrder : public Judge {
   void check_node_order(const Event& e, const Call& call, Position p);
 
   std::optional<Claim> acknowledged_;
-  FlatMap<Call> calls_;                              // by op
-  FlatMap<std::optional<Claim>> floors_;             // by digest: the floor of the first call
-  std::array<std::uint64_t, 256> numbers_{};         // by node
-  std::array<std::optional<Latest>, 256> latest_{};  // by node
+  FlatMap<Call> calls_;  // Indexed by operation id.
+  // `Call::floor` of the first append of each value, by the value's digest.
+  FlatMap<std::optional<Claim>> floors_;
+  std::array<std::uint64_t, 256> numbers_{};         // The number of calls so far, by node id.
+  std::array<std::optional<Latest>, 256> latest_{};  // Indexed by node id.
 };
 
 }  // namespace holdfast::properties

@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge that checks the reasons that a node gives when it refuses a read.
+
 #include <optional>
 #include <string>
 #include <vector>
@@ -18,7 +20,8 @@ inline constexpr PropertyInfo kRefusals{
     .reference = "docs/program/cpp.md, Errors",
 };
 
-// Cannot see: whether a catch-up, a barrier or a wait that ran out of time could have succeeded.
+// This judge cannot tell whether a catch-up, a barrier or a wait that timed out could have
+// succeeded.
 class Refusals : public Judge {
  public:
   explicit Refusals(const Bench& bench);
@@ -27,14 +30,15 @@ class Refusals : public Judge {
   void forget_below(Position p) override;
 
  private:
-  // Under way.
+  // A read, catch-up, barrier or wait that is in progress.
   struct Call {
     EventKind called{};
     Interval range;
     bool reason_given = false;
   };
 
-  // The events that show a reason to be wrong, of one node.
+  // The sequence numbers of the events in which one node learned each position, last restored its
+  // state, and last reported the status VOTING.  Messages cite them as evidence against a refusal.
   struct Said {
     PositionWindow<std::uint64_t> learned;
     std::uint64_t restored = 0;
@@ -45,12 +49,12 @@ class Refusals : public Judge {
   std::string learned_text(NodeId node, Position p) const;
   void refused(const Event& e);
   void returned(const Event& e);
-  // What is wrong with the reason; nothing if it holds.
+  // Returns why the reason for the refusal `e` is wrong, or an empty string if the reason is valid.
   std::string objection(const Event& e, const Call& call) const;
   std::string objection_to_read(const Event& e, const Call& call) const;
 
-  FlatMap<Call> calls_;     // by op
-  std::vector<Said> said_;  // by node
+  FlatMap<Call> calls_;     // Indexed by operation id.
+  std::vector<Said> said_;  // Indexed by node id.
 };
 
 }  // namespace holdfast::properties

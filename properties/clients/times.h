@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge that checks the timestamps of entries, and that retention removes no entry too early.
+
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -19,14 +21,16 @@ inline constexpr PropertyInfo kTimes{
     .reference = "docs/operate/retention.md, Clocks",
 };
 
-// Judges by the world's time.  No event shows limits or the times of entries, so the runner passes
-// on what clients ask of members and what they read.
+// Compares with the simulator's true time, not with any node's clock.  Events contain neither
+// retention limits nor timestamps, so the code that runs the simulation reports to this judge what
+// clients request and what they read.
 //
-// Does not apply: without simulated clients; with wrong clocks at half of the members or more.  A
-// time may be late if a clock is ahead and a fault may have kept a member from being asked.
+// The judge does not apply to runs without simulated clients, or if at least half of the members
+// have wrong clocks.  A timestamp may be too late if one clock is ahead and a fault may have
+// prevented a member from being asked for its time.
 class Times : public Judge {
  public:
-  // By how much the time of an entry may be wrong.
+  // The largest error allowed in the timestamp of an entry.
   static constexpr std::int64_t kErrorMaxNs = 1'000'000'000;
 
   explicit Times(const Bench& bench)
@@ -34,24 +38,25 @@ class Times : public Judge {
               {EventKind::kAppendCalled, EventKind::kAppendReturned, EventKind::kBegin},
               bench) {}
 
-  // The judge applies from now on.
+  // Activates the judge.
   void watch() { watches_ = true; }
 
-  // Times may be late by this much more from now on.
+  // From now on, timestamps may be too late by `ns` in addition to kErrorMaxNs.
   void allow_lateness(std::int64_t ns) { lateness_ns_ = ns; }
 
-  // A client's request has reached a member.
+  // Report that a member has received a client's request to limit the age of entries, or to
+  // truncate the log.
   void asked_for_age(std::int64_t age_ns);
   void asked_to_truncate(Position to);
 
-  // An entry with its time, by the world's clock.
+  // An entry that was read, with its timestamp converted to the simulator's time.
   struct Reading {
     Position position;
     IdempotencyKey key;
     std::int64_t time_ns = 0;
   };
 
-  // A member sends a client this entry now.
+  // Reports that `member` is sending `entry` to a client at time `now_ns`.
   void read(NodeId member, const Reading& entry, std::int64_t now_ns);
 
   void on_event(const Event& e) override;
@@ -61,15 +66,15 @@ class Times : public Judge {
 
   bool watches_ = false;
   std::int64_t lateness_ns_ = 0;
-  // The lowest limit, and the furthest truncation, that any client has asked for.
+  // The lowest age limit and the highest truncation position that any client has requested.
   std::optional<std::int64_t> age_ns_;
   Position truncated_;
-  // When each key was first appended, and the key of each append under way.
+  // The time of the first append with each key, and the key of each append in progress.
   std::map<IdempotencyKey, std::int64_t> called_ns_;
   std::map<std::uint64_t, IdempotencyKey> pending_;
-  // When the appends of the acknowledged entries that are left were called.
+  // For each acknowledged entry that is not truncated yet, the time at which its append was called.
   std::map<Position, std::int64_t> acknowledged_ns_;
-  // The times of the entries that were read.
+  // The timestamps of the entries that were read.
   std::map<Position, std::int64_t> read_ns_;
 };
 

@@ -1,5 +1,8 @@
 #pragma once
 
+// The judge that checks that the cluster's status and the coordinator's readiness report correctly
+// whether appends work.
+
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -19,14 +22,17 @@ inline constexpr PropertyInfo kTruthful{
     .reference = "docs/test/simulator.md, Clients",
 };
 
-// The runner has a client append and ask for the status in turns.
+// In the simulation, one client alternates between appending and asking for the status.  The result
+// of each such round is passed to look().
 //
-// Does not apply: without simulated clients; until nothing has begun or ended for the bound; while
-// any machine, disk or link is slow or faulty rather than gone; while the client cannot reach a
-// member that runs.
+// The judge does not apply:
+// - to runs without simulated clients;
+// - until the time given to allow() has passed since a fault or other change last began or ended;
+// - while any machine, disk or link is slow or unreliable, as opposed to completely down;
+// - while there is a running member that the client cannot reach.
 class Truthful : public Judge {
  public:
-  // One turn of that client.
+  // The result of one round, in which the client appended and asked for the status.
   struct Turn {
     bool acknowledged = false;
     bool status_says_yes = false;
@@ -37,16 +43,17 @@ class Truthful : public Judge {
 
   void allow(std::int64_t bound_ns) { bound_ns_ = bound_ns; }
 
-  // The conditions do not hold now, or something has changed.
+  // Restarts the measurement.  Call it when the judge does not apply, or the cluster has changed.
   void excuse() { status_ = readiness_ = std::nullopt; }
 
-  // Requires: allow() was called.
+  // Checks the result of one round.  Requires: allow() was called.
   void look(std::int64_t now_ns, const Turn& turn);
 
   void on_event(const Event&) override {}
 
  private:
-  // Turns in a row in which a view was wrong in the same way.
+  // A series of consecutive rounds in which the status, or the readiness, gave the same wrong
+  // answer.
   struct Untruth {
     bool says_yes = false;
     std::int64_t since_ns = 0;

@@ -1,5 +1,11 @@
 #pragma once
 
+// Computes which value is chosen at each position of the log, by counting the members' votes
+// independently of the protocol's code.
+//
+// A member that loses its disk comes back with a higher incarnation number.  A vote from the lost
+// disk cannot form a quorum with the vote of a member that already knew the higher number.
+
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -13,137 +19,145 @@
 
 namespace holdfast::properties {
 
-// Who said ACCEPT: a member, in one life of its disk.
+// The member that cast a vote (answered ACCEPT), and the disk that it had at the time.
 struct Voter {
-  // Of the members.
+  // The member's index in Members::ids.
   std::size_t index = 0;
-  // Of the directory that holds the vote.
+  // The incarnation of the data directory that holds the vote.
   Incarnation incarnation;
-  // What it knew of all members', by index, when it first said so; none: that nobody lost a disk.
+  // The incarnation of each member, by index, as this voter knew them when it first cast the vote.
+  // Null if it knew of no lost disk.
   std::shared_ptr<const std::vector<Incarnation>> known;
-  // Counts the disks this member lost before.
+  // The number of disks that this member had lost before the vote.
   std::uint64_t disks_lost = 0;
-  // Of the member list that it voted under.
+  // The version of the member list under which it voted.
   std::uint64_t version = 0;
 
-  // Nothing of its disk or of the others' was ever lost, as far as it knows.
+  // Returns true if this member has never lost a disk and knows of no other member that has.
   bool first_life() const {
     return incarnation == Incarnation{} && disks_lost == 0 && known == nullptr;
   }
 
-  // Of the same member and disk, whatever it knew.
+  // Returns true if `other` is the same member with the same disk.  `known` is not compared.
   bool is_life_of(const Voter& other) const {
     return index == other.index && incarnation == other.incarnation &&
            disks_lost == other.disks_lost;
   }
 
-  // Neither knows that the other's vote is of a former life.
+  // Returns true if neither voter knows of a newer incarnation of the other.
   bool agrees_with(const Voter& other) const;
 };
 
-// Whether `quorum` of those voters, all of different members in `members` (by index), agree with
-// each other.
+// Returns true if `voters` contains `quorum` voters that are different members, are all in
+// `members` (a set of indexes), and pairwise satisfy agrees_with().
 bool decide_together(const std::vector<Voter>& voters, const ByteSet& members, std::size_t quorum);
 
-// Who votes under one version of the member list.
+// The members that vote under one version of the member list.
 struct Electorate {
-  // By index.
+  // The members' indexes in Members::ids.
   ByteSet members{};
   std::size_t quorum = 0;
   std::uint64_t digest = 0;
 };
 
-// The votes of some members for one value at one ballot, under one list.
+// The votes for one value at one ballot, under one version of the member list.
 struct Tally {
   Ballot ballot;
   ValueName value;
   std::uint64_t version = 0;
-  // Who said ACCEPT, by index.  Only grows: a vote that was said happened, even if the disk that
-  // held it is gone.
+  // The indexes of the members that answered ACCEPT.  The set only grows: a vote that was sent
+  // still counts after the disk that held it is lost.
   ByteSet voters{};
-  // The same votes by their lives; empty as long as all are of first lives.
+  // The same votes, each with the voter's disk and incarnation.  Stays empty while first_life() is
+  // true for all voters.
   std::vector<Voter> lives{};
 
   // Counts a vote.
   void add(const Voter& voter);
 };
 
-// Everything that was voted at one position.
+// All votes at one position, and their result.
 struct ChosenSlot {
   Tally first;
   std::vector<Tally> more;
 
-  // The first value that a quorum accepted at one ballot.
+  // True once a quorum has accepted a value at one ballot.  `value` is the first such value.
   bool decided = false;
-  // Part of a directory that existed before the run: chosen, although nobody saw the votes.
+  // True if the position was already learned in a data directory that existed before the run.  It
+  // counts as chosen although its votes were not observed.
   bool inherited = false;
-  // False only for an inherited position whose value no event has named yet.
+  // True if `value` is known.  Among decided positions, it is false only for an inherited one whose
+  // value has not appeared in any event yet.
   bool named = false;
   ValueName value;
 };
 
-// A value was chosen: a quorum has said ACCEPT to it at one ballot, and no vote of it is known to
-// another as one of a former life.
+// A value has been chosen: a quorum accepted it at one ballot, and none of these voters knew that
+// another of them had lost its disk since voting.
 struct Decision {
   Position position;
   Ballot ballot;
   ValueName value;
 };
 
-// What the members decided, recomputed from nothing but their own votes: the truth that learners,
-// readers and clients are judged against.
+// The chosen values, computed only from the members' votes.  Judges use this as the reference for
+// what learners, readers and clients report.
 class ChosenLog {
  public:
   // Requires: 0 < quorum.
   explicit ChosenLog(Electorate founders);
 
-  // A member says that this list is in force.  False: another one of that version is known.
+  // Records the member list that a member reports as in force.  Returns false if a different list
+  // with the same version is already known.
   bool add_list(std::uint64_t version, const Electorate& list);
 
-  // By version, as far as any member was heard of it.
+  // Returns the initial member list and all lists that members have reported, by version.
   const std::map<std::uint64_t, Electorate>& lists() const { return lists_; }
 
-  // Counts a vote, said or, for directories that existed before the run, found.  Returns the
-  // decision if this vote made a value chosen that was not chosen at the position before.
+  // Counts a vote that a member sent, or that was found in a data directory that existed before the
+  // run.  Returns a decision if this vote completes a quorum for a value that was not chosen at
+  // that position before.
   std::optional<Decision> vote(const Vote& vote, const Voter& voter);
 
-  // The position is learned in a directory that existed before the run.
+  // Records that `p` is learned in a data directory that existed before the run.
   void inherit(Position p);
 
-  // A directory that existed before the run starts at `begin`.
+  // Records that the log in a data directory that existed before the run starts at `begin`.
   void inherit_begin(Position begin);
 
-  // An event names the value of an inherited position.
+  // Records the value of an inherited position, once an event has shown it.
   void name(Position p, ValueName value);
 
-  // A chosen TRUNCATE keeps `to` and everything above.
+  // Records that a TRUNCATE was chosen that removes all positions below `to`.
   void truncated_to(Position to);
 
   const ChosenSlot* find(Position p) const { return slots_.find(p); }
 
   bool decided(Position p) const;
 
-  // A quorum accepted exactly this value at one ballot; also true for what was inherited.
+  // Returns true if a quorum accepted this value at one ballot.  Also returns true for an inherited
+  // position, unless it is known to hold a different value.
   bool chosen(Position p, std::uint64_t digest) const;
 
-  // The votes for (ballot, digest) at `p` under a list, or none.
+  // Returns the votes at `p` for this ballot, value digest and member list version, or null.
   const Tally* votes(Position p, Ballot ballot, std::uint64_t digest, std::uint64_t version) const;
 
-  // Some member voted for `p` (or it was inherited).
+  // Returns true if any member has voted at `p`, or if `p` is inherited.
   bool touched(Position p) const;
 
-  // Everything below has been truncated by a chosen TRUNCATE.
+  // Returns the position below which chosen TRUNCATEs have removed everything.
   Position truncated() const { return truncated_; }
 
-  // The lowest position at or above the inherited begin that is not chosen.
+  // Returns the lowest position that is not chosen, starting from where the log began before the
+  // run.
   Position frontier() const { return frontier_; }
 
-  // Nothing is known any more of positions below.
+  // Returns the position below which forget_below() has discarded all information.
   Position forgotten() const { return forgotten_; }
 
   void forget_below(Position p);
 
-  // The votes, or some of them, decide.
+  // Returns true if the votes of `tally` include a valid quorum.
   bool decides(const Tally& tally) const;
 
  private:

@@ -1,7 +1,8 @@
 #pragma once
 
-// A violation usually contradicts something that was said earlier.  Its text names that event as
-// traces do, "#29", so that a reader knows where to look.
+// Helpers for citing earlier events in the message of a violation.  A violation usually contradicts
+// an earlier event, so its message gives that event's sequence number in the form that traces use,
+// such as "#29".
 
 #include <cstdint>
 #include <string>
@@ -10,13 +11,14 @@
 
 namespace holdfast::properties {
 
-// A position, and the event that said something about it.
+// A position, and the sequence number of the event that reported something about it.
 struct Claim {
   Position position;
   std::uint64_t seq = 0;
 };
 
-// " at #29".  Empty for 0: a run begins with a boot, which claims nothing.
+// Returns text such as " at #29", or an empty string if `seq` is 0.  Event 0 never needs to be
+// cited, because a run begins with a boot.
 inline std::string at_event(std::uint64_t seq) {
   return seq == 0 ? std::string() : " at #" + std::to_string(seq);
 }

@@ -1,7 +1,7 @@
 #pragma once
 
-// What judges see: the events of protocol/model/events.h, stamped with their place in the run, and
-// typed views of the words that several judges read.
+// The input of the judges: the events of protocol/model/events.h with a sequence number and a time.
+// An event's operands are 64-bit "words"; the structs below decode those that several judges read.
 
 #include <cstdint>
 #include <initializer_list>
@@ -17,22 +17,23 @@
 
 namespace holdfast::properties {
 
-// One event of a run.  `words` and `bytes` live only during the call that hands the event over.
+// One event of a run.  `words` and `bytes` are valid only during the call that passes the event.
 struct Event {
-  // Rises by one per event of the run; starts anywhere.
+  // The sequence number.  It increases by one with each event, and may start at any value.
   std::uint64_t seq = 0;
-  // The world's time, never a node's clock.
+  // The simulator's true time, not the time on the node's clock.
   std::int64_t time_ns = 0;
   NodeId node;
   EventKind kind{};
   std::span<const std::uint64_t> words;
   std::string_view bytes;
 
-  // Requires: the kind has that many words; the judge set has checked the event as a whole.
+  // Requires: i < words.size().  JudgeSet has already checked that the event has the right number
+  // of words for its kind.
   std::uint64_t word(std::size_t i) const { return words[i]; }
 };
 
-// A value as flags and digest name it.
+// Identifies a log value by its flags (see event_flags()) and its digest.
 struct ValueName {
   std::uint64_t flags = 0;
   std::uint64_t digest = 0;
@@ -44,7 +45,7 @@ struct ValueName {
   constexpr bool is_list() const { return (flags & 4) != 0; }
 };
 
-// The words of kAccepted, kProposed and kChosen.
+// The decoded words of a kAccepted, kProposed or kChosen event.
 struct Vote {
   Position position;
   Ballot ballot;
@@ -55,11 +56,11 @@ struct Vote {
   }
 };
 
-// The words of kLearned.
+// The decoded words of a kLearned event.
 struct Learning {
   Position position;
   ValueName value;
-  // TRUNCATE only.
+  // The position to truncate to.  Meaningful only if the value is a TRUNCATE.
   Position truncate_to;
 
   static Learning of(const Event& e) {
@@ -67,7 +68,7 @@ struct Learning {
   }
 };
 
-// The words of kRestored.
+// The decoded words of a kRestored event: the state that a node read from its disk at boot.
 struct Restoration {
   Status status;
   Ballot promised;
@@ -84,11 +85,12 @@ struct Restoration {
   }
 };
 
-// The words of every k...Returned but kReadReturned.
+// The decoded words of any k...Returned event except kReadReturned.
 struct OpResult {
   std::uint64_t op;
   Outcome outcome;
-  // Where the operation landed; the end for elections, catch-ups and barriers.
+  // The position of the operation's entry.  For an election, a catch-up or a barrier, it is the end
+  // of the log.
   Position position;
 
   static OpResult of(const Event& e) {
@@ -96,7 +98,7 @@ struct OpResult {
   }
 };
 
-// A set of event kinds, as a mask.
+// A set of event kinds, stored as a bit mask.
 class KindSet {
  public:
   constexpr KindSet() = default;

@@ -1,5 +1,8 @@
 #pragma once
 
+// The state of a run that all judges share: the members, what each has reported, and what is
+// chosen.
+
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -12,28 +15,29 @@
 
 namespace holdfast::properties {
 
-// Whom a run is about.
+// Describes the nodes that take part in a run.
 struct Members {
-  // Everybody who may ever vote.  Ascending, distinct.
+  // The ids of all nodes that may ever vote, in ascending order and without duplicates.
   std::vector<NodeId> ids;
-  // How many votes of founders decide; given, not computed, so that a wrong quorum of the nodes is
-  // seen.
+  // The quorum size of the initial member list.  It is given rather than computed, so that the
+  // judges notice if the nodes use a wrong quorum.
   std::size_t quorum = 0;
-  // So many of the first ids founded the log; 0: all of them.
+  // The initial member list consists of the first `founders` ids; 0 means all ids.
   std::size_t founders = 0;
-  // An idempotency key is remembered for at least so many positions.
+  // The minimum number of positions for which an idempotency key is remembered.
   std::uint64_t key_positions = 1 << 16;
-  // A machine of many clients, each on its own, that read from members over the network; 0: none.
+  // The node that runs many independent clients, which read from members over the network; 0 if
+  // there is no such node.
   NodeId clients{};
 };
 
-// What several judges need to know of the run so far, kept once and brought up to date before they
-// are called.
+// Information about the run so far that several judges need.  It is updated with each event before
+// the judges see that event.
 class Facts {
  public:
   explicit Facts(Members members);
 
-  // Brings the facts up to date; returns the value this event made chosen, if it did.
+  // Updates the facts with `e`.  Returns a decision if the event caused a value to be chosen.
   std::optional<Decision> apply(const Event& e);
 
   void on_boot(NodeId node);
@@ -44,31 +48,33 @@ class Facts {
 
   const ChosenLog& chosen() const { return chosen_; }
 
-  // A node that is no member has an (empty) view as well.
+  // Returns what the node's events have reported.  A node that is not a member has a view too,
+  // which starts empty.
   const ReplicaView& replica(NodeId node) const { return views_[node.value]; }
 
-  // The index of a member, or none for a stranger.
+  // Returns the node's index in Members::ids, or nullopt if it is not listed there.
   std::optional<std::size_t> member(NodeId node) const;
 
-  // As who it votes now.  Requires: a member.
+  // Returns the Voter that describes a vote cast by `node` now.  Requires: `node` is a member.
   Voter voter(NodeId node) const;
 
-  // What a TRUNCATE with this digest keeps; none if nobody asked for it or learned it.
+  // Returns the first position that the TRUNCATE with this digest keeps, or nullopt if no client
+  // has requested that TRUNCATE and no node has learned it.
   std::optional<Position> truncate_target(std::uint64_t digest) const;
 
-  // True during the first life of a node whose directory existed before the run: what that
-  // directory says is taken for granted.
+  // Returns true during the node's first boot with its original disk.  What that data directory
+  // contains dates from before the run, and is accepted without checking.
   bool inherits(NodeId node) const { return inherits(views_[node.value]); }
 
-  // The lowest position that any member, or any read under way, may still name.
+  // Returns the lowest position that a member, or a read in progress, may still refer to.
   Position needed_from() const;
 
   void forget_below(Position p) { chosen_.forget_below(p); }
 
-  // The list of the highest version that anybody was heard of.
+  // Returns the member list with the highest version that any node has reported.
   const Electorate& latest_list() const { return chosen_.lists().rbegin()->second; }
 
-  // The place of the latest event.
+  // Returns the sequence number of the latest event.
   std::uint64_t seq() const { return seq_; }
 
   std::int64_t time_ns() const { return time_ns_; }
@@ -100,7 +106,7 @@ class Facts {
   std::array<std::uint8_t, 256> index_{};
   std::array<ReplicaView, 256> views_{};
   ChosenLog chosen_;
-  FlatMap<Position> truncates_;  // by digest
+  FlatMap<Position> truncates_;  // The target position of each TRUNCATE, by its digest.
   std::vector<OpenRead> reads_;
   std::uint64_t seq_ = 0;
   std::int64_t time_ns_ = 0;

@@ -7,12 +7,13 @@
 
 namespace holdfast::properties {
 
-// A hash map from 64-bit ids or digests to T: one array, linear probing.  It cannot be iterated,
-// so its order can never leak into a result.
+// A hash map from 64-bit ids or digests to T, stored in one array with linear probing.  It offers
+// no iteration, so the order of its elements cannot affect any result.
 template <typename T>
 class FlatMap {
  public:
-  // Invalidated by the next at() or erase().
+  // Returns the value for `key`, inserting T{} if there is none.  The next call of at() or erase()
+  // invalidates the reference.
   T& at(std::uint64_t key) {
     if ((size_ + 1) * 2 > slots_.size()) grow();
     const std::size_t i = probe(key);
@@ -35,7 +36,8 @@ class FlatMap {
     if (slots_.empty()) return;
     std::size_t hole = probe(key);
     if (!slots_[hole].used) return;
-    // Moves up every later entry of the run that would no longer be found across the hole.
+    // Shifts back each later entry of the probe sequence that the empty slot would make
+    // unreachable.
     for (std::size_t i = next(hole); slots_[i].used; i = next(i)) {
       const std::size_t home = home_of(slots_[i].key);
       if (((i - home) & mask()) < ((i - hole) & mask())) continue;

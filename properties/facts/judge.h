@@ -1,5 +1,8 @@
 #pragma once
 
+// The base class of all judges.  A judge receives the events of a run and reports violations of one
+// property.
+
 #include <cstdint>
 #include <span>
 #include <string>
@@ -12,50 +15,52 @@
 
 namespace holdfast::properties {
 
-// How a property is stated: nothing bad ever happens, or something good happens in the end.
+// Says whether a property must hold at all times, or must become true eventually.
 enum class Modality : std::uint8_t {
   kAlways,
   kEventually,
 };
 
-// What order of events a judge needs to be right.
+// The order in which a judge must receive events to give correct results.
 enum class Order : std::uint8_t {
-  // Each node's events in their order; those of different nodes merged in any way.
+  // Each node's events are in order, but events of different nodes may be interleaved in any way.
   kPerNode,
-  // One order of all events that respects cause and effect.
+  // All events are in a single order that is consistent with causality.
   kTotal,
 };
 
-// Whether a property is promised when the fault budget of the cluster is exceeded (more disks lost
-// than it survives, bit rot, stale copies of a disk).
+// Says whether a property is still promised when faults exceed the fault budget, which is what the
+// protocol is designed to survive.  Examples are too many lost disks, bit rot, and stale copies of
+// a disk.
 enum class Beyond : std::uint8_t {
   kHolds,
   kNotPromised,
 };
 
-// A row of the catalog.
+// Describes one property in the catalog (properties/catalog.h).
 struct PropertyInfo {
   std::string_view name;
   Modality modality = Modality::kAlways;
   Order order = Order::kTotal;
   Beyond beyond = Beyond::kNotPromised;
   FailureClass failure = FailureClass::kSafety;
-  // What it says, in one sentence.
+  // The property, stated in one sentence.
   std::string_view statement;
-  // Where it is argued for.
+  // The document that explains or proves the property.
   std::string_view reference;
-  // What a client could lose if it is broken, in one sentence.
+  // One sentence on what a client could lose if the property is violated.
   std::string_view impact = {};
 };
 
-// What a judge reads and where it puts what it finds; both outlive the judge.
+// The shared facts that a judge reads, and the verdict to which it adds violations.  Both must
+// outlive the judge.
 struct Bench {
   const Facts& facts;
   Verdict& verdict;
 };
 
-// Watches a run for one property.  Called for the kinds of events it asked for, after the facts
-// were brought up to date with the event; judges do not see each other.
+// Checks one property.  on_event() is called for the event kinds given to the constructor, after
+// the shared facts have been updated with the event.  Judges do not know about each other.
 class Judge {
  public:
   Judge(const PropertyInfo& info, KindSet kinds, const Bench& bench)
@@ -76,25 +81,29 @@ class Judge {
 
   virtual void on_event(const Event& e) = 0;
 
-  // `e` made a value chosen.  Called before on_event(e), whatever kinds the judge asked for.
+  // Called when `e` causes a value to be chosen.  The call comes before on_event(e), and does not
+  // depend on the event kinds that the judge subscribed to.
   virtual void on_chosen(const Event& e, const Decision& decision);
 
-  // What the world did.  A crash ends a life; a wipe loses the disk between two lives; a storage
-  // fault is any error, lie or corruption of the node's disk; healing starts the last phase, in
-  // which `core` runs without faults and nobody else runs.
+  // These report what the simulator did to the nodes.  A crash ends the node's process.  A wipe
+  // erases its disk between two boots.  A storage fault is any error, false result or corruption of
+  // its disk.  Healing starts the last phase of the run, in which only the nodes in `core` (the
+  // healed quorum) run, and no more faults occur.
   virtual void on_boot(NodeId node);
   virtual void on_crash(NodeId node);
   virtual void on_wipe(NodeId node);
   virtual void on_storage_fault(NodeId node);
   virtual void on_heal(std::span<const NodeId> core);
 
-  // No later event names a position below `p` that matters: state for those may go.
+  // Tells the judge that it may discard its state for positions below `p`, because no later event
+  // needs it.
   virtual void forget_below(Position p);
 
-  // The run is over.
+  // Called at the end of the run.
   virtual void finish();
 
-  // The runner found the property violated in what no event shows.
+  // Reports a violation that no event shows.  The code that runs the simulation calls this when it
+  // detects one itself.
   void object(NodeId node, std::string text, CheckSite where = CheckSite::current()) {
     violated(node, std::move(text), where);
   }
@@ -104,7 +113,8 @@ class Judge {
 
   void violated(const Event& e, std::string text, CheckSite where = CheckSite::current());
 
-  // For what no event shows; stamped with the latest event.
+  // Reports a violation that is not tied to an event.  It gets the sequence number and time of the
+  // latest event.
   void violated(NodeId node, std::string text, CheckSite where = CheckSite::current());
 
  private:
@@ -113,7 +123,7 @@ class Judge {
   Bench bench_;
 };
 
-// How texts name things.
+// Format a value or a ballot for the message of a violation.
 std::string show(ValueName value);
 std::string show(Ballot ballot);
 

@@ -12,13 +12,14 @@
 
 namespace holdfast::properties {
 
-// A map from positions to T for positions that lie close together, wherever the log starts: chunks
-// of slots in a directory that starts at the first position used.  A position very far from the
-// others (only a bug makes one) goes to a tree, so that it costs time but never memory.
+// A map from log positions to T, optimised for positions that lie close together, wherever the log
+// starts.  Slots are allocated in fixed-size chunks, and the array of chunks starts at the lowest
+// position used.  A position very far from the others, which only a bug produces, is stored in a
+// std::map instead: that is slower, but avoids a huge array.
 template <typename T>
 class PositionWindow {
  public:
-  // The slot of `p`, made with T{} if there was none.
+  // Returns the slot of `p`, creating it as T{} if it does not exist.
   T& at(Position p) {
     if (Chunk* chunk = chunk_of(p)) return chunk->slots[p.value & kMask];
     return make(p);
@@ -33,7 +34,7 @@ class PositionWindow {
 
   T* find(Position p) { return const_cast<T*>(std::as_const(*this).find(p)); }
 
-  // Forgets (some) slots of positions below `p`, never others.
+  // Frees slots below `p`.  Some of them may remain; slots at or above `p` are never freed.
   void drop_below(Position p) {
     const std::uint64_t bound = p.value >> kBits;
     far_.erase(far_.begin(), far_.lower_bound(p.value));
@@ -43,8 +44,8 @@ class PositionWindow {
     first_ += count;
   }
 
-  // Calls visit(Position, T&) for every slot ever made and some never used, ascending among those
-  // that lie close together.
+  // Calls visit(Position, T&) for every slot, including unused slots of allocated chunks.  The
+  // chunks come first, in ascending order, and then the far positions.
   template <typename Visit>
   void for_each(Visit visit) {
     for (std::size_t c = 0; c < chunks_.size(); ++c) {
@@ -68,7 +69,8 @@ class PositionWindow {
   };
 
   Chunk* chunk_of(Position p) const {
-    const std::uint64_t index = (p.value >> kBits) - first_;  // wraps below first_: then too large
+    // Below first_ the subtraction wraps around, which gives an index that is out of range.
+    const std::uint64_t index = (p.value >> kBits) - first_;
     return index < chunks_.size() ? chunks_[index].get() : nullptr;
   }
 
@@ -92,7 +94,7 @@ class PositionWindow {
     return chunks_[index]->slots[p.value & kMask];
   }
 
-  // Positions that were far when the window lay elsewhere move into their chunk.
+  // Moves the entries of `far_` that belong to the newly created chunk into that chunk.
   void adopt_far(std::uint64_t number, Chunk& chunk) {
     auto it = far_.lower_bound(number << kBits);
     while (it != far_.end() && it->first >> kBits == number) {

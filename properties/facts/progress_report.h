@@ -1,7 +1,7 @@
 #pragma once
 
-// What a reader of a liveness failure asks first: in which state is every node, what did it do
-// last, and what does it wait for?
+// One row of the report that accompanies a liveness failure.  It gives a node's state, the node's
+// last event, and what the node is waiting for.
 
 #include <cstdint>
 #include <optional>
@@ -18,22 +18,23 @@ struct NodeReport {
   bool live = false;
   std::optional<Status> status;
   Position begin;
-  // The lowest position from begin that it has not learned.
+  // The lowest position at or above `begin` that the node has not learned.
   Position frontier;
   std::string_view last_event;
   std::uint64_t last_seq = 0;
   std::int64_t last_time_ns = 0;
-  // Its unfinished election, catch-up and client operations, oldest first; "nothing".
+  // Lists the node's unfinished election, catch-up and client operations (oldest first), or is the
+  // word "nothing".
   std::string waits_for;
 };
 
-// One row per member, ascending.
+// Returns one row per member, in ascending order of ids.
 std::vector<NodeReport> progress_report(const Facts& facts);
 
-// One line per row.
+// Formats the report with one line per row.
 std::string to_text(const std::vector<NodeReport>& report);
 
-// "unknown" for none.
+// Returns the name of the status, or "unknown" for nullopt.
 std::string_view status_name(std::optional<Status> status);
 
 }  // namespace holdfast::properties

@@ -1,5 +1,7 @@
 #pragma once
 
+// The state of one node as the judges reconstruct it from that node's events.
+
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -12,8 +14,8 @@
 
 namespace holdfast::properties {
 
-// A set of positions that mostly grows at its upper end: one bit each, and the first position at or
-// above a floor that is not in it.
+// A set of positions, optimised for growth at its upper end.  It uses one bit per position, and
+// tracks the first missing position at or above a lower limit called the floor.
 class PositionSet {
  public:
   void add(Position p);
@@ -21,56 +23,61 @@ class PositionSet {
   void add(Position first, Position last);
   bool contains(Position p) const;
 
-  // The lowest position at or above the floor that is not in the set.
+  // Returns the lowest position at or above the floor that is not in the set.
   Position frontier() const { return frontier_; }
 
-  // Raises the floor; what lies below it may be forgotten.
+  // Raises the floor.  The set may forget positions below the floor.
   void raise_floor(Position floor);
 
-  // [first, last] is in the set, whole.  Requires: first <= last.
+  // Returns true if the set contains all of [first, last].  Requires: first <= last.
   bool contains_all(Position first, Position last) const;
 
  private:
-  // Longer intervals are kept as intervals: nothing may take time by the number of positions then.
+  // A range longer than this is stored as an interval instead of as bits, so that adding it does
+  // not take time proportional to its length.
   static constexpr std::uint64_t kBitsMax = std::uint64_t{1} << 22;
 
   void advance();
 
-  PositionWindow<std::uint64_t> bits_;  // by position / 64
+  PositionWindow<std::uint64_t> bits_;  // Indexed by position / 64.
   IntervalSet long_;
   Position frontier_;
 };
 
-// An operation that a client of the node waits for.
+// A client operation that was called on the node and has not returned.
 struct OpenOp {
   std::uint64_t op = 0;
   EventKind called{};
-  std::uint64_t since = 0;  // seq
+  std::uint64_t since = 0;  // The sequence number of the event that reported the call.
 };
 
-// What one node's events say about it.  Per-node order is enough for all of it.
+// The state of one node according to its events.  It does not depend on how the events of different
+// nodes are interleaved.
 struct ReplicaView {
-  // Of the run.
+  // How often the node has booted, and restored its state from disk, during the run.
   std::uint64_t boots = 0;
   std::uint64_t restores = 0;
-  // How often its disk was lost.
+  // How often the node has lost its disk.
   std::uint64_t disks_lost = 0;
 
-  // Of the disk, as far as it was said.
+  // The status stored on the node's disk, or nullopt if the node has not reported one.
   std::optional<Status> status;
-  // Its disk was lost, and what was found since said VOTING: an older copy, which must not vote.
+  // True if the disk was lost and every boot since then has found the status VOTING.  The disk then
+  // holds an older copy of the data, with which the node must not vote.
   bool may_be_copy = false;
   Incarnation incarnation;
-  // A begin that was said or restored, the highest since the last wipe.
+  // The highest start of the log that the node has reported or restored since its last wipe.
   Position begin;
-  // Of the member list on the disk.
+  // The version of the member list stored on the disk.
   std::uint64_t stored_version = 0;
 
-  // Of the life.
+  // True while the node's process runs.  Unlike the fields above, those from here to `open` are
+  // reset by a crash.
   bool live = false;
-  // Of the member list that it last said to be in force.
+  // The version of the member list that the node last reported as in force.
   std::uint64_t version = 0;
-  // The incarnations it says it knows, by index of the members; none: it knows of no lost disk.
+  // The incarnation of each member, by index, as the node has reported knowing it.  Null if the
+  // node knows of no lost disk.
   std::shared_ptr<const std::vector<Incarnation>> known;
   PositionSet learned;
   std::optional<Ballot> electing;
@@ -78,13 +85,13 @@ struct ReplicaView {
   std::optional<Interval> catching_up;
   std::vector<OpenOp> open;
 
-  // The last event of any kind.
+  // The kind, sequence number and time of the node's last event.
   EventKind last_kind{};
   std::uint64_t last_seq = 0;
   std::int64_t last_time_ns = 0;
 
   void boot();
-  // A life is over: what was only in memory is gone.
+  // Records the end of the process, and clears the state that it held only in memory.
   void crash();
   void wipe();
   void begin_moved(Position to);

@@ -1,5 +1,7 @@
 #pragma once
 
+// The result of judging a run: the violations that the judges found.
+
 #include <cstdint>
 #include <map>
 #include <string>
@@ -10,51 +12,54 @@
 
 namespace holdfast::properties {
 
-// What kind of promise was broken.  Ordered by weight: with several, the heaviest names the run.
+// The kind of a failure, in ascending order of severity.  A run with several kinds is reported
+// under the most severe one.
 enum class FailureClass : std::uint8_t {
   kCrash = 1,
   kLiveness = 2,
   kSafety = 3,
 };
 
-// The exit code of a program whose run failed so: 10 crash, 11 liveness, 12 safety.
+// Returns the exit code for a run with this failure: 10 for crash, 11 for liveness, 12 for safety.
 int exit_code(FailureClass failure);
 std::string_view name_of(FailureClass failure);
 
-// Where in the source a check stands (clang 14 has no std::source_location).
+// The source location of a check (clang 14 has no std::source_location).
 struct CheckSite {
   const char* file = "";
   unsigned line = 0;
 
-  // As a default argument: of the caller.
+  // When used as a default argument, returns the location of the caller.
   static constexpr CheckSite current(const char* file = __builtin_FILE(),
                                      unsigned line = __builtin_LINE()) {
     return {file, line};
   }
 };
 
-// One broken promise: which, when, where, and everything needed to see why.
+// One violation of a property, with the details needed to understand it.
 struct Violation {
-  // A name of the catalog; lives for ever.
+  // The property's name in the catalog.  The string has static lifetime.
   std::string_view property;
   FailureClass failure = FailureClass::kSafety;
-  // The event that showed it.
+  // The sequence number of the event that revealed the violation.
   std::uint64_t seq = 0;
-  // Its kind (protocol/model/events.h), by name; empty: no event shows it.  Lives for ever.
+  // The name of that event's kind (protocol/model/events.h), or empty if the violation is not tied
+  // to an event.  The string has static lifetime.
   std::string_view event_kind;
   std::int64_t time_ns = 0;
-  // 0: no single node.
+  // The node concerned, or 0 if the violation concerns no single node.
   NodeId node;
-  // A sentence with all operands.
+  // A sentence that describes the violation, with all values involved.
   std::string text;
-  // The check that was false.
+  // The location of the check that failed.
   CheckSite where;
 
-  // One line: property, event, time, node, text, check.
+  // Returns one line with the property, event, time, node, text and location of the check.
   std::string describe() const;
 };
 
-// What the judges found.  The first violations of each property are kept whole, the rest counted.
+// Collects the violations of a run.  The first kKeptPerProperty violations of each property are
+// stored; further ones are only counted.
 class Verdict {
  public:
   static constexpr std::size_t kKeptPerProperty = 20;
@@ -63,18 +68,18 @@ class Verdict {
 
   bool clean() const { return total_ == 0; }
 
-  // Found in all, kept or not.
+  // Returns the number of violations, including those that were not stored.
   std::uint64_t total() const { return total_; }
 
   std::uint64_t count(std::string_view property) const;
 
-  // In the order they were found.
+  // Returns the stored violations in the order in which they were found.
   const std::vector<Violation>& violations() const { return kept_; }
 
-  // The first of the heaviest class.  Requires: not clean().
+  // Returns the first violation of the most severe class.  Requires: not clean().
   const Violation& worst() const;
 
-  // 0 when clean, else the code of the heaviest class found.
+  // Returns 0 if there is no violation, otherwise the exit code of the most severe class.
   int exit_code() const;
 
  private:

@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge that checks that appends succeed while a quorum of members is healthy.
+
 #include <cstdint>
 
 #include "properties/facts/judge.h"
@@ -17,28 +19,33 @@ inline constexpr PropertyInfo kAvailable{
     .reference = "docs/test/simulator.md, Clients",
 };
 
-// The runner keeps a client appending, and says at short intervals whether the conditions hold.
+// In the simulation, one client appends continuously.  At short intervals the simulation calls
+// look() if this judge applies, and excuse() if it does not.
 //
-// Does not apply: without simulated clients; until nothing has begun or ended for the bound; while
-// any machine, disk or link is slow or faulty rather than gone; while the client cannot reach the
-// coordinator, since members do not pass appends on.
+// The judge does not apply:
+// - to runs without simulated clients;
+// - until the time given to allow() has passed since a fault or other change last began or ended;
+// - while any machine, disk or link is slow or unreliable, as opposed to completely down;
+// - while the client cannot reach a quorum of healthy, connected members;
+// - while the client cannot reach the coordinator, because members do not forward appends.
 class Available : public Judge {
  public:
   explicit Available(const Bench& bench) : Judge(kAvailable, {EventKind::kAppendReturned}, bench) {}
 
   void allow(std::int64_t bound_ns) { bound_ns_ = bound_ns; }
 
-  // The conditions do not hold now, or something has changed.
+  // Restarts the measurement.  Call it when the judge does not apply, or the cluster has changed.
   void excuse(std::int64_t now_ns) { since_ns_ = now_ns; }
 
-  // They hold.  Requires: allow() was called.
+  // Reports a violation if no append was acknowledged within the allowed time.  Requires: allow()
+  // was called.
   void look(std::int64_t now_ns);
 
   void on_event(const Event& e) override;
 
  private:
   std::int64_t bound_ns_ = 0;
-  // The last acknowledgement or excuse.
+  // The time of the last acknowledged append or the last call of excuse().
   std::int64_t since_ns_ = 0;
 };
 

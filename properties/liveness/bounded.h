@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge for limits on resources, such as memory, disk space and queue lengths.
+
 #include "properties/facts/judge.h"
 
 namespace holdfast::properties {
@@ -18,12 +20,13 @@ inline constexpr PropertyInfo kBounded{
         "answer",
 };
 
-// No event shows memory, disk space or queues, so the runner measures them and calls object().
+// Events do not show the use of resources, so the code that runs the simulation measures it and
+// calls object() when a limit is exceeded.
 //
-// Does not apply: to disks without the setting judge.disks; to connections, requests, waiting reads
-// and log lines without simulated clients.
+// Disks are checked only with the setting judge.disks.  Connections, requests, waiting reads and
+// log output are checked only in runs with simulated clients.
 //
-// Cannot see: memory that is not counted as unwritten (CommitQueue::waiting_bytes()).
+// The only memory that is measured is data waiting to be written (CommitQueue::waiting_bytes()).
 class Bounded : public Judge {
  public:
   explicit Bounded(const Bench& bench) : Judge(kBounded, {}, bench) {}

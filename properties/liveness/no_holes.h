@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge that checks that a successful read returns exactly the appends chosen in its range.
+
 #include <array>
 #include <string>
 #include <vector>
@@ -20,9 +22,10 @@ inline constexpr PropertyInfo kNoHoles{
     .reference = "docs/internals/protocol.md 8.3, I17",
 };
 
-// Cannot see: that reads succeed at all.  A log that refuses every read for a valid reason passes;
-// points and scenarios show that reads succeed.  A range that is truncated while it is read is
-// measured from the begin at the call.
+// This judge does not check that reads ever succeed: a log that refuses every read for a valid
+// reason passes.  Coverage points and scenarios show that reads do succeed.  If the log is
+// truncated during a read, the read is checked against the start of the log at the time of the
+// call.
 class NoHoles : public Judge {
  public:
   explicit NoHoles(const Bench& bench);
@@ -42,7 +45,7 @@ class NoHoles : public Judge {
     std::uint64_t op = 0;
     NodeId node;
     Interval range;
-    // Of the replica when the read was called.
+    // The start of the replica's log when the read was called.
     Position begin;
     std::uint64_t begin_seq = 0;
     std::vector<Entry> entries;
@@ -51,22 +54,25 @@ class NoHoles : public Judge {
   void called(const Event& e);
   void entry(const Event& e);
   void returned(const Event& e);
-  // Everything up to there was said to be readable.
+  // Checks that the replica has learned everything up to the position that a catch-up, barrier or
+  // wait returned.
   void promised(const Event& e);
   void check(const Event& e, const Read& read);
   void check_entries(const Event& e, const Read& read);
   void check_replica(const Event& e, const Read& read);
-  // Whether [from, to) of the read holds no chosen append and nothing unchosen.
+  // Checks that every position in `gap`, which the read skipped, holds a chosen value other than an
+  // append.
   void check_gap(const Event& e, const Read& read, Interval gap);
   void check_entry(const Event& e, const Read& read, const Entry& entry);
 
-  // " at #29"; empty if no event of the run chose a value there.
+  // Cites the event that chose the value at `p`, as in " at #29".  Returns an empty string if no
+  // event of this run did.
   std::string chosen_at(Position p) const;
 
   std::vector<Read> reads_;
-  // The vote that completed the first quorum at a position.
+  // For each position, the sequence number of the vote that completed the first quorum.
   PositionWindow<std::uint64_t> chosen_seq_;
-  // By node: the last event that said where its log begins.
+  // For each node, the sequence number of the last event that reported the start of its log.
   std::array<std::uint64_t, 256> begin_seq_{};
 };
 

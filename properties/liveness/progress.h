@@ -1,5 +1,8 @@
 #pragma once
 
+// The judge that checks that the cluster makes progress once faults have stopped.  In the last
+// phase of a run, a set of nodes called the healed quorum (`core` in the code) runs without faults.
+
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -24,34 +27,35 @@ inline constexpr PropertyInfo kProgress{
         "Partial Synchrony",
 };
 
-// What must succeed: a client's operation, or a recovery.
+// The kind of client operation or recovery that must succeed.
 enum class Goal : std::uint8_t {
   kElect,
   kAppend,
   kTruncate,
   kRead,
   kCatchUp,
-  // A member becomes VOTING.
+  // A recovering member reaches the status VOTING.
   kVote,
 };
 
 struct Requirement {
   Goal goal = Goal::kAppend;
-  // Who must see it succeed; none: any member of the core.
+  // The node on which the goal must be reached; nullopt means any member of the healed quorum.
   std::optional<NodeId> by;
-  // A member outside the core will do as well: where members elect by themselves, one that still
-  // coordinates keeps those of the core from running.
+  // If true, success on a member outside the healed quorum also counts.  With automatic elections,
+  // such a member may still be coordinator, which keeps the healed members from starting an
+  // election.
   bool outside = false;
-  // From the moment it is required, by Event::seq.
+  // The deadline, as a number of events (Event::seq) after the call of Progress::require().
   std::uint64_t within_events = 0;
 };
 
-// Judges the last phase of a run, in which a core was healed and all other faults have stopped for
-// ever.  The scenario says what must complete; only operations called after that count.
+// The scenario calls require() for each goal that must be reached in the last phase.  Only
+// operations that are called after that count.
 //
-// Cannot see: slowness below the bound, starvation of a client that the scenario did not ask for,
-// and cores that are not drawn.  A core in which fewer than a quorum vote cannot recover, and is no
-// failure.
+// This judge cannot detect slowness within the deadline, starvation of a client for which the
+// scenario required nothing, or problems with a healed quorum that no run selects.  If too few of
+// the healed members vote to form a quorum, the cluster cannot recover, and that is not a failure.
 class Progress : public Judge {
  public:
   explicit Progress(const Bench& bench);
@@ -59,14 +63,15 @@ class Progress : public Judge {
   // Requires: on_heal() was called.
   void require(Requirement requirement);
 
-  // Everything required has completed.
+  // Returns true if all required goals have been reached.
   bool done() const { return outstanding_.empty(); }
 
-  // Something required has not completed in time: the run may end here.  `seq`: the latest event.
+  // Returns true if a required goal has missed its deadline, so that the run can end.  `seq` is the
+  // sequence number of the latest event.
   bool overdue(std::uint64_t seq) const;
 
-  // Why the core cannot make progress whatever it does; none if it can.  A state that cannot
-  // recover is no failure of liveness.
+  // Returns the reason why the healed members cannot possibly make progress, or nullopt if they
+  // can.  A state from which recovery is impossible does not count as a liveness failure.
   std::optional<std::string> cannot_recover() const;
 
   void on_event(const Event& e) override;
@@ -85,14 +90,14 @@ class Progress : public Judge {
   };
 
   void returned(const Event& e);
-  // `goal` was reached by the node of `e`, by what began at `called`.
+  // Records that the node of `e` reached `goal`, with an operation that began at event `called`.
   void met(const Event& e, Goal goal, std::uint64_t called);
   bool in_core(NodeId node) const;
 
   bool healed_ = false;
   std::vector<NodeId> core_;
   std::vector<Outstanding> outstanding_;
-  FlatMap<Call> calls_;  // by op
+  FlatMap<Call> calls_;  // Indexed by operation id.
 };
 
 std::string_view name_of(Goal goal);

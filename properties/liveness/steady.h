@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge that checks that the coordinator changes rarely and is never absent for long.
+
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -19,19 +21,20 @@ inline constexpr PropertyInfo kSteady{
     .reference = "docs/internals/protocol.md 10",
 };
 
-// What a scenario allows until a core is healed.
+// The limits that a scenario sets.  They apply until faults stop and the last phase of the run
+// begins.
 struct SteadyLimits {
-  // 0: any number.
+  // The maximum number of successful elections; 0 means no limit.
   std::uint64_t elections_max = 0;
-  // The longest time without an elected coordinator whose member is up; 0: any.
+  // The longest allowed time without a running, elected coordinator; 0 means no limit.
   std::int64_t leaderless_ns_max = 0;
 };
 
-// Judges who coordinates, and when, not what: elections may churn without breaking any other
-// promise.  Without limits it objects to nothing.
+// Needless elections violate no other property, so this judge counts them.  It reports nothing
+// unless allow() has set limits.
 //
-// Cannot see: elections that were attempted and lost, unless they depose a coordinator.  A deposed
-// coordinator that does not know it yet counts as one.
+// It does not notice failed elections, unless they depose a coordinator.  A deposed coordinator
+// counts as a coordinator until it finds out that it was deposed.
 class Steady : public Judge {
  public:
   explicit Steady(const Bench& bench);
@@ -54,7 +57,7 @@ class Steady : public Judge {
   std::uint64_t elections_ = 0;
   std::array<bool, 256> coordinates_{};
   std::size_t coordinators_ = 0;
-  // Since when nobody coordinates.
+  // The time since which there has been no coordinator.
   std::int64_t since_ns_ = 0;
   bool healed_ = false;
 };

@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge that checks that no two different values are chosen or learned at the same position.
+
 #include "protocol/model/interval_set.h"
 
 #include "properties/facts/judge.h"
@@ -17,11 +19,12 @@ inline constexpr PropertyInfo kAgreement{
     .reference = "docs/internals/proofs.md 2, I9; Paxos Made Simple 2.1 (P2)",
 };
 
-// Whatever the order in which nodes' events arrive: tombstones are judged at the end.  That one is
-// early is seen at once by learned_is_chosen.
+// Works with any interleaving of the nodes' events.  For that reason tombstones (placeholders for
+// truncated values) are checked only at the end of the run.  The judge learned_is_chosen reports a
+// premature tombstone immediately.
 //
-// Cannot see: a wrong value that no member learned and no quorum accepted; whether a client asked
-// for the value (validity).
+// This judge cannot detect a wrong value that no member learned and no quorum accepted.  The judge
+// validity checks that a client requested the value.
 class Agreement : public Judge {
  public:
   explicit Agreement(const Bench& bench);
@@ -43,7 +46,8 @@ class Agreement : public Judge {
   void tombstone(const Event& e, Position p);
 
   PositionWindow<Agreed> agreed_;
-  // The highest tombstone seen, and who said so: if it is covered by a TRUNCATE, so are all.
+  // The highest position with a tombstone, and the node and event that reported it.  If a TRUNCATE
+  // covers this position, it covers all other tombstones too.
   std::optional<Position> tombstone_;
   NodeId tombstone_by_;
   std::uint64_t tombstone_seq_ = 0;

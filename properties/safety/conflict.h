@@ -1,5 +1,8 @@
 #pragma once
 
+// The judge that checks that a member stops if two members have learned different values at the
+// same position.
+
 #include <cstdint>
 #include <map>
 
@@ -19,10 +22,10 @@ inline constexpr PropertyInfo kConflict{
     .reference = "docs/internals/protocol.md 9.2",
 };
 
-// Looks at the end of the run.
+// The check is made at the end of the run, and only if watch() was called.
 //
-// Does not apply unless watch() was called.  A member compares only the last positions that it has
-// learned, when it hears of a new coordinator: the scenario must let it stay up and connected then.
+// A member compares only its most recently learned positions, and only when it hears of a new
+// coordinator.  The scenario must therefore keep the member running and connected at that time.
 class Conflict : public Judge {
  public:
   explicit Conflict(const Bench& bench)
@@ -36,7 +39,7 @@ class Conflict : public Judge {
  private:
   bool watches_ = false;
   bool noticed_ = false;
-  // What each member has learned there last.
+  // For each position, the value that each member most recently learned there.
   std::map<Position, std::map<NodeId, ValueName>> learned_;
 };
 

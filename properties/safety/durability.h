@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge that checks that an entry acknowledged to a client is never lost or replaced.
+
 #include "properties/facts/flat_map.h"
 #include "properties/facts/judge.h"
 #include "properties/facts/position_window.h"
@@ -16,10 +18,12 @@ inline constexpr PropertyInfo kDurability{
     .reference = "docs/internals/proofs.md 5, I13",
 };
 
-// A copy is left if a member has learned the position, or voted for the value and was not wiped.
+// An entry counts as surviving if a member has learned its position, or if a member voted for its
+// value and has not lost its disk since.
 //
-// Cannot see: the disks.  A copy that it counts may be gone until that member starts again and
-// monotonic notices.  Whether the value can be read is for no_holes and history.
+// This judge does not inspect disks.  It may count a copy that is in fact lost; the judge monotonic
+// detects that when the member next starts.  The judges no_holes and history check that the value
+// can be read.
 class Durability : public Judge {
  public:
   explicit Durability(const Bench& bench);
@@ -41,7 +45,7 @@ class Durability : public Judge {
   void compare(const Event& e, Position p, ValueName value);
   bool survives(Position p, const Acknowledged& ack) const;
 
-  FlatMap<std::uint64_t> called_;  // op -> digest
+  FlatMap<std::uint64_t> called_;  // The value's digest for each operation, by operation id.
   PositionWindow<Acknowledged> acks_;
 };
 

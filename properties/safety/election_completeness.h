@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge that checks that a newly elected coordinator knows all acknowledged entries.
+
 #include <array>
 #include <optional>
 
@@ -18,10 +20,12 @@ inline constexpr PropertyInfo kElectionCompleteness{
     .reference = "docs/internals/proofs.md 6, I14",
 };
 
-// Compares with what was acknowledged when elect() began, not when it ended: a deposed coordinator
-// may still acknowledge what its quorum accepted before the election reached it.
+// The coordinator must know what was acknowledged when elect() was called, not when it returned.
+// During the election, the old coordinator may still acknowledge entries that its quorum accepted
+// earlier.
 //
-// Cannot see: the loss of a value that was chosen and never acknowledged (agreement).
+// This judge cannot detect the loss of a value that was chosen but never acknowledged; the judge
+// agreement covers that.
 class ElectionCompleteness : public Judge {
  public:
   explicit ElectionCompleteness(const Bench& bench);
@@ -39,7 +43,8 @@ class ElectionCompleteness : public Judge {
 
   struct Tenure {
     Ballot ballot;
-    // The last position the fill covered.
+    // The last position that the coordinator filled (completed with a chosen value) in its
+    // election.
     std::optional<Position> end;
     std::uint64_t seq = 0;
   };

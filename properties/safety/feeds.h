@@ -1,5 +1,8 @@
 #pragma once
 
+// The judge for listeners: nodes that follow the log without voting.  Each listener receives the
+// log from one upstream node, which is a member or another listener, so listeners form trees.
+
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -19,15 +22,17 @@ inline constexpr PropertyInfo kFeeds{
     .reference = "docs/internals/protocol.md 12",
 };
 
-// Judges the trees in which machines without a vote learn the log.  That they have the whole of it
-// in the end is a matter of progress.
+// Checks that listeners learn the log without gaps, that no node serves more listeners than its
+// limit, and that cycles of listeners do not last.  Whether listeners eventually have the whole log
+// is checked as part of progress.
 //
-// Cannot see: a listener whose upstream has long forgotten it.
+// This judge cannot detect a listener whose upstream node stopped serving it long ago.
 class Feeds : public Judge {
  public:
   explicit Feeds(const Bench& bench);
 
-  // The longest that a circle may last after healing; 0 means no limit.
+  // Sets how long listeners may follow each other in a cycle after faults have stopped; 0 means no
+  // limit.
   void allow_circles(std::int64_t longest_ns) { longest_ns_ = longest_ns; }
 
   void on_event(const Event& e) override;
@@ -37,11 +42,12 @@ class Feeds : public Judge {
 
  private:
   struct Listener {
-    // Both are directories; 0: learns from a member, or from nobody.
+    // The data directory ids of this listener and of its upstream node.  `upstream` is 0 if the
+    // listener follows a member or has no upstream node.
     std::uint64_t self = 0;
     std::uint64_t upstream = 0;
     bool is_fed = false;
-    // It need not have what is below: that was truncated.
+    // Positions below this one were truncated, so the listener does not need them.
     Position floor{};
   };
 
@@ -53,7 +59,7 @@ class Feeds : public Judge {
   std::int64_t longest_ns_ = 0;
   std::optional<std::int64_t> healed_ns_;
   std::map<NodeId, Listener> listeners_;
-  // Since when a node has been in one.
+  // For each node that is part of a cycle, the time at which the cycle formed.
   std::map<NodeId, std::int64_t> circles_;
 };
 

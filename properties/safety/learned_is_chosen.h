@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge that checks that a node learns a value only after a quorum has accepted it.
+
 #include "properties/facts/judge.h"
 
 namespace holdfast::properties {
@@ -15,11 +17,12 @@ inline constexpr PropertyInfo kLearnedIsChosen{
     .reference = "Paxos Made Simple 2.2 (a value is chosen when a quorum accepts one proposal)",
 };
 
-// Compares with reported votes, not with what disks hold, so it also holds beyond the fault budget.
-// Does not apply while a member runs on an older copy, or in a new log after all disks were lost.
+// Compares with the votes that members reported, not with the contents of disks, so the property
+// holds even with more faults than the protocol promises to survive.  It does not apply while a
+// member runs on an older copy of its disk, or to a new log started after all disks were lost.
 //
-// Cannot see: whether those votes were durable when they were reported (monotonic notices at the
-// next start of that node).
+// This judge cannot tell whether a vote was durable when it was reported.  The judge monotonic
+// checks that when the node next starts.
 class LearnedIsChosen : public Judge {
  public:
   explicit LearnedIsChosen(const Bench& bench);

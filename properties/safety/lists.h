@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge that checks changes of the member list.
+
 #include <cstdint>
 #include <map>
 #include <vector>
@@ -20,11 +22,11 @@ inline constexpr PropertyInfo kLists{
     .reference = "docs/internals/proofs.md 12",
 };
 
-// Judges how the members of a log change.  What is chosen under which list is counted by the facts
-// that all judges share.
+// Checks the rules for writing and using a new member list.  Counting the votes under each list is
+// the job of the shared facts (ChosenLog).
 //
-// Cannot see: a list that is written and never takes effect anywhere, except for what came before
-// it was written.
+// If a list is written but never takes effect on any node, this judge checks only the confirmations
+// that preceded the write, not the contents of the list.
 class Lists : public Judge {
  public:
   explicit Lists(const Bench& bench);
@@ -32,7 +34,8 @@ class Lists : public Judge {
   void on_event(const Event& e) override;
 
  private:
-  // What was confirmed, under which list, and by whom.
+  // The members that confirmed, for one ballot and one version of the member list, that they have
+  // the whole log up to `upto` on disk.
   struct Confirmation {
     Ballot ballot;
     Position upto;
@@ -48,9 +51,9 @@ class Lists : public Judge {
   void written(const Event& e);
   void voted(const Event& e);
 
-  // For lists that may still be written.
+  // The confirmations on which a future write of a member list may still rely.
   std::vector<Confirmation> confirmations_;
-  // By version: the first event that said that the list is in force.
+  // For each version of the list, the sequence number of the first event that reported it in force.
   std::map<std::uint64_t, std::uint64_t> in_force_;
 };
 

@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge that checks that a node never forgets or contradicts its promises and votes.
+
 #include <array>
 #include <map>
 #include <memory>
@@ -28,14 +30,13 @@ inline constexpr PropertyInfo kMonotonic{
     .reference = "docs/internals/proofs.md 5, I1, I2, I4",
 };
 
-// Keeps for every node what it has said since its disk was new, and compares with what its
-// directory says at every start.
+// Records everything that each node has reported since it last got an empty disk, and compares that
+// with the state that the node restores from disk at each start.  This is the first judge to notice
+// a reply that was sent before its data was synced.
 //
-// The first judge to notice a reply that left before its sync.
-//
-// Cannot see: what a node lost that never starts again.  A learned mark that was only reported may
-// be missing at the next start (it is true wherever it is stored); one that a disk once held may
-// not.
+// It cannot detect data lost by a node that never starts again.  A node may forget that it learned
+// a position if it only reported that from memory, because the value stays chosen anyway.  It must
+// not forget a learned position that it has once restored from disk.
 class Monotonic : public Judge {
  public:
   explicit Monotonic(const Bench& bench);
@@ -47,22 +48,23 @@ class Monotonic : public Judge {
   void finish() override;
 
  private:
-  // What was said, and must be on disk, of one position of one node.
+  // The promise and the vote that one node reported for one position.  Both must be on its disk.
   struct Record {
     Ballot promised;
     Ballot performed;
     std::uint64_t digest = 0;
     std::int64_t promised_ns = 0;
-    // The events that said so.
+    // The sequence numbers of the events that reported the promise and the vote.
     std::uint64_t promised_seq = 0;
     std::uint64_t performed_seq = 0;
-    // The start at which the directory last showed the record.
+    // The value of NodeDisk::starts at the last start that restored this record.
     std::uint32_t seen = 0;
 
     bool empty() const { return promised.value == 0; }
   };
 
-  // The events that said the highest incarnations of a member.
+  // The sequence numbers of the events in which a node confirmed the highest registered incarnation
+  // of a member, and the highest incarnation that was about to vote.
   struct Vouched {
     std::uint64_t registered = 0;
     std::uint64_t voted = 0;
@@ -70,20 +72,21 @@ class Monotonic : public Judge {
 
   struct NodeDisk {
     PositionWindow<Record> records;
-    // The implicit promise, and when it was said.
+    // The implicit promise, which covers all positions without a record, and the time it was made.
     Ballot promised;
     std::int64_t promised_ns = 0;
-    // The highest round that left the node.
+    // The highest ballot round that the node has used in a message.
     std::uint64_t round = 0;
-    // Read from disk once, so there for ever.
+    // The learned positions that the node has restored from disk.  They must stay on the disk.
     IntervalSet learned;
-    // Said to others who register, so there for ever.
+    // The incarnations that the node has confirmed to registering members.  They must stay on the
+    // disk.
     Incarnations vouched;
     bool voted = false;
-    // What it had to learn, after its disk was lost, before it voted again.
+    // The positions that the node had to learn after losing its disk, before it could vote again.
     std::optional<Interval> missed;
 
-    // The events that said the above.
+    // The sequence numbers of the events that reported the fields above.
     std::uint64_t promised_seq = 0;
     std::uint64_t round_seq = 0;
     std::uint64_t learned_seq = 0;
@@ -91,7 +94,8 @@ class Monotonic : public Judge {
     std::uint64_t voted_seq = 0;
     std::uint64_t missed_seq = 0;
 
-    // During a start.
+    // True while a starting node reports the contents of its disk.  The fields below describe the
+    // latest start.
     bool restoring = false;
     std::uint32_t starts = 0;
     std::uint64_t start_seq = 0;
@@ -117,7 +121,7 @@ class Monotonic : public Judge {
     std::vector<Proposal> more;
   };
 
-  // What a directory that holds `performed` has lost of the record.
+  // Describes which part of `record` is missing from a disk whose vote has the ballot `performed`.
   static std::string lost_text(const Record& record, Ballot performed);
   static void note_vouched(const Event& e, NodeDisk& d);
   static void note_voted(const Event& e, NodeDisk& d);
@@ -126,7 +130,7 @@ class Monotonic : public Judge {
   NodeDisk& disk(NodeId node);
   void restored(const Event& e, NodeDisk& d);
   void restored_action(const Event& e, NodeDisk& d);
-  // The directory has been read to its end.
+  // Runs the checks that are due once a starting node has reported the whole contents of its disk.
   void opened(NodeId node, NodeDisk& d);
   void check_records(NodeId node, NodeDisk& d);
   void check_learned(NodeId node, const NodeDisk& d);
@@ -142,7 +146,7 @@ class Monotonic : public Judge {
 
   std::array<std::unique_ptr<NodeDisk>, 256> disks_;
   PositionWindow<Proposals> proposals_;
-  FlatMap<Election> elections_;  // by ballot
+  FlatMap<Election> elections_;  // Indexed by ballot.
 };
 
 }  // namespace holdfast::properties

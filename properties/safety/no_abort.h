@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge that checks that a node does not stop unless its storage has failed.
+
 #include <bitset>
 
 #include "properties/facts/judge.h"
@@ -15,8 +17,8 @@ inline constexpr PropertyInfo kNoAbort{
     .reference = "docs/internals/proofs.md 1, I8",
 };
 
-// Cannot see: a stop without a cause on a node whose disk had trouble before.  From its first disk
-// fault on, in every later life, a node is excused.
+// After a node's first storage fault, this judge accepts any stop of that node, even after
+// restarts.  It therefore cannot detect an unjustified stop of such a node.
 class NoAbort : public Judge {
  public:
   explicit NoAbort(const Bench& bench);
@@ -25,7 +27,7 @@ class NoAbort : public Judge {
   void on_storage_fault(NodeId node) override;
 
  private:
-  // A damaged disk may stop its node at any later time, in any later life.
+  // The nodes that have had a storage fault.  A damaged disk may stop its node at any later time.
   std::bitset<256> excused_;
 };
 

@@ -1,5 +1,8 @@
 #pragma once
 
+// The judge that checks truncation.  A node's `begin` is the first position of its log that is not
+// truncated.
+
 #include <array>
 
 #include "properties/facts/judge.h"
@@ -17,8 +20,8 @@ inline constexpr PropertyInfo kTruncation{
     .reference = "docs/internals/proofs.md 4, I5, I6, I16",
 };
 
-// Cannot see: records below begin that were not deleted; they cost space only.  Within one step,
-// events may come in any order.
+// This judge cannot detect records below `begin` that were not deleted; they only waste space.  It
+// accepts the events of one step of a node in any order.
 class Truncation : public Judge {
  public:
   explicit Truncation(const Bench& bench);
@@ -28,7 +31,8 @@ class Truncation : public Judge {
   void on_wipe(NodeId node) override;
 
  private:
-  // What a node said of its log's start since its disk was new.
+  // The start of the log that a node has reported since it last got an empty disk, with the time
+  // and sequence number of that event.
   struct Said {
     Position begin;
     std::int64_t time_ns = 0;
@@ -41,7 +45,7 @@ class Truncation : public Judge {
   void check_kept(const Event& e, Position p, ValueName value);
 
   std::array<Said, 256> said_{};
-  // The highest begin of a directory that existed before the run.
+  // The highest `begin` of any data directory that existed before the run.
   Position inherited_;
 };
 

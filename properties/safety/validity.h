@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge that checks that every value in the log was requested by a client or is a no-op.
+
 #include "properties/facts/flat_map.h"
 #include "properties/facts/judge.h"
 
@@ -16,8 +18,8 @@ inline constexpr PropertyInfo kValidity{
     .reference = "Paxos Made Simple 2.1 (only a value that has been proposed may be chosen)",
 };
 
-// Cannot see: a different value with the same 64-bit digest; anything at positions that the
-// directory held before the run.
+// Values are compared by their 64-bit digests, so this judge cannot detect a different value with
+// the same digest.  It does not check positions that were in a data directory before the run.
 class Validity : public Judge {
  public:
   explicit Validity(const Bench& bench);
@@ -30,7 +32,8 @@ class Validity : public Judge {
   void check_learned(const Event& e);
   bool asked(ValueName value);
 
-  // By digest; appends and truncates never share one, whatever their bytes.
+  // The type of each requested value, by digest.  An append and a truncate never have the same
+  // digest, whatever their bytes.
   FlatMap<ValueType> asked_;
 };
 

@@ -1,5 +1,7 @@
 #pragma once
 
+// The judge that checks that every vote is safe, as defined by Lamport's TLA+ specification Voting.
+
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -20,16 +22,18 @@ inline constexpr PropertyInfo kVoting{
     .reference = "SafeAt and NoneOtherChoosableAt of the module Voting (tlaplus/Examples, Paxos)",
 };
 
-// Lamport's Voting beside the members.  A promise that is said is IncreaseMaxBal, ACCEPT is
-// VoteFor, and what a member has not promised away it may still do.  So a vote that is wrong is
-// seen when it is said, and not when two members have learned two things.
+// Follows the specification alongside the members.  A reported promise is the action
+// IncreaseMaxBal, and an ACCEPT is VoteFor.  A member is assumed to be able to cast any vote that
+// its promises do not forbid.  An unsafe vote is therefore detected when it is cast, long before
+// two members learn different values.
 //
-// A vote stays when its disk is lost, since it may have been counted; only one that is known to be
-// of a former life makes no quorum with those who know.  Who becomes VOTING can do what it has not
-// promised away, or what an old disk of it had: then all that was voted so far must still be safe.
+// A vote still counts after its disk is lost, because a proposer may have counted it.  However, it
+// cannot form a quorum with members that knew of the voter's newer incarnation.  A member that
+// becomes VOTING is bound only by the promises on its new disk, not by those of a lost disk, so at
+// that point all earlier votes are checked again.
 //
-// Cannot see: a promise that is kept in memory and was never reported; a vote that is safe although
-// the rule that led to it is wrong.
+// This judge cannot see a promise that exists only in memory and was never reported.  Nor can it
+// detect a wrong rule as long as the resulting votes happen to be safe.
 class Voting : public Judge {
  public:
   explicit Voting(const Bench& bench);
@@ -39,18 +43,20 @@ class Voting : public Judge {
   void forget_below(Position p) override;
 
  private:
-  // What a member promised of one position, by the disk it had.
+  // A member's promise for one position.  `disks_lost` identifies the disk that held the promise.
   struct Promise {
     Ballot ballot;
     std::uint64_t disks_lost = 0;
   };
 
   struct Acceptor {
-    // Of all positions of which it has said nothing by itself.
+    // The promise for all positions that have no promise of their own.
     Ballot promised;
-    // Of all positions.
+    // The ballot of the last election that the member settled.  It is a promise for all positions,
+    // including those that have a promise of their own.
     Ballot settled;
-    // What is on its disk of others' incarnations, by index; empty: nothing.
+    // The members' incarnations as stored on this member's disk, by index; empty if none are
+    // stored.
     std::vector<Incarnation> known;
   };
 
@@ -67,7 +73,8 @@ class Voting : public Judge {
   };
 
   void note_first(const Event& e, const Vote& vote);
-  // " (first vote: #29)"; empty if that is `e`, or came before the run.
+  // Cites the first vote of `tally`, as in " (first vote: #29)".  Returns an empty string if that
+  // vote is `e` or was cast before the run.
   std::string first_vote_text(const Event& e, Position p, const Tally& tally) const;
 
   void promise(std::size_t member, Position p, Ballot ballot);
@@ -79,7 +86,8 @@ class Voting : public Judge {
   void started_to_vote(const Event& e);
 
   void check(const Event& e, Position p, const ChosenSlot& slot, const Tally& vote);
-  // None voted for: nobody has, yet.
+  // Returns true if `votes`, together with the members that can still vote at `ballot`, could form
+  // a quorum.  `votes` is null if no member has voted at that ballot yet.
   bool can_be_chosen(Position p, const ChosenSlot& slot, Ballot ballot, const Tally* votes) const;
   bool can_be_chosen_under(std::uint64_t version,
                            Position p,
@@ -94,7 +102,8 @@ class Voting : public Judge {
   }
 
   std::vector<Acceptor> acceptors_;
-  // Of each position, by member; empty: nothing was said of it.
+  // The promises for each position, by member index.  The vector is empty if no member has reported
+  // a promise for the position.
   PositionWindow<std::vector<Promise>> spots_;
   PositionWindow<FirstVotes> first_votes_;
 };

@@ -1,8 +1,9 @@
 #pragma once
 
-// A tiny reference model of the log: members that vote, learn, crash, lose disks and truncate by
-// the rules, one operation at a time.  It writes what happens on a tape, which can be played to a
-// judge set as it is, or with one event spoiled.
+// A small reference model of the log, for testing the judges.  Its members vote, learn, crash, lose
+// disks and truncate correctly, one operation at a time.  The model records its events in a list
+// called a tape.  A test replays the tape to the judges, either unchanged or with one event
+// corrupted.
 
 #include <cstdint>
 #include <map>
@@ -17,7 +18,7 @@
 
 namespace holdfast::properties {
 
-// One event, or something the world did.
+// One item of a tape: an event, or the boot, crash or wipe of a node.
 struct TapeItem {
   enum class What : std::uint8_t { kEvent, kBoot, kCrash, kWipe };
 
@@ -29,15 +30,15 @@ struct TapeItem {
 
 using Tape = std::vector<TapeItem>;
 
-// Plays the tape to the end of the run.
+// Passes all items of the tape to the judges, and then ends the run.
 void play(const Tape& tape, JudgeSet& judge_set);
 
 class Model {
  public:
-  // The log begins at `start` in every directory.
+  // The log of every member begins at position `start`.
   Model(std::size_t members, std::uint64_t start);
 
-  // Does one thing; which and how is drawn from `decision` alone.
+  // Performs one random action.  `decision` is the only source of randomness.
   void step(std::uint64_t decision);
 
   const Tape& tape() const { return tape_; }
@@ -74,7 +75,7 @@ class Model {
   void emit(std::uint8_t node, EventKind kind, std::vector<std::uint64_t> words);
   void emit_vote(std::uint8_t node, EventKind kind, std::uint64_t p, Ballot b, const Value& v);
   Ids up() const;
-  // `count` or more of the members that are up, always with `with`.
+  // Returns a random set of `count` or more running members that always includes `with`.
   Ids some(std::uint8_t with, std::size_t count, Draw& draw) const;
   Ballot fresh(std::uint8_t node);
 
@@ -100,7 +101,7 @@ class Model {
   void depose() { coordinator_ = 0; }
 
   std::size_t quorum_ = 0;
-  std::vector<Node> nodes_;  // by id; 0 unused
+  std::vector<Node> nodes_;  // Indexed by node id; element 0 is unused.
   Tape tape_;
   std::uint8_t coordinator_ = 0;
   Ballot ballot_;

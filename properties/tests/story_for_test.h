@@ -1,6 +1,7 @@
 #pragma once
 
-// Event streams for the tests of judges: a judge set, and one call per event with typed operands.
+// Lets a test write a sequence of events by hand and see what the judges report.  The class Story
+// holds a JudgeSet, and has one method with typed arguments for each common event.
 
 #include <algorithm>
 #include <cstdint>
@@ -17,7 +18,7 @@
 
 namespace holdfast::properties {
 
-// The n-th append of a test's client.
+// Returns the value of the n-th append of the test's client.
 inline Value entry(std::uint64_t n) {
   return Value::append(std::make_shared<const std::string>("entry " + std::to_string(n)),
                        {.client = 7, .sequence = n});
@@ -60,7 +61,7 @@ class Story {
 
   JudgeSet& judge_set() { return *judge_set_; }
 
-  // Every event takes a microsecond.
+  // Passes one event to the judges.  Each event advances the time by one microsecond.
   void event(std::uint8_t node,
              EventKind kind,
              std::initializer_list<std::uint64_t> words,
@@ -74,14 +75,14 @@ class Story {
                           .bytes = bytes});
   }
 
-  // From here on time stands still: one step.
+  // Gives all following events the same time, so that the judges treat them as one step.
   void one_step() { frozen_ = seq_ + 1; }
 
-  // Nothing happens for so long.
+  // Advances the time by `time_ns` without any event.
   void wait(std::int64_t time_ns) { seq_ += static_cast<std::uint64_t>(time_ns / 1000); }
 
-  // Only what the test says is promised.  By default every member that is up promises a ballot when
-  // it is first voted at.
+  // Turns off automatic promises, so that the test must emit them itself.  By default, the first
+  // vote at a ballot makes every booted member promise that ballot.
   void promises_are_told() { promises_by_itself_ = false; }
 
   void boot(std::uint8_t n, const Directory& d = {}) {
@@ -173,7 +174,7 @@ class Story {
     event(n, EventKind::kTruncateReturned, {op, 0, p});
   }
 
-  // Voted for by the quorum 1, 2 and counted by node 1.
+  // Emits the events that choose `v` at `p`: node 1 proposes it, and nodes 1 and 2 accept it.
   void choose(std::uint64_t p, const Value& v, Ballot b = ballot(5)) {
     proposed(1, p, b, v);
     accepted(1, p, b, v);
@@ -186,7 +187,8 @@ class Story {
       learned(id.value, p, v);
   }
 
-  // Entry `n` lands at position `p`, at all members; the operation's id is `n`, too.
+  // Emits a successful append of entry(n) at position `p`, which all members learn.  The
+  // operation's id is also `n`.
   void append(std::uint64_t n, std::uint64_t p) {
     append_called(1, n, entry(n));
     choose(p, entry(n));
@@ -194,7 +196,8 @@ class Story {
     append_returned(1, n, Outcome::kOk, p);
   }
 
-  // TRUNCATE to `to` lands at `p` and is applied by all members.
+  // Emits a successful TRUNCATE to `to`, which is chosen at position `p` and applied by all
+  // members.
   void truncate(std::uint64_t op, std::uint64_t to, std::uint64_t p) {
     truncate_called(1, op, to);
     choose(p, Value::truncate({to}));
@@ -204,7 +207,7 @@ class Story {
     truncate_ok(1, op, p);
   }
 
-  // {position, number of the entry}
+  // Pairs of a position and the argument of entry() that gives its value.
   using Entries = std::vector<std::pair<std::uint64_t, std::uint64_t>>;
 
   void read(std::uint8_t n,
@@ -220,7 +223,7 @@ class Story {
           {op, static_cast<std::uint64_t>(o), range.first.value, range.last.value});
   }
 
-  // " at #29": the last event, as texts name it.
+  // Cites the last event as the messages of violations do, for example " at #29".
   std::string last() const { return " at #" + std::to_string(seq_); }
 
   void finish() { judge_set_->finish(); }
@@ -229,7 +232,7 @@ class Story {
     return judge_set_->verdict().count(property);
   }
 
-  // The properties found violated.
+  // Returns the names of the violated properties.
   std::set<std::string> found() const {
     std::set<std::string> names;
     for (const Violation& violation : judge_set_->verdict().violations())
@@ -237,7 +240,7 @@ class Story {
     return names;
   }
 
-  // Everything found, for messages.
+  // Returns a description of all violations, for the message of a failing test.
   std::string describe() const {
     std::string text;
     for (const Violation& violation : judge_set_->verdict().violations())
@@ -258,7 +261,8 @@ class Story {
   std::unique_ptr<JudgeSet> judge_set_;
   std::vector<NodeId> ids_;
   bool promises_by_itself_ = true;
-  // Members with a disk, and what they have promised by themselves.
+  // The members that promise automatically, each with the highest ballot that it has promised that
+  // way.
   std::map<std::uint8_t, Ballot> up_;
   std::uint64_t seq_ = 0;
   std::uint64_t frozen_ = 0;
@@ -266,5 +270,5 @@ class Story {
 
 }  // namespace holdfast::properties
 
-// No judge has anything to say.
+// Expects that no judge has reported a violation.
 #define EXPECT_CLEAN(run) EXPECT_TRUE((run).found().empty()) << (run).describe()
