@@ -1,9 +1,10 @@
 #pragma once
 
-// Whether two runs of one plan are the same run, and if not, where they part.
+// Checks that two runs of the same plan produce the same events, and finds the first difference.
 //
-// Let one run write an EventLog and the other follow it with an EventFollower; both are event
-// sinks.  A log can be saved and loaded, for comparing runs of different processes or builds.
+// The first run writes an EventLog, and the second run compares itself with that log through an
+// EventFollower; both classes are event sinks.  A log can be saved and loaded, so runs from
+// different processes or builds can be compared.
 
 #include <cstdint>
 #include <optional>
@@ -17,17 +18,17 @@
 
 namespace holdfast::sim {
 
-// All events of a run.
+// Records all events of a run.
 class EventLog final : public EventSink {
  public:
   void on_world_event(const EventRecord& record) override { records_.push_back(record); }
 
   const std::vector<EventRecord>& records() const { return records_; }
 
-  // Bytes for a file of this machine's byte order.
+  // Serialises the log, in this machine's byte order.
   std::string save() const;
 
-  // Refuses what save() did not write, and says why.
+  // Parses the output of save().  Returns an error message for any other input.
   static tl::expected<EventLog, std::string> load(std::string_view bytes);
 
  private:
@@ -35,24 +36,25 @@ class EventLog final : public EventSink {
 };
 
 struct Divergence {
-  // The first event in which the runs differ; nothing: that run ended before it.
+  // The first event that differs, as each run produced it.  Nullopt if that run had already ended.
   std::optional<EventRecord> first;
   std::optional<EventRecord> second;
-  // What came before in both runs, oldest first; at most 20.
+  // Up to 20 events that preceded the difference in both runs, oldest first.
   std::vector<EventRecord> before;
 };
 
-// One paragraph: the event in both runs, what led to it, and the usual suspects.
+// Returns a paragraph with the two differing events, the preceding events, and common causes of
+// nondeterminism.
 std::string to_string(const Divergence& divergence);
 
-// Compares a second run with a log as it goes.  `log` must outlive it.
+// Compares the events of a running simulation with a recorded log.  `log` must outlive this object.
 class EventFollower final : public EventSink {
  public:
   explicit EventFollower(const EventLog& log) : log_(log) {}
 
   void on_world_event(const EventRecord& record) override;
 
-  // Once the second run is over.  Nothing: the runs are the same.
+  // Call this after the second run has ended.  Returns nullopt if the two runs are identical.
   std::optional<Divergence> finish() const;
 
  private:

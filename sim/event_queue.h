@@ -1,10 +1,10 @@
 #pragma once
 
-// What happens next.
+// The simulator's priority queue of future events.
 //
-// Ordered by time, then by a tie-break the caller draws from a key, so that no order among events
-// of one instant is ever built in.  The heap holds 16-byte keys only; payloads stay where they are
-// in a slab.
+// Events are ordered by time, and then by a pseudo-random tie-break that the caller supplies, so
+// that simultaneous events have no built-in order.  The heap holds only 16-byte keys; the payloads
+// stay in place in a separate array.
 
 #include <algorithm>
 #include <cstddef>
@@ -24,8 +24,8 @@ class EventQueue {
 
   std::size_t size() const { return heap_.size(); }
 
-  // Requires: time_ns >= 0.  Events equal in time and tie-break come in an order that depends on
-  // nothing but the calls made so far.
+  // Requires: time_ns >= 0.  If two events have the same time and tie-break, their order depends
+  // only on the sequence of earlier calls, so it is deterministic.
   void push(std::int64_t time_ns, std::uint32_t tie_break, Payload payload) {
     HOLDFAST_REQUIRE(time_ns >= 0, time_ns);
     const std::uint32_t slot = take_slot(std::move(payload));
@@ -34,13 +34,13 @@ class EventQueue {
     std::push_heap(heap_.begin(), heap_.end(), std::greater<Key>());
   }
 
-  // Requires: not empty.
+  // Returns the time of the earliest event.  Requires: the queue is not empty.
   std::int64_t next_time_ns() const {
     HOLDFAST_REQUIRE(!heap_.empty());
     return static_cast<std::int64_t>(static_cast<std::uint64_t>(heap_.front() >> 64));
   }
 
-  // Requires: not empty.
+  // Removes and returns the earliest event.  Requires: the queue is not empty.
   Payload pop() {
     HOLDFAST_REQUIRE(!heap_.empty());
     std::pop_heap(heap_.begin(), heap_.end(), std::greater<Key>());

@@ -1,6 +1,7 @@
 #pragma once
 
-// One event of a world as plain data, for comparing runs and for what led up to a failure.
+// A plain-data record of one event of the simulator.  Records are used to compare runs, and to show
+// the events that preceded a failure.
 
 #include <cstdint>
 #include <string>
@@ -8,12 +9,12 @@
 
 namespace holdfast::sim {
 
-// Numbers are hashed into fingerprints: never reuse one.
+// These numbers are hashed into the fingerprints of runs, so never reuse one.
 enum class WorldEventKind : std::uint8_t {
   kDelivery = 1,
   kAlarm = 2,
   kDisk = 3,
-  // What a slow node asked for leaves.
+  // The delayed sends and disk requests of a slowed-down node are carried out.
   kDeparture = 4,
   kBoot = 5,
   kFaultBegins = 6,
@@ -24,19 +25,20 @@ enum class WorldEventKind : std::uint8_t {
 };
 
 struct EventRecord {
-  // Of all events of the run, from 0.
+  // The event's number within the run, counted from 0.
   std::uint64_t index = 0;
   std::int64_t time_ns = 0;
-  // Frame checksum, ticket, fault identity: by kind.
+  // Depends on `kind`: the checksum of a frame, the ticket of a disk job, or the identity of a
+  // fault.
   std::uint64_t content = 0;
-  // Of the run, after this event.
+  // The run's fingerprint (the hash of all events so far) after this event.
   std::uint64_t fingerprint = 0;
   std::uint32_t life = 0;
   WorldEventKind kind = WorldEventKind::kAction;
-  // 0: none.
+  // The node on which the event happened, and the sending node; 0 if not applicable.
   std::uint8_t node = 0;
   std::uint8_t from = 0;
-  // Makes the bytes of a record a function of its fields.
+  // Explicit padding, so that equal records have equal bytes.
   std::uint8_t unused = 0;
 
   bool operator==(const EventRecord&) const = default;
@@ -44,10 +46,11 @@ struct EventRecord {
 
 std::string_view name_of(WorldEventKind kind);
 
-// "#48112 14.318221000s delivery 3 -> 2 life 1 content 51d7c2.. fingerprint 5d0e.."
+// Formats the record as one line, for example:
+//   #48112 14.318221000s delivery 3 -> 2 life 1 content 51d7c2.. fingerprint 5d0e..
 std::string to_string(const EventRecord& record);
 
-// Sees every event of a world when it is over.
+// Receives the record of each event after the simulator has processed the event.
 class EventSink {
  public:
   virtual ~EventSink() = default;

@@ -1,10 +1,11 @@
 #pragma once
 
-// How much may be wrong with the cluster at once: what the protocol promises to survive.
+// Limits how many faults may be active at once, so that a run stays within what the protocol
+// promises to survive.
 //
-// The promise covers any crash and any trouble of the network.  How many disks may be lost at once
-// depends on who has recovered from the last loss, which only the cast knows
-// (NodeFactory::may_wipe). Profile `beyond` lifts every limit.
+// That promise covers all crashes and all network faults.  How many disks may be lost depends on
+// which members have recovered from earlier losses; only the node factory knows that
+// (NodeFactory::may_wipe).  The profile `beyond` removes all limits.
 
 #include <array>
 #include <cstdint>
@@ -21,14 +22,14 @@ class FaultBudget {
  public:
   explicit FaultBudget(const WorldOptions& options);
 
-  // Whether `node` may suffer that now.
+  // Returns true if a fault of this kind may be injected into `node` now.
   bool allows(FaultKind kind, NodeId node) const;
 
   void went_down(NodeId node) { down_ = down_ | NodeSet::of(node); }
 
   void came_up(NodeId node) { down_ = down_ - NodeSet::of(node); }
 
-  // A disk that fails calls or takes no more bytes; once per fault.
+  // Records that the node's disk has begun to return errors or is full.  Call it once per fault.
   void disk_broke(NodeId node) {
     broken_disks_ = broken_disks_ | NodeSet::of(node);
     ++broken_[index_of(node)];

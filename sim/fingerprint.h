@@ -16,7 +16,7 @@ class Fingerprint {
   constexpr void fold(std::uint64_t word) { value_ = mix(value_, word); }
 
  private:
-  std::uint64_t value_ = 0x686f6c6466617374ULL;  // "holdfast"
+  std::uint64_t value_ = 0x686f6c6466617374ULL;  // "holdfast" in ASCII.
 };
 
 }  // namespace holdfast::sim

@@ -1,7 +1,8 @@
 #pragma once
 
-// Who plays in a world.  The world moves processes about and breaks things; what a process is made
-// of, who coordinates and what a lost disk costs is known to the cast only.
+// The interface through which the simulator (World) creates the processes that it runs, and asks
+// about them.  The simulator knows nothing of the protocol: only the node factory knows what a
+// process consists of, which node is coordinator, and whether a disk may be lost.
 
 #include <cstdint>
 #include <memory>
@@ -19,30 +20,30 @@ class NodeFactory {
  public:
   virtual ~NodeFactory() = default;
 
-  // A new life of `node`: its process, not yet started.  `ports` and `files` outlive it, and are
-  // the same in every life.
+  // Creates the process for a new boot of `node`, without starting it.  `ports` and `files` outlive
+  // the process, and are the same objects for every boot.
   virtual std::unique_ptr<Process> boot(NodeId node, const Ports& ports, Files& files) = 0;
 
-  // The machine lost power and its process is gone: what a store outside `files` had not synced is
-  // lost.  Comes before the next boot().
+  // Reports that the machine lost power and its process was destroyed.  A store that does not use
+  // `files` must now discard its unsynced data.  Called before the next boot().
   virtual void power_failed(NodeId node) = 0;
 
-  // The disk of `node` was emptied, while no process ran.
+  // Reports that the disk of `node` was erased while no process was running on it.
   virtual void wiped(NodeId node) = 0;
 
-  // Nodes that play `role` now, in the order of their ids.
+  // Returns the nodes that currently have `role`, in the order of their ids.
   virtual std::vector<NodeId> with_role(Role role) = 0;
 
-  // Whether the cluster can still do without what `node` has on its disk.
+  // Returns true if the cluster can currently survive the loss of the node's disk.
   virtual bool may_wipe(NodeId node) = 0;
 
-  // The files of `node` are copied now, under a number of the world's.
+  // Reports that the simulator is copying the node's files.  `copy` identifies the copy.
   virtual void copied(NodeId, std::uint64_t /*copy*/) {}
 
-  // Whether the cluster promises to survive that this copy takes the place of the node's files.
+  // Returns true if the cluster promises to survive the node's files being replaced by this copy.
   virtual bool may_put_back(NodeId, std::uint64_t /*copy*/) { return false; }
 
-  // It has, while no process ran.
+  // Reports that the node's files were replaced by this copy while no process was running on it.
   virtual void put_back(NodeId, std::uint64_t /*copy*/) {}
 };
 

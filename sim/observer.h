@@ -1,7 +1,8 @@
 #pragma once
 
-// What a world shows to whoever watches it: judges, reports, traces.  Watching changes nothing: no
-// draw, no time, no fingerprint.  Everything passed lives during the call only.
+// The interface through which judges, reports and traces observe a simulation.  Observing has no
+// effect on random decisions, time, or the run's fingerprint.  All arguments are valid only during
+// the call.
 
 #include <cstdint>
 #include <initializer_list>
@@ -17,11 +18,11 @@
 
 namespace holdfast::sim {
 
-// What a node recorded with its tracer.
+// An event that a node recorded with its tracer.
 struct TraceEvent {
-  // Of all trace events of the run, from 0.
+  // The event's number among all trace events of the run, counted from 0.
   std::uint64_t sequence;
-  // Of the world, not of the node's clock.
+  // The simulator's true time, not the time on the node's clock.
   Instant at;
   NodeId node;
   EventKind kind;
@@ -33,7 +34,8 @@ enum class FaultMoment : std::uint8_t {
   kBegan,
   kEnded,
   kSkippedByBudget,
-  // Nobody plays the role, or the node is in no state to suffer it.
+  // The fault was skipped because no node has the targeted role, or because the fault does not
+  // apply to the node in its current state.
   kSkippedForTarget,
 };
 
@@ -41,7 +43,7 @@ struct FaultNote {
   Instant at;
   FaultMoment moment;
   const Fault& fault;
-  // Whom it hit; 0: nobody in particular.
+  // The affected node, or 0 if the fault has no single target.
   NodeId node;
 };
 
@@ -95,10 +97,12 @@ class Observer {
 
   virtual void on_fault(const FaultNote& note) = 0;
 
-  // From now on nothing breaks any more among `core`, and everything else stays as it is.
+  // Called when faults stop for the nodes in `core` (the healed quorum) and the links between them.
+  // The other nodes and links stay in their current state.
   virtual void on_heal(Instant at, NodeSet core) = 0;
 
-  // Whether on_frame() is to be called; asked once, when the world is made.
+  // Returns true if on_frame() should be called.  It is queried once, when the World is
+  // constructed.
   virtual bool wants_frames() const { return false; }
 
   virtual void on_frame(const FrameNote&) {}

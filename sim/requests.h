@@ -1,6 +1,7 @@
 #pragma once
 
-// What one step of a node asked of the world, in the order it asked.
+// The sends and disk jobs that a node requested during one step (one call into its process), in the
+// order of the requests.
 
 #include <cstdint>
 #include <utility>
@@ -22,7 +23,7 @@ struct Requests {
     Lane lane;
     Disk::Job job;
     Disk::Done done;
-    // How many requests came before this one.
+    // The number of requests, both sends and disk jobs, that preceded this one.
     std::size_t before;
   };
 
@@ -31,7 +32,7 @@ struct Requests {
 
   std::size_t size() const { return sends.size() + submits.size(); }
 
-  // Keeps the first `count` only.
+  // Keeps the first `count` requests and drops the rest.
   void truncate(std::size_t count) {
     if (count >= size()) return;
     while (!submits.empty() && submits.back().before >= count)

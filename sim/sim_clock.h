@@ -6,34 +6,37 @@
 
 namespace holdfast::sim {
 
-// One node's clock as a function of the world's time: an origin of its own, a rate that drifts,
-// jumps forward.  Never goes back while the node lives.
+// The clock of one simulated node, computed from the simulator's true time (`world` below).  It has
+// its own origin, may run fast or slow, and may jump forward.  It never goes backwards while the
+// node is running.
 //
-// Integer arithmetic throughout: exact, and the same on every machine.
+// All arithmetic uses integers, so results are exact and identical on every machine.
 class SimClock {
  public:
-  // What the node reads at `world`.  Requires: `world` is not before the last change below.
+  // Returns what the clock shows at the true time `world`.  Requires: `world` is not earlier than
+  // in the last call of restart(), set_drift() or jump().
   Instant read(Instant world) const;
 
-  // The earliest instant of the world at which the node reads `local` or later; Instant::never()
-  // if that is beyond what the world can show.  Requires: as above, for the result no earlier than
-  // `world`.
+  // Returns the earliest true time, not before `world`, at which the clock shows `local` or later.
+  // Returns Instant::never() if that time is too large to represent.  Has the same requirement as
+  // read().
   Instant reaches(Instant local, Instant world) const;
 
-  // From `world` on the clock shows `origin` and runs true: a machine that boots.
+  // Resets the clock for a boot: at the true time `world` it shows `origin`, and it then drifts by
+  // `drift_ppm`.
   void restart(Instant world, Instant origin, std::int64_t drift_ppm);
 
-  // From `world` on it gains `drift_ppm` nanoseconds in every millisecond (negative: it loses
-  // them). Requires: -500'000 <= drift_ppm <= 1'000'000.
+  // From the true time `world` on, the clock gains `drift_ppm` nanoseconds per millisecond, or
+  // loses time if the value is negative.  Requires: -500'000 <= drift_ppm <= 1'000'000.
   void set_drift(Instant world, std::int64_t drift_ppm);
 
   std::int64_t drift_ppm() const { return drift_ppm_; }
 
-  // Requires: `by` is not negative.
+  // Moves the clock forward by `by` at the true time `world`.  Requires: `by` is not negative.
   void jump(Instant world, Duration by);
 
  private:
-  // Since when the rate is what it is, and what the clock showed then.
+  // The true time of the last change to the clock, and what the clock showed at that time.
   Instant since_;
   Instant shown_;
   std::int64_t drift_ppm_ = 0;

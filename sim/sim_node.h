@@ -1,9 +1,11 @@
 #pragma once
 
-// One machine of a world: its ports, its disk and clock, and the process that lives on it, if any.
+// One simulated machine: its disk, its clock, the process running on it (if any), and the ports
+// through which that process uses the clock, network, disk, randomness and tracer.
 //
-// The ports only remember what a step asks for; the world carries it out when the step is over.
-// Once the node is dead they do nothing while the process unwinds.
+// A step is one call into the process.  During a step the ports only record requests, which the
+// World carries out afterwards.  After a crash, the ports ignore calls while the process is torn
+// down.
 
 #include <array>
 #include <cstdint>
@@ -22,7 +24,7 @@
 
 namespace holdfast::sim {
 
-// What all nodes share while a step runs.
+// The state that all nodes share while a step runs.
 struct StepContext {
   Observer& observer;
   Instant now;
@@ -51,28 +53,28 @@ class SimNode final : private Clock, private Network, private Disk, private Rand
 
   Process& process() { return *process_; }
 
-  // Counts boots, from 1; 0 before the first.
+  // Returns the number of boots so far, which is 0 before the first boot.
   std::uint32_t life() const { return life_; }
 
-  // From now on draws are those of another seed.
+  // Uses `seed` for all further random decisions.
   void rekey(std::uint64_t seed);
 
-  // A life begins; the process follows by adopt(), in the same step.
+  // Begins a boot.  The new process must be passed to adopt() within the same step.
   void begin_life(Instant origin);
 
   void adopt(std::unique_ptr<Process> process) { process_ = std::move(process); }
 
-  // Destroys the process.  The disk must have crashed before.
+  // Destroys the process.  Requires: crash() was called on the disk.
   void end_life();
 
-  // Between these the ports take requests.
+  // The ports accept requests only between begin_step() and end_step().
   void begin_step();
 
   void end_step() { stepping_ = false; }
 
   Requests& requests() { return requests_; }
 
-  // On the node's own clock.
+  // Returns the time of the alarm, measured on the node's own clock.
   Instant alarm() const { return alarm_; }
 
   void clear_alarm() { alarm_ = Instant::never(); }

@@ -1,6 +1,7 @@
 #pragma once
 
-// Scripted processes for tests of the world: what each does on an event is a function of the test.
+// Minimal processes ("toys") for testing the simulator.  The test supplies a callback for each kind
+// of event that a process can receive.
 
 #include <array>
 #include <functional>
@@ -23,12 +24,12 @@ inline Frame frame_of(std::string text) {
   return std::make_shared<const std::string>(std::move(text));
 }
 
-// Instants of a test count from the beginning of its world.
+// Returns the instant that is `since` after the start of the simulation.
 constexpr Instant after(Duration since) {
   return Instant() + since;
 }
 
-// What a toy has at hand.
+// The resources of one toy process, which are passed to each callback.
 struct Toy {
   NodeId node;
   const Ports& ports;
@@ -62,7 +63,7 @@ class ToyProcess final : public Process {
   const ToyScript& script_;
 };
 
-// Plays one script on every node, and remembers what the world told it.
+// Runs the same ToyScript on every node, and records the notifications from the simulator.
 class ToyNodeFactory final : public NodeFactory {
  public:
   ToyScript script;
@@ -71,7 +72,7 @@ class ToyNodeFactory final : public NodeFactory {
 
   std::vector<NodeId> powered_off;
   std::vector<NodeId> wiped_nodes;
-  // The ports of the last life of each node, by index.
+  // The ports from the latest boot of each node, indexed by index_of(node).
   std::array<const Ports*, kMaxNodes> ports{};
 
   std::unique_ptr<Process> boot(NodeId node, const Ports& of, Files& files) override {
@@ -87,13 +88,13 @@ class ToyNodeFactory final : public NodeFactory {
 
   bool may_wipe(NodeId) override { return wipes_allowed; }
 
-  // For a step that the test makes on `node`.
+  // Sends `text` from `node`.  Call it within a step that the test runs on that node.
   void send(NodeId node, NodeId to, std::string text) {
     ports[index_of(node)]->network.send(to, frame_of(std::move(text)));
   }
 };
 
-// Remembers everything it is shown.
+// An observer that records the notifications it receives, for the test to inspect.
 class ToyObserver final : public Observer {
  public:
   bool frames_wanted = true;
@@ -146,7 +147,7 @@ class ToyObserver final : public Observer {
   }
 };
 
-// A world in which nothing goes wrong by itself and every frame takes 1 ms.
+// Returns options for a simulation without random faults, in which every frame takes 1 ms.
 inline WorldOptions quiet_options(int nodes) {
   WorldOptions options;
   options.nodes = nodes;

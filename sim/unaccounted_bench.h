@@ -1,8 +1,9 @@
 #pragma once
 
-// The key to a world that keeps no account of what happens: no fingerprint, no digest of its files,
-// no ring of last events.  Such a run proves nothing.  It is there to measure what the account
-// costs, and ./dev check lets benchmarks alone include this header.
+// A token that allows a benchmark to switch off the simulator's bookkeeping
+// (World::keep_no_account): the run's fingerprint, the digest of its files, and the buffer of
+// recent events.  Such a run is useless as a test, and only serves to measure the cost of the
+// bookkeeping.  ./dev check allows only benchmarks to include this header.
 
 namespace holdfast::sim {
 

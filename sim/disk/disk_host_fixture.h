@@ -1,6 +1,6 @@
 #pragma once
 
-// For tests of a simulated disk without a world.
+// A test fixture that drives a simulated disk without the rest of the simulator.
 
 #include <algorithm>
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace holdfast::sim {
 
-// Delivers wakeups in the order of their time.
+// Collects the wakeups that a disk requests, and delivers them in time order.
 class TestHost final : public DiskHost {
  public:
   struct Wakeup {
@@ -22,7 +22,7 @@ class TestHost final : public DiskHost {
     wakeups.push_back({.at = now + after, .ticket = ticket});
   }
 
-  // False if nothing is left to happen.
+  // Advances to the earliest wakeup and delivers it.  Returns false if no wakeup is pending.
   bool step(SimDisk& disk) {
     if (wakeups.empty()) return false;
     const auto next =

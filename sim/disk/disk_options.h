@@ -1,9 +1,11 @@
 #pragma once
 
-// Everything about a simulated disk that a world may draw.
+// The settings and fault types of a simulated disk, from which the simulator chooses for each run.
 //
-// No power loss takes what was synced (scenarios/disk/crash_matrix_test.cc).  Profile `beyond` adds
-// bit rot and stale copies.
+// A power loss never destroys synced data (scenarios/disk/crash_matrix_test.cc).  The profile
+// `beyond`, which exceeds what the protocol promises to survive, adds bit rot and stale copies.
+//
+// A disk runs its jobs in two independent queues called lanes: commit and bulk.
 
 #include <array>
 #include <cstddef>
@@ -16,31 +18,36 @@
 
 namespace holdfast::sim {
 
-// A device writes this many bytes at a time or not at all.
+// The size of a sector.  A device writes each sector either completely or not at all.
 inline constexpr std::size_t kSectorBytes = 512;
 
-// When the entries of a directory (create, rename, remove) are durable.
+// Says when changes to a directory (create, rename, remove) become durable.
 enum class DirectoryModel : std::uint8_t {
-  kStrictPosix,  // once that directory was synced; unsynced changes survive in any combination
-  kJournaled,    // as on ext4: syncing any file or directory commits all changes made before;
-                 // unsynced changes survive as a prefix
+  // Changes are durable once that directory is synced.  Any subset of unsynced changes may survive.
+  kStrictPosix,
+  // As on ext4: syncing any file or directory makes all earlier changes durable.  Unsynced changes
+  // survive only as a prefix, in the order in which they were made.
+  kJournaled,
 };
 
-// What a power loss does to bytes written after their file's last sync.  Drawn per file.
+// What a power loss does to the bytes written since a file's last sync.  The random details are
+// chosen separately for each file.
 enum class UnsyncedData : std::uint8_t {
-  kLost,       // all gone
-  kPrefix,     // cut at any byte
-  kTorn,       // cut at a sector boundary
-  kSectors,    // any sectors lost, whatever their order; a lost one inside the file reads as zeros
-  kStretched,  // the length survives, the bytes only as a prefix of sectors, then zeros
+  kLost,     // All unsynced bytes are lost.
+  kPrefix,   // A prefix survives, ending at any byte.
+  kTorn,     // A prefix survives, ending at a sector boundary.
+  kSectors,  // Any subset of the sectors is lost.  A lost sector inside the file reads as zeros.
+  // The file keeps its new length, but only a prefix of the sectors survives; the rest reads as
+  // zeros.
+  kStretched,
 };
 
 // What a power loss does to directory changes made after the directory's last sync.
 enum class UnsyncedEntries : std::uint8_t {
-  kLost,    // none survives
-  kPrefix,  // the first few survive
-  kSubset,  // each survives or not (in a kJournaled directory: as kPrefix)
-  kKept,    // all survive
+  kLost,    // No change survives.
+  kPrefix,  // The earliest changes survive, up to a random point.
+  kSubset,  // Any subset survives.  With DirectoryModel::kJournaled this acts like kPrefix.
+  kKept,    // All changes survive.
 };
 
 struct PowerLoss {
@@ -48,44 +55,47 @@ struct PowerLoss {
   UnsyncedEntries entries = UnsyncedEntries::kLost;
 };
 
-// What becomes of a lane's in-flight job when the device dies.
+// What happens to the job in progress on a lane when the machine crashes.
 struct JobFate {
   enum class Kind : std::uint8_t {
-    kDropped,    // never reached the device
-    kCut,        // the device died at file operation `operation` of the job
-    kCompleted,  // all of it reached the device; nobody was told
+    kDropped,    // No part of the job reached the device.
+    kCut,        // The job was interrupted after `operation` file operations.
+    kCompleted,  // The whole job reached the device, but its completion was never reported.
   };
 
   Kind kind = Kind::kDropped;
-  // kCut only: how many changing file operations still succeed, LevelDB's background work
-  // included.  A job with fewer of them completes.
+  // For kCut: the number of modifying file operations that still succeed, including those of
+  // LevelDB's background work.  A job with fewer operations completes.
   std::uint64_t operation = 0;
-  // kCut only: chooses how many bytes of that operation, if it is an append, were written.
+  // For kCut: if the interrupted operation is an append, this value selects how many of its bytes
+  // are written.
   std::uint64_t tear = 0;
 };
 
-// How a life ends.
+// Describes the effects of a crash on the disk.
 struct CrashChoice {
   JobFate commit;
   JobFate bulk;
-  // Whose in-flight job reached the device first.  Once one was cut the device is dead, so the
-  // other lane's job, if its turn is later, is dropped.
+  // The lane whose job in progress reaches the device first.  If that job is interrupted (kCut),
+  // the device has stopped, so the other lane's job is dropped.
   Lane first = Lane::kCommit;
-  // Nothing: only the process died, the machine keeps what was written (though it stays unsynced).
+  // The effects of the power loss.  Nullopt means that only the process died: the machine keeps all
+  // written data, although it remains unsynced.
   std::optional<PowerLoss> power = PowerLoss{};
 };
 
-// Kinds of calls that can be made to fail.
+// The kinds of file operations that can be made to fail.
 enum class DiskOperation : std::uint8_t {
-  kOpen,       // of a file, for reading or writing
-  kRead,       // of a file's bytes
-  kAppend,     // may leave a part of the bytes written
-  kSync,       // of a file; what was unsynced may be lost even if a later sync succeeds
-  kDirectory,  // create, rename, remove, list, sync of a directory
+  kOpen,    // Opening a file for reading or writing.
+  kRead,    // Reading from a file.
+  kAppend,  // Writing to a file.  A failed write may have written some of its bytes.
+  // Syncing a file.  After a failure, unsynced data may be lost even if a later sync succeeds.
+  kSync,
+  kDirectory,  // Creating, renaming or removing an entry, or listing or syncing a directory.
 };
 inline constexpr std::size_t kDiskOperationCount = 5;
 
-// Every fault a disk can suffer, as counted and reported.
+// All kinds of disk faults, for counters and reports.
 enum class DiskFault : std::uint8_t {
   kOpenError,
   kReadError,
@@ -112,12 +122,12 @@ enum class DiskFault : std::uint8_t {
 };
 inline constexpr std::size_t kDiskFaultCount = 22;
 
-// In words, for reports: "append error".
+// Returns the fault's name for reports, such as "append error".
 std::string_view name_of(DiskFault fault);
 DiskFault error_fault(DiskOperation operation);
 
-// How often each kind of fault happened to one disk.  kData* and kEntriesLost count power losses
-// that took something away.
+// Counts how often each kind of fault happened to one disk.  The kData... kinds and kEntriesLost
+// count only power losses that actually destroyed something.
 class DiskFaultCounts {
  public:
   void add(DiskFault fault) { ++counts_[static_cast<std::size_t>(fault)]; }
@@ -128,13 +138,14 @@ class DiskFaultCounts {
   std::array<std::uint64_t, kDiskFaultCount> counts_{};
 };
 
-// How long a lane's job takes: base, plus uniform in [0, spread), doubled again and again with
-// probability 1/2 each once the tail was hit.
+// The latency of a job on one lane: `base` plus a uniformly random time in [0, spread).  A share
+// `tail_per_million` of the jobs is slow: their latency is doubled, and each further doubling has
+// probability 1/2.
 struct LaneLatency {
   Duration base = Duration::microseconds(150);
   Duration spread = Duration::microseconds(150);
   std::uint32_t tail_per_million = 2'000;
-  // At most 2^this times as long.
+  // The maximum number of doublings.
   std::uint32_t tail_doublings_max = 8;
 };
 
@@ -142,12 +153,13 @@ struct DiskOptions {
   DirectoryModel directories = DirectoryModel::kStrictPosix;
   LaneLatency commit;
   LaneLatency bulk{.base = Duration::microseconds(300), .spread = Duration::milliseconds(1)};
-  // Share of each kind of call that fails, by DiskOperation.
+  // The failure rate of each kind of operation, in parts per million, indexed by DiskOperation.
   std::array<std::uint32_t, kDiskOperationCount> errors_per_million{};
-  // Zeros written ahead of LevelDB's logs (storage/files/file_env.h); 0: none.
+  // The number of zero bytes written ahead of the end of LevelDB's log files
+  // (storage/files/file_env.h); 0 turns this off.
   std::uint32_t log_padding = 0;
-  // Share of file operations at which another job in flight may run (disk_threads.h); 0: each job
-  // runs alone.
+  // The share of file operations, in parts per million, at which the disk may switch to another job
+  // in progress (disk_threads.h).  With 0, each job runs without interruption.
   std::uint32_t turns_per_million = 0;
 };
 

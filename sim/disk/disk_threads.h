@@ -1,8 +1,8 @@
 #pragma once
 
-// The threads that production has inside a database at the same time: one for each lane of the
-// disk, and LevelDB's own for background work.  Here each is a coroutine.  It lets another one run
-// at some of its file operations, and whenever it waits for a lock or for background work
+// Simulates the threads that use LevelDB concurrently in production: one for each of the disk's two
+// job queues (lanes), and LevelDB's background thread.  Each is a coroutine here.  A thread yields
+// at randomly chosen file operations, and whenever it waits for a lock or for background work
 // (condition_variable_hook.cc).
 
 #include <array>
@@ -20,31 +20,33 @@ class SimFiles;
 
 class DiskThreads {
  public:
-  // A thread lets others run at this share of its file operations.  All arguments must outlive this
-  // object.
+  // `per_million` is the share of file operations at which a thread yields.  `stacks` and `files`
+  // must outlive this object.
   DiskThreads(StackPool& stacks, SimFiles& files, std::uint32_t per_million);
 
-  // From now on `job` may run while another lane's does.  Requires: the lane has no other job.
+  // Makes `job` runnable, so that it may be interleaved with the other lane's job.  Requires: the
+  // lane has no other job.
   void begin(Lane lane, std::function<void()> job);
 
-  // Discards the lane's job if it has not run yet.  False: it has.
+  // Discards the lane's job if it has not started.  Returns false if it has already started.
   bool drop(Lane lane);
 
-  // Runs the lane's job to its end, then the background work.  `key` decides the order of turns.
+  // Runs the lane's job to completion, and then the background work.  `key` seeds the random thread
+  // switches.
   void finish(Lane lane, std::uint64_t key);
 
-  // Runs everything that has begun to its end, background work first.  Threads change only where
-  // one waits for another.
+  // Runs all started jobs to completion, background work first.  Threads are switched only when one
+  // has to wait for another.
   void finish_begun();
 
-  // --- For code that runs on one of the threads.
+  // --- Functions for code that runs on one of the simulated threads.
 
   bool inside() const { return running_.has_value(); }
 
-  // Call it before a file operation.
+  // Call this before each file operation.  It may yield to another thread.
   void pass();
 
-  // Lets others run until one of them has made progress.  Requires: inside().
+  // Yields until another thread has made progress.  Requires: inside().
   void give_way();
 
  private:
@@ -52,9 +54,9 @@ class DiskThreads {
     explicit Thread(StackPool& stacks) : coroutine(stacks) {}
 
     Coroutine coroutine;
-    // Until it runs.
+    // The job to run; empty once it has started.
     std::function<void()> job;
-    // For another thread.
+    // True while this thread is waiting for another one.
     bool waits = false;
   };
 
@@ -71,7 +73,7 @@ class DiskThreads {
   std::optional<std::size_t> running_;
   std::uint64_t key_ = 0;
   std::uint64_t draws_ = 0;
-  // How often in a row all threads were found waiting.
+  // The number of consecutive times that all threads were found waiting; used to detect a deadlock.
   std::uint32_t idle_turns_ = 0;
   bool takes_turns_ = true;
 };

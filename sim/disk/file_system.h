@@ -1,12 +1,12 @@
 #pragma once
 
-// The files of one simulated machine, in memory.  They outlive the machine's processes.
+// The in-memory file system of one simulated machine.  It outlives the machine's processes.
 //
-// Everything written is readable at once, and durable only later: a file's bytes when the file was
-// synced, a directory's entries when the directory was (DirectoryModel).  lose_power() forgets what
-// was not durable, as far as a PowerLoss says.
+// Written data is readable at once but becomes durable only later: a file's bytes when the file is
+// synced, and a directory's entries when the directory is synced (see DirectoryModel).
+// lose_power() discards data that is not durable, to the extent that a PowerLoss specifies.
 //
-// Paths are absolute; empty and "." components are ignored, ".." is refused.
+// Paths are absolute.  Empty and "." components are ignored, and ".." is rejected.
 
 #include <cstddef>
 #include <cstdint>
@@ -28,37 +28,38 @@ enum class FileError : std::uint8_t {
   kNotDirectory,
   kIsDirectory,
   kNotEmpty,
-  kInvalid,  // a path with "..", or a directory renamed into itself
+  kInvalid,  // The path contains "..", or a directory would be renamed into itself.
 };
 
 int errno_of(FileError error);
 
-// A file: its contents as programs see them, and how to undo changes that are not durable.
+// A file's contents as programs see them, and the information needed to undo unsynced changes.
 struct File {
   // A write or a truncation.
   struct Change {
     std::uint64_t at = 0;
-    // 0: a truncation to `at`.
+    // The number of bytes written.  0 means that the file was truncated to the size `at`.
     std::uint64_t written = 0;
     std::uint64_t size_before = 0;
-    // The bytes that it replaced are in File::replaced.
+    // The offset and length, within File::replaced, of the old bytes that this change replaced.
     std::size_t replaced_at = 0;
     std::size_t replaced = 0;
-    // Its sync failed.  The kernel forgot that it was not written, so later syncs omit it.
+    // True if a sync of this change failed.  The kernel then treats the data as written, so later
+    // syncs skip it.
     bool forgotten = false;
   };
 
   std::string bytes;
-  // Oldest first.
+  // The changes that are not durable yet, oldest first.
   std::vector<Change> unsynced;
   std::string replaced;
-  // Has a name.
+  // True while a directory entry refers to the file.
   bool linked = true;
 };
 
 struct Directory;
 
-// Exactly one of the two.
+// A directory entry.  Exactly one of the two pointers is set.
 struct Entry {
   std::shared_ptr<File> file{};
   std::shared_ptr<Directory> directory{};
@@ -79,7 +80,7 @@ struct FileSystemImage {
   std::map<std::string, std::string> files;
 };
 
-// What a power loss took.
+// Counts the files and directory changes that a power loss damaged.
 struct LossReport {
   std::size_t files_hurt = 0;
   std::size_t changes_lost = 0;
@@ -92,58 +93,59 @@ class FileSystem {
   FileSystem(const FileSystem&) = delete;
   FileSystem& operator=(const FileSystem&) = delete;
 
-  // Null if there is no such file.
+  // Returns the file at `path`, or null if there is none.
   std::shared_ptr<File> find(std::string_view path) const;
   bool exists(std::string_view path) const;
 
-  // Opens a file, creating it if need be.  `kTruncate` empties one that is there.
+  // open() creates the file if it does not exist.  With `kTruncate`, it empties an existing file.
   enum class Existing : std::uint8_t { kTruncate, kKeep };
   FileError open(std::string_view path, Existing existing, std::shared_ptr<File>* file);
 
   FileError remove(std::string_view path);
-  // Atomic.  Replaces a file that has the name `to`.
+  // Renames atomically, replacing any existing file at `to`.
   FileError rename(std::string_view from, std::string_view to);
   FileError make_directory(std::string_view path);
   FileError remove_directory(std::string_view path);
-  // Names without path, sorted.
+  // Stores the sorted names of the directory's entries, without their path, in `names`.
   FileError list(std::string_view path, std::vector<std::string>* names) const;
 
-  // A gap between the end of the file and `at` is filled with zeros.
+  // If `at` is beyond the end of the file, the gap is filled with zeros.
   void write(File& file, std::uint64_t at, std::string_view bytes);
   void truncate(File& file, std::uint64_t bytes);
-  // Where a write at `at` really ends if it is interrupted at `cut`: existing bytes are overwritten
-  // by whole sectors.
+  // Returns the offset at which a write that starts at `at` effectively ends if it is interrupted
+  // at offset `cut`.  The two can differ because existing bytes are overwritten only in whole
+  // sectors.
   static std::uint64_t torn_end(const File& file, std::uint64_t at, std::uint64_t cut);
   void sync(File& file);
-  // A sync that reported failure: nothing more of the file is durable, and what was not may never
-  // become so.
+  // Simulates a failed sync: no further data of the file becomes durable, and the data that is
+  // unsynced now may never become durable.
   void fail_sync(File& file);
   FileError sync_directory(std::string_view path);
 
-  // Bytes in files that have a name.
+  // Returns the total size of all files that have a directory entry.
   std::uint64_t used_bytes() const { return used_bytes_; }
 
-  // Afterwards all that is left is durable.  `key` decides whatever is up to chance.
-  // Requires: nobody uses a file opened before ever again, except to close it.
+  // Simulates a power loss; everything that survives is durable afterwards.  `key` seeds the random
+  // choices.  Requires: files that were opened earlier are not used again, except to close them.
   LossReport lose_power(const PowerLoss& loss, std::uint64_t key);
 
-  // Makes the first `units` of each file's unsynced changes durable and undoes the rest.  A unit is
-  // `unit_bytes`, a sector where bytes were overwritten, or a write of nothing but zeros.  False:
-  // no file had more.
+  // Makes the first `units` units of each file's unsynced changes durable, and undoes the rest.  A
+  // unit is `unit_bytes` bytes of new data, one sector of overwritten data, or one write that
+  // consists only of zeros.  Returns false if no file had more than `units` units.
   bool keep_first(std::size_t units, std::size_t unit_bytes);
 
-  // Removes everything, durably.
+  // Durably removes all files and directories.
   void wipe();
   FileSystemImage snapshot() const;
-  // Everything becomes as it was, durably.  Requires what lose_power() requires.
+  // Durably replaces all contents with `image`.  Has the same requirement as lose_power().
   void restore(const FileSystemImage& image);
 
-  // Flips one bit, chosen by `choice`, in the files whose path contains `pattern`, and returns the
-  // path; nothing if these files hold no byte.
+  // Flips one bit, selected by `choice`, in one of the files whose path contains `pattern`.
+  // Returns that file's path, or nullopt if those files contain no bytes.
   std::optional<std::string> flip_bit(std::string_view pattern, std::uint64_t choice);
 
  private:
-  // One atomic change of entries: a creation has no `from`, a removal no `to`.
+  // One atomic change of directory entries.  A creation has no `from`, and a removal has no `to`.
   struct Change {
     std::shared_ptr<Directory> from{};
     std::string from_name{};
@@ -152,7 +154,7 @@ class FileSystem {
     Entry entry{};
   };
 
-  // The directory a path lies in, and the last component.
+  // A path split into its parent directory and its last component.
   struct Place {
     FileError error = FileError::kNone;
     std::shared_ptr<Directory> parent{};

@@ -1,13 +1,15 @@
 #pragma once
 
-// The disk of one simulated machine, as its node sees it (Disk) and as the world drives it.
+// The disk of one simulated machine.  The node uses it through the Disk interface; the simulator
+// (the "world") uses the other functions to complete jobs and inject faults.
 //
-// A job is not run when it is submitted but when it completes, so that a crash in between can still
-// drop it or cut it at any file operation.  Each lane has one job in flight; its latency is drawn
-// when it begins.  LevelDB's background work is done at the end of the job that caused it, on that
-// job's time.  Both lanes' jobs in flight can be inside the database at the same time
-// (disk_threads.h).
+// A job runs at its completion time, not when it is submitted, so that a crash in between can still
+// drop it or interrupt it at any file operation.  Each of the two job queues (lanes) has one job in
+// progress, whose random latency is chosen when it begins.  LevelDB's background work runs at the
+// end of the job that caused it, and takes no extra time.  The jobs of both lanes can be inside the
+// database at the same time (disk_threads.h).
 //
+// The sequences of calls are:
 //   submit -> DiskHost::disk_wakeup(node, ticket, after) ... complete(ticket): job, then done
 //   crash  -> the process is destroyed -> boot -> the next process
 
@@ -29,103 +31,107 @@
 
 namespace holdfast::sim {
 
-// The world, as far as a disk needs one.
+// The interface through which a disk schedules the completion of its jobs.
 class DiskHost {
  public:
   virtual ~DiskHost() = default;
 
-  // Call SimDisk::complete(ticket) after `after`, as a step of the node's process.  Wakeups of a
-  // life that is over may be delivered or not.
+  // Asks the host to call SimDisk::complete(ticket) after the delay `after`, as a step of the
+  // node's process.  Wakeups requested before a crash may be delivered or dropped.
   virtual void disk_wakeup(NodeId node, std::uint64_t ticket, Duration after) = 0;
 };
 
 class SimDisk final : public Disk {
  public:
-  // Works at once, with no files.  `host` and `stacks` must outlive the disk.
+  // Creates an empty disk that is ready for use.  `host` and `stacks` must outlive the disk.
   SimDisk(NodeId node,
           std::uint64_t seed,
           const DiskOptions& options,
           DiskHost& host,
           StackPool& stacks);
 
-  // From now on draws are those of another seed.
+  // Uses `seed` for all further random decisions.
   void rekey(std::uint64_t seed);
 
-  // The files of this machine, for the node's store.  The same object in every life.
+  // Returns this machine's files, for the node's store.  The object stays the same across reboots.
   SimFiles& files() { return port_; }
 
-  // DiskOptions::log_padding.
+  // Returns DiskOptions::log_padding.
   std::size_t log_padding() const { return options_.log_padding; }
 
-  // Ignored once the device is dead.
+  // Queues a job.  Between crash() and the next boot, jobs are ignored.
   void submit(Lane lane, Job job, Done done) override;
 
-  // Ends the job that `ticket` was given for: runs it and its background work, then `done`.
-  // Does nothing if that job is gone.
+  // Completes the job that belongs to `ticket`: runs the job and its background work, and then
+  // calls its `done` callback.  Does nothing if a crash has dropped the job.
   void complete(std::uint64_t ticket);
 
-  // --- Lives.
+  // --- Crashing and booting.
 
-  // The device dies.  Call it before the process is destroyed: jobs in flight run as far as
-  // `choice` says, and every other job is dropped, its `done` never called.  From then on
-  // everything fails, quietly, while the process unwinds.
+  // Stops the device.  Call this before the process is destroyed.  The jobs in progress run as far
+  // as `choice` specifies; all other jobs are dropped, and their `done` is never called.
+  // Afterwards all file operations fail, without being counted as faults, while the process is torn
+  // down.
   void crash(const CrashChoice& choice);
 
-  // Begins a life, after the process before was destroyed: what unsynced data survived is decided
-  // and the device works again.  Without crash() before, nothing is lost.
-  // Requires: no job is left, from crash() or because all were completed.
+  // Restarts the device after the previous process was destroyed, and decides which unsynced data
+  // survived.  Nothing is lost unless crash() was called before.  Requires: no job is left, either
+  // because of crash() or because all jobs have completed.
   void boot();
 
-  // All files are gone.  Requires what boot() requires, and does what it does.
+  // Like boot(), with the same requirement, but also removes all files.
   void wipe();
 
-  // --- Faults, from now until cleared.
+  // --- Fault injection.  Each fault lasts until it is cleared.
 
   void set_errors(DiskOperation operation, std::uint32_t per_million);
 
-  // The n-th such call from now fails, 1 being the next.
+  // Makes the n-th next operation of this kind fail; n = 1 is the very next one.
   void fail_nth(DiskOperation operation, std::uint64_t n) { port_.fail_nth(operation, n); }
 
-  // Back to the errors of the options.
+  // Resets the error rates to those in DiskOptions.
   void clear_errors();
 
-  // The disk is full after so many more bytes.
+  // Makes the disk full after `free_bytes` more bytes.
   void set_full(std::uint64_t free_bytes) { port_.set_free_space(free_bytes); }
 
   void clear_full() { port_.clear_free_space(); }
 
-  // No job completes.
+  // Prevents all jobs from completing.
   void set_stalled();
   void clear_stalled();
-  // Jobs that begin take so many times as long.  Requires: factor >= 1; 1 is the normal speed.
+  // Multiplies the latency of jobs that begin from now on by `factor`; 1 restores the normal speed.
+  // Requires: factor >= 1.
   void set_slow(std::int64_t factor);
 
-  // --- Profile `beyond`.
+  // --- Faults that the protocol does not promise to survive (profile `beyond`).
 
-  // Flips one bit in the files whose path contains `pattern`; nothing if they hold no byte.
+  // Flips one bit in a file whose path contains `pattern`.  Returns that file's path, or nullopt if
+  // those files contain no bytes.
   std::optional<std::string> flip_bit(std::string_view pattern, std::uint64_t choice);
 
   FileSystemImage snapshot() const { return files_.snapshot(); }
 
-  // An old copy in place of all files.  Requires what boot() requires, and does what it does.
+  // Like boot(), with the same requirement, but also replaces all files with the older copy
+  // `image`.
   void restore_snapshot(const FileSystemImage& image);
 
-  // --- What happened.
+  // --- State and statistics.
 
   bool alive() const { return !port_.dead(); }
 
-  // No job waits or is in flight.
+  // Returns true if no job is queued or in progress.
   bool idle() const;
 
   const DiskFaultCounts& faults() const { return faults_; }
 
-  // A hash over every change to files in all lives: equal runs have equal digests.
+  // Returns a hash of all changes to files, across all boots.  Identical runs have equal digests.
   std::uint64_t digest() const { return port_.digest(); }
 
-  // From now on it stays as it is (World::keep_no_account).
+  // Stops updating digest().  For benchmarks only; see World::keep_no_account.
   void keep_no_account(const Unaccounted& key) { port_.keep_no_account(key); }
 
-  // Changing file operations that succeeded, in all lives.
+  // Returns the number of successful modifying file operations, across all boots.
   std::uint64_t file_changes() const { return port_.changes(); }
 
   std::uint64_t used_bytes() const { return files_.used_bytes(); }
@@ -136,12 +142,12 @@ class SimDisk final : public Disk {
     Done done;
   };
 
-  // The front job is in flight, under `ticket`.
+  // The jobs of one lane.  The front job is in progress, and `ticket` identifies its wakeup.
   struct Queue {
     std::deque<Pending> jobs;
     std::uint64_t ticket = 0;
     std::uint64_t begun = 0;
-    // Its time came during a stall.
+    // True if the front job became due during a stall, and is waiting for the stall to end.
     bool held = false;
   };
 
@@ -165,7 +171,7 @@ class SimDisk final : public Disk {
   DiskFaultCounts faults_;
   FileSystem files_;
   SimFiles port_;
-  // Unused if each job runs alone.
+  // Unused if DiskOptions::turns_per_million is 0.
   DiskThreads threads_;
 
   std::array<Queue, 2> queues_;
@@ -173,7 +179,7 @@ class SimDisk final : public Disk {
   std::int64_t slow_factor_ = 1;
   bool stalled_ = false;
   std::uint64_t crash_number_ = 0;
-  // What the last crash did to the machine; nothing if only the process died.
+  // The power loss of the last crash, or nullopt if only the process died.
   std::optional<PowerLoss> power_loss_;
 };
 

@@ -1,14 +1,15 @@
 #pragma once
 
-// The file port of one simulated machine, over its FileSystem.
+// Implements the Files interface for one simulated machine, on top of its in-memory FileSystem, and
+// injects faults into file operations.
 //
-// Nothing here knows real files or threads.  schedule() only queues, and drain() runs what was
-// queued, because LevelDB calls it with its mutex held.  A LevelDB call that has to wait for
-// background work runs it meanwhile, if RunningFiles says whose
-// (sim/disk/condition_variable_hook.cc).
+// No real files or threads are involved.  LevelDB calls schedule() while holding its mutex, so
+// schedule() only queues the work, and drain() runs it later.  If a LevelDB call has to wait for
+// background work, the work runs during that wait, provided that a RunningFiles object names this
+// SimFiles (sim/disk/condition_variable_hook.cc).
 //
-// Files opened in one life of the machine are useless in the next: every operation fails.
-// Everything fails as well from die() on, until begin_life().
+// After die(), all operations fail until begin_life() starts the next boot.  Operations on a file
+// that was opened during an earlier boot always fail.
 
 #include <array>
 #include <cstdint>
@@ -32,68 +33,69 @@ class Unaccounted;
 
 class SimFiles final : public Files {
  public:
-  // `key` decides what is up to chance; `faults` counts what was done to callers.  Both references
-  // must outlive this and every file opened through it.
+  // `key` seeds the random decisions, and `faults` counts the injected faults.  `files` and
+  // `faults` must outlive this object and every file opened through it.
   SimFiles(FileSystem& files, std::uint64_t key, DiskFaultCounts& faults);
 
-  // From now on draws are those of another key.
+  // Uses `key` for all further random decisions.
   void rekey(std::uint64_t key) { key_ = key; }
 
-  // --- Faults.  Errors stay set over lives; die() does not.
+  // --- Fault injection.  Error settings persist across boots; the effect of die() does not.
 
-  // This share of such calls fails from now on.
+  // Sets the failure rate for this kind of operation, in parts per million.
   void set_errors(DiskOperation operation, std::uint32_t per_million);
-  // The n-th such call from now fails, 1 being the next.
+  // Makes the n-th next operation of this kind fail; n = 1 is the very next one.
   void fail_nth(DiskOperation operation, std::uint64_t n);
   void clear_errors();
-  // From now on files can grow by `bytes`, plus the size of removed files.
+  // From now on, files can grow by `bytes` in total, plus the size of files that are removed.
   void set_free_space(std::uint64_t bytes);
   void clear_free_space();
 
-  // None: there is no limit.
+  // Returns the free space, or nullopt if it is unlimited.
   std::optional<std::uint64_t> free_bytes() const {
     return limited_ ? std::optional(free_space()) : std::nullopt;
   }
 
   void die();
-  // Die once `changes` more changing operations succeeded.  Of the one that then comes, if it
-  // writes, `tear` chooses how much is written.
+  // Calls die() after `changes` more modifying operations have succeeded.  If the operation that is
+  // interrupted is a write, `tear` selects how many of its bytes are written.
   void die_after(std::uint64_t changes, std::uint64_t tear);
   void cancel_death();
 
   bool dead() const { return dead_; }
 
-  // Background work of the life before must have been drained.
+  // Starts the next boot.  Requires: all queued background work has been run.
   void begin_life();
 
   // --- Background work.
 
-  // Runs one piece, oldest first; false if none is queued.
+  // Runs the oldest queued piece of work.  Returns false if the queue is empty.
   bool run_one();
   void drain();
 
   bool has_background_work() const { return !background_.empty(); }
 
-  // From now on `threads` take turns at operations.
+  // From now on, file operations may switch between the simulated `threads`.
   void run_on(DiskThreads& threads) { threads_ = &threads; }
 
-  // For LevelDB's waits for a lock and for background work: lets others run.  False: there are
-  // none.
+  // Called when LevelDB waits for a lock or for background work.  They let another simulated thread
+  // run, or, in wait_for_work(), queued work.  They return false if there is nothing to run.
   bool wait_for_lock();
   bool wait_for_work();
 
-  // --- What happened.
+  // --- Statistics.
 
-  // Changing operations that succeeded, over all lives: what die_after() counts.
+  // Returns the number of successful modifying operations across all boots.  die_after() counts the
+  // same operations.
   std::uint64_t changes() const { return changes_; }
 
-  // A hash over every change made, with names and bytes.
+  // Returns a hash of all changes, including file names and written bytes.
   std::uint64_t digest() const { return digest_; }
 
-  // From now on it stays as it is (World::keep_no_account).
+  // Stops updating digest().  For benchmarks only; see World::keep_no_account.
   void keep_no_account(const Unaccounted&) { accounts_ = false; }
 
-  // --- The port.
+  // --- The Files interface.
   int open(const std::string& path, Opening how, std::unique_ptr<OpenFile>* file) override;
   int lock(const std::string& path, std::unique_ptr<HeldLock>* held) override;
   bool exists(const std::string& path) override;
@@ -106,7 +108,7 @@ class SimFiles final : public Files {
   int sync_directory(const std::string& path) override;
   void schedule(void (*work)(void*), void* argument) override;
 
-  // Background work runs when somebody waits for it.
+  // Does nothing, because background work runs whenever a caller waits for it.
   void pause(Duration) override {}
 
  private:
@@ -118,8 +120,8 @@ class SimFiles final : public Files {
 
   struct ErrorRule {
     std::uint32_t per_million = 0;
-    std::uint64_t nth = 0;    // counts down; 0: none
-    std::uint64_t calls = 0;  // while any fault was armed
+    std::uint64_t nth = 0;    // Counts down to the operation that fails; 0 means that none is set.
+    std::uint64_t calls = 0;  // Counts operations of this kind while any fault was enabled.
   };
 
   struct Work {
@@ -127,24 +129,25 @@ class SimFiles final : public Files {
     void* argument;
   };
 
-  // No fault can affect a file that was opened in life `life`.
+  // Returns true if no fault can affect a file that was opened during boot number `life`.
   bool plain(std::uint64_t life) const { return life == life_ && !armed_; }
 
-  // Before each operation; other threads may run first.
+  // Called before each operation, to give other simulated threads a chance to run.
   void pass();
-  // pass(), and admit().
+  // Calls pass(), and then admit(), which decides whether a fault affects the operation.
   Verdict begin(DiskOperation operation, Effect effect, std::uint64_t life);
   Verdict admit(DiskOperation operation, Effect effect, std::uint64_t life);
   Verdict judge(DiskOperation operation, Effect effect);
   bool error_strikes(DiskOperation operation);
   void rearm();
 
-  // A change succeeded; `what` and what `detail()` returns go into the digest.
+  // Records a successful change, and adds `what` and the result of `detail()` to the digest.
   template <typename Detail>
   void changed(std::uint64_t what, Detail detail);
-  // Ends an operation on names: counts the change or tells the error.
+  // Finishes a directory operation: records the change if it succeeded, and returns 0 or an errno
+  // value.
   int finish(FileError error, std::uint64_t what, const std::string& path);
-  // Does `change` unless a fault prevents it.
+  // Runs the directory operation `change`, unless an injected fault prevents it.
   template <typename Change>
   int change_names(std::uint64_t what, const std::string& path, Change change);
   int write_guarded(File& file, std::uint64_t life, std::uint64_t at, std::string_view bytes);
@@ -158,7 +161,7 @@ class SimFiles final : public Files {
   DiskFaultCounts& faults_;
 
   std::uint64_t life_ = 1;
-  // Any fault is set or possible: operations must ask admit().
+  // True if any fault is enabled, so that operations must be checked by admit().
   bool armed_ = false;
   bool dead_ = false;
   bool dying_ = false;
@@ -175,7 +178,8 @@ class SimFiles final : public Files {
   bool accounts_ = true;
 };
 
-// While it lives, LevelDB calls of this thread that wait for background work run that of `files`.
+// While this object exists, a LevelDB call on the current thread that waits for background work
+// runs the work queued in `files`.
 class RunningFiles {
  public:
   explicit RunningFiles(SimFiles& files);

@@ -1,14 +1,15 @@
 #pragma once
 
-// What happens to frames between nodes: a directed link per pair, each with its own delays, losses
-// and states.  Decides; the world moves the frames.
+// The simulated network.  Each ordered pair of nodes has a directed link with its own delays,
+// losses and faults.  This class only decides what happens to each frame; the World delivers it.
 //
-// The fate of the n-th frame of a link is a hash of (seed, what is decided, from, to, n), so
-// nothing that happens on one link, and no fault that is left out, changes what another link does.
-// A class of trouble that is off draws nothing.
+// Each decision about the n-th frame of a link is a hash of (seed, kind of decision, from, to, n).
+// So neither traffic on one link nor removing a fault from the plan changes the random decisions on
+// another link.  A kind of fault that is switched off uses no random numbers.
 //
-// A cut link drops what is sent and what arrives.  A frozen link holds what arrives, and lets it go
-// when it thaws.  Both count: a link that two faults cut is whole again when both have ended.
+// A cut link drops frames, both when they are sent and when they arrive.  A frozen link holds
+// arriving frames and releases them when it thaws.  Cuts and freezes nest: a link that was cut by
+// two faults works again only when both have ended.
 
 #include <array>
 #include <cstdint>
@@ -37,7 +38,7 @@ struct NetworkCounters {
   std::uint64_t released = 0;
 };
 
-// Rates that a burst raises for a while.
+// The kinds of per-frame faults whose rate can be raised temporarily with SimNetwork::raise().
 enum class Trouble : std::uint8_t { kLoss, kDuplicate, kCorrupt };
 inline constexpr std::size_t kTroubleCount = 3;
 
@@ -45,7 +46,7 @@ class SimNetwork {
  public:
   SimNetwork(const NetworkOptions& options, std::uint64_t seed, int nodes);
 
-  // When the copies of one frame arrive; none: it is lost.
+  // The result of sending a frame: the arrival time of each copy.  With 0 copies the frame is lost.
   struct Fate {
     struct Copy {
       Instant at;
@@ -57,26 +58,28 @@ class SimNetwork {
     std::uint32_t copies = 0;
     Loss loss = Loss::kNone;
     std::array<Copy, 2> copy;
-    // Not 0: the first copy is damaged, as damaged(frame, damage) says.
+    // If not 0, the first copy must be replaced by damaged(frame, damage).
     std::uint64_t damage = 0;
   };
 
-  // Connections do not duplicate frames.
+  // Says how a frame is carried.  Frames sent over a connection are never duplicated.
   enum class Carrier : std::uint8_t { kNetwork, kConnection };
   Fate send(NodeId from, NodeId to, Instant now, Carrier carrier = Carrier::kNetwork);
 
-  // From now on draws are those of another seed.
+  // Uses `seed` for all further random decisions.
   void rekey(std::uint64_t seed);
 
   enum class Arrival : std::uint8_t { kDelivered, kHeld, kCut };
 
-  // A copy's time came.  Takes `frame` if it is held.
+  // Call this when a copy reaches its arrival time.  If the result is kHeld, `frame` was moved
+  // from.
   Arrival arrive(NodeId from, NodeId to, Frame& frame);
 
-  // A copy is gone without having arrived (its receiver died with it in its hands).
+  // Removes a copy that will never arrive from the link's count, because its receiver crashed
+  // before processing it.
   void forget(NodeId from, NodeId to) { --link(from, to).in_flight; }
 
-  // A held frame that travels again.
+  // A frame that a frozen link has released, with its new arrival time.
   struct Released {
     NodeId from;
     NodeId to;
@@ -89,27 +92,29 @@ class SimNetwork {
   void mend(const LinkSet& links);
   void freeze(const LinkSet& links);
   [[nodiscard]] std::vector<Released> thaw(const LinkSet& links, Instant now);
-  // Delays grow by `percent` of the time since `now`.
+  // Simulates congestion: the delay on these links grows by `percent` percent of the time elapsed
+  // since `now`.
   void clog(const LinkSet& links, Instant now, std::int64_t percent);
   void unclog(const LinkSet& links);
-  // Negative takes back what was added.
+  // Adds `ppm` to the rate of `trouble` on these links.  A negative value undoes an earlier call.
   void raise(Trouble trouble, const LinkSet& links, std::int64_t ppm);
 
-  // From now on the links are as good as links get, whatever is called above.
+  // Makes these links permanently fault-free, regardless of any calls of the functions above.
+  // Returns the frames that they held.
   [[nodiscard]] std::vector<Released> heal(const LinkSet& links, Instant now);
 
-  // Neither cut nor frozen.
+  // Returns true if the link is neither cut nor frozen.
   bool open(NodeId from, NodeId to) const {
     return link(from, to).cuts == 0 && link(from, to).freezes == 0;
   }
 
-  // Frames on their way, those held included.
+  // Returns the number of frames in flight on the link, including held ones.
   std::uint64_t in_flight(NodeId from, NodeId to) const { return link(from, to).in_flight; }
 
   const NetworkCounters& counters() const { return counters_; }
 
  private:
-  // The keys of this link's draws, and how much slower it is than others, for good.
+  // The keys for this link's random decisions, and the fixed extra delay (`bias`) of the link.
   struct Keys {
     std::uint64_t delay;
     std::uint64_t tail;
@@ -155,8 +160,8 @@ class SimNetwork {
   NetworkCounters counters_;
 };
 
-// A copy of `frame` with a few bits flipped, bytes missing at the end, or bytes added there; never
-// equal to it.
+// Returns a corrupted copy of `frame`, which always differs from the original: a few bits are
+// flipped, or bytes are removed from or added to its end.
 Frame damaged(const Frame& frame, std::uint64_t key);
 
 }  // namespace holdfast::sim

@@ -1,11 +1,13 @@
 #pragma once
 
-// NonVoterNetwork for a process in a world that carries only frames between nodes: they suffer what
-// frames suffer, which is more than a real connection does.  Duplicates are the exception: a
-// protocol that answers each reply with the next request would multiply them.
+// Implements NonVoterNetwork (the connections used by nodes without a vote) for a simulated
+// process.  The simulator only carries frames between nodes, so each message is wrapped in a frame.
+// It is then subject to all network faults, which is harsher than a real connection.  Only
+// duplication is excluded, because a protocol that answers each reply with a new request would
+// multiply the duplicates.
 //
-//   if (SimNonVoterNetwork::carries(frame)) { if (auto heard = lines.hear(frame))
-//   node.on_line(...); }
+// For each incoming frame for which carries() is true, the process calls hear() and passes the
+// result to its node.
 
 #include <cstdint>
 #include <map>
@@ -23,13 +25,13 @@ namespace holdfast::sim {
 
 class SimNonVoterNetwork final : public NonVoterNetwork {
  public:
-  // `network` outlives it.  `life` tells the lives of the process apart.
+  // `network` must outlive this object.  `life` must be different for each boot of the process.
   SimNonVoterNetwork(Network& network, NodeId self, std::uint64_t life)
       : network_(network),
         self_(self),
         life_(life) {}
 
-  // Of a node.
+  // Returns the address under which call() reaches `node`.
   static std::string address_of(NodeId node) { return std::to_string(int{node.value}); }
 
   void call(ConnectionId line, const std::string& address) override;
@@ -37,10 +39,11 @@ class SimNonVoterNetwork final : public NonVoterNetwork {
 
   void hang_up(ConnectionId line) override { ends_.erase(line); }
 
-  // What was said on a line; none: the frame is of no line, or damaged.
+  // Returns the message wrapped in `frame`, or nullopt if the frame is damaged or does not belong
+  // to a non-voter connection.
   static std::optional<std::string_view> payload_of(std::string_view frame);
 
-  // Looks at the beginning only; carries() checks the whole frame.
+  // Returns true if `frame` starts with this class's prefix.  carries() also verifies the checksum.
   static bool is_on_a_line(std::string_view frame);
 
   static bool carries(const Frame& frame) { return payload_of(*frame).has_value(); }
@@ -50,20 +53,23 @@ class SimNonVoterNetwork final : public NonVoterNetwork {
     Frame frame;
   };
 
-  // None: is_over().
+  // Unwraps an incoming frame, and accepts its connection if that is new.  Returns nullopt if
+  // is_over(frame).
   std::optional<Heard> hear(const Frame& frame);
 
-  // It is of a line that this process had called, in this life or a former one, and that has ended;
-  // nothing will ever be heard on it.  Requires: carries(frame).
+  // Returns true if `frame` belongs to a connection that this node opened, in this boot or an
+  // earlier one, and that has been closed.  Such a frame can never be delivered.  Requires:
+  // carries(frame).
   bool is_over(const Frame& frame) const;
 
-  // NonVoterNetwork that end because the connection to `node` did.
+  // Closes all connections to `node`, and returns their ids.
   std::vector<ConnectionId> cut(NodeId node);
 
   void add_state(StateHash& hash) const;
 
  private:
-  // The caller and its number for a line name it in both processes.
+  // This side of one connection.  Both sides identify the connection by the node that opened it and
+  // by the number that this node gave it.
   struct End {
     NodeId other;
     NodeId caller;

@@ -1,7 +1,8 @@
 #pragma once
 
-// Timers and posted calls for a process that has only a clock with one alarm.  It is a clock
-// itself, for the node or the scheduler in that process.
+// An event loop, with timers and posted tasks, for a simulated process whose clock offers only a
+// single alarm.  It also implements Clock, so that the node or scheduler in the same process still
+// has an alarm of its own.
 
 #include <cstdint>
 #include <deque>
@@ -18,7 +19,7 @@ namespace holdfast::sim {
 
 class StepLoop final : public protocol_link::Loop, public Clock {
  public:
-  // `clock` outlives it, and it outlives its timers.
+  // `clock` must outlive this object, and this object must outlive its timers.
   explicit StepLoop(Clock& clock) : clock_(clock) {}
 
   Instant now() const override { return clock_.now(); }
@@ -30,17 +31,18 @@ class StepLoop final : public protocol_link::Loop, public Clock {
 
   std::shared_ptr<Alarm> make_alarm(std::function<void()> fired) override;
 
-  // Whether what set_alarm() asked for is due; then it is no longer set.
+  // If the alarm set with set_alarm() is due, clears it and returns true.
   bool take_alarm();
 
-  // At the end of a step: runs what was posted, and the timers that are due.  If a step ends
-  // without it, the alarm rings at once.
+  // Runs the posted tasks and the timers that are due.  Call it at the end of each step of the
+  // process.  If a step ends without this call, pending work makes the clock's alarm fire
+  // immediately.
   void run();
 
  private:
   class StepAlarm;
 
-  // When, and in which order they were set.
+  // Orders the timers: first by deadline, then by the order in which they were set.
   using Turn = std::pair<Instant, std::uint64_t>;
 
   void arm();

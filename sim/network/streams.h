@@ -1,9 +1,10 @@
 #pragma once
 
-// Connections as TCP gives them, over the simulated network: frames arrive once and in order, a
-// reader that pauses holds up its sender, and a connection ends when the other side has been silent
-// for kGiveUp.  What the network loses is sent again.
+// TCP-like connections on top of the simulated network.  Frames arrive exactly once and in order,
+// lost frames are retransmitted, and a reader that pauses blocks its sender.  A connection closes
+// when the other side has been silent for kGiveUp.
 //
+// The process passes its incoming frames to this class like this:
 //   if (Streams::carries(frame)) streams.hear(frame);
 
 #include <cstdint>
@@ -25,37 +26,40 @@ class Streams {
 
   static constexpr Duration kGiveUp = Duration::milliseconds(1500);
 
-  // `network` and `loop` outlive it, and it outlives its connections.  `life` tells the lives of
-  // the process apart.
+  // `network` and `loop` must outlive this object, and this object must outlive its connections.
+  // `life` must be different for each boot of the process.
   Streams(Network& network, protocol_link::Loop& loop, NodeId self, std::uint64_t life);
   ~Streams();
 
   Streams(const Streams&) = delete;
   Streams& operator=(const Streams&) = delete;
 
-  // As real::Listener::open() and real::dial().  While `accepted` is empty calls are refused.
+  // The simulated counterparts of real::Listener::open() and real::dial().  Incoming connections
+  // are refused while `accepted` is empty.
   void listen(const protocol_link::Connection::Limits& limits, Accepted accepted);
   protocol_link::ConnectionPtr dial(NodeId to,
                                     const protocol_link::Connection::Limits& limits,
                                     protocol_link::Connection::Events events,
                                     std::uint8_t port = 0);
 
-  // Which port its caller named.  Requires: `accepted` got it.
+  // Returns the port that the other side passed to dial().  Requires: `connection` is an incoming
+  // connection, passed to the `accepted` callback.
   static std::uint8_t port_of(const protocol_link::Connection& connection);
 
-  // What its peer() says from now on.  Requires: `accepted` got it.
+  // Sets the identity that connection.peer() returns from now on.  Requires: `connection` is an
+  // incoming connection, passed to the `accepted` callback.
   static void certify(protocol_link::Connection& connection, protocol_link::Peer peer);
 
-  // The frame of a connection that this carries, empty for an acknowledgement and the like; none:
-  // it is of no stream, or damaged.
+  // Returns the connection's data that is wrapped in `frame`; it is empty for control frames such
+  // as acknowledgements.  Returns nullopt if the frame is damaged or was not sent by this class.
   static std::optional<std::string_view> payload_of(std::string_view frame);
 
   static bool carries(const Frame& frame) { return payload_of(*frame).has_value(); }
 
-  // Requires: carries(frame).
+  // Processes an incoming frame.  Requires: carries(frame).
   void hear(const Frame& frame);
 
-  // The process on `node` has ended, or seems to have.
+  // Closes all connections to `node`, because its process has ended or appears to have ended.
   void cut(NodeId node);
 
  private:
@@ -70,9 +74,10 @@ class Streams {
   const std::uint64_t life_;
   protocol_link::Connection::Limits limits_;
   Accepted accepted_;
-  // By a number that the caller made.
+  // The open connections, by the id that the dialling side assigned.
   std::map<std::uint64_t, std::shared_ptr<End>> ends_;
-  // Calls that were taken: a late copy of one opens nothing.
+  // The ids of all connections accepted so far, so that a late duplicate of a connection request is
+  // ignored.
   std::set<std::uint64_t> taken_;
   std::uint64_t dialled_ = 0;
 };

@@ -1,8 +1,8 @@
 #pragma once
 
-// RapidCheck generators of faults and plans.  Kinds, targets and links are drawn at full size (a
-// small size would never reach the later kinds); times do not shrink, because moving a fault makes
-// another run of the rest.
+// RapidCheck generators of faults and plans, for property-based tests.  Kinds, targets and links
+// are generated at full size, because small sizes would never produce the later kinds.  Times are
+// not shrunk, because moving a fault in time changes the whole rest of the run.
 
 #include <cstdint>
 #include <string>
@@ -43,7 +43,7 @@ inline Group arbitrary_group(GroupMeaning meaning) {
   HOLDFAST_UNREACHABLE("a meaning of a group without a generator");
 }
 
-// Every field valid in a world of `nodes` nodes.
+// Generates a fault that is valid in a simulation with `nodes` nodes.
 inline rc::Gen<Fault> arbitrary_fault(int nodes, Duration length) {
   return rc::gen::noShrink(rc::gen::exec([nodes, length] {
     const std::int64_t last = static_cast<std::int64_t>(kFaultKindCount) - 1;

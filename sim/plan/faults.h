@@ -1,8 +1,8 @@
 #pragma once
 
-// Faults as data: what goes wrong in a run is a list of values, which can be drawn, written to a
-// file, edited, generated and shrunk.  kFaultCatalogue says what each kind does and what its
-// fields mean; World (world.h) does it.
+// The faults of a run, represented as plain values.  A list of them can be generated from a seed,
+// written to a file, edited and shrunk.  kFaultCatalogue describes each kind of fault and the
+// meaning of its fields; World (world.h) injects the faults.
 
 #include <array>
 #include <cstddef>
@@ -21,7 +21,7 @@
 
 namespace holdfast::sim {
 
-// Numbers are hashed into fingerprints: never reuse one.
+// These numbers are hashed into the fingerprints of runs, so never reuse one.
 #define HOLDFAST_FAULTS(X) \
   X(kCut, 1)               \
   X(kIsolate, 2)           \
@@ -63,7 +63,7 @@ enum class FaultKind : std::uint8_t {
 #undef HOLDFAST_FAULT_ENUMERATOR
 };
 
-// What a run switches on or off as a whole.
+// A group of fault kinds that is enabled or disabled as a whole for a run.
 enum class FaultClass : std::uint8_t {
   kCuts,
   kFreezes,
@@ -75,23 +75,23 @@ enum class FaultClass : std::uint8_t {
   kClocks,
   kDisks,
   kWipes,
-  kBeyond,  // what the protocol does not promise to survive
+  kBeyond,  // Faults that the protocol does not promise to survive.
 };
 inline constexpr std::size_t kFaultClassCount = 11;
 
-// What of Fault::group counts.
+// Says which field of Fault::group a kind of fault uses.
 enum class GroupMeaning : std::uint8_t { kNone, kNodes, kLinks, kKey };
 
-// What Fault::arg means.
+// Says what Fault::arg means for a kind of fault.
 enum class ArgMeaning : std::uint8_t { kNone, kDirection, kVariant, kCount, kPpm, kPercent, kTime };
 
-// Fault::arg of the kinds that act on the links of a target.
+// The values of Fault::arg for faults that act on the links of their target.
 enum class Direction : std::uint8_t { kOut = 0, kIn = 1, kBoth = 2 };
 
 struct FaultInfo {
   FaultKind kind;
   FaultClass fault_class;
-  // In plan files and reports.
+  // The name used in plan files and reports.
   std::string_view name;
   bool targeted;
   bool lasts;
@@ -108,17 +108,19 @@ extern const std::array<FaultInfo, kFaultKindCount> kFaultCatalogue;
 const FaultInfo& info(FaultKind kind);
 std::optional<FaultKind> fault_kind_named(std::string_view name);
 
-// The position of a kind in the catalogue, for tables of counters.
+// Returns the kind's index in kFaultCatalogue, for use in arrays of counters.
 std::size_t catalogue_index(FaultKind kind);
 
-// Nobody (the fault concerns no single node), one node, or whoever plays a role when it fires.
+// The target of a fault: no single node, a specific node, or a node that has the given role when
+// the fault fires.
 using Target = std::variant<std::monostate, NodeId, Role>;
 
-// What a fault names besides its target; a kind of fault has one of them, or none.
+// The nodes, links or random key that a fault uses in addition to its target.  Each kind of fault
+// uses at most one of the three.
 struct Group {
   NodeSet nodes{};
   LinkSet links{};
-  // For draws.
+  // The key for the fault's random choices.
   std::uint64_t key = 0;
 
   bool empty() const { return *this == Group(); }
@@ -128,9 +130,10 @@ struct Group {
 
 struct Fault {
   FaultKind kind = FaultKind::kCut;
-  // Since the world began.
+  // The fault's start time, measured from the start of the run.
   Duration at;
-  // For kinds that last; for crashes: how long the node stays down.
+  // How long the fault lasts, if its kind has a duration.  For a crash, how long the node stays
+  // down.
   Duration duration;
   Target target;
   Group group{};
@@ -139,11 +142,11 @@ struct Fault {
   bool operator==(const Fault&) const = default;
 };
 
-// The identity of a fault for keyed draws.  Depends on its own fields only, so that taking another
-// fault out of the list leaves its draws as they were.
+// Returns the hash that keys the fault's random decisions.  It depends only on the fault's own
+// fields, so removing another fault from the plan does not change those decisions.
 std::uint64_t identity(const Fault& fault);
 
-// One line as in a plan file: "crash_torn at=1500ms for=200ms target=coordinator n=2".
+// Formats the fault as in a plan file: "crash_torn at=1500ms for=200ms target=coordinator n=2".
 std::string to_string(const Fault& fault);
 std::ostream& operator<<(std::ostream& out, const Fault& fault);
 
@@ -151,7 +154,8 @@ std::string_view name_of(FaultClass fault_class);
 std::string_view name_of(Role role);
 std::string to_string(const Target& target);
 
-// Empty if the fault makes sense in a world of `nodes` nodes, else what is wrong and what to do.
+// Returns an empty string if the fault is valid in a simulation with `nodes` nodes.  Otherwise
+// returns a message that says what is wrong and how to fix it.
 std::string validate(const Fault& fault, int nodes);
 
 }  // namespace holdfast::sim

@@ -1,6 +1,7 @@
 #pragma once
 
-// The list of all knobs of WorldOptions, once.
+// The single list of all settings ("knobs") in WorldOptions, with their names, units, ranges and
+// help texts.
 
 #include <array>
 #include <cstdint>
@@ -12,7 +13,7 @@
 
 namespace holdfast::sim {
 
-// Every knob is an integer behind its type.
+// load_knob() and store_knob() convert between a setting's own type and a 64-bit integer.
 template <typename Field>
 std::int64_t load_knob(const Field& field) {
   if constexpr (std::is_same_v<Field, Duration>) {
@@ -192,7 +193,7 @@ void visit_schedule(Options& o, Visit& visit) {
 
 }  // namespace internal
 
-// Calls visit(const Knob&, field&) for every knob, always in the same order.
+// Calls visit(const Knob&, field&) for every setting, always in the same order.
 template <typename Options, typename Visit>
 void visit_knobs(Options& options, Visit&& visit) {
   internal::visit_run(options, visit);

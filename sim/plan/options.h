@@ -1,10 +1,11 @@
 #pragma once
 
-// Everything about a world that can be chosen, except what goes wrong when (faults.h).
+// All settings of a simulation (a "world"), apart from its list of faults (faults.h).
 //
-// Each knob has a name, a unit, a range and a sentence about it; visit_knobs() lists them all, and
-// printing, reading, checking and comparing go through that list.  draw_world_options() chooses
-// every knob anew for a seed, with whole classes of trouble left out in some seeds.
+// Each setting, called a knob, has a name, a unit, a range and a help text.  visit_knobs()
+// enumerates them; printing, parsing, validation and comparison all use it.  draw_world_options()
+// derives a value for every knob from a seed, and switches off whole classes of faults for some
+// seeds.
 
 #include <cstdint>
 #include <optional>
@@ -20,27 +21,28 @@
 
 namespace holdfast::sim {
 
-// How much may go wrong at once (fault_budget.h).
+// Says how many faults may be active at once (fault_budget.h).
 enum class Profile : std::uint8_t {
-  kDefault,  // what the protocol promises to survive
-  kBeyond,   // anything; only safety is judged, and only where it is promised
+  kDefault,  // Only as many as the protocol promises to survive.
+  kBeyond,   // No limits.  Only the safety properties that are still promised are checked.
 };
 
-// How the faults of a run are arranged.  No single one finds everything.
+// How the faults of a run are arranged.  Different styles find different bugs.
 enum class Style : std::uint8_t {
-  kUniform,  // any fault at any time
-  kFrozen,   // many long freezes: stale messages arrive late
-  kPhases,   // one operation and one random set of frozen links after the other
-  kMixed,    // all of them
+  kUniform,  // Any fault may occur at any time.
+  kFrozen,   // Links often hold their frames for a long time, so stale messages arrive late.
+  // The run is a series of phases, each with one client operation and a random set of frozen links.
+  kPhases,
+  kMixed,  // A combination of the other styles.
 };
 
 struct NetworkOptions {
   Duration delay_base = Duration::microseconds(200);
   Duration delay_spread = Duration::microseconds(800);
-  // Each directed link is slower than the others by a fixed amount up to this.
+  // Each directed link gets a fixed, random extra delay of up to this value.
   Duration link_bias_max;
-  // A frame in the tail takes its delay doubled 1 to `tail_doublings_max` times, each further time
-  // half as likely.
+  // The share of frames that are much slower than usual.  Their delay is doubled between 1 and
+  // `tail_doublings_max` times, each further doubling being half as likely.
   std::int64_t tail_ppm = 0;
   std::int64_t tail_doublings_max = 6;
   std::int64_t loss_ppm = 0;
@@ -49,21 +51,22 @@ struct NetworkOptions {
   std::int64_t corrupt_ppm = 0;
   // A frame sent while this many are in flight on the link is dropped.
   std::int64_t queue_frames = 10'000;
-  // 1: frames of a link arrive in the order they were sent.
+  // If 1, the frames of a link arrive in the order in which they were sent.
   std::int64_t in_order = 0;
-  // 1: frames held on a frozen link leave it in a drawn order.
+  // If 1, a frozen link releases the frames that it held in random order.
   std::int64_t release_shuffled = 1;
   Duration release_spread = Duration::milliseconds(1);
 };
 
 struct ClockOptions {
-  // What a clock shows when its machine boots, at most.
+  // The upper limit for the random time that a clock shows when its machine boots.
   Duration origin_max = Duration::seconds(1000);
-  // Each node's clock drifts by up to this much, either way.
+  // Each node's clock runs fast or slow by up to this rate.
   std::int64_t drift_max_ppm = 0;
 };
 
-// How draw_faults() (schedule.h) fills the run.  An interval of 0 leaves the class out.
+// Controls how draw_faults() (schedule.h) generates faults.  Each ..._every field is the mean time
+// between faults of one class; 0 disables the class.
 struct ScheduleOptions {
   Style style = Style::kUniform;
   Duration cuts_every;
@@ -79,28 +82,29 @@ struct ScheduleOptions {
   Duration beyond_every;
   Duration fault_length_min = Duration::milliseconds(10);
   Duration fault_length_max = Duration::seconds(1);
-  // Share of targeted faults aimed at a role instead of a node.
+  // Among faults with a target, the share that targets a role instead of a specific node.
   std::int64_t role_ppm = 300'000;
-  // Share of crashes that cut off what a step asked for, instead of falling between steps.
+  // The share of crashes that happen within a step of the node, so that only some of its sends and
+  // disk requests take effect.  The other crashes happen between steps.
   std::int64_t step_cut_ppm = 500'000;
   Duration phase_length = Duration::milliseconds(50);
-  // Share of the directed links held in a phase.
+  // The share of directed links that are frozen in each phase.
   std::int64_t phase_links_ppm = 250'000;
 };
 
 struct WorldOptions {
   std::uint64_t seed = 1;
-  // From this time on every draw is keyed by `rekey_seed` instead, so that one can ask of a run
-  // that fails how much of that is chance from here on; 0: never.  What a link or a clock is like
-  // for the whole run stays.
+  // From this time on, random decisions use `rekey_seed` instead of `seed`; 0 means never.  This
+  // lets you test how much a failure depends on chance after that time.  Properties that a link or
+  // a clock has for the whole run do not change.
   Duration rekey_at;
   std::uint64_t rekey_seed = 0;
   std::int64_t nodes = 3;
   std::int64_t quorum = 2;
   Profile profile = Profile::kDefault;
-  // How long faults keep beginning.
+  // The length of the period in which new faults can begin.
   Duration length = Duration::seconds(10);
-  // A node that stopped by itself is started again after so long.
+  // A node that stopped by itself is restarted after a random delay between these two values.
   Duration restart_min = Duration::milliseconds(10);
   Duration restart_max = Duration::seconds(1);
   std::int64_t down_max = 8;
@@ -121,32 +125,33 @@ struct Knob {
   std::int64_t min;
   std::int64_t max;
   std::string_view help;
-  // KnobUnit::kName only: what the values are called.
+  // For KnobUnit::kName: the names of the possible values.
   std::span<const std::string_view> names;
 };
 
-// "20000ppm", "1500ms", "phases".
+// Formats a value with its unit, for example "20000ppm", "1500ms" or "phases".
 std::string format_knob(const Knob& knob, std::int64_t value);
 
-// None if the text is no value of that unit; the range is not looked at.
+// Returns nullopt if `text` is not a value in the knob's unit.  Does not check the range.
 std::optional<std::int64_t> parse_knob(const Knob& knob, std::string_view text);
 
-// "use 1 to 7": what a value of the knob must be, for error messages.
+// Describes the knob's valid values for an error message, for example "use 1 to 7".
 std::string expected_of(const Knob& knob);
 
-// Empty if the options make a world, else the first thing wrong with them and what to do.
+// Returns an empty string if the options are valid.  Otherwise describes the first error and how to
+// fix it.
 std::string validate(const WorldOptions& options);
 
-// One line per knob: name, value with unit, what it is.
+// Returns one line per knob, with its name, its value and unit, and its help text.
 std::string describe(const WorldOptions& options);
 
-// Sets the knob of that name from text as format_knob() writes it.  Returns what is wrong, or
-// nothing.
+// Sets the knob called `name` from text in the format of format_knob().  Returns an error message,
+// or an empty string on success.
 std::string set_knob(WorldOptions& options, std::string_view name, std::string_view value);
 
 WorldOptions draw_world_options(std::uint64_t seed, Profile profile);
 
-// The same for a cluster of a given size.  Requires: 1 <= nodes <= 7.
+// Like the overload above, but with a given number of nodes.  Requires: 1 <= nodes <= 7.
 WorldOptions draw_world_options(std::uint64_t seed, Profile profile, int nodes);
 
 }  // namespace holdfast::sim

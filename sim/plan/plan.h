@@ -1,20 +1,21 @@
 #pragma once
 
-// A run as data: how the world is, what goes wrong, and what a scenario adds.  A seed is only a way
-// to draw one; a plan can be written to a file, edited, shortened and run again.
+// A plan describes one run as data: the simulator's settings, the faults, and whatever the scenario
+// adds.  A seed is just one way to generate a plan.  A plan can be written to a file, edited,
+// shortened and run again.
 //
-// Format, version 1.  Text, one item per line; empty lines and lines that begin with '#' are
-// skipped.
+// A plan file (version 1) is text with one item per line.  Empty lines and lines that begin with
+// '#' are skipped.
 //
 //   holdfast-plan 1
-//   option NAME VALUE              a knob of WorldOptions; what is left out has its default
-//   fault KIND FIELD=VALUE...      faults.h; in any order
-//   scenario KEY TEXT              for the scenario alone; a key comes once
-//   operation TEXT                 for the scenario alone, in this order
+//   option NAME VALUE              a setting of WorldOptions; omitted settings have their default
+//   fault KIND FIELD=VALUE...      a fault (faults.h); faults may be listed in any order
+//   scenario KEY TEXT              read only by the scenario; each key may appear once
+//   operation TEXT                 read only by the scenario; the order of these lines is kept
 //
-// Values carry their units: 1500ms, 20000ppm, 150%.  Replay is loose: a fault whose target does not
-// exist when it fires, or that the budget forbids, is skipped and counted, so that a plan still
-// runs after a part of it was taken away.
+// Values include their units: 1500ms, 20000ppm, 150%.  A fault is skipped, and counted as skipped,
+// if its target does not exist when it fires or if the fault budget (fault_budget.h) forbids it.  A
+// plan therefore still runs after parts of it have been removed.
 
 #include <cstdint>
 #include <string>
@@ -32,22 +33,22 @@ namespace holdfast::sim {
 struct Plan {
   WorldOptions world;
   std::vector<Fault> faults;
-  // Keys and texts are single lines without leading or trailing blanks; keys have no blank at all.
+  // Keys and texts must be single lines without leading or trailing spaces; keys contain no spaces.
   std::vector<std::pair<std::string, std::string>> scenario;
   std::vector<std::string> operations;
 
   bool operator==(const Plan&) const = default;
 };
 
-// The plan of a seed: drawn options and the faults drawn from them.
+// Generates the plan for a seed: first random options, then random faults based on them.
 Plan draw_plan(std::uint64_t seed, Profile profile);
 
 std::string save_plan(const Plan& plan);
 
-// An error names the line, the field, and what to do.
+// Parses a plan file.  An error message names the line and the field, and says how to fix them.
 tl::expected<Plan, std::string> parse_plan(std::string_view text);
 
-// One fault as on a line of a plan, without the word "fault".
+// Parses one fault line of a plan file, without the leading word "fault".
 tl::expected<Fault, std::string> parse_fault(std::string_view text);
 
 }  // namespace holdfast::sim

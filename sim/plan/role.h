@@ -4,13 +4,13 @@
 
 namespace holdfast::sim {
 
-// Whom a fault aims at when it fires.  The world does not know who plays which part; the cast
-// does (cast.h).
+// A role that a fault can target instead of a specific node.  When the fault fires, the simulator
+// asks NodeFactory::with_role() (sim/node_factory.h) which nodes have the role.
 enum class Role : std::uint8_t {
   kCoordinator,
   kCatchingUp,
   kVoting,
-  kRecovering,  // up, and does not vote yet
+  kRecovering,  // The node is running but does not vote yet.
 };
 
 }  // namespace holdfast::sim

@@ -1,6 +1,6 @@
 #pragma once
 
-// Draws what goes wrong in a run, in the style the options name.
+// Generates the random faults of a run, arranged in the style that the options select.
 
 #include <cstdint>
 #include <vector>
@@ -10,11 +10,11 @@
 
 namespace holdfast::sim {
 
-// Ordered by time.  Every fault is valid in a world of these options.  Each fault's fields are
-// keyed by its class and its number within the class, so that a class switched off leaves the
-// others as they were.
+// Returns the faults ordered by time; each is valid for these options.  The random fields of a
+// fault depend only on the seed, the fault's class and its number within that class, so disabling
+// one class does not change the faults of the others.
 //
-// Requires: validate(options) found nothing.
+// Requires: validate(options) reports no error.
 std::vector<Fault> draw_faults(const WorldOptions& options);
 
 }  // namespace holdfast::sim

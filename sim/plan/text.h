@@ -1,7 +1,7 @@
 #pragma once
 
-// How the values of options and faults are written and read, in plan files and in banners.  What
-// is written reads back as exactly the same value.
+// Formats and parses the values of options and faults, for plan files and the simulator's output.
+// Parsing a formatted value gives exactly the original value.
 
 #include <cstdint>
 #include <optional>
@@ -14,30 +14,31 @@
 
 namespace holdfast::sim {
 
-// A whole number of the largest unit that fits: "1500ms", "42us", "0s".
+// Uses the largest unit that gives a whole number, for example "1500ms", "42us" or "0s".
 std::string format_duration(Duration duration);
 std::optional<Duration> parse_duration(std::string_view text);
 
-// Decimal, an optional '-', nothing around it.
+// Parses a decimal number with an optional '-'.  No other characters are allowed.
 std::optional<std::int64_t> parse_integer(std::string_view text);
-// Decimal, or hexadecimal after 0x.
+// Parses a decimal number, or a hexadecimal one with the prefix 0x.
 std::optional<std::uint64_t> parse_unsigned(std::string_view text);
 
-// "nodes", "links", "key".
+// Returns the field name of Fault::group in a plan file: "nodes", "links" or "key".
 std::string_view group_name(GroupMeaning meaning);
 std::string format_group(GroupMeaning meaning, const Group& group);
 std::optional<Group> parse_group(GroupMeaning meaning, std::string_view text);
 
-// "direction", "variant", "n", "rate", "share", "by".
+// Returns the field name of Fault::arg in a plan file: "direction", "variant", "n", "rate", "share"
+// or "by".
 std::string_view arg_name(ArgMeaning meaning);
 std::string format_arg(ArgMeaning meaning, std::int64_t arg);
 std::optional<std::int64_t> parse_arg(ArgMeaning meaning, std::string_view text);
-// An example of a value, for error messages.
+// Returns an example of a valid value, for error messages.
 std::string_view arg_example(ArgMeaning meaning);
 
 std::optional<Target> parse_target(std::string_view text);
 
-// "1,3".
+// Parses a comma-separated list of node ids, such as "1,3".
 std::optional<NodeSet> parse_nodes(std::string_view text);
 
 }  // namespace holdfast::sim

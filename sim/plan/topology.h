@@ -1,6 +1,6 @@
 #pragma once
 
-// Sets of nodes and of directed links of one simulated world, whose nodes are numbered from 1.
+// Sets of nodes and sets of directed links in a simulation.  Node ids start at 1.
 
 #include <cstdint>
 #include <string>
@@ -12,10 +12,10 @@
 
 namespace holdfast::sim {
 
-// As many as a NodeId tells apart.
+// The number of different nodes that a NodeId can represent.
 inline constexpr int kMaxNodes = 255;
 
-// 0 to kMaxNodes - 1.
+// Returns the node's zero-based index, from 0 to kMaxNodes - 1.
 constexpr unsigned index_of(NodeId node) {
   HOLDFAST_REQUIRE(node.value >= 1, node);
   return node.value - 1u;
@@ -32,10 +32,10 @@ struct NodeSet {
 
   explicit constexpr NodeSet(ByteSet of) : indexes(of) {}
 
-  // Bit 0 is node 1.
+  // Creates the set from a bit mask in which bit 0 stands for node 1.
   explicit constexpr NodeSet(std::uint64_t bits) : indexes(bits) {}
 
-  // Nodes 1 to `count`.
+  // Returns the set of the nodes 1 to `count`.
   static constexpr NodeSet first(int count) {
     return NodeSet(ByteSet::below(static_cast<std::size_t>(count)));
   }
@@ -76,7 +76,7 @@ class LinkSet {
     return link;
   }
 
-  // The links from one node to each of some.
+  // Adds the links from `from` to each node in `to`.
   void add(NodeId from, const NodeSet& to);
 
   bool contains(NodeId from, NodeId to) const {
@@ -93,7 +93,8 @@ class LinkSet {
   LinkSet operator&(const LinkSet& other) const;
   LinkSet operator-(const LinkSet& other) const;
 
-  // By index of the node that they begin at; the last is not empty.
+  // Returns the receivers of each sender, indexed by index_of(sender).  The last set is never
+  // empty.
   const std::vector<NodeSet>& by_sender() const { return to_; }
 
  private:
@@ -102,10 +103,10 @@ class LinkSet {
   std::vector<NodeSet> to_;
 };
 
-// Links from each of `from` to each of `to`; none from a node to itself.
+// Returns the links from each node in `from` to each node in `to`, except from a node to itself.
 LinkSet links_from_to(const NodeSet& from, const NodeSet& to);
 
-// Both directions.
+// Returns the links between the nodes in `a` and those in `b`, in both directions.
 LinkSet links_between(const NodeSet& a, const NodeSet& b);
 
 // Calls visit(from, to) for every link, in a fixed order.
@@ -115,18 +116,19 @@ void for_each_link(const LinkSet& links, Visit&& visit) {
     for_each_node(links.by_sender()[i], [&](NodeId to) { visit(node_at(i), to); });
 }
 
-// What a ring of majorities cuts: nodes 1 to `count` stand in a ring in an order drawn from `key`;
-// everybody hears a majority (itself included) and no two hear the same one.
+// ring_of_majorities_cuts() arranges the nodes 1 to `count` in a ring, in a random order derived
+// from `key`.  It returns the links to cut so that each node receives only from nearby nodes.
+// Together with itself these form a majority, and each node sees a different majority.
 enum class RingKind : std::uint8_t {
-  kSymmetric,  // hears the neighbours on both sides, and is heard by them
-  kOneWay,     // hears those behind it, and is heard by those before it
+  kSymmetric,  // A node exchanges frames with its neighbours on both sides.
+  kOneWay,     // A node receives from the neighbours on one side, and sends to those on the other.
 };
 LinkSet ring_of_majorities_cuts(int count, RingKind kind, std::uint64_t key);
 
-// "1,3"; empty for none.
+// Formats the set like "1,3".  An empty set gives an empty string.
 std::string to_string(const NodeSet& nodes);
 
-// "1>2,3>1"; empty for none.
+// Formats the set like "1>2,3>1".  An empty set gives an empty string.
 std::string to_string(const LinkSet& links);
 
 }  // namespace holdfast::sim
