@@ -1,7 +1,7 @@
 #pragma once
 
-// Figures that others published of their models, which our search must reproduce before anybody
-// believes what it says of our code.
+// Calibration of the model checker: well-known models whose state counts others have published.
+// Our search must reproduce those counts before its results for holdfast can be trusted.
 
 #include <cstdint>
 #include <functional>
@@ -13,18 +13,19 @@
 
 namespace holdfast::scenarios {
 
-// A figure that is not given was not published, or depends on how a checker counts.
+// The counts for one model.  A count is nullopt if it was not published, or if it depends on how a
+// particular checker counts.
 struct Figures {
   std::optional<std::uint64_t> states;
-  // Beginnings and all transitions, also those to known states.
+  // The number of initial states plus all transitions, including those to already known states.
   std::optional<std::uint64_t> generated;
-  // Of a breadth-first search: states on the longest of the shortest paths.
+  // The depth of a breadth-first search: the number of states on the longest of the shortest paths.
   std::optional<std::uint64_t> depth;
-  // Classes of runs that differ only in the order of independent steps.
+  // The number of classes of runs that differ only in the order of independent steps.
   std::optional<std::uint64_t> traces;
 };
 
-// What came of a model.
+// The result of exploring one model.
 struct Count {
   explore::Ending ending = explore::Ending::kExhausted;
   Figures figures;
@@ -33,16 +34,16 @@ struct Count {
 
 struct Calibration {
   std::string name;
-  std::string model;   // what is counted, with the constants
-  std::string source;  // where the figures are from
+  std::string model;   // Describes the model and its parameters.
+  std::string source;  // Says where the expected counts were published.
   Figures expected;
   std::function<Count(const explore::Limits&)> run;
 };
 
-// In the order in which they are best run: small ones first.
+// Returns all calibrations, smallest first, which is the best order in which to run them.
 const std::vector<Calibration>& calibrations();
 
-// Whether everything that is expected was found.
+// Returns true if `found` matches every count that is set in `expected`.
 bool agrees(const Figures& expected, const Figures& found);
 
 }  // namespace holdfast::scenarios

@@ -1,6 +1,7 @@
 #pragma once
 
-// Programs by which others measure how few orders of steps a checker needs to run.
+// Benchmark programs from the literature on partial order reduction.  Each has a known number of
+// traces: classes of runs that differ only in the order of independent steps.
 
 #include <cstdint>
 #include <memory>
@@ -9,14 +10,15 @@
 
 namespace holdfast::scenarios {
 
-// One process looks for a zero from the end of a[0..writers]; writer j sets a[j] to a[j - 1] + 1.
-// Has 2^(writers - 2) * (writers + 3) traces (Abdulla et al., JACM 2017).
+// One process searches a[0..writers] backwards for a zero, while writer j sets a[j] to a[j - 1] +
+// 1.  The program has 2^(writers - 2) * (writers + 3) traces (Abdulla et al., JACM 2017).
 std::unique_ptr<explore::Program> last_zero(std::uint32_t writers);
 
-// One process sets a variable, the others read it: 2^readers traces.
+// One process writes a variable and `readers` others read it.  The program has 2^readers traces.
 std::unique_ptr<explore::Program> readers(std::uint32_t readers);
 
-// So many messages to each of the receivers, all in flight: (messages!)^receivers traces.
+// `messages` messages are in flight to each receiver.  The program has (messages!)^receivers
+// traces.
 std::unique_ptr<explore::Program> deliveries(std::uint32_t messages, std::uint32_t receivers);
 
 }  // namespace holdfast::scenarios

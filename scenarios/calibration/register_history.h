@@ -1,8 +1,9 @@
 #pragma once
 
-// What clients of a register called and were told, and whether it can be explained: is there an
-// order of the operations, each at one instant between its call and its return, in which every read
-// finds the value written last?  (Herlihy and Wing, "Linearizability", 1990.)
+// Records the calls and results of a register's clients, and checks them for linearizability.  A
+// history is linearizable if each operation can be placed at one instant between its call and its
+// return so that every read returns the last value written (Herlihy and Wing, "Linearizability",
+// 1990).
 
 #include <compare>
 #include <cstdint>
@@ -16,23 +17,23 @@
 
 namespace holdfast::scenarios {
 
-// 0 is the value before any was written.
+// The value of a register.  0 is the initial value, before any write.
 using RegisterValue = std::uint32_t;
 
 struct RegisterCall {
-  std::optional<RegisterValue> write;  // or a read
+  std::optional<RegisterValue> write;  // The value to write, or nullopt for a read.
   friend auto operator<=>(const RegisterCall&, const RegisterCall&) = default;
 };
 
-// A step of a client: its operation returns, and then it calls the next; or one of the two.
+// One step of a client: its current operation returns, or it calls the next one, or both.
 struct ClientStep {
   explore::Node client;
-  std::optional<RegisterValue> returned;  // of a read what it found, of a write 0
+  std::optional<RegisterValue> returned;  // The value that a read returned; 0 for a write.
   std::optional<RegisterCall> called;
   friend auto operator<=>(const ClientStep&, const ClientStep&) = default;
 };
 
-// The steps by number, never explore::kNothingSeen.
+// Assigns a number to each distinct ClientStep.  The number is never explore::kNothingSeen.
 class ClientRecord {
  public:
   explore::Observation number_of(const ClientStep& step) { return steps_.number_of(step) + 1; }
@@ -45,7 +46,7 @@ class ClientRecord {
 
 class RegisterHistory : public explore::Judge {
  public:
-  // Borrows `record`.
+  // `record` must outlive this object.
   explicit RegisterHistory(const ClientRecord& record) : record_(record) {}
 
   explore::Judgement start() override { return histories_.number_of({}); }
@@ -56,16 +57,16 @@ class RegisterHistory : public explore::Judge {
  private:
   struct Operation {
     RegisterCall call;
-    std::optional<RegisterValue> returned;  // none: it has not
-    // Of each other client, how many of its operations had returned when this one was called.
+    std::optional<RegisterValue> returned;  // Nullopt while the operation has not returned.
+    // For each other client, how many of its operations had returned when this one was called.
     std::map<explore::Node, std::uint32_t> after;
     friend auto operator<=>(const Operation&, const Operation&) = default;
   };
 
-  // Each client's, one after the other.
+  // The operations of each client, in the order of their calls.
   using History = std::map<explore::Node, std::vector<Operation>>;
 
-  // How many operations of each client are explained, and what the register then has.
+  // For each client, how many of its operations have been placed in the linear order so far.
   using Explained = std::map<explore::Node, std::uint32_t>;
   static bool explainable(const History& history, Explained& explained, RegisterValue value);
 

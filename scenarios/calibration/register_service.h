@@ -1,6 +1,7 @@
 #pragma once
 
-// What the services of registers.h have in common: their clients.
+// The base class of the register services in registers.h.  It implements their clients; a subclass
+// implements the servers.
 
 #include <cstdint>
 #include <string>
@@ -39,11 +40,11 @@ struct GetDone {
   friend auto operator<=>(const GetDone&, const GetDone&) = default;
 };
 
-// How far a client is.
+// A client first writes, then reads, and is then done.
 enum class ClientPhase : std::uint8_t { kWrites, kReads, kDone };
 
-// `Server` is what a server keeps, `Internal` (a variant) what servers say to each other.  Servers
-// are nodes 0 to servers - 1, clients come after them.
+// `Server` is the state of a server, and `Internal` lists the types of messages between servers.
+// The servers are the nodes 0 to servers - 1, and the clients have the following numbers.
 template <typename Server, typename... Internal>
 class RegisterService
     : public explore::TypedBehaviour<std::variant<Server, ClientPhase>,
@@ -53,7 +54,7 @@ class RegisterService
   using State = std::variant<Server, ClientPhase>;
   using StepOf = explore::Step<State, Content>;
 
-  // Borrows `record`, into which it writes what clients did.
+  // The clients' steps are added to `record`, which must outlive this object.
   RegisterService(std::uint32_t servers, std::uint32_t clients, ClientRecord& record)
       : servers_(servers),
         clients_(clients),

@@ -1,6 +1,6 @@
 #pragma once
 
-// Lamport's specifications of consensus, as spaces of states.
+// Lamport's TLA+ specifications of consensus, as state spaces for calibrating the model checker.
 
 #include <cstdint>
 #include <vector>
@@ -9,16 +9,18 @@
 
 namespace holdfast::scenarios {
 
-// Constants of a model: ballots are 0 to ballots - 1, every majority of the acceptors is a quorum.
+// The parameters of a model.  Ballots range from 0 to ballots - 1, and every majority of the
+// acceptors is a quorum.
 struct ConsensusModel {
   std::uint32_t acceptors = 3;
   std::uint32_t values = 2;
   std::uint32_t ballots = 2;
-  // Acceptors are alike, and so are values: states that differ in their names only are one.
+  // If true, states that differ only by a permutation of acceptors or of values count as one state.
   bool symmetric = false;
 };
 
-// Names of acceptors and values, in every way they can be exchanged; the first is as it is.
+// A permutation of the acceptors and of the values.  renamings_of() returns all of them, starting
+// with the identity.
 struct Renaming {
   std::vector<std::uint32_t> acceptors;
   std::vector<std::uint32_t> values;
@@ -26,7 +28,7 @@ struct Renaming {
 
 std::vector<Renaming> renamings_of(const ConsensusModel& model);
 
-// Module Voting (voting.h).
+// The state space of the TLA+ module Voting (see voting.h).
 class VotingSpace : public explore::StateSpace {
  public:
   explicit VotingSpace(const ConsensusModel& model);
@@ -41,8 +43,8 @@ class VotingSpace : public explore::StateSpace {
   std::vector<Renaming> renamings_;
 };
 
-// Module Paxos: the same with messages, a set that only grows.  Every way in which the
-// specification allows a transition counts as one, as TLC counts them.
+// The state space of the TLA+ module Paxos, which adds a growing set of messages to Voting.  As in
+// the model checker TLC, a transition is counted once for each way the specification allows it.
 class PaxosSpace : public explore::StateSpace {
  public:
   explicit PaxosSpace(const ConsensusModel& model);

@@ -1,8 +1,9 @@
 #pragma once
 
-// Two-phase commit as Gray and Lamport specify it ("Consensus on Transaction Commit", 2006, section
-// 3): one transaction manager, which may abort on its own, and resource managers, which may do so
-// until they are prepared.  Messages are a set that only grows.
+// A model of two-phase commit, used to calibrate the model checker.  It follows Gray and Lamport,
+// "Consensus on Transaction Commit", 2006, section 3.  The single transaction manager may abort
+// spontaneously, and so may each resource manager until it is prepared.  Sent messages form a set
+// that only grows.
 
 #include <cstdint>
 #include <vector>

@@ -1,12 +1,12 @@
 #pragma once
 
-// Voting: what an algorithm of the Paxos family is, when all that can be implemented in several
-// ways is left out.  Acceptors vote for values in numbered ballots; a value is chosen when a quorum
-// has voted for it in one ballot.  After Lamport's specification of that name (module Voting, in
-// the folders Paxos and PaxosHowToWinATuringAward of github.com/tlaplus/Examples).
+// An executable version of Lamport's specification Voting, the abstract core of all Paxos
+// algorithms.  Acceptors vote for values in numbered ballots, and a value is chosen when a quorum
+// has voted for it in one ballot.  The original is the module Voting in the folders Paxos and
+// PaxosHowToWinATuringAward of github.com/tlaplus/Examples.
 //
-// It is exact where an implementation is free, and says of the first vote that could go wrong why
-// it could, long before two values are chosen.
+// The specification states exactly which votes are safe, however an implementation arrives at them.
+// It rejects the first unsafe vote with a reason, long before two different values are chosen.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,37 +23,40 @@ class Voting {
   using Ballot = std::uint64_t;
   using Value = std::uint64_t;
 
-  // Every majority of them is a quorum.  Requires: 1 <= acceptors <= 16.
+  // Every majority of the acceptors is a quorum.  Requires: 1 <= acceptors <= 16.
   explicit Voting(std::size_t acceptors);
 
-  // Both do what is asked if the specification allows it, and else say why it does not, and do
-  // nothing.
+  // raise() and vote() perform their action and return nullopt if the specification allows it.
+  // Otherwise they change nothing and return the reason.
 
-  // IncreaseMaxBal: the acceptor will not vote below that ballot any more.
+  // The action IncreaseMaxBal: the acceptor promises never to vote in a ballot below `ballot`.
   std::optional<std::string> raise(Acceptor acceptor, Ballot ballot);
 
-  // VoteFor.
+  // The action VoteFor: the acceptor votes for `value` in `ballot`.
   std::optional<std::string> vote(Acceptor acceptor, Ballot ballot, Value value);
 
-  // ShowsSafeAt: in how many ways votes and promises show that no lower ballot can choose another
-  // value. One for each of the smallest quorums none of which has voted below, and for each member
-  // of another that voted for the value in the highest ballot in which they have.
+  // The predicate ShowsSafeAt: counts the ways in which votes and promises prove that no lower
+  // ballot can choose a different value.  Each minimal quorum whose members have all promised
+  // `ballot` or a higher one contributes.  It counts once if none of them has voted in a lower
+  // ballot.  Otherwise it counts once for each member that voted for `value` in the highest such
+  // ballot.
   std::size_t ways_to_show(Ballot ballot, Value value) const;
 
   std::size_t acceptors() const { return acceptors_.size(); }
 
-  // None: the acceptor may vote in every ballot.
+  // Returns the lowest ballot in which the acceptor may still vote, or nullopt if there is no
+  // limit.
   std::optional<Ballot> max_ballot(Acceptor acceptor) const;
 
-  // By ballot.
+  // Returns the value that the acceptor voted for in each ballot.
   const std::map<Ballot, Value>& votes(Acceptor acceptor) const;
 
-  // Values that a quorum has voted for in one ballot; more than one is a disagreement, which these
-  // rules exclude.
+  // Returns the values for which a quorum has voted in one ballot.  More than one value would be a
+  // disagreement, which the rules above make impossible.
   std::vector<Value> chosen() const;
 
  private:
-  using Quorum = std::uint32_t;  // a set of acceptors, by bit
+  using Quorum = std::uint32_t;  // A set of acceptors, with one bit for each.
 
   struct State {
     std::optional<Ballot> max_ballot;
@@ -63,7 +66,7 @@ class Voting {
   std::size_t witnesses(Quorum quorum, Ballot ballot, Value value) const;
 
   std::vector<State> acceptors_;
-  std::vector<Quorum> quorums_;  // the smallest ones
+  std::vector<Quorum> quorums_;  // All minimal majorities.
 };
 
 }  // namespace holdfast::scenarios

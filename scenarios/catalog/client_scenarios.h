@@ -1,5 +1,7 @@
 #pragma once
 
+// The scenario `clients`, in which members serve simulated clients.
+
 #include <cstdint>
 #include <vector>
 
@@ -7,11 +9,12 @@
 
 namespace holdfast::scenarios {
 
-// Members serve clients that come and go.  Faults are few and long, so that there are calm times in
-// which the judges `available` and `truthful` apply.
+// Generates a plan in which clients connect and disconnect.  Faults are few and long, so that there
+// are stable periods in which the judges `available` and `truthful` apply.
 RunPlan draw_clients(std::uint64_t seed, sim::Profile profile);
 
-// What it draws from the settings of a plan.  Requires: the plan has a member.
+// Generate this scenario's faults and operations from the settings in `plan`.  Requires: the plan
+// has at least one member.
 std::vector<sim::Fault> draw_client_faults(const RunPlan& plan);
 std::vector<Operation> draw_client_operations(const RunPlan& plan);
 

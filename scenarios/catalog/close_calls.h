@@ -1,7 +1,8 @@
 #pragma once
 
-// Stories in which an entry, or the beginning of a log, depends on one rule alone.  The swarm has
-// every one of their faults, but hardly ever in this order.
+// Scenarios in which a single rule of the protocol prevents the loss of an entry, or a wrong start
+// of the log.  The fully random scenario (`swarm`) has all of their faults, but hardly ever in the
+// right order.  Each function generates the plan of one scenario from a seed.
 
 #include <cstdint>
 
@@ -9,14 +10,15 @@
 
 namespace holdfast::scenarios {
 
-// Who counts as a witness of a recovery: only one member that is left knows of an entry, and those
-// who lost their disks hear plenty from everybody else.
+// Tests which members a recovering member must hear from.  Only one remaining member holds an
+// entry, and the members that lost their disks are cut off from it but hear from all the others.
 RunPlan draw_last_witness(std::uint64_t seed, sim::Profile profile);
 
-// Disks are lost during a first start for which some members are late.
+// Disks are lost during the cluster's first start, before some members have come up.
 RunPlan draw_first_start_lost_disk(std::uint64_t seed, sim::Profile profile);
 
-// All that was said to fill some positions reaches a member after it has skipped them as truncated.
+// The messages that decide some positions reach a member only after it has skipped those positions
+// as truncated.
 RunPlan draw_late_fill(std::uint64_t seed, sim::Profile profile);
 
 }  // namespace holdfast::scenarios

@@ -1,7 +1,8 @@
 #pragma once
 
-// Stories of members that elect by themselves (protocol/paxos/elector.h), each with what the judge
-// of steadiness must not see.
+// Scenarios in which members elect a coordinator automatically (protocol/paxos/elector.h).  Each
+// sets limits for the judge `steady`, which checks how often the coordinator changes and how long
+// there is none.  Each draw_...() function generates the plan of one scenario from a seed.
 
 #include <cstdint>
 
@@ -9,20 +10,21 @@
 
 namespace holdfast::scenarios {
 
-// Everything that is no reason for another election: one in the whole run.
+// Injects only faults that should not cause an election.  The whole run may have only one election.
 RunPlan draw_elector_steady(std::uint64_t seed, sim::Profile profile);
 
-// Cuts that leave the coordinator a quorum: one election in the whole run.
+// Cuts links, but always leaves the coordinator a quorum.  The whole run may have only one
+// election.
 RunPlan draw_elector_partial_partition(std::uint64_t seed, sim::Profile profile);
 
-// The coordinator's machine fails; another coordinates within the bound.
+// The coordinator's machine fails, and another member must take over within leaderless_bound().
 RunPlan draw_elector_failover(std::uint64_t seed, sim::Profile profile);
 
-// The preferred member fails and comes back: two or three elections each time.
+// The preferred coordinator fails and comes back, which may cause two or three elections each time.
 RunPlan draw_elector_preference(std::uint64_t seed, sim::Profile profile);
 
-// How long a cluster whose quorum is up may be without a coordinator (docs/internals/protocol.md,
-// 10).
+// Returns how long a cluster with a running quorum may be without a coordinator
+// (docs/internals/protocol.md, 10).
 Duration leaderless_bound(const ClusterOptions& options);
 
 }  // namespace holdfast::scenarios

@@ -6,8 +6,9 @@
 
 namespace holdfast::scenarios {
 
-// Sixty machines without a vote learn from five members and from each other, while any of them
-// crash, lose their disks, are cut off or become members, some of them many at once.
+// Generates the plan of the scenario `listeners`.  Sixty listeners (nodes without a vote) follow
+// the log from five members and from each other.  Meanwhile nodes crash, lose their disks, are
+// disconnected or become members, sometimes many at once.
 RunPlan draw_listeners(std::uint64_t seed, sim::Profile profile);
 
 }  // namespace holdfast::scenarios

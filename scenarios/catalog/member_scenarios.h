@@ -1,6 +1,6 @@
 #pragma once
 
-// Runs in which the members of the log change (docs/internals/protocol.md, 11).
+// Scenarios in which the member list changes (docs/internals/protocol.md, 11).
 
 #include <cstdint>
 
@@ -8,12 +8,13 @@
 
 namespace holdfast::scenarios {
 
-// Any set becomes any other, while disks are lost, the log is truncated, and rivals take it from
-// each other; short enough for a million seeds.
+// Generates a plan that changes the member list to arbitrary sets of nodes, while disks are lost,
+// the log is truncated, and coordinators compete.  Runs are short enough to try a million seeds.
 RunPlan draw_change_members(std::uint64_t seed, sim::Profile profile);
 
-// Of a plan without newcomers: makes some of its nodes newcomers, and adds as many changes at most.
-// Requires: two nodes or more.
+// Adds membership changes to a plan in which all nodes are members.  Some nodes become newcomers,
+// which start outside the member list, and between 1 and `changes_max` changes are added.
+// Requires: the plan has at least two nodes.
 void let_members_change(RunPlan& plan, std::int64_t changes_max);
 
 }  // namespace holdfast::scenarios

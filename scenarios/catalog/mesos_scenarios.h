@@ -1,7 +1,8 @@
 #pragma once
 
-// Stories that lose entries by the rules of Mesos (protocol/replica/mesos_compat.h), and by ours do
-// not. Each is the least that shows its gap; mesos_scenarios.cc tells it step by step.
+// Scenarios that lose entries under the rules of Mesos (protocol/replica/mesos_compat.h), but not
+// under holdfast's rules.  Each is a minimal example of one flaw, called a gap in
+// docs/operate/mesos.md.  mesos_scenarios.cc explains each scenario step by step.
 
 #include <cstdint>
 
@@ -9,10 +10,13 @@
 
 namespace holdfast::scenarios {
 
-// Gap G1: a vote raises no promise, so a write of an older ballot overwrites it.
+// Gap G1: a vote does not raise the promise, so a write with an older ballot can overwrite the
+// vote.
 RunPlan draw_mesos_g1(std::uint64_t seed, sim::Profile profile);
 
-// Gap G3: a refused coordinator goes on under the winner's ballot, and its client with it.
+// Gap G2: after a member loses its disk, its promise is forgotten (a), or its lost vote still
+// counts (b).  Gap G3: a rejected coordinator adopts the winner's ballot and continues to write for
+// its client.
 RunPlan draw_mesos_g2a(std::uint64_t seed, sim::Profile profile);
 RunPlan draw_mesos_g2b(std::uint64_t seed, sim::Profile profile);
 RunPlan draw_mesos_g3(std::uint64_t seed, sim::Profile profile);

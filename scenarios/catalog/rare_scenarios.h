@@ -1,7 +1,8 @@
 #pragma once
 
-// Stories of paths that drawn runs hardly ever take.  A soak of each must take the path
-// (Scenario::reaches).
+// Scenarios for code paths that random runs hardly ever reach.  A soak test of such a scenario must
+// reach the coverage points listed in its Scenario::reaches.  Each function generates the plan of
+// one scenario from a seed.
 
 #include <cstdint>
 
@@ -9,15 +10,17 @@
 
 namespace holdfast::scenarios {
 
-// A coordinator's write comes to a member that has long truncated its position, and that does not
-// know by whose order.
+// A deposed coordinator's write reaches a member that has already truncated that position, and that
+// does not know the ballot of the newer coordinator.
 RunPlan draw_deposed_by_truncation(std::uint64_t seed, sim::Profile profile);
 
-// A member comes back with the files it had before it lost its disk and recovered.  Beyond the
-// fault budget whatever `profile` says: votes are gone that others counted.
+// A member loses its disk, recovers, and is then restarted with a backup from before the loss.
+// Votes that others have counted disappear, which the protocol does not promise to survive, so the
+// plan always has the profile `beyond`, regardless of `profile`.
 RunPlan draw_restored_backup(std::uint64_t seed, sim::Profile profile);
 
-// Always of profile `beyond`.
+// A member restarts from an older copy of its disk while the only member that could notice is down.
+// The plan always has the profile `beyond` (no limits on faults), regardless of `profile`.
 RunPlan draw_older_copy_unseen(std::uint64_t seed, sim::Profile profile);
 
 }  // namespace holdfast::scenarios

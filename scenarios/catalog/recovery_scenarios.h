@@ -1,7 +1,7 @@
 #pragma once
 
-// Stories of members that lose their disks and come back (docs/internals/protocol.md, 9), and
-// chains of them: one after the other, in one run.
+// Scenarios in which members lose their disks and recover (docs/internals/protocol.md, 9).  Several
+// of them can be chained, so that they happen one after another in a single run.
 
 #include <cstdint>
 #include <span>
@@ -13,35 +13,35 @@
 
 namespace holdfast::scenarios {
 
-// Adds what happens in a story to a plan, later than what the plan has already.
+// Appends the faults and operations of a scenario to a plan, after those that it already has.
 class RecoveryTeller;
 
 struct RecoveryScenario {
   std::string_view name;
   std::string_view summary;
   void (*tell)(RecoveryTeller& teller);
-  // Begins with empty directories, which the members initialise by themselves: only first in a
-  // chain.
+  // True if the scenario starts with empty data directories, which the members initialise
+  // themselves.  Such a scenario can only be the first of a chain.
   bool from_nothing = false;
 };
 
-// Each of them can be told of three members or more and leaves a log that works, unless its name
-// says otherwise: `recovery_dead_votes` and `recovery_outnumbered` need five.
+// Returns the scenarios that can be chained.  Each leaves a working log behind.  They need at least
+// three members, except `recovery_dead_votes` and `recovery_outnumbered`, which need five.
 std::span<const RecoveryScenario> recovery_scenarios();
 
-// `stories` in this order, of `members` members.  Requires: not empty, only the first begins from
-// nothing.
+// Generates a plan that runs `stories` in order on `members` members.  Requires: `stories` is not
+// empty, and only its first element may have `from_nothing` set.
 RunPlan draw_recovery_chain(std::span<const RecoveryScenario* const> stories,
                             std::uint64_t seed,
                             int members);
 
-// Every disk of three is lost: the others can not help, and nobody may make up a log.
+// All three members lose their disks.  Recovery is impossible, and no member may start a new log.
 RunPlan draw_recovery_all_disks(std::uint64_t seed, sim::Profile profile);
 
 // One of five members loses its disk every minute, for an hour, while a client appends.
 RunPlan draw_recovery_hour(std::uint64_t seed, sim::Profile profile);
 
-// The stories alone, for the catalogue.
+// Each of these generates the plan of one scenario on its own.  catalog.cc has their descriptions.
 RunPlan draw_recovery_under_load(std::uint64_t seed, sim::Profile profile);
 RunPlan draw_recovery_crash_steps(std::uint64_t seed, sim::Profile profile);
 RunPlan draw_recovery_wiped_again(std::uint64_t seed, sim::Profile profile);

@@ -1,9 +1,9 @@
 #pragma once
 
-// Short runs that are dense in what recovery must survive (docs/internals/protocol.md, 9), cheap
-// enough for a million seeds: disks are lost in turn and again, whenever a quorum of others votes,
-// while rivals take the log from each other, messages of before arrive after, and whoever recovers
-// crashes.
+// Generates the plan of the scenario `wipes`, a stress test of recovery
+// (docs/internals/protocol.md, 9) that is short enough to try a million seeds.  Members repeatedly
+// lose their disks, as often as a quorum of other members can still vote.  Meanwhile coordinators
+// compete, messages sent before a disk loss arrive after it, and recovering members crash.
 
 #include <cstdint>
 

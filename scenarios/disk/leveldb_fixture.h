@@ -1,8 +1,9 @@
 #pragma once
 
-// For tests of the disk below LevelDB: a database as a store opens it, small enough to flush and
-// compact soon, on the files of a simulated machine, with or without directories synced after
-// create and rename.
+// A fixture for testing the simulated disk with LevelDB.  It opens a database on the files of a
+// simulated machine in the same way as the store does, but with a small write buffer so that it
+// flushes and compacts early.  The test chooses whether directories are synced after a file is
+// created or renamed.
 
 #include <memory>
 #include <string>
@@ -23,8 +24,8 @@ inline const char* const kDatabasePath = "/node/log";
 
 enum class DirectorySyncs { kStock, kAdded };
 
-// One life of a database.  Destroy it only with background work drained or the files dead and
-// drained.
+// An open database, for one boot of the machine.  Before it is destroyed, the queued background
+// work must have been run with SimFiles::drain(), also after SimFiles::die().
 class Database {
  public:
   Database(sim::SimFiles& files, DirectorySyncs syncs, std::size_t log_zeros = 0)
@@ -84,7 +85,7 @@ class Database {
   }
 
  private:
-  // An operator creates the directories before the first start.
+  // Creates the directories, as an operator would before the first start.
   void make_directory() {
     if (files_.exists(kDatabasePath)) return;
     (void)files_.make_directory("/node");

@@ -1,6 +1,6 @@
 #pragma once
 
-// A store on the files of a machine that can lose its power, without a member.
+// A test fixture that runs a store, without a member, on a simulated machine that can lose power.
 
 #include <cstdint>
 #include <memory>
@@ -53,7 +53,8 @@ class StoreMachine {
 
   sim::SimFiles& files() { return files_; }
 
-  // What the last open() found, and why it failed.
+  // found() returns the state restored by the last successful open().  error() returns the message
+  // of the last open(), or an empty string if it succeeded.
   const Restored& found() const { return found_; }
 
   const std::string& error() const { return error_; }

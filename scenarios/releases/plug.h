@@ -1,12 +1,13 @@
 #pragma once
 
-// All that passes between today's code and the plug-in of an earlier release.  Both have types
-// called holdfast::Node, so this header knows those of neither: only numbers and bytes cross.  Both
-// sides are compiled from it in one build, so it may change freely.
+// The interface between the current code and a plug-in that contains an earlier release.  Both
+// sides define types with the same names, such as holdfast::Node, so this header uses the types of
+// neither: only numbers and bytes cross it.  Both sides are compiled in the same build, so the
+// interface may change freely.
 //
-// Functions without a comment mean what their namesakes in protocol/env,
-// scenarios/cluster/rollout.h and sim/explore/node_factory.h mean.  Times are nanoseconds, and
-// enumerations their numbers.
+// A function without a comment behaves like the function of the same name in protocol/env,
+// scenarios/cluster/rollout.h or sim/explore/node_factory.h.  Times are passed as nanoseconds, and
+// enumerations as their numeric values.
 
 #include <array>
 #include <cstddef>
@@ -36,7 +37,7 @@ class Ports {
   virtual void record(std::uint16_t kind,
                       std::initializer_list<std::uint64_t> words,
                       std::string_view bytes) = 0;
-  // For readers of a trace; no judge looks at it.
+  // Adds a remark to the trace for human readers.  Judges ignore it.
   virtual void note(std::string_view text) = 0;
 };
 
@@ -60,7 +61,7 @@ class Files {
   virtual ~Files() = default;
 
   virtual int open(const std::string& path, Opening how, std::unique_ptr<File>* file) = 0;
-  // Until `held` is released.
+  // Locks the file until `held` is released.
   virtual int lock(const std::string& path, std::shared_ptr<void>* held) = 0;
   virtual bool exists(const std::string& path) = 0;
   virtual int size(const std::string& path, std::uint64_t* bytes) = 0;
@@ -74,7 +75,7 @@ class Files {
   virtual void pause(std::int64_t time) = 0;
 };
 
-// What the clients of a run know together (scenarios::Notebook).
+// The record of operations that all simulated clients of a run share (scenarios::Notebook).
 class Notebook {
  public:
   struct Attempt {
@@ -98,14 +99,14 @@ struct Settings {
   std::uint64_t cluster = 0;
   std::uint64_t log = 0;
   std::uint8_t self = 0;
-  // The founders.
+  // The ids in the initial member list.
   std::vector<std::uint8_t> members;
   std::vector<std::uint8_t> preference;
   std::string address;
   std::vector<std::string> contacts;
   std::string directory;
-  // Today's tunables by their names, and those of the store and the application.  A release takes
-  // the ones that it has.
+  // The tuning parameters of the current node, store and client application, by name.  A release
+  // reads the ones that it supports.
   std::map<std::string, std::int64_t> numbers;
 };
 
@@ -124,7 +125,7 @@ struct Operation {
   std::vector<std::uint8_t> members;
 };
 
-// One life of a member in the simulator.
+// The process of a member in the simulator, from one boot until it ends.
 class Member : public Process {
  public:
   virtual void on_disconnect(std::uint8_t member) = 0;
@@ -132,7 +133,7 @@ class Member : public Process {
   virtual bool is_ready() const = 0;
   virtual bool votes() const = 0;
   virtual bool coordinates() const = 0;
-  // 0: it knows of none.
+  // Returns the id of the coordinator, or 0 if this member knows of none.
   virtual std::uint8_t coordinator() const = 0;
   virtual bool is_newcomer() const = 0;
   virtual bool needs_upgrade() const = 0;
@@ -145,7 +146,7 @@ class Member : public Process {
 
 using StateName = std::array<std::uint64_t, 2>;
 
-// One life of a member in the model checker.
+// The process of a member in the model checker, from one boot until it ends.
 class Actor : public Process {
  public:
   virtual void watch_states() = 0;
@@ -171,14 +172,15 @@ class NodeFactory {
                                       const std::string& image) const = 0;
 };
 
-// What a member is given.  All that is borrowed outlives it.
+// The resources that a member gets at boot.  The referenced objects outlive the member.
 struct Machine {
   Ports& ports;
-  // The jobs of a disk may keep them beyond the member's life.
+  // Shared, because pending disk jobs may use the files after the member is destroyed.
   std::shared_ptr<Files> files;
   Notebook& notebook;
   std::function<void()> stopped;
-  // Of any machine of the cluster.
+  // Returns true if the node with the given id, which may be any node of the cluster, is a
+  // newcomer.
   std::function<bool(std::uint8_t)> is_newcomer;
 };
 
@@ -186,7 +188,7 @@ class Core {
  public:
   virtual ~Core() = default;
 
-  // The wire versions that it speaks, from the first to the second.
+  // Returns the lowest and the highest wire protocol version that the release supports.
   virtual std::array<std::uint16_t, 2> wire_versions() const = 0;
 
   virtual void initialise(const Settings& settings, std::shared_ptr<Files> files) = 0;
@@ -194,7 +196,7 @@ class Core {
   virtual std::unique_ptr<NodeFactory> node_factory(std::uint8_t members) = 0;
 };
 
-// The one symbol that a plug-in exports.  The caller owns the result.
+// The name of the only function that a plug-in exports.  The caller owns the Core that it returns.
 inline constexpr const char* kEntry = "holdfast_plug_core";
 using Entry = Core* (*)();
 

@@ -10,7 +10,8 @@
 
 namespace holdfast::scenarios {
 
-// The ports of a world, as a plug-in takes them.
+// Presents the ports (clock, network, disk, randomness, tracer) of a simulated node through the
+// interface of plug.h, for a plug-in that contains an earlier release.
 class PluggedPorts final : public plug::Ports {
  public:
   explicit PluggedPorts(const holdfast::Ports& ports) : ports_(ports) {}

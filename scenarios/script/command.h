@@ -1,6 +1,7 @@
 #pragma once
 
-// One line of a script: a command, what it acts on, and its options.
+// Parses and runs one line of a test script (see driver.h).  A line consists of a command name,
+// positional words, and options:
 //
 //   append n1 a b window=2        words: n1 a b; options: window=2
 
@@ -19,7 +20,7 @@
 
 namespace holdfast::scenarios::script {
 
-// The script makes no sense at this command.  Says what is wrong and what to write instead.
+// Thrown for an invalid command.  The message says what is wrong and what to write instead.
 class ScriptError : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
@@ -32,21 +33,22 @@ class Command {
 
   const std::string& name() const { return name_; }
 
-  // What follows the name and is no option.
+  // Returns the words after the command name, without the options.
   const std::vector<std::string>& words() const { return words_; }
 
   std::optional<std::string> option(const std::string& name) const;
 
   const std::map<std::string, std::string>& options() const { return options_; }
 
-  // Throws ScriptError if there is another option than these.
+  // Throws ScriptError if the command has an option that is not in `names`.
   void allow_options(std::initializer_list<std::string_view> names) const;
 
-  // Throw ScriptError if the option is there and no such value.
+  // These return the option's value, or nullopt if the option is absent.  They throw ScriptError if
+  // the value is not a valid number or time.
   std::optional<std::uint64_t> number(const std::string& name) const;
   std::optional<Duration> time(const std::string& name) const;
 
-  // The number of an option that must be there.
+  // Returns the value of a required numeric option.  Throws ScriptError if it is absent or invalid.
   std::uint64_t need_number(const std::string& name) const;
 
  private:
@@ -55,36 +57,39 @@ class Command {
   std::map<std::string, std::string> options_;
 };
 
-// What a script has at hand.  A cluster command makes a new stage; there is none before.
+// The state of a running script.  `stage` is null until the first `cluster` command, and each such
+// command replaces it with a new simulated cluster.
 struct ScriptContext {
   std::unique_ptr<Stage> stage;
   Trace::Shown shown = Trace::Shown::kNo;
-  // Said by the judges of stages that are gone.
+  // The violations that the judges found in earlier clusters of this script.
   std::vector<std::string> violations;
 };
 
-// The stage of the script.  Throws ScriptError before the first cluster command.
+// Returns the script's current cluster.  Throws ScriptError before the first `cluster` command.
 Stage& stage_of(ScriptContext& script_context);
 
-// "n2".  Throws ScriptError if there is no such member; the second form also if it is down.
+// These parse a member's name, such as "n2", and throw ScriptError if there is no such member.
+// live_node_of() also throws if the member is down.
 NodeId node_of(const Stage& stage, std::string_view word);
 NodeId live_node_of(Stage& stage, std::string_view word);
 
-// The first `min` to `max` words name members and nothing else follows.
+// Parses all words of the command as names of members.  Throws ScriptError if there is no word, or
+// if one is not a member.
 std::vector<NodeId> nodes_of(const Stage& stage, const Command& command);
 
-// One kind of command.
+// Describes one kind of command.
 struct CommandInfo {
   std::string_view name;
-  // One line as in a script.
+  // An example of the command, as a line of a script.
   std::string_view example;
   void (*run)(ScriptContext&, const Command&);
 };
 
-// Every kind, in the order of their names' groups.
+// Returns all kinds of commands, grouped by topic.
 std::span<const CommandInfo> commands();
 
-// Runs one line.  Throws ScriptError.
+// Runs one line of a script.  Throws ScriptError if the line is invalid.
 void run_command(ScriptContext& script_context, std::string_view line);
 
 }  // namespace holdfast::scenarios::script

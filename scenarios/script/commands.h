@@ -1,22 +1,23 @@
 #pragma once
 
-// The commands of scripts, a group per source file.  `commands()` in command.h lists them.
+// The functions that implement the commands of test scripts, grouped by source file.  `commands()`
+// in command.h lists them.
 
 #include "scenarios/script/command.h"
 
 namespace holdfast::scenarios::script {
 
-// How long a command waits for a client.  Longer than anything takes that gets its answers, shorter
-// than any resend.
+// The default time for which a command waits for a client operation.  It is long enough for any
+// operation whose messages are answered, and too short for any message to be resent.
 inline constexpr Duration kPatience = Duration::milliseconds(90);
 
-// commands_stage.cc: the world and what is shown of it.
+// commands_stage.cc: creating and running the cluster, and choosing what is printed.
 void run_cluster(ScriptContext& script_context, const Command& command);
 void run_trace(ScriptContext& script_context, const Command& command);
 void run_run(ScriptContext& script_context, const Command& command);
 void run_show(ScriptContext& script_context, const Command& command);
 
-// commands_client.cc: what applications do.
+// commands_client.cc: client operations.
 void run_elect(ScriptContext& script_context, const Command& command);
 void run_append(ScriptContext& script_context, const Command& command);
 void run_truncate(ScriptContext& script_context, const Command& command);
@@ -25,10 +26,10 @@ void run_catchup(ScriptContext& script_context, const Command& command);
 void run_barrier(ScriptContext& script_context, const Command& command);
 void run_await(ScriptContext& script_context, const Command& command);
 
-// commands_members.cc: who the members are.
+// commands_members.cc: the member list.
 void run_members(ScriptContext& script_context, const Command& command);
 
-// commands_messages.cc: what becomes of messages.
+// commands_messages.cc: holding, dropping and duplicating messages.
 void run_hold(ScriptContext& script_context, const Command& command);
 void run_drop(ScriptContext& script_context, const Command& command);
 void run_pass(ScriptContext& script_context, const Command& command);
@@ -38,7 +39,7 @@ void run_discard(ScriptContext& script_context, const Command& command);
 void run_heal(ScriptContext& script_context, const Command& command);
 void run_duplicate(ScriptContext& script_context, const Command& command);
 
-// commands_machine.cc: what becomes of machines and disks.
+// commands_machine.cc: faults of machines and disks.
 void run_crash(ScriptContext& script_context, const Command& command);
 void run_restart(ScriptContext& script_context, const Command& command);
 void run_wipe(ScriptContext& script_context, const Command& command);

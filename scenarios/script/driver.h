@@ -1,8 +1,9 @@
 #pragma once
 
-// Golden traces: conversations of the protocol as text files (docs/test/simulator.md).
+// Runs golden traces: text files that contain a script for a simulated cluster together with its
+// expected output (docs/test/simulator.md).
 //
-//   # what the story is about
+//   # what the script tests
 //
 //   cluster nodes=3
 //   trace on
@@ -10,7 +11,8 @@
 //   ----
 //   exact expected output
 //
-// A file is a list of blocks, apart by empty lines: comments, commands, "----", expected output.
+// A file consists of blocks separated by empty lines.  A block has comments, commands, a "----"
+// line, and the expected output.
 
 #include <string>
 #include <string_view>
@@ -20,31 +22,32 @@
 
 namespace holdfast::scenarios::script {
 
-// A block whose output was not the expected one.
+// A block whose actual output differs from the expected output.
 struct Mismatch {
-  // Of the "----", from 1.
+  // The line number of the block's "----", counted from 1.
   int line = 0;
   // The block's last command.
   std::string command;
-  // NonVoterNetwork that begin with "  " (the same), "- " (expected) or "+ " (what came instead).
+  // A diff whose lines begin with "  " (unchanged), "- " (expected) or "+ " (actual).
   std::string diff;
 };
 
 struct Play {
-  // The file as it should be: with the output that came.
+  // The text of the file, with the actual output in place of the expected output.
   std::string text;
   std::vector<Mismatch> mismatches;
-  // What the judges found: such a file is wrong whatever it expects.
+  // The violations that the judges found.  Any violation fails the file, even if its output
+  // matches.
   std::vector<std::string> violations;
 
   bool passed() const { return mismatches.empty() && violations.empty(); }
 };
 
-// Plays a whole file, given as text.  The error, for a file that makes no sense, names the line,
-// what is wrong and what to write instead.
+// Runs a whole file, given as text.  If the file is invalid, the error names the line, what is
+// wrong, and what to write instead.
 tl::expected<Play, std::string> play(std::string_view text);
 
-// For people: every violation and mismatch, each line led by `name`.
+// Returns a readable report of all violations and mismatches, each prefixed with `name`.
 std::string describe(const Play& play, std::string_view name);
 
 }  // namespace holdfast::scenarios::script

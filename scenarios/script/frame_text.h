@@ -1,7 +1,7 @@
 #pragma once
 
-// Messages, values and ballots as a reader of a golden trace wants to see them: short, and the
-// same words everywhere.
+// Formats messages, values and ballots briefly and consistently for the expected output of test
+// scripts (golden traces).
 
 #include <string>
 #include <string_view>
@@ -11,25 +11,26 @@
 
 namespace holdfast::scenarios::script {
 
-// The kinds of messages as scripts name them, in the order of the alternatives of Message:
-// promise, promised, write, written, learned, fetch, fetched, recover, recovered, chosen.
+// Returns the name that scripts use for the message's kind.  In the order of the alternatives of
+// Message, the names are promise, promised, write, written, learned, fetch, fetched, recover,
+// recovered and chosen.
 std::string_view kind_of(const Message& message);
-// What is said on lines to machines without a vote: next, fed, standing, stands.
+// The same for messages on connections of non-voting nodes: "next", "fed", "standing" or "stands".
 std::string_view kind_of(const LineBody& message);
 bool is_kind(std::string_view name);
-// All of them, for error messages.
+// Returns a list of the names of all kinds, for error messages.
 std::string all_kinds();
 
-// "2.1", as BallotText::kShort.
+// Formats a ballot in the style BallotText::kShort, for example "2.1".
 std::string to_text(Ballot ballot);
 
-// `append "a"`, as ValueText::kBytes.
+// Formats a value in the style ValueText::kBytes, for example `append "a"`.
 std::string to_text(const Value& value);
 
-// `position=3 promised=2.1 performed=1.1 append "a"`, without what is not there.
+// Formats an action like `position=3 promised=2.1 performed=1.1 append "a"`, omitting unset fields.
 std::string to_text(const Action& action);
 
-// `write ballot=1.1 position=3 append "a"`.
+// Formats a message like `write ballot=1.1 position=3 append "a"`.
 std::string to_text(const Message& message);
 std::string to_text(const LineBody& message);
 

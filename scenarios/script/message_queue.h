@@ -1,7 +1,7 @@
 #pragma once
 
-// The post between the members of a script: delivers each frame after a fixed time, unless the
-// script holds, drops or repeats it.
+// Carries the frames between the members of a test script.  Each frame is delivered after a fixed
+// delay, unless the script holds, drops or duplicates it.
 
 #include <array>
 #include <cstdint>
@@ -26,7 +26,8 @@
 
 namespace holdfast::scenarios::script {
 
-// Which frames.  NodeId{0} stands for every member, no kind for every kind.
+// Selects frames by sender, receiver and kind of message.  NodeId{0} matches every member, and an
+// empty `kinds` matches every kind.
 struct Route {
   NodeId from;
   NodeId to;
@@ -37,29 +38,30 @@ struct Route {
 
 class MessageQueue {
  public:
-  // Both outlive it.  From now on it carries the frames of `world`.
+  // Takes over the delivery of all frames of `world`.  Both arguments must outlive this object.
   MessageQueue(sim::World& world, Trace& trace);
 
-  // What is sent from now on is kept until release().
+  // Holds matching frames that are sent from now on, until release().
   void hold(Route route) { rules_.push_back({std::move(route), Fate::kHeld}); }
 
-  // What is sent from now on is lost until mend().
+  // Drops matching frames that are sent from now on, until mend().
   void drop(Route route) { rules_.push_back({std::move(route), Fate::kLost}); }
 
-  // What is sent from now on is delivered, until release() or mend().
+  // Exempts matching frames from earlier hold() and drop() rules, until release() or mend().
   void pass(Route route) { rules_.push_back({std::move(route), Fate::kDelivered}); }
 
-  // Ends every hold.  The kept frames of `route`, at most `count` of them, oldest first, set out
-  // now; the others are forgotten only by discard().  Returns how many set out.
+  // Removes all hold() rules, and sends up to `count` held frames that match `route`, oldest first.
+  // The other frames stay held until a later release() or discard().  Returns the number sent.
   std::size_t release(const Route& route, std::size_t count);
 
-  // Ends every hold, and every kept frame is lost.  Returns how many.
+  // Removes all hold() rules and drops all held frames.  Returns the number of dropped frames.
   std::size_t discard();
 
-  // Ends every drop.
+  // Removes all drop() rules.
   void mend();
 
-  // The last frame of each link of `route` is sent once more.  Returns how many.
+  // Resends the most recent frame of each sender, receiver and kind that matches `route`.  Returns
+  // the number of frames sent.
   std::size_t repeat(const Route& route);
 
  private:
@@ -90,7 +92,7 @@ class MessageQueue {
   Codec codec_;
   std::vector<Rule> rules_;
   std::vector<Letter> held_;
-  // The last of each sender, receiver and kind.
+  // The most recent frame for each combination of sender, receiver and kind.
   std::map<std::tuple<NodeId, NodeId, std::string>, Letter> last_;
 };
 

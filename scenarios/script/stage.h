@@ -1,7 +1,7 @@
 #pragma once
 
-// The cluster of a script: a quiet world in which nothing goes wrong unless the script says so, one
-// client on each member, the trace of what is said, and all judges.
+// The simulated cluster on which a test script runs.  No faults occur unless the script injects
+// them.  Each member has one client, all messages go to a trace, and all judges are active.
 
 #include <functional>
 #include <map>
@@ -19,7 +19,7 @@
 
 namespace holdfast::scenarios::script {
 
-// What the clients of a member hold: for one life of the member.
+// The writer and reader that the client on a member uses.  Each boot of the member gets new ones.
 struct Client {
   Log::Writer writer;
   Log::Reader reader;
@@ -27,14 +27,15 @@ struct Client {
 
 class Stage {
  public:
-  // Requires: validate() of both options found nothing.
+  // Requires: validate() reports no error for `world` or for `cluster`.
   Stage(const sim::WorldOptions& world, const ClusterOptions& cluster, Trace::Shown shown);
   ~Stage();
 
   Stage(const Stage&) = delete;
   Stage& operator=(const Stage&) = delete;
 
-  // Settings that leave nothing to chance, and waits long enough to be told apart from answers.
+  // The default settings for scripts.  Delays are fixed, and timeouts are much longer than a round
+  // trip, so that a trace clearly separates the two.
   static sim::WorldOptions quiet_world();
   static ClusterOptions calm_members();
 
@@ -48,33 +49,34 @@ class Stage {
 
   int nodes() const { return nodes_; }
 
-  // What a client's operation sees.  Lives as long as the member does.
+  // The context passed to a client operation.  It is valid while the member's process runs.
   struct Call {
     Client& client;
     Node& node;
     Tracer& tracer;
-    // Names the operation in events.
+    // The operation's id in events.
     std::uint64_t op;
   };
 
-  // A client on `node` begins an operation: `body` runs on a fiber of the member and returns what
-  // the client is told.  `what` names it.  Requires: the member is up and its log is open.
+  // Starts a client operation on `node`.  `body` runs on a fiber of the member and returns the
+  // result as text; `what` is the operation's name in the trace.  Requires: the member is running
+  // and its log is open.
   void begin(NodeId node, std::string what, std::function<std::string(const Call&)> body);
 
-  // Runs the world until every operation has ended and what it caused has arrived, for at most
-  // `limit`; says which operations still wait.
+  // Runs the simulation until all operations have finished and their messages have arrived, waiting
+  // at most `limit` for the operations.  Unfinished operations are noted in the trace.
   void settle(Duration limit);
 
   void run(Duration length);
 
-  // What the judges found that was not returned before.
+  // Returns the violations that the judges have found since the last call.
   std::vector<std::string> new_violations();
 
-  // The run is over: the judges have their last word.
+  // Ends the run, so that the judges make their final checks.
   void finish() { cluster_->judge_set().finish(); }
 
  private:
-  // A member and the number of its life.
+  // Identifies one boot of a member, by its id and its boot count.
   using Life = std::pair<NodeId, std::uint32_t>;
 
   struct Operation {

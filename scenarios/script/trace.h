@@ -1,15 +1,15 @@
 #pragma once
 
-// The conversation of a cluster, one line per message and per thing that a member does:
+// Builds the readable trace of a test script, with one line per message and per action of a member:
 //
 //   n1 -> n2 n3       write ballot=1.1 position=3 append "b" chosen=(1.1, 2)
 //   n1                votes ballot=1.1 position=3
 //   n2 -> n1          accepted ballot=1.1 position=3
 //   n1                learns position=3 append "b"
 //
-// What a member did comes before what it sent, step by step; a broadcast is one line.  A member
-// says `chosen` only when it knows more than in its last message.  Its own votes and promises are
-// shown where no message shows them.
+// Within each step of a member, its actions are listed before its messages, and a broadcast takes
+// one line.  `chosen` is shown only if it has advanced since the member's previous message.  A
+// member's votes and promises get their own line only if no message shows them.
 
 #include <cstdint>
 #include <map>
@@ -29,28 +29,29 @@ namespace holdfast::scenarios::script {
 
 class Trace final : public sim::Observer, public sim::EventSink {
  public:
-  // `mark` is added to the line: what becomes of the frame, if it is not simply delivered.
+  // Adds a sent message.  `mark` is appended to its line, and says what happens to a frame that is
+  // not simply delivered, for example "lost" or "held".
   void sent(NodeId from, NodeId to, const Envelope& envelope, std::string_view mark);
   void sent(NodeId from, NodeId to, const LineMessage& message, std::string_view mark);
 
-  // A line of its own, such as what a client was told.  `who` may be empty.
+  // Adds a free-form line, such as the result of a client operation.  `who` may be empty.
   void say(std::string_view who, std::string_view what);
 
-  // The value's digest is known by its text from now on.
+  // Remembers the text of `value`, so that events that carry only its digest can show it.
   void name(const Value& value);
 
-  // The lines since the last call.  Pauses are measured from now on.
+  // Returns the lines added since the last call, and restarts the timer for "... ms later" lines.
   std::vector<std::string> take();
 
-  // Of the conversation.  What is said is always shown.
+  // Says whether messages and actions are traced.  Lines added with say() are always included.
   enum class Shown : std::uint8_t { kNo, kYes };
 
   void show(Shown shown) { shown_ = shown; }
 
-  // Must be called first; `world` tells the time and outlives the trace's last use.
+  // Call this first.  `world` supplies the time, and must exist for as long as the trace is used.
   void watch(const sim::World& world) { world_ = &world; }
 
-  // How often `node` has booted; 0 while it is down.
+  // Returns how often `node` has booted, or 0 while it is down.
   std::uint32_t life(NodeId node) const;
 
   void on_event(const sim::TraceEvent& event) override;
@@ -65,14 +66,14 @@ class Trace final : public sim::Observer, public sim::EventSink {
 
   void on_world_event(const sim::EventRecord&) override { end_step(); }
 
-  // The step that is being shown is over.
+  // Ends the current step, and turns its collected actions and messages into lines.
   void end_step();
 
  private:
   struct Done {
     std::string who;
     std::string text;
-    // A message of the same step that says this as well makes the line superfluous.
+    // The line is omitted if a message sent in the same step already shows this text.
     std::string covered_by;
   };
 
@@ -85,13 +86,13 @@ class Trace final : public sim::Observer, public sim::EventSink {
     bool says_done = false;
   };
 
-  // An Envelope or a LineMessage.
+  // `Whole` is Envelope or LineMessage.
   template <typename Whole>
   void add(NodeId from, NodeId to, const Whole& message, std::string_view mark);
   bool covered(std::string_view text);
   void line(std::string_view who, std::string_view what);
   std::string value_text(std::uint64_t flags, std::uint64_t digest) const;
-  // `text` with the words of the event in place of their names.
+  // Returns `text` with each named placeholder replaced by the event's operand of that name.
   std::string fill(std::string_view text, const sim::TraceEvent& event) const;
 
   Shown shown_ = Shown::kNo;
@@ -105,7 +106,7 @@ class Trace final : public sim::Observer, public sim::EventSink {
   std::vector<std::string> lines_;
 };
 
-// "n3".
+// Returns the node's name in scripts, such as "n3".
 std::string name_of(NodeId node);
 
 }  // namespace holdfast::scenarios::script

@@ -1,6 +1,6 @@
 #pragma once
 
-// What the tests of costs have in common, so that their figures can be compared.
+// Settings shared by the tests that measure costs, so that their results are comparable.
 
 #include <cstdint>
 
@@ -12,8 +12,8 @@
 
 namespace holdfast::scenarios {
 
-// Members that learn what they miss with the settings a member has by itself, and keep their
-// records in memory.
+// Returns options for members that use the production defaults for fetching missed entries, and
+// that keep their records in memory.
 inline ClusterOptions usual_members() {
   const NodeOptions usual;
   ClusterOptions options;
@@ -26,7 +26,7 @@ inline ClusterOptions usual_members() {
   return options;
 }
 
-// Links of 0.5 to 1.5 ms, and nothing breaks.
+// Returns options for three nodes with network delays of 0.5 to 1.5 ms and no faults.
 inline sim::WorldOptions world_of_three() {
   sim::WorldOptions options;
   options.seed = 1;

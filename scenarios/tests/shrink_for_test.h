@@ -1,6 +1,6 @@
 #pragma once
 
-// Shrinking in the test's own process, one run after the other.
+// Test helpers that shrink a failing plan sequentially, within the test's own process.
 
 #include <functional>
 #include <optional>
@@ -24,7 +24,8 @@ inline RunResult play_to_violation(const RunPlan& plan) {
   return run(plan, stacks, hooks);
 }
 
-// As long as the first property that is broken is the same.  Requires: `plan` fails.
+// Returns a smaller plan whose first violation is of the same property as that of `plan`.
+// Requires: `plan` fails.
 inline RunPlan shrink_here(const RunPlan& plan) {
   const RunResult first = play_to_violation(plan);
   const auto name = first.violations.at(0).property;

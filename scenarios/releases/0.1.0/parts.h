@@ -1,7 +1,7 @@
 #pragma once
 
-// The parts of the plug-in of release 0.1.0.  In this folder, names in `holdfast` and headers in
-// angle brackets are those of that release.
+// The parts of the plug-in that runs release 0.1.0 in the current simulator.  In this folder, names
+// in namespace `holdfast` and headers in angle brackets refer to that release.
 
 #include <cstdint>
 #include <memory>
@@ -15,7 +15,7 @@
 
 namespace holdfast::plugged {
 
-// The Disk of this release has one more function.
+// Adds sync_directory(), which the Disk interface of this release requires but never needs here.
 template <typename Base>
 class WithDirectorySync : public Base {
  public:
@@ -26,7 +26,8 @@ class WithDirectorySync : public Base {
   }
 };
 
-// While it lives, the system calls of the release find `files` below path().
+// While this object exists, the release's system calls on paths below path() are redirected to the
+// simulated `files`.
 class Mount {
  public:
   explicit Mount(std::shared_ptr<plug::Files> files);
@@ -39,15 +40,15 @@ class Mount {
 
   plug::Files& files() const { return *files_; }
 
-  // The name that files() has for a path below path().
+  // Converts a path below path() to the corresponding path in files().
   std::string within(const std::string& path) const { return path.substr(path_.size()); }
 
-  // The release has met something that it is known to take for damage.
+  // Records that the release has met a condition that it is known to mistake for corruption.
   void note_misleading() { has_misled_ = true; }
 
   bool has_misled() const { return has_misled_; }
 
-  // The directory had several logs when it was last listed.
+  // Records how many LevelDB log files the latest listing of the directory contained.
   void note_logs(std::size_t count) { has_several_logs_ = count > 1; }
 
   bool has_several_logs() const { return has_several_logs_; }
@@ -59,7 +60,7 @@ class Mount {
   bool has_several_logs_ = false;
 };
 
-// As the daemon of the release makes it.
+// Creates the store in the same way as the daemon of this release does.
 std::shared_ptr<ReplicaStore> make_store(const plug::Settings& settings,
                                          std::shared_ptr<Mount> mount);
 

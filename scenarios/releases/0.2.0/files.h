@@ -1,6 +1,7 @@
 #pragma once
 
-// The file port of release 0.2.0 on the files of a simulated machine.
+// Implements the file interfaces of release 0.2.0 on the files of a simulated machine, for the
+// plug-in that runs that release in the current simulator.
 
 #include <memory>
 #include <string>

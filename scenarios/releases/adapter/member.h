@@ -1,8 +1,9 @@
 #pragma once
 
-// What all releases need to run in the simulator.  Names in `holdfast` and headers in angle
-// brackets are those of the release whose plug-in includes this file.  Compile it with
-// -fno-access-control: releases have no way to share a notebook.
+// Code shared by the plug-ins that run earlier releases in the current simulator.  Names in
+// namespace `holdfast` and headers in angle brackets refer to the release whose plug-in includes
+// this file.  Compile it with -fno-access-control, because it needs private members of the
+// release's Notebook, the class in which simulated clients record their operations.
 
 #include <functional>
 #include <string>
@@ -35,7 +36,7 @@ inline void take(const plug::Settings& settings, const char* name, Duration& fie
   field = Duration::nanoseconds(settings.numbers.at(name));
 }
 
-// Without the tunables.
+// Converts `settings` to the release's NodeOptions, except for the tuning parameters.
 inline NodeOptions basic_options_of(const plug::Settings& settings) {
   NodeOptions options;
   options.cluster = settings.cluster;
@@ -56,9 +57,10 @@ inline scenarios::Application::Settings application_of(const plug::Settings& set
   return application;
 }
 
-// The clients of both releases share one notebook, so that operations have unique numbers and an
-// append is retried under the other release.  This life writes into a page of its own, which is
-// brought up to date before each step and handed in afterwards.
+// Ports that keep the release's Notebook in sync with the one shared by the whole run.  Sharing
+// gives operations unique ids, and lets a client retry an append under the other release.  The
+// process writes to a private Notebook, page(), which is updated from the shared one before each
+// step and copied back after it.
 class NotebookPorts : public WorldPorts {
  public:
   NotebookPorts(plug::Ports& world, plug::Notebook& shared) : WorldPorts(world), shared_(shared) {}
@@ -77,7 +79,7 @@ class NotebookPorts : public WorldPorts {
       shared_.note({key.client, key.sequence, bytes, static_cast<std::uint8_t>(outcome)});
   }
 
-  // Puts so many earlier appends on the page.
+  // Copies up to `count` randomly chosen earlier appends into page(), so that they can be retried.
   void borrow_attempts(std::uint32_t count) {
     for (std::uint32_t i = 0; i < count; ++i) {
       const auto attempt = shared_.pick(mix(shared_.last_operation(), i));
@@ -107,8 +109,8 @@ class NotebookPorts : public WorldPorts {
   bool has_appended_ = false;
 };
 
-// A node of the release with that release's application.  An adapter adds what only its release
-// has.
+// A node of the release, together with the release's simulated client application.  Each release's
+// plug-in derives from this class and adds what is specific to that release.
 class BasicMember : public plug::Member {
  public:
   void start() override {
@@ -161,7 +163,7 @@ class BasicMember : public plug::Member {
   }
 };
 
-// What an operator does once, before the member ever runs.
+// Initialises an empty store, as an operator does once before the member's first start.
 inline void initialise_log(ReplicaStore& store,
                            const NodeOptions& options,
                            const plug::Settings& settings) {

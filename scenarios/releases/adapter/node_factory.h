@@ -1,7 +1,8 @@
 #pragma once
 
-// The members that a release's own checker ran.  Names in `holdfast` and headers in angle
-// brackets are those of the release whose plug-in includes this file.
+// Adapts the members that an earlier release ran in its own model checker to the interfaces of
+// plug.h.  Names in namespace `holdfast` and headers in angle brackets refer to the release whose
+// plug-in includes this file.
 
 #include <memory>
 #include <string>
@@ -62,7 +63,7 @@ class Actor final : public plug::Actor {
   const std::unique_ptr<explore::Actor> actor_;
 };
 
-// `OwnPorts` is WorldPorts, with what else the ports of the release need.
+// `OwnPorts` is WorldPorts, extended with any further functions that the release's ports require.
 template <typename OwnPorts>
 class NodeFactory final : public plug::NodeFactory {
  public:

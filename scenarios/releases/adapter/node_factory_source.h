@@ -1,6 +1,7 @@
 #pragma once
 
-// The source of the release's LogCompany.  One translation unit of a plug-in includes it.
+// Includes the source file of an earlier release's LogCompany, the class that creates members for
+// its model checker.  Include this header in exactly one translation unit of the release's plug-in.
 
 #include <vector>
 
@@ -8,8 +9,8 @@
 
 namespace holdfast::scenarios {
 
-// In the place of the store with which the release tried counterexamples on LevelDB.  That one
-// needs the release's simulator, and is never asked for here.
+// Replaces the release's FileStore, which replayed counterexamples on LevelDB.  FileStore depends
+// on the release's simulator, and the plug-in never uses it.
 class NoFileStore final : public ExploredStore {
  public:
   NoFileStore(const explore::Image&, KeptFiles&) { HOLDFAST_UNREACHABLE("no files are kept"); }

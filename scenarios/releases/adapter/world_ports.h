@@ -1,7 +1,8 @@
 #pragma once
 
-// The ports of a release on those of the world.  Names in `holdfast` and headers in angle
-// brackets are those of the release whose plug-in includes this file.
+// Implements the ports (clock, network, disk, randomness, tracer) of an earlier release by
+// forwarding to the current simulator.  Names in namespace `holdfast` and headers in angle brackets
+// refer to the release whose plug-in includes this file.
 
 #include <cstdint>
 #include <utility>
@@ -40,7 +41,7 @@ class WorldPorts : public Clock, public Network, public Disk, public Random, pub
     world_.record(static_cast<std::uint16_t>(kind), words, bytes);
   }
 
-  // Points measure what the seeds reach of today's code.
+  // Ignores the release's coverage points, because coverage is measured for the current code only.
   void reach(Point) override {}
 
  private:
