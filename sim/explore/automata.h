@@ -1,10 +1,11 @@
 #pragma once
 
-// Nodes that share nothing but messages, explored as automata.
+// A state space for the model checker, made of nodes that communicate only by messages.
 //
-// What a node does at a message depends on nothing but its own state and the message.  So the code
-// of a node runs once for each pair of them that is ever met, and the search over the whole system
-// works with numbers: a state is a row of local states, and a multiset of messages in flight.
+// A node's reaction to a message depends only on its own (local) state and on the message.  The
+// node's code therefore runs once for each such pair, and the result is cached.  The search itself
+// works only with numbers: a state of the system is one local state per node, plus the multiset of
+// messages in flight.
 
 #include <cstdint>
 #include <string>
@@ -16,7 +17,8 @@
 
 namespace holdfast::explore {
 
-// Numbers of what a system has shown so far.  Of local states of different nodes no two are one.
+// These types are numbers that identify the values encountered so far.  Local states of different
+// nodes never share a number.
 using LocalState = std::uint32_t;
 using Message = std::uint32_t;
 using Node = std::uint32_t;
@@ -25,30 +27,31 @@ using Judgement = std::uint32_t;
 
 constexpr Observation kNothingSeen = 0;
 
-// What a node does in one step.
+// The result of one step of a node.
 struct Reaction {
   LocalState next = 0;
   std::vector<Message> sent;
-  Observation seen = kNothingSeen;  // what a judge is told of it
+  Observation seen = kNothingSeen;  // What the step reports to the Judge.
 
   friend bool operator==(const Reaction&, const Reaction&) = default;
 };
 
-// Watches all nodes, and keeps of what it saw no more than it needs.
+// Checks a property from the observations of all nodes.  Its state, a Judgement, should hold only
+// what later checks need.
 class Judge {
  public:
   virtual ~Judge() = default;
 
   virtual Judgement start() = 0;
 
-  // A function of its arguments.
+  // Returns the judge's next state.  The result must depend only on the arguments.
   virtual Judgement observe(Judgement now, Observation seen) = 0;
 
-  // What is wrong, or nothing.
+  // Returns a description of the violation, or an empty string if there is none.
   virtual std::string violation(Judgement now) = 0;
 };
 
-// How nodes behave.
+// Defines how the nodes start and how they react to messages.
 class Behaviour {
  public:
   virtual ~Behaviour() = default;
@@ -57,7 +60,7 @@ class Behaviour {
 
   virtual Reaction start(Node node) = 0;
 
-  // A function of its arguments; called once for each pair.
+  // The result must depend only on the arguments.  Called once for each pair of state and message.
   virtual Reaction deliver(Node node, LocalState state, Message message) = 0;
 
   virtual Node receiver(Message message) const = 0;
@@ -66,15 +69,15 @@ class Behaviour {
   virtual std::string text_of_message(Message message) const = 0;
 };
 
-// The network keeps messages in no order, delivers each once, and may hold any of them for ever,
-// which is how it loses them.  A delivery that changes nothing and sends nothing is no transition:
-// the message stays in flight, as if it came later.  An event is the message that is delivered.
+// The network is unordered and delivers each message at most once.  It models loss by delaying a
+// message forever.  A delivery that changes nothing and sends nothing is not a transition; the
+// message stays in flight instead.  The name of an event is the number of the delivered message.
 //
-// What the judge remembers is part of a state: otherwise a state that is met again by a way that is
-// wrong would pass unseen.
+// The judge's state is part of the system's state.  Otherwise a violating path into an already
+// visited state would go unnoticed.
 class Automata : public StateSpace {
  public:
-  // Borrows both.
+  // Both arguments must outlive this object.
   Automata(Behaviour& behaviour, Judge& judge)
       : behaviour_(behaviour),
         judge_(judge),
@@ -86,11 +89,11 @@ class Automata : public StateSpace {
   std::string text_of(Words state) const override;
   std::string text_of(Words from, EventName event) const override;
 
-  // How often the code ran.
+  // Returns how often the nodes' code has run.
   std::uint64_t executions() const { return reactions_.size(); }
 
  private:
-  // Two numbers as one key, to what was found of them.
+  // A cache whose key is two 32-bit numbers packed into one.
   using Memory = HashMap<std::uint64_t, std::uint32_t>;
 
   const Reaction& reaction(Node node, LocalState state, Message message);
@@ -100,7 +103,7 @@ class Automata : public StateSpace {
   Judge& judge_;
   Node nodes_;
   std::vector<Reaction> reactions_;
-  Memory known_reactions_;  // of a local state and a message
+  Memory known_reactions_;  // Indexes into `reactions_`, by local state and message.
   Memory known_judgements_;
   std::vector<std::uint32_t> next_;
 };

@@ -1,7 +1,8 @@
 #pragma once
 
-// What may happen to a few nodes, how often, and what is left out because it makes no difference:
-// what both engines go by.
+// The bounds of a model-checking run: which events may happen, how often and at which nodes, and
+// which redundant states are skipped.  Both search engines (ClusterSpace and ReplaySpace) use these
+// definitions.
 
 #include <array>
 #include <compare>
@@ -14,27 +15,27 @@
 
 namespace holdfast::explore {
 
-// What happens to the system, by the kind of it.
+// The kinds of events.
 enum class Kind : std::uint8_t {
-  kDeliver,    // a frame
-  kDuplicate,  // a frame, which stays in flight
+  kDeliver,    // A frame is delivered.
+  kDuplicate,  // A frame is delivered, and a copy stays in flight.
   kRing,
   kFinishJob,
   kPerform,
   kBoot,
-  kCrash,  // and what is left on the disk
+  kCrash,  // A node loses power.  The event also selects what survives on its disk.
   kWipe,
-  // Eager disks: the power fails in the step of a delivery or an operation.
+  // With Disks::kEager: the power fails while a node is handling a frame or a client operation.
   kCrashAtDelivery,
   kCrashAtOperation,
-  kCut,        // a connection ends, and takes what was on its way with it
-  kDiskError,  // the next change of a node's disk fails, undone or done all the same
+  kCut,        // A connection breaks, and its frames in flight are lost.
+  kDiskError,  // The node's next write to disk reports failure; it may or may not take effect.
 };
 
-// As many different frames as there may be.
+// The maximum number of distinct frames.
 constexpr std::uint32_t kMessagesMax = 1u << 24;
 
-// Of a connection: the receiver, and the life of the sender.
+// Encodes the argument of a kCut event from the receiver and the sender's boot count.
 constexpr std::uint32_t argument_of_cut(std::uint32_t receiver, std::uint32_t life) {
   return life << 8 | receiver;
 }
@@ -43,7 +44,7 @@ constexpr bool is_delivery(Kind kind) {
   return kind == Kind::kDeliver || kind == Kind::kDuplicate || kind == Kind::kCrashAtDelivery;
 }
 
-// Nobody does it: it befalls somebody.
+// Returns true for faults and alarms, and false for deliveries, disk jobs, operations and boots.
 constexpr bool is_fault(Kind kind) {
   switch (kind) {
     case Kind::kDeliver:
@@ -56,14 +57,14 @@ constexpr bool is_fault(Kind kind) {
   }
 }
 
-// How much may happen; what is not listed here is free: deliveries, jobs of disks, and boots.
+// How many events of each kind may happen.  Deliveries, disk jobs and boots are unlimited.
 struct Budget {
   std::array<std::uint8_t, kOperationKinds> operations{};
   std::uint8_t alarms = 0;
   std::uint8_t crashes = 0;
-  std::uint8_t wipes = 0;  // of the disk of a node, which goes down if it is up
+  std::uint8_t wipes = 0;  // A wipe erases a node's disk, and stops the node if it is running.
   std::uint8_t duplicates = 0;
-  std::uint8_t cuts = 0;  // of connections between nodes that are up
+  std::uint8_t cuts = 0;  // A cut breaks a connection between running nodes.
   std::uint8_t disk_errors = 0;
 
   friend auto operator<=>(const Budget&, const Budget&) = default;
@@ -74,14 +75,13 @@ constexpr std::size_t kBudgetWords = 4;
 std::array<std::uint32_t, kBudgetWords> words_of(const Budget& budget);
 Budget budget_of(Words words);
 
-// What becomes of frames on their way.
+// How the network treats frames in flight.
 enum class Links : std::uint8_t {
-  // Any may overtake any, and all that were sent to a node may still come in its next life.
+  // Frames may be reordered arbitrarily, and may still arrive after their receiver has restarted.
   kUnordered,
-  // As on TCP.  None overtakes another of the same lives: a link that holds one holds all that come
-  // after it.  What is on its way to a node is lost when that goes down, and what is sent to one
-  // that
-  // is down; what a node sent before it went down may still come.
+  // As with TCP, frames on one connection stay in order, so a delayed frame delays all later ones.
+  // Frames to a node are lost when it goes down and while it is down.  Frames that a node sent
+  // before it went down may still arrive.
   kConnections,
 };
 
@@ -91,14 +91,14 @@ constexpr std::array<std::uint32_t, kOperationKinds> anywhere() {
   return nodes;
 }
 
-// At which nodes it is looked for: bit n, at node n.
+// The nodes at which the search tries each kind of event.  In each mask, bit n stands for node n.
 struct Where {
   std::array<std::uint32_t, kOperationKinds> operations = anywhere();
   std::uint32_t alarms = ~0u;
   std::uint32_t crashes = ~0u;
   std::uint32_t wipes = ~0u;
   std::uint32_t disk_errors = ~0u;
-  // A node at which it is not looked for stays down once it is down.
+  // A node that is not in this mask stays down once it is down.
   std::uint32_t boots = ~0u;
 
   friend bool operator==(const Where&, const Where&) = default;
@@ -108,49 +108,50 @@ constexpr bool is_at(std::uint32_t nodes, Node node) {
   return (nodes >> node & 1) != 0;
 }
 
-// Everything that may happen.
+// All limits on the events of a search.
 struct Bounds {
   Budget budget;
   Links links = Links::kUnordered;
   Where where;
 };
 
-// Ways to meet fewer states, each with its argument in docs/test/checker.md.
+// Techniques that reduce the number of states.  docs/test/checker.md explains why each is sound.
 struct Reductions {
-  // Frames that will never do anything are as good as lost.
+  // Removes "dead" frames, which can never have any effect, as if they were lost.
   bool dead_frames = true;
-  // Where any frame may overtake any, one that does nothing now may as well come later.
+  // With unordered links, skips a delivery that would have no effect now; the frame stays in
+  // flight.
   bool idle_deliveries = true;
 };
 
-// What became of a node before.
+// A node's history of boots and disk losses.
 struct Past {
-  // That began; the last one goes on while it is up.
+  // The number of boots, including the current one if the node is running.
   std::uint32_t lives = 0;
-  // How many there had been when its disk was emptied last; 0: it never was.
+  // The value of `lives` when the node's disk was last wiped, or 0 if it never was.
   std::uint32_t lost = 0;
 
   friend bool operator==(const Past&, const Past&) = default;
 };
 
-// What may still be lost that a frame on its way is about, with what is left of the budget.
-// `succeeded`: the disk of the life that sent it is lost already, which has made its node another
-// one.  Where links are connections a frame never comes to another life of its receiver than the
-// present one, which forgets nothing.
+// Returns what nodes may still lose before a frame in flight is delivered, given the remaining
+// budget `left`.  `succeeded` says that the sender has already lost the disk that it had when it
+// sent the frame.  With Links::kConnections a frame never reaches a later boot of its receiver, so
+// the receiver cannot lose its memory before the delivery.
 constexpr Losses losses(const Bounds& bounds, const Budget& left, bool succeeded) {
   if (succeeded || left.wipes > 0) return Losses::kDisks;
   if (bounds.links == Links::kConnections) return Losses::kNone;
-  // A disk may have become bad already, and its node not yet have noticed.
+  // A disk error that was already injected may still stop its node, so the whole budget counts.
   const bool forgets = left.crashes > 0 || bounds.budget.disk_errors > 0;
   return forgets ? Losses::kMemories : Losses::kNone;
 }
 
-// The names of nodes.
+// Return the fingerprint of the local state of a node that is down or up.
 Fingerprint name_of_down(Node node, const Past& past, const Image& image);
 Fingerprint name_of_up(Node node, const Past& past, const Fingerprint& state);
 
-// The name of a system is the sum of what its parts are worth in their places, the same for every
-// engine.
+// The fingerprint of a whole system is the sum of one term for each of its parts.  These functions
+// compute the terms, so that all engines give a state the same fingerprint.
 Fingerprint worth_of_local(Node node, const Fingerprint& name);
 Fingerprint worth_of_flying(const Fingerprint& name);
 Fingerprint worth_of_ruling(const Ruling& ruling);

@@ -1,6 +1,6 @@
 #pragma once
 
-// How a random walk chooses among what can happen next.
+// Strategies by which a random walk through the state space picks its next event.
 
 #include <cstddef>
 #include <cstdint>
@@ -9,53 +9,53 @@
 
 namespace holdfast::explore {
 
-// How a walk chooses.
+// The available strategies.
 enum class Choice : std::uint8_t {
-  // Any, each as likely.
+  // Every possible event is equally likely.
   kUniform,
-  // By priorities of threads, drawn for each walk, of which a few are lowered on the way:
-  // Burckhardt et al., "A Randomized Scheduler with Probabilistic Guarantees of Finding Bugs",
-  // ASPLOS 2010.  A bug that needs d events of n threads in an order is met by a walk of k steps
-  // with a probability of at least 1 / (n k^(d-1)).  Faults befall at steps that are drawn as well.
-  // In every other walk each event is a thread of its own, since frames of one link may overtake
-  // each other.
+  // Each walk gives random priorities to the threads (see Move), runs the one with the highest
+  // priority, and lowers a few priorities at random steps.  This follows Burckhardt et al., "A
+  // Randomized Scheduler with Probabilistic Guarantees of Finding Bugs", ASPLOS 2010.  With n
+  // threads, a walk of k steps finds a bug that needs d events in a certain order with a
+  // probability of at least 1 / (n k^(d-1)).  Faults are injected at random steps.  In half of the
+  // walks each event counts as a separate thread, because the frames of one link may be reordered.
   kPriorities,
 };
 
-// One of the things that can happen.
+// One event that can happen next.
 struct Move {
-  // What does it: events of one thread come in their order.
+  // The source of the event, such as a link.  Events of one thread happen in order.
   std::uint32_t thread = 0;
-  // Names it among all events of the walk.
+  // Identifies the event among all events of the walk.
   std::uint32_t event = 0;
-  // Nobody does it: it befalls somebody.
+  // True if the event is a fault, which the priority strategy delays until a random step.
   bool fault = false;
 };
 
-// For one walk.
+// Picks the events of one walk.
 class Chooser {
  public:
   virtual ~Chooser() = default;
 
-  // Requires: there is one.  Steps count from 1.
+  // Returns an index into `moves`.  `step` counts from 1.  Requires: `moves` is not empty.
   virtual std::size_t choose(std::uint64_t step, std::span<const Move> moves) = 0;
 };
 
 struct WalkOptions {
   std::uint64_t walks = 0;
-  // Walk n of a seed is always the same.
+  // With the same seed, the n-th walk is always the same.
   std::uint64_t seed = 1;
   Choice choice = Choice::kUniform;
-  // By priorities: d, at least 1.
+  // For Choice::kPriorities: the parameter d, which must be at least 1.
   std::uint32_t bug_depth = 3;
 };
 
-// `key` names the walk, and `longest` is how long the longest before it was, 0 for the first.
+// `key` seeds the walk.  `longest` is the length of the longest earlier walk, or 0 for the first.
 std::unique_ptr<Chooser> make_chooser(const WalkOptions& options,
                                       std::uint64_t key,
                                       std::uint64_t longest);
 
-// Below `bound`, by the key and the step.
+// Returns a pseudo-random number in [0, bound) that depends only on the arguments.
 std::size_t draw_below(std::uint64_t key, std::uint64_t step, std::size_t bound);
 
 }  // namespace holdfast::explore

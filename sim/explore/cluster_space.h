@@ -1,10 +1,11 @@
 #pragma once
 
-// All that can happen to a few nodes, as states: what each node is, what is in flight, what the
-// oracle remembers, and how much of each kind may still happen.
+// The model checker's state space for a small cluster.  A state consists of each node's local
+// state, the frames in flight, the memory of the oracle (which checks the properties), and the
+// remaining budget of events.
 //
-// The network keeps frames in no order and may hold any of them for ever, which is how it loses
-// them.  A delivery that changes nothing and sends nothing is no transition.
+// Unless links are connections (Bounds::links), the network is unordered.  It models loss by
+// delaying a frame forever.  A delivery that changes nothing and sends nothing is not a transition.
 
 #include <array>
 #include <cstdint>
@@ -23,53 +24,58 @@ namespace holdfast::explore {
 
 struct Named {
   Kind kind = Kind::kDeliver;
-  // Of all but deliveries.
+  // The node at which the event happens.  Unused for deliveries.
   Node node = 0;
-  // The message; the lane; the kind of the operation; which of the images a crash may leave.
+  // Depends on `kind`: the message, the disk lane, the kind of operation, or the index of the disk
+  // image that a crash leaves.
   std::uint32_t argument = 0;
-  // Of a crash in a step: which of those that are possible.
+  // For a crash within a step: the index of the outcome among the possible ones.
   std::uint32_t variant = 0;
 
   EventName name() const;
   static Named of(EventName name);
 };
 
-// A line of a script that leads to a state.
+// One command of a script that leads to the initial state of a search.
 struct Command {
   enum class What : std::uint8_t {
     kBoot,
-    kCrash,  // and nothing that was not yet written is
+    kCrash,  // Crashes the node; all data that was not yet written is lost.
     kWipe,
     kRing,
     kPerform,
-    kDeliver,  // the oldest frame on its way from the node to another that does anything there
-    kSettle,   // every frame is delivered and every job done, the oldest first, until none is left
+    kDeliver,  // Delivers the oldest frame from `node` to `to` that has any effect.
+    kSettle,   // Delivers all frames and finishes all disk jobs, oldest first, until none is left.
   };
 
   What what = What::kSettle;
   Node node = 0;
   std::uint8_t operation = 0;
-  Node to = 0;  // kDeliver
-  // kSettle: bit n, node n takes part; what others send or are sent stays on its way.
+  Node to = 0;  // The receiver, for kDeliver.
+  // For kSettle: the nodes that take part, with bit n for node n.  Frames from or to other nodes
+  // stay in flight.
   std::uint32_t among = ~0u;
 };
 
 class ClusterSpace : public StateSpace {
  public:
-  // Borrows them.
+  // `members` and `oracle` must outlive this object.
   ClusterSpace(Members& members, const Oracle& oracle, const Bounds& bounds, Reductions reductions);
 
-  // Begins where these events lead to, instead of with all nodes down; what they take of the budget
-  // is gone.  Names the event that is not possible, if there is one.
+  // Starts the search in the state that `script` leads to, instead of with all nodes down.  The
+  // script's events are deducted from the budget.  Returns an error message if a command is
+  // impossible, otherwise an empty string.
   std::string start_after(const std::vector<Command>& script);
 
-  // From now on each state is asked whether a fair run from it reaches its goal.  Borrows it.
+  // From now on, checks for each state that `fair_run` reaches its goal from there.  `fair_run`
+  // must outlive this object.
   void ask_for(FairRun& fair_run) { fair_run_ = &fair_run; }
 
-  // All that happened before the search begins.
+  // Returns the events that led to the initial state of the search.
   const std::vector<EventName>& start_events() const { return start_events_; }
 
-  // The local states of all nodes in the states that violation() was asked of.
+  // The number of distinct local states in all states passed to violation(), and a checksum of
+  // them.
   struct LocalsMet {
     std::uint64_t count = 0;
     Fingerprint sum;
@@ -88,7 +94,7 @@ class ClusterSpace : public StateSpace {
   std::string text_of(Words from, EventName event) const override;
 
  private:
-  // A state as it is taken apart.
+  // A state, decoded into its parts.
   struct View {
     Words locals;
     std::uint32_t ruling;
@@ -117,16 +123,17 @@ class ClusterSpace : public StateSpace {
   void drop_lost();
   bool only_lost(Words before) const;
 
-  // A script does things wherever it says.
+  // Returns true if events may be tried at `node`.  A script is not restricted by Bounds::where.
   bool looked_for(std::uint32_t nodes, Node node) const { return scripted_ || is_at(nodes, node); }
 
   bool connected() const { return bounds_.links == Links::kConnections; }
 
-  // Where links keep their order, what could come later holds up what comes behind it.
+  // On ordered links, deliveries without effect cannot be skipped, because that would block the
+  // frames behind them.
   bool leaves_out_idle() const { return reductions_.idle_deliveries && !connected(); }
 
-  // By which frames in flight are sorted; those of one place stay in the order in which they were
-  // sent.
+  // Returns the key by which frames in flight are sorted.  Frames with equal keys stay in the order
+  // in which they were sent.
   std::uint32_t place_of(Message message) const {
     return connected() ? members_.link(message) : message;
   }
@@ -147,7 +154,7 @@ class ClusterSpace : public StateSpace {
   std::optional<Fingerprint> worth_of_last_;
   HashMap<std::uint64_t, std::uint32_t> known_rulings_;
   std::vector<std::uint32_t> next_;
-  std::vector<bool> is_met_;  // by local state
+  std::vector<bool> is_met_;  // Indexed by local state.
   LocalsMet met_;
   FairRun* fair_run_ = nullptr;
   std::vector<std::uint32_t> start_;

@@ -1,11 +1,11 @@
 #pragma once
 
-// What is not lost can still be done: from any state, if from now on nothing fails, everybody is
-// started, every frame arrives and time passes, the goal is reached.
+// The model checker's liveness check.  From every state, the cluster must reach a goal in a fair
+// run: one in which nothing more fails, all nodes are started, all frames arrive, and time passes.
 //
-// One fair run is tried from each state: all frames are delivered, the oldest first, and only when
-// none is left alarms ring, at all nodes.  A state from which that does not lead to the goal is
-// stuck; a goal that only some fair runs reach is not noticed.
+// Only one fair run is tried from each state.  It delivers all frames, oldest first, and fires the
+// alarms of all nodes only when no frame is left.  A state is "stuck" if this run does not reach
+// the goal.  The check does not notice if some other fair run would fail to reach it.
 
 #include <cstdint>
 #include <functional>
@@ -18,37 +18,39 @@
 
 namespace holdfast::explore {
 
-// What must become possible.
+// What a fair run must achieve.
 struct Goal {
-  // First: every node may be asked for these.
+  // First, every node must become ready to perform these kinds of operations.
   Kinds all_ask = 0;
 
-  // Then, one after the other: a node that may be asked for it does it, if need be again and again.
+  // Then each of `works` must succeed, in order.  A node that is ready for the operation performs
+  // it, repeatedly if necessary.
   struct Work {
     std::uint8_t kind = 0;
-    // What it records when it has done it.
+    // Returns true for the recorded event that shows that the operation succeeded.
     std::function<bool(const Seen&)> done;
-    // "no election is won"
+    // The message if the operation never succeeds, such as "no election is won".
     std::string if_not;
   };
 
   std::vector<Work> works;
-  // "not all members vote"
+  // The message if `all_ask` is never satisfied, such as "not all members vote".
   std::string if_not;
 };
 
-// What stuck() says begins with it.
+// The prefix of every message that stuck() returns.
 inline constexpr std::string_view kStuck = "liveness: ";
 
 class FairRun {
  public:
-  // Borrows the members.
+  // `members` must outlive this object.
   FairRun(Members& members, Goal goal) : members_(members), goal_(std::move(goal)) {}
 
-  // What does not come about, or nothing.
+  // Tries a fair run from the given state.  Returns what it fails to achieve, or an empty string.
   std::string stuck(Words locals, Words flying);
 
-  // From so many states it was tried; in so many steps, since runs meet.
+  // The number of states from which a run was tried, and the total number of steps.  A run ends
+  // early when it joins one that is known to succeed.
   std::uint64_t runs() const { return runs_; }
 
   std::uint64_t steps() const { return steps_; }
@@ -56,13 +58,14 @@ class FairRun {
  private:
   struct Now {
     std::vector<LocalState> locals;
-    // The oldest first.
+    // The frames in flight, oldest first.
     std::vector<Message> flying;
-    std::size_t work = 0;  // all before it are done
-    bool asked = false;    // for this one, at `worker`
+    // The current stage: 0 for Goal::all_ask, then 1 + an index into Goal::works.
+    std::size_t work = 0;
+    bool asked = false;  // True once the current operation was started, on the node `worker`.
     Node worker = 0;
     bool done = false;
-    std::uint32_t quiet = 0;  // rounds since it was asked for
+    std::uint32_t quiet = 0;  // The number of rounds since the operation was started.
   };
 
   struct Names {

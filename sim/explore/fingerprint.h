@@ -1,10 +1,10 @@
 #pragma once
 
-// What a search remembers of a state: 128 bits.
+// The 128-bit hash by which the model checker remembers a state.
 //
-// Sums of fingerprints name sets and multisets whatever the order in which they were met, so that
-// two searches in different orders can be compared by one figure, and a state made of parts can be
-// named by its parts.
+// The sum of several fingerprints identifies a set or multiset, regardless of order.  Two searches
+// that visit states in different orders can thus be compared by one number, and the fingerprint of
+// a composite state can be computed from its parts.
 
 #include <bit>
 #include <compare>
@@ -16,12 +16,12 @@
 
 namespace holdfast::explore {
 
-// A state as words; how many, and what they mean, is its space's.
+// A state encoded as 32-bit words.  Their number and meaning are defined by the StateSpace.
 using Words = std::span<const std::uint32_t>;
 
 using Fingerprint = StateName;
 
-// Of a sequence: order and length matter.
+// Hashes a sequence of words.  Both their order and their number affect the result.
 constexpr Fingerprint fingerprint_of(Words words) {
   std::uint64_t low = 0x243f6a8885a308d3ULL ^ words.size();
   std::uint64_t high = 0x13198a2e03707344ULL ^ std::rotl(words.size(), 32);
@@ -38,8 +38,8 @@ constexpr Fingerprint fingerprint_of(Words words) {
   return {.high = high, .low = low};
 }
 
-// The odds that any two of so many states have one fingerprint are below 2 to the power of this:
-// there are fewer than states^2 / 2 pairs, and each is alike with 2^-128.
+// Returns e such that the probability of any fingerprint collision among `states` states is below
+// 2^e.  There are fewer than states^2 / 2 pairs, and each collides with probability 2^-128.
 constexpr int collision_exponent(std::uint64_t states) {
   return 2 * static_cast<int>(std::bit_width(states)) - 129;
 }

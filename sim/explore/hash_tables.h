@@ -1,7 +1,7 @@
 #pragma once
 
-// Hash tables for look-ups.  Nothing may depend on their order.  Boost has its faster, flat ones
-// from version 1.81 on.
+// Hash tables for look-ups only: no result may depend on their iteration order.  They are Boost's
+// faster flat tables where available (version 1.81 and later).
 
 #if __has_include(<boost/unordered/unordered_flat_map.hpp>)
 #include <boost/unordered/unordered_flat_map.hpp>

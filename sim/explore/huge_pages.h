@@ -1,7 +1,7 @@
 #pragma once
 
-// Memory for tables that are looked up at random places: in pages of 2 MiB if the kernel has any,
-// since with small ones a look-up may wait for the translation of its address as well.
+// An allocator for large tables with random access.  It asks the kernel for 2 MiB pages, because
+// with small pages a look-up may also have to wait for address translation (a TLB miss).
 
 #include <cstddef>
 #include <new>
@@ -22,7 +22,7 @@ struct HugePages {
   T* allocate(std::size_t count) {
     const std::size_t bytes = count * sizeof(T);
     void* memory = ::operator new(bytes, alignment_of(bytes));
-    // A wish: without it everything is as before, but slower.
+    // This is only a hint.  If it fails, the table still works, but more slowly.
     if (bytes >= kPage) ::madvise(memory, bytes, MADV_HUGEPAGE);
     return static_cast<T*>(memory);
   }

@@ -1,10 +1,11 @@
 #pragma once
 
-// One life of a node on ports that the checker holds: what it asks of the world waits here until
-// the checker lets it happen.
+// Runs a node's process, from one boot until it ends, under the control of the model checker.  The
+// node's sends, disk jobs and alarms are queued until the checker lets them happen.
 //
-// Time passes only when an alarm rings, and then exactly as far as to the alarm; every life begins
-// at the same instant.  Draws are functions of the node, the life and how many there were.
+// Time advances only when an alarm fires, and then exactly to the time of that alarm.  Every boot
+// starts at the same instant.  Random numbers depend only on the node, its boot count, and how many
+// numbers it has drawn.
 
 #include <array>
 #include <cstdint>
@@ -36,18 +37,18 @@ struct Sent {
   Frame frame;
 };
 
-// What leaves a node at the end of a step.
+// The frames that a node sent and the events that it recorded during one step.
 struct Effects {
   std::vector<Sent> sent;
   std::vector<Seen> seen;
 };
 
-// What can happen to a live node next.
+// Describes which events a running node can receive next.
 struct Standing {
   bool hears = false;
   bool alarm = false;
   Kinds asks = 0;
-  // By lane: a job waits to be run.
+  // For each of the disk's two job queues (lanes), true if a job is waiting.
   std::array<bool, 2> jobs{};
 
   friend bool operator==(const Standing&, const Standing&) = default;
@@ -55,36 +56,37 @@ struct Standing {
 
 inline constexpr std::array kLanes{Lane::kCommit, Lane::kBulk};
 
-// When a job of a node's disk runs.
+// Says when the jobs of a node's disk run.
 enum class Disks : std::uint8_t {
-  kSlow,   // as an event of its own: whatever else may come before
-  kEager,  // at once, in the step that asked for it; the power may fail before each
+  kSlow,   // Each job is a separate event, so any other event may come first.
+  kEager,  // Jobs run within the step that submitted them.  The power may fail before each job.
 };
 
-// What tells one local state from another.
+// Says when two local states of a node count as different.
 enum class Identity : std::uint8_t {
-  kHistory,  // all that happened since the boot
-  kState,    // what the node says that its future depends on
+  kHistory,  // They differ if the sequences of events since the boot differ.
+  kState,    // They differ if the node's own hash of its state differs (Actor::state_name()).
 };
 
 struct Terms {
   Disks disks = Disks::kSlow;
   Identity identity = Identity::kState;
-  // Whether it is tried that histories which came to one state go on alike.
+  // If true, verifies that different histories that were merged into one state really behave
+  // identically afterwards.
   bool audit = false;
 };
 
-// Which of the jobs that stand first in their lanes had run when the power failed.
+// For each disk lane, says whether its first waiting job had run when the power failed.
 struct Cut {
   std::array<bool, 2> ran{};
 };
 
-// All that there are.
+// Returns all values of Cut that are possible with the waiting jobs in `standing`.
 std::vector<Cut> cuts(const Standing& standing);
 
 class Life {
  public:
-  // `life` counts the lives of the node, from 1.  The node factory outlives it.
+  // `life` is the node's boot count, from 1.  `node_factory` must outlive this object.
   Life(const NodeFactory& node_factory,
        Node node,
        std::uint32_t life,
@@ -92,7 +94,7 @@ class Life {
        Terms terms);
   ~Life();
 
-  // Steps.  Each lasts until the node waits.
+  // Each of these runs one step of the node, which lasts until the node has to wait.
   Effects start();
   Effects deliver(const Frame& frame);
   Effects ring();
@@ -104,22 +106,24 @@ class Life {
 
   bool deaf_to(const Frame& frame, Losses losses) const;
 
-  // Requires: Identity::kState.  Between steps.
+  // Returns the fingerprint of the node's state.  Call it between steps.  Requires:
+  // Identity::kState.
   Fingerprint state_name() const;
 
-  // Eager disks: the power will fail in the next step, after so many of its jobs.
+  // With Disks::kEager: makes the power fail in the next step, after `jobs` disk jobs.
   void fail_after(unsigned jobs) { jobs_left_ = jobs; }
 
-  // Eager disks: how many jobs the last step ran.
+  // With Disks::kEager: returns how many disk jobs the last step ran.
   unsigned jobs_run() const { return jobs_run_; }
 
-  // The process has ended by itself in the last step.
+  // Returns true if the process stopped by itself in the last step.
   bool ended() const { return actor_->ended(); }
 
-  // Requires: ended().  What its disk holds.
+  // Returns the contents of the node's disk.  Requires: ended().
   Image left_behind() const { return actor_->survivors().front(); }
 
-  // The power fails: what the disk may hold then.  Nothing else may be asked of it afterwards.
+  // Simulates a power loss, and returns all possible contents of the disk afterwards.  No other
+  // method may be called after this one.
   std::vector<Image> crash(Cut cut);
 
  private:
@@ -138,10 +142,11 @@ class Life {
   std::unique_ptr<Actor> actor_;
 };
 
-// What a frame is to the rest of the world.
+// Returns the fingerprint of a frame, computed from its receiver and its bytes.
 Fingerprint fingerprint_of_frame(Node to, std::string_view bytes);
 
-// Of what a node is given in a step; for a delivery that is fingerprint_of_frame().
+// The inputs of a step other than a frame.  name_of() returns the fingerprint of such an input; a
+// delivery uses fingerprint_of_frame() instead.
 enum class Given : std::uint32_t { kBoot = 1, kRing, kFinishJob, kPerform, kDiskError };
 
 Fingerprint name_of(Given given, std::uint32_t argument);

@@ -1,7 +1,7 @@
 #pragma once
 
-// Random walks of nodes that are alive: the code of one runs once for each step, and nothing is
-// remembered.  Where hardly a local state is met twice that is faster than to name them.
+// Random walks that run the nodes' code at every step, without caching local states.  This is
+// faster than hashing the states when they hardly ever repeat.
 
 #include <functional>
 #include <string>
@@ -17,8 +17,8 @@ struct LivePath {
   std::string violation;
 };
 
-// Each walk goes on from what `begin` makes, until nothing can happen any more.  The first that is
-// wrong leaves its path.  Requires: every walk ends.
+// Each walk starts from the system that `begin` creates, and continues until no event is possible.
+// The first walk with a violation is stored in `path`.  Requires: every walk is finite.
 Walked walk_alive(const std::function<System()>& begin,
                   const WalkOptions& options,
                   const std::function<bool(const Walked&)>& go_on,

@@ -1,11 +1,12 @@
 #pragma once
 
-// Nodes as automata: the code of a node runs once for each local state and event that are ever met.
+// Caches the behaviour of nodes for the model checker, so that a node's code runs only once for
+// each pair of local state and event.
 //
-// A local state is found again in a life that came to it and was kept, or by letting what once led
-// to it happen to a new life, which boots with the same disk image.  That the latter comes to the
-// same is checked whenever it is done; a node that keeps something where a new life does not find
-// it (a global, the order of addresses) is caught by that.
+// To try a new event in a known local state, a process in that state is needed.  Either one was
+// kept (spares.h), or a new one boots from the same disk image and replays the events that led to
+// the state.  Each replay is compared with the original.  This catches nodes that depend on hidden
+// state, such as a global variable or the order of addresses.
 
 #include <array>
 #include <cstdint>
@@ -26,12 +27,13 @@
 
 namespace holdfast::explore {
 
-// What happens to a node, by itself.
+// The kinds of events at a single node.
 enum class Happening : std::uint8_t { kBoot, kDeliver, kRing, kFinishJob, kPerform, kDiskError };
 
 struct LocalEvent {
   Happening what = Happening::kBoot;
-  // The message, the lane's index, the operation's kind and serial, or whether the change is done.
+  // Depends on `what`: the message, the index of the disk lane, the operation's kind and serial
+  // number, or whether a failing write takes effect anyway.
   std::uint32_t argument = 0;
 
   static LocalEvent of(Operation operation) {
@@ -50,46 +52,49 @@ struct Local {
   Node node = 0;
   bool up = false;
   Past past;
-  // With which it booted, or will.
+  // The number of the disk image from which the node booted or, if it is down, will boot.
   std::uint32_t image = 0;
-  // Up: what happened last, to which local state.  A boot happens to one that is down.
+  // For a running node: the previous local state, and the event that led from there to this one.
+  // Before a boot, the previous state is one in which the node is down.
   LocalState before = 0;
   LocalEvent last;
   Standing standing;
   Fingerprint name;
-  // In the name of a system.
+  // This state's term in the fingerprint of the whole system.
   Fingerprint worth{};
 };
 
 class Members {
  public:
-  // Borrows the node factory.
+  // `node_factory` must outlive this object.
   Members(const NodeFactory& node_factory, Terms terms)
       : node_factory_(node_factory),
         terms_(terms) {}
 
-  // Down, with its first disk.
+  // Returns the node's initial state: down, with its initial disk.
   LocalState first(Node node);
 
-  // Down, with an empty disk, after as many lives as it had.
+  // Returns the state after a wipe: down, with an erased disk and an unchanged boot count.
   LocalState wiped(LocalState local);
 
-  // Requires: the standing of the local state allows the event.  The reference is valid for ever.
+  // Returns the node's reaction to `event`.  The reference is valid as long as this object.
+  // Requires: the state's Standing allows the event.
   const Reaction& react(LocalState local, LocalEvent event);
 
-  // Eager disks: what it may be after the power failed in the step of this event, before one of its
-  // jobs, and what it had sent by then; each once.  Requires: it is up, and react() may be asked.
+  // With Disks::kEager: returns the distinct outcomes of a power loss during `event`, before any
+  // one of its disk jobs.  Each gives the resulting state and what was sent until then.  Requires:
+  // the node is running, and the requirement of react() holds.
   const std::vector<Reaction>& interrupted(LocalState local, LocalEvent event);
 
-  // The message does nothing at this local state, and the node says that it never will.
+  // Returns true if the message has no effect in this state and, according to the node, never will.
   bool deaf(LocalState local, Message message, Losses losses);
 
-  // The reaction changes nothing, and nobody sees it.
+  // Returns true if the reaction changes no state, sends nothing and records nothing.
   bool nothing(LocalState local, const Reaction& reaction) const {
     return reaction.next == local && reaction.sent.empty() && observed(reaction.seen).seen.empty();
   }
 
-  // What it may be after the power failed, each once.  Requires: it is up.
+  // Returns the distinct states that a power loss can lead to.  Requires: the node is running.
   const std::vector<LocalState>& crashed(LocalState local);
 
   const Local& local(LocalState number) const { return locals_[number]; }
@@ -98,18 +103,17 @@ class Members {
 
   Node sender(Message number) const { return messages_[number].from; }
 
-  // Of the sender.
+  // Returns the sender's boot count at the time it sent the message.
   std::uint32_t life(Message number) const { return link(number) >> 16; }
 
-  // The same for frames of one life of the sender to one receiver: life, sender, receiver, in 16, 8
-  // and 8 bits.
-  // Requires: only one life ever sent these bytes.
+  // Identifies the connection that carries the message: the sender's boot count, the sender and the
+  // receiver, in 16, 8 and 8 bits.  Requires: these bytes were sent during only one boot.
   std::uint32_t link(Message number) const {
     HOLDFAST_REQUIRE(!messages_[number].shared, number);
     return messages_[number].link;
   }
 
-  // In the name of a system.
+  // Returns the message's term in the fingerprint of the whole system.
   const Fingerprint& worth_of_message(Message number) const { return messages_[number].worth; }
 
   const Observed& observed(Observation number) const { return observations_[number]; }
@@ -120,20 +124,21 @@ class Members {
 
   const Terms& terms() const { return terms_; }
 
-  // Not empty: a node did something else when the same happened to it again, or after two histories
-  // that it says are one state.
+  // Returns an error message if a node behaved differently in a replay, or after two histories that
+  // it had reported as the same state.  Otherwise the string is empty.
   const std::string& problem() const { return problem_; }
 
   std::size_t locals() const { return locals_.size(); }
 
   std::size_t messages() const { return messages_.size(); }
 
-  // Of the code: for new pairs, and again to come back to a local state.
+  // first_runs() counts the distinct pairs of state and event for which a node's code has run.
+  // steps_run() counts all steps, including replays.
   std::uint64_t first_runs() const { return reactions_.size(); }
 
   std::uint64_t steps_run() const { return steps_run_; }
 
-  // In whose code it is, and at what, or was last.
+  // The node whose code is running, or ran last, and the event that it was given.
   struct Doing {
     Node node = 0;
     LocalEvent event;
@@ -141,17 +146,17 @@ class Members {
 
   const Doing& doing() const { return doing_; }
 
-  // For people.
+  // Describes the event for a human reader.
   std::string text_of(LocalEvent event) const;
 
-  // How often an event was tried at another history of a state.
+  // Returns how often an event was verified on a second history of the same state (Terms::audit).
   std::uint64_t audits() const { return audits_; }
 
  private:
   struct StoredMessage {
     Node from;
     std::uint32_t link;
-    // Another life has sent the same; the first is named.
+    // True if the same bytes were also sent in another boot.  `from` and `link` describe the first.
     bool shared;
     Sent sent;
     Fingerprint name;
@@ -164,10 +169,10 @@ class Members {
     }
   };
 
-  // By what may be lost: whether a frame will never do anything.
+  // For each value of Losses, true if a frame will never have any effect.
   using Deaf = std::array<bool, 3>;
 
-  // Another way to a local state than the one that is known of it.
+  // A path into a local state other than the one stored in Local::before and Local::last.
   struct OtherWay {
     LocalState before;
     LocalEvent event;
@@ -197,12 +202,13 @@ class Members {
   Interned<Image> images_;
   Interned<Observed> observations_;
   std::deque<Reaction> reactions_;
-  std::vector<Fingerprint> effects_;  // of each reaction
-  std::vector<Deaf> deaf_;            // the same
+  // For each element of `reactions_`, a hash of what it sent and recorded.
+  std::vector<Fingerprint> effects_;
+  std::vector<Deaf> deaf_;  // Also indexed like `reactions_`.
   HashMap<std::uint64_t, std::uint32_t> known_reactions_;
   HashMap<LocalState, std::vector<LocalState>> known_crashes_;
   HashMap<std::uint64_t, std::vector<Reaction>> known_interruptions_;
-  // With an audit, by local state.
+  // Used only with Terms::audit.  Both maps are indexed by local state.
   HashMap<LocalState, std::vector<OtherWay>> other_ways_;
   HashMap<LocalState, std::vector<LocalEvent>> events_at_;
   std::uint64_t audits_ = 0;

@@ -1,6 +1,7 @@
 #pragma once
 
-// Whose code the checker runs: nodes, each a process behind ports, with a disk that outlives it.
+// The interface between the model checker and the code under test.  Each node is a process that
+// uses the outside world only through ports, and has a disk that outlives the process.
 
 #include <cstdint>
 #include <memory>
@@ -13,18 +14,18 @@
 
 namespace holdfast::explore {
 
-// Numbers of nodes start at 0; the ids that they know each other by, at 1.
+// The checker numbers nodes from 0.  The NodeIds that the nodes themselves use start at 1.
 using Node = std::uint32_t;
 
 constexpr NodeId id_of(Node node) {
   return NodeId{static_cast<std::uint8_t>(node + 1)};
 }
 
-// What is on a disk, as bytes that name it: equal images are equal disks.  Empty: a new disk.
+// The contents of a disk, encoded so that equal images mean equal disks.  A new disk's is empty.
 using Image = std::string;
 
-// What a client asks the application on a node to do.  Kinds are the node factory's; the serial
-// counts the operations of a kind, wherever they are done.
+// An operation that a client asks a node to perform.  The node factory defines the kinds.  `serial`
+// numbers the operations of one kind across all nodes.
 struct Operation {
   std::uint8_t kind = 0;
   std::uint8_t serial = 0;
@@ -34,7 +35,7 @@ struct Operation {
 
 constexpr std::uint8_t kOperationKinds = 10;
 
-// Bit k: operations of kind k.
+// A set of operation kinds, with bit k for kind k.
 using Kinds = std::uint16_t;
 static_assert(kOperationKinds <= 16);
 
@@ -42,41 +43,44 @@ constexpr Kinds kinds_of(std::uint8_t kind) {
   return static_cast<Kinds>(1u << kind);
 }
 
-// What may still be lost: of all nodes.
+// What any node may still lose in the rest of a run: nothing, its memory, or also its disk.
 enum class Losses : std::uint8_t { kNone, kMemories, kDisks };
 
-// One life of a node: its process, its store and its application.
+// A node from one boot until it ends: its process, its store and its client application.
 class Actor : public Process {
  public:
-  // Before start(): from now on its states have names.
+  // Enables state_name().  Call it before start().
   virtual void watch_states() = 0;
 
-  // A step follows, in which it is given what `input` names.
+  // Announces the next step.  `input` is the hash of the event that the node will receive.
   virtual void begin_step(const StateName& input) = 0;
 
-  // Equal names: the same will happen at the same events, to the disk as well.
+  // Returns a hash of the node's state.  Nodes with equal hashes must react identically to the same
+  // events, including what they write to disk.
   virtual StateName state_name() const = 0;
 
-  // The frame would change nothing and be answered by nothing, whenever it comes, even if such
-  // things are lost before.  Says false when in doubt.
+  // Returns true if the frame would change nothing and cause no reply, whenever it arrives, even
+  // after the given `losses`.  Must return false when in doubt.
   virtual bool deaf_to(const Frame& frame, Losses losses) const = 0;
 
-  // A step of the node.  Requires: asks() has the kind.
+  // Performs the operation as one step.  Requires: asks() includes its kind.
   virtual void perform(Operation operation) = 0;
 
-  // Whether frames mean anything to it: not while it opens its store, or after that failed.
+  // Returns true if the node handles frames.  It does not while it opens its store, or after that
+  // has failed.
   virtual bool hears() const = 0;
 
-  // What its application may do now.
+  // Returns the kinds of operations that the node can perform now.
   virtual Kinds asks() const = 0;
 
-  // The next write or deletion of its store fails; `done`: it has happened all the same.
+  // Makes the store's next write or deletion report failure.  If `done`, it takes effect anyway.
   virtual void break_disk(bool done) = 0;
 
-  // The process has ended by itself, with its disk as it is.
+  // Returns true if the process has stopped by itself, which leaves its disk unchanged.
   virtual bool ended() const = 0;
 
-  // What its disk may hold after the power failed now, while no job runs; never none.
+  // Returns all possible contents of the disk if the power failed now, while no disk job is
+  // running.  The result is never empty.
   virtual std::vector<Image> survivors() const = 0;
 };
 
@@ -86,20 +90,21 @@ class NodeFactory {
 
   virtual Node nodes() const = 0;
 
-  // Of the disk with which a node starts.
+  // Returns the disk image with which the node starts.
   virtual Image first_image(Node node) const = 0;
 
-  // What is there after it has lost its disk.
+  // Returns the node's disk image after it has lost its disk.
   virtual Image image_after_wipe(Node) const { return {}; }
 
-  // Not yet started.  What it does is a function of the arguments and of what the ports tell it;
-  // the ports outlive it.  `life` counts the lives of the node, from 1.
+  // Creates the node's process without starting it.  Its behaviour must depend only on the
+  // arguments and on what the ports return.  The ports outlive it.  `life` is the node's boot
+  // count, from 1.
   virtual std::unique_ptr<Actor> boot(Node node,
                                       std::uint32_t life,
                                       const Ports& ports,
                                       const Image& image) const = 0;
 
-  // "elect"
+  // Returns the name of a kind of operation, such as "elect".
   virtual std::string name_of(std::uint8_t kind) const = 0;
 };
 

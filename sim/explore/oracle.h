@@ -1,7 +1,7 @@
 #pragma once
 
-// Who says what is wrong.  It sees what all nodes record, and remembers as little of it as it can:
-// its memory is part of every state.
+// The oracle checks properties for the model checker.  It sees the events that all nodes record.
+// Its memory is part of every explored state, so it should remember as little as possible.
 
 #include <cstdint>
 #include <string>
@@ -17,16 +17,16 @@ struct Observed {
   Node node = 0;
   std::uint32_t life = 0;
   What what = What::kStep;
-  // In a step.
+  // For kStep: the events that the node recorded.
   std::vector<Seen> seen;
 
   friend auto operator<=>(const Observed&, const Observed&) = default;
 };
 
 struct Ruling {
-  // Bytes that name all it remembers.
+  // Everything that the oracle remembers, encoded as bytes.
   std::string memory;
-  // What is wrong, and since this moment; empty: nothing.
+  // Describes the violation that the latest observation revealed; empty if there is none.
   std::string violation;
 
   friend auto operator<=>(const Ruling&, const Ruling&) = default;
@@ -38,7 +38,7 @@ class Oracle {
 
   virtual std::string start() const = 0;
 
-  // A function of its arguments.
+  // Judges one observation.  The result must depend only on the arguments.
   virtual Ruling judge(const std::string& memory, const Observed& observed) const = 0;
 };
 

@@ -1,10 +1,10 @@
 #pragma once
 
-// Programs whose steps say what they touch, so that one can tell which orders of them differ.
+// Concurrent programs whose steps declare which object they access, for partial order reduction.
 //
-// Two steps depend on each other if one process takes both, or if they touch one object and one of
-// them changes it.  Runs that differ in the order of independent steps only are one trace
-// (Mazurkiewicz).
+// Two steps are dependent if they belong to the same process, or if they access the same object and
+// at least one writes to it.  Runs that differ only in the order of independent steps form one
+// (Mazurkiewicz) trace.
 
 #include <cstdint>
 #include <string>
@@ -25,21 +25,21 @@ struct Access {
   }
 };
 
-// A process that has not ended, and what its next step touches.
+// A process that has not ended, and the access that its next step makes.
 struct Ready {
   Process process;
   Access access;
 };
 
-// Processes never wait for one another: each is ready from the start until it ends, and only its
-// own steps change what its next one touches.
+// Processes never block: each is ready from the start until it ends.  Only a process's own steps
+// can change which access it makes next.
 class Program {
  public:
   virtual ~Program() = default;
 
   virtual std::vector<std::uint32_t> start() const = 0;
 
-  // In the order of their numbers.
+  // Returns the processes that have not ended, in the order of their numbers.
   virtual std::vector<Ready> ready(Words state) const = 0;
 
   // Requires: the process is ready.

@@ -1,8 +1,9 @@
 #pragma once
 
-// The states of a system as the lists of events that lead to them: every step of the search runs
-// all nodes from their boots on.  Slow, and simple enough to be believed.  Which frames are dead is
-// asked when an event happens for the first time, and is part of the list.
+// A state space that represents each state as the list of events that leads to it.  Every step of
+// the search replays all nodes from their first boot.  This is slow, but simple enough to serve as
+// a reference for ClusterSpace.  Frames that can never have an effect ("dead" frames) are
+// determined when an event first happens, and are stored in the list.
 
 #include <utility>
 #include <vector>
@@ -14,7 +15,8 @@ namespace holdfast::explore {
 
 class ReplaySpace : public StateSpace {
  public:
-  // Borrows them.  It begins where `start` leads to.
+  // `node_factory` and `oracle` must outlive this object.  The search begins in the state that the
+  // events in `start` lead to.
   ReplaySpace(const NodeFactory& node_factory,
               const Oracle& oracle,
               const Bounds& bounds,
@@ -28,7 +30,7 @@ class ReplaySpace : public StateSpace {
         reductions_(reductions),
         start_(path_of(start)) {}
 
-  // The events that a state consists of, after those of the start.
+  // Returns the events that lead to `state`, without those in `start`.
   static std::vector<SystemEvent> events_of(Words state);
 
   void initial(Transitions& out) override;
@@ -39,7 +41,7 @@ class ReplaySpace : public StateSpace {
  private:
   std::vector<std::uint32_t> path_of(const std::vector<SystemEvent>& events) const;
   System play(Words state) const;
-  // Also when the state is one that was just found.
+  // Returns the system in `state`.  States that successors() has just produced need no replay.
   const System& system(Words state);
 
   const NodeFactory& node_factory_;

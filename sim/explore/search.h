@@ -1,10 +1,10 @@
 #pragma once
 
-// Every state of a space, once.
+// Exhaustive search of a state space, which visits each state once.
 //
-// Breadth first meets each state by a shortest path: its counterexamples are as short as can be.
-// Depth first meets deep states soon and keeps only one path of states at a time.  Both visit the
-// same states and transitions when nothing stops them.
+// Breadth-first search reaches each state by a shortest path, so its counterexamples are as short
+// as possible.  Depth-first search reaches deep states early, and keeps the full states of only one
+// path at a time.  If they run to the end, both visit the same states and transitions.
 
 #include <cstdint>
 #include <functional>
@@ -19,34 +19,38 @@ namespace holdfast::explore {
 
 enum class Order : std::uint8_t { kBreadthFirst, kDepthFirst };
 
-// Ways out of the states on a path that may lead to new ones and were not taken yet.
+// The remaining work of a depth-first search: transitions from states on the current path that have
+// not been taken yet and may lead to new states.
 struct Unfinished {
-  std::uint64_t states = 0;  // of the path, that have some
+  std::uint64_t states = 0;  // The number of states on the path that have such transitions.
   std::uint64_t ways = 0;
-  std::uint64_t depth = 0;  // of the first of these states, counted from 1
+  std::uint64_t depth = 0;  // The depth of the first of these states, counted from 1.
 };
 
 struct Progress {
-  std::uint64_t states = 0;       // met
-  std::uint64_t expanded = 0;     // of them
-  std::uint64_t transitions = 0;  // out of the expanded ones
-  std::uint64_t depth = 0;  // states on a shortest path to the deepest (on the path, depth first)
-  std::uint64_t bytes = 0;  // memory of the visited set and of the frontier
-  std::uint64_t visited_bytes = 0;  // of the visited set alone
-  // Breadth first: of the states met, by how many events lead there.
+  std::uint64_t states = 0;       // The number of distinct states found.
+  std::uint64_t expanded = 0;     // The number of states whose successors were computed.
+  std::uint64_t transitions = 0;  // The number of transitions out of those states.
+  // The number of states on the path to the deepest state.  In a breadth-first search this is a
+  // shortest path.
+  std::uint64_t depth = 0;
+  std::uint64_t bytes = 0;          // The memory used by the visited set and the frontier.
+  std::uint64_t visited_bytes = 0;  // The memory used by the visited set alone.
+  // Breadth-first only: the number of states found at each distance from an initial state.
   std::vector<std::uint64_t> levels;
-  // Depth first: what is left to do of the states on the path, which are expanded.
+  // Depth-first only: the work left for the states on the current path, which count as expanded.
   Unfinished unfinished;
 };
 
-// Where a search is, for whoever must say so when the code under it does not return.
+// Exposes the current position of a search, so that it can be reported if the code under test does
+// not return.
 struct Whereabouts {
-  // The events on the way to the state that is gone on from.  Nothing: no search runs.
+  // Returns the events that lead to the state being expanded.  Empty while no search is running.
   std::function<std::vector<EventName>()> events;
 };
 
-// What a depth first search had done for good when it was stopped.  A state is closed when
-// everything that follows from it was met; those on the path it was at are not.
+// The completed work of a depth-first search that was stopped.  A state is "closed" once the search
+// has finished with all its successors; the states on the current path are not closed.
 struct Closed {
   std::uint64_t states = 0;
   std::uint64_t transitions = 0;
@@ -55,11 +59,11 @@ struct Closed {
   std::uint64_t depth = 0;
 };
 
-// Another search goes on from there: it meets the states on the path again, and passes the closed
-// ones by.
+// Lets a new search resume a stopped one.  It revisits the states on the path, and skips the closed
+// ones.
 struct Resumption {
   Closed closed;
-  // Gives each closed state once, in any order; false: there are no more.
+  // Yields each closed state once, in any order, and returns false when none is left.
   std::function<bool(Fingerprint&)> next;
 };
 
@@ -67,21 +71,22 @@ struct Resumption {
 using ForEachClosed = std::function<void(const std::function<void(const Fingerprint&)>&)>;
 
 struct Limits {
-  // Asked now and then, after every 4,096 expanded states; false stops the search.
+  // Called after every 4,096 expanded states.  Returning false stops the search.
   std::function<bool(const Progress&)> go_on;
   std::uint64_t states = Visited::kNone - 1;
-  // Kept up to date while the search runs, if there is one.
+  // If not null, this is kept up to date while the search runs.
   Whereabouts* whereabouts = nullptr;
-  // Depth first.
+  // Depth-first only: the stopped search to resume, or null.
   const Resumption* resumption = nullptr;
-  // Depth first: told when `go_on` has stopped it.
+  // Depth-first only: called with the completed work when `go_on` has stopped the search.
   std::function<void(const Closed&, const ForEachClosed&)> keep;
 };
 
 struct Violation {
   std::string text;
   std::vector<EventName> events;
-  // One more than events: the first is a beginning, the last is wrong.
+  // The states on the path, one more than `events`.  The first is an initial state, and the last
+  // violates the property.
   std::vector<std::vector<std::uint32_t>> states;
 };
 
@@ -90,15 +95,16 @@ enum class Ending : std::uint8_t { kExhausted, kViolation, kStopped, kStatesLimi
 struct Result {
   Ending ending = Ending::kExhausted;
   Progress progress;
-  std::uint64_t beginnings = 0;  // transitions of initial()
-  std::uint64_t terminals = 0;   // states that nothing leads out of
-  // Sums over fingerprints, the same in any order: of all states met, and of the terminals.
+  std::uint64_t beginnings = 0;  // The number of states that initial() produced.
+  std::uint64_t terminals = 0;   // The number of states without successors.
+  // The sums of the fingerprints of all states found, and of the terminal states.  They do not
+  // depend on the search order.
   Fingerprint states_sum;
   Fingerprint terminals_sum;
-  Violation violation;  // if it ended with one
+  Violation violation;  // Set if `ending` is kViolation.
 };
 
-// Ends with the first violation.
+// Searches the space.  Stops at the first violation.
 Result search(StateSpace& space, Order order, const Limits& limits);
 
 }  // namespace holdfast::explore

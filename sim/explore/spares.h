@@ -1,7 +1,8 @@
 #pragma once
 
-// Lives that stand at a local state because something happened to them there or on the way to it.
-// To try another event at such a state no new life has to be brought there from its boot.
+// A cache of running node processes (Life objects), indexed by their current local state.  With a
+// cached process, the model checker can try another event in that state without replaying the
+// node's history from its boot.
 
 #include <cstddef>
 #include <memory>
@@ -15,20 +16,20 @@ namespace holdfast::explore {
 
 class Spares {
  public:
-  // Null: there is none.
+  // Removes and returns a process that is in the state `local`.  Returns null if none is cached.
   std::unique_ptr<Life> take(LocalState local) {
     Place& place = place_of(local);
     if (place.local != local) return nullptr;
     return std::move(place.life);
   }
 
-  // Another one may lose its place.
+  // Caches a process that is in the state `local`.  This may evict another process.
   void keep(LocalState local, std::unique_ptr<Life> life) {
     place_of(local) = {.local = local, .life = std::move(life)};
   }
 
  private:
-  // Each life holds the stacks of all its fibers.
+  // The cache is small because each process holds the stacks of all its fibers.
   static constexpr std::size_t kPlaces = 512;
 
   struct Place {

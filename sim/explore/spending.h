@@ -1,6 +1,6 @@
 #pragma once
 
-// What an operation takes from the budget.
+// Deducts client operations from the model checker's budget of events.
 
 #include <cstdint>
 
@@ -8,10 +8,12 @@
 
 namespace holdfast::explore {
 
-// Operations of a kind with this budget take nothing from it, and all have the serial 0.
+// A budget value that means no limit.  Such operations are not deducted, and all have serial number
+// 0.
 constexpr std::uint8_t kUnlimited = 255;
 
-// Returns the serial of the operation.  Requires: one is left.
+// Deducts one operation of this kind from `left`, and returns its serial number.  Requires: at
+// least one is left.
 constexpr std::uint8_t spend(const Budget& whole, Budget& left, std::uint8_t kind) {
   if (left.operations[kind] == kUnlimited) return 0;
   return static_cast<std::uint8_t>(whole.operations[kind] - left.operations[kind]--);

@@ -1,6 +1,7 @@
 #pragma once
 
-// What is explored: states, and what can happen in each.  A search knows nothing else of it.
+// The interface that the model checker explores: states, and the transitions between them.  A
+// search knows nothing else about the system.
 
 #include <cstdint>
 #include <string>
@@ -14,30 +15,30 @@ class StateSpace {
  public:
   virtual ~StateSpace() = default;
 
-  // The states it begins in; the names of these transitions mean nothing.
+  // Adds the initial states to `out`.  The event names given with them are ignored.
   virtual void initial(Transitions& out) = 0;
 
-  // Every transition out of a state, always in the same order.
+  // Adds all transitions from `state` to `out`, always in the same order.
   virtual void successors(Words state, Transitions& out) = 0;
 
-  // States with equal fingerprints are explored once.  A space with symmetries gives all states of
-  // one orbit the same; the search goes on with the state that it met.
+  // States with equal fingerprints are explored only once.  A space with symmetries gives all
+  // equivalent states the same fingerprint; the search continues from the first one that it finds.
   virtual Fingerprint fingerprint(Words state) { return fingerprint_of(state); }
 
-  // What is wrong with a state, or nothing.  Asked once of every state.
+  // Describes the violation in a state, or returns an empty string.  Called once for each state.
   virtual std::string violation(Words) { return {}; }
 
-  // Who moves in an event, for walks that prefer some to others.
+  // The source of an event, for random walks that give some sources priority over others.
   struct Mover {
-    // Events of one thread come in their order: the first of them in successors() is next.
+    // Events of one thread happen in order: the one that successors() lists first is next.
     std::uint32_t thread = 0;
-    // Nobody does it: it befalls somebody.
+    // True if the event is a fault rather than a normal action.
     bool fault = false;
   };
 
   virtual Mover mover_of(EventName) const { return {}; }
 
-  // For people.
+  // These describe a state and an event for a human reader.
   virtual std::string text_of(Words state) const;
   virtual std::string text_of(Words from, EventName event) const;
 };

@@ -1,10 +1,12 @@
 #pragma once
 
-// All nodes at once, alive: the reference that the automata are measured against.  It remembers
-// nothing and numbers nothing; a state is what a list of events led to.
+// A cluster in which all nodes run as live processes, without any caching of states.  It is the
+// reference against which the caching engine (ClusterSpace) is checked.  Its state is simply the
+// result of the events applied so far.
 //
-// Events are named by what they are, never by a place in a list, so that a schedule can be edited:
-// a frame by its sender, the sender's step and its place among what that step sent.
+// An event is identified by its content, never by an index into a list, so that a schedule of
+// events can be edited.  A frame is identified by its sender, the sender's step, and its index
+// among the frames sent in that step.
 
 #include <cstdint>
 #include <functional>
@@ -19,37 +21,38 @@
 
 namespace holdfast::explore {
 
-// The name of a frame.
+// Identifies a frame.
 struct Origin {
   Node sender = 0;
-  std::uint32_t step = 0;    // counts all steps of the sender, from 1, over its lives
-  std::uint32_t output = 0;  // of the step, from 0
+  std::uint32_t step = 0;    // The sender's step, counted from 1 across all its boots.
+  std::uint32_t output = 0;  // The index among the frames sent in that step, from 0.
 
   friend auto operator<=>(const Origin&, const Origin&) = default;
 };
 
 struct SystemEvent {
   Kind kind = Kind::kDeliver;
-  // Deliveries.
+  // For a delivery: the frame.
   Origin frame{};
-  // All others.
+  // For all other events: the node.
   Node node = 0;
-  // The lane; the kind of the operation; which of the images a crash may leave.
+  // Depends on `kind`: the disk lane, the kind of operation, or the index of the disk image that a
+  // crash leaves.
   std::uint32_t argument = 0;
-  // Of a crash in a step: which of those that are possible.
+  // For a crash within a step: the index of the outcome among the possible ones.
   std::uint32_t variant = 0;
 
   friend auto operator<=>(const SystemEvent&, const SystemEvent&) = default;
 };
 
-// Which of the ways in which it may end.
+// Returns the field that selects among the event's possible outcomes.
 constexpr std::uint32_t& way_of(SystemEvent& event) {
   return event.kind == Kind::kCrash ? event.argument : event.variant;
 }
 
 class System {
  public:
-  // Borrows them.
+  // `node_factory` and `oracle` must outlive this object.
   System(const NodeFactory& node_factory,
          const Oracle& oracle,
          const Bounds& bounds,
@@ -58,7 +61,7 @@ class System {
 
   struct Flying {
     Origin origin;
-    std::uint32_t life = 0;  // of the sender
+    std::uint32_t life = 0;  // The sender's boot count.
     Sent sent;
 
     bool has_link_of(const Flying& other) const {
@@ -66,34 +69,37 @@ class System {
     }
   };
 
-  // In the order of their names; of frames that are alike one is enough.
+  // Returns all events that can happen now, once per outcome, in a fixed order.  Of several
+  // identical frames, only the first is included.
   std::vector<SystemEvent> possible() const;
 
-  // The same, each once for all ways in which it may end.
+  // Like possible(), but lists each event only once, however many outcomes it has.
   std::vector<SystemEvent> enabled() const;
 
-  // In how many ways it may end.  Requires: it is one of enabled().
+  // Returns the number of possible outcomes of the event.  Requires: it is in enabled().
   std::size_t variants(const SystemEvent& event) const;
 
-  // Requires: it is flying.
+  // Requires: the frame is in flight.
   Node receiver_of(const Origin& frame) const;
 
-  // False, and nothing happens: it is not possible.  Where things may happen is for those who
-  // look for events; what is asked for here may happen anywhere.
+  // Applies the event, or returns false without any change if it is impossible.  Bounds::where
+  // restricts only the search for events, so it is ignored here.
   bool apply(const SystemEvent& event);
 
-  // The frames that were taken away with the last event because they were dead.
+  // Returns the frames that the last event removed because they can never have an effect any more.
   const std::vector<Origin>& died() const { return died_; }
 
-  // The event happened before in a system like this one, and these frames died with it, which is
-  // not tried again.  Requires: it is possible, and they are on their way.
+  // Replays an event that an identical system has applied before.  It removes the frames in `died`,
+  // which that system reported, instead of determining them again.  Requires: the event is
+  // possible, and those frames are in flight.
   void repeat(const SystemEvent& event, std::span<const Origin> died);
 
-  // The same as ClusterSpace::fingerprint() of the same state.
+  // Returns the state's fingerprint, which equals ClusterSpace::fingerprint() of the same state.
   Fingerprint name() const;
 
-  // Against what it was before: no node and no memory of the oracle has changed; and nothing at
-  // all but that frames are gone.
+  // differs_in_frames_only() returns true if all nodes and the oracle's memory are the same as in
+  // `before`.  lost_frames_only() returns true if nothing at all has changed, except that frames
+  // may be gone.
   bool differs_in_frames_only(const System& before) const;
   bool lost_frames_only(const System& before) const;
 
@@ -101,10 +107,10 @@ class System {
 
   const std::string& violation() const { return ruling_.violation; }
 
-  // What the step of the last event recorded.
+  // Returns what the last event reported to the oracle.
   const Observed& observed() const { return observed_; }
 
-  // It sent nothing and recorded nothing.
+  // Returns true if the last event sent nothing and recorded nothing.
   bool silent() const { return silent_; }
 
   const Budget& budget() const { return budget_; }
@@ -112,16 +118,16 @@ class System {
   Links links() const { return bounds_.links; }
 
  private:
-  // What happens to a life.
+  // A step that can be applied to a node's process.
   using Deed = std::function<Effects(Life&)>;
 
-  // One node: its life, or what is on its disk.
+  // One node: its process if it is running, and its disk image.
   struct Machine {
     std::unique_ptr<Life> life;
     Past lived;
     Image image;
     std::uint32_t steps = 0;
-    // While it is up: what happened in this life, and the name of all that.
+    // While the node is running: its steps since the boot, and a hash of them.
     std::vector<Deed> past;
     Fingerprint history;
   };
@@ -129,7 +135,7 @@ class System {
   bool is_enabled(const SystemEvent& event) const;
   bool is_possible(const SystemEvent& event) const;
 
-  // Whether links let it come next.
+  // Returns true if the ordering rules of the links allow this frame to be delivered next.
   bool is_next(const Flying& frame) const;
 
   bool may_fail_in_step() const { return budget_.crashes > 0 && terms_.disks == Disks::kEager; }
@@ -144,7 +150,7 @@ class System {
   std::unique_ptr<Life> twin(Node node) const;
   std::vector<Image> survivors(Node node) const;
 
-  // The power failed in a step.
+  // One outcome of a power loss within a step.
   struct Interruption {
     Effects effects;
     Image image;

@@ -1,6 +1,7 @@
 #pragma once
 
-// How many traces a program has, found in two ways that share nothing but the program.
+// Two independent ways to count the traces of a Program.  A trace is a class of runs that differ
+// only in the order of independent steps.
 
 #include <bitset>
 #include <cstdint>
@@ -12,41 +13,43 @@
 
 namespace holdfast::explore {
 
-// A run may have so many steps.
+// The maximum number of steps in a run.
 constexpr std::size_t kMostSteps = 128;
 
-// Which of the steps of a run.
+// A set of steps of a run, by index.
 using Steps = std::bitset<kMostSteps>;
 
 // One step of a run.
 struct Taken {
   Process process;
   Access access;
-  Steps before;  // the steps that it depends on, directly or not
+  Steps before;  // The earlier steps on which this one depends, directly or indirectly.
 };
 
-// What a step of this process would depend on if it came next.
+// Returns the steps of `run` on which `next` would depend if it were taken now.
 Steps steps_before(const std::vector<Taken>& run, const Ready& next);
 
 struct TraceCount {
   std::uint64_t traces = 0;
-  // Runs that were given up because they could only end in a trace that was counted.
+  // The number of runs that were abandoned because they could only repeat a trace already counted.
   std::uint64_t blocked = 0;
-  std::uint64_t steps = 0;  // taken, in all
-  bool stopped = false;     // before the end
+  std::uint64_t steps = 0;  // The total number of steps taken.
+  bool stopped = false;     // True if the count was stopped before it was complete.
 };
 
-// Runs the program without remembering states, in one order for each trace: source sets and sleep
-// sets (Abdulla, Aronsson, Jonsson and Sagonas, "Source Sets: A Foundation for Optimal Dynamic
-// Partial Order Reduction", JACM 2017, algorithm 1).  `go_on` is asked after every 4,096 runs.
+// Counts traces with a stateless search that completes one run per trace, using source sets and
+// sleep sets (Abdulla, Aronsson, Jonsson and Sagonas, "Source Sets: A Foundation for Optimal
+// Dynamic Partial Order Reduction", JACM 2017, algorithm 1).  `go_on` is called after every 4,096
+// runs, and returning false stops the count.
 TraceCount count_traces(const Program& program,
                         const std::function<bool(const TraceCount&)>& go_on);
 
-// The beginnings of traces as a space of states: each is its least run.  Those that nothing leads
-// out of are the traces.  It knows nothing of reductions, and is slow.
+// A state space whose states are the prefixes of traces, each represented by its lexicographically
+// smallest run.  The states without successors are the complete traces.  It uses no reductions, and
+// is slow.
 class TraceSpace : public StateSpace {
  public:
-  // Borrows it.
+  // `program` must outlive this object.
   explicit TraceSpace(const Program& program) : program_(program) {}
 
   void initial(Transitions& out) override;

@@ -1,7 +1,7 @@
 #pragma once
 
-// The ways out of one state, in the order in which they were found.  One buffer is used for state
-// after state, so that a search does not allocate.
+// The list of transitions from one state, in the order in which they were added.  A search reuses
+// the same object for many states to avoid allocations.
 
 #include <cstddef>
 #include <cstdint>
@@ -13,8 +13,8 @@
 
 namespace holdfast::explore {
 
-// Names a transition among those of one state; what it says is its space's.  Transitions of one
-// name lead to one state.
+// Identifies a transition among those of one state; the StateSpace defines its meaning.
+// Transitions with the same name lead to the same state.
 using EventName = std::uint32_t;
 
 class Transitions {
@@ -38,7 +38,7 @@ class Transitions {
     return heads_[i].event;
   }
 
-  // Valid until the next add() or clear().
+  // Returns the target state of transition `i`.  It is valid until the next add() or clear().
   Words next(std::size_t i) const {
     HOLDFAST_REQUIRE(i < heads_.size(), i, heads_.size());
     const std::size_t end = i + 1 < heads_.size() ? heads_[i + 1].begin : words_.size();

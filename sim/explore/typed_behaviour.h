@@ -1,6 +1,7 @@
 #pragma once
 
-// Nodes whose states and messages are plain values.
+// Helps to define a Behaviour (automata.h) whose node states and messages are ordinary C++ values
+// instead of numbers.
 
 #include <functional>
 #include <map>
@@ -12,7 +13,7 @@
 
 namespace holdfast::explore {
 
-// Numbers for values, from 0 on, in the order in which they were met.
+// Assigns consecutive numbers, starting at 0, to distinct values in the order of first use.
 template <typename Value>
 class Interned {
  public:
@@ -22,7 +23,7 @@ class Interned {
     return place->second;
   }
 
-  // Valid for ever.  Requires: number < size().
+  // The reference is valid as long as this object.  Requires: number < size().
   const Value& operator[](std::uint32_t number) const { return *values_[number]; }
 
   std::size_t size() const { return values_.size(); }
@@ -41,11 +42,11 @@ struct Letter {
   friend auto operator<=>(const Letter&, const Letter&) = default;
 };
 
-// What a node is given to act with in one step.
+// The context of one step of a node, passed to on_start() and on_message().
 template <typename State, typename Content>
 struct Step {
   Node self;
-  State state;  // in and out
+  State state;  // The node's state, which the step modifies in place.
   std::vector<Letter<Content>> sent;
   Observation seen = kNothingSeen;
 
@@ -54,7 +55,8 @@ struct Step {
   }
 };
 
-// A system is this class with the four functions at its end.
+// To define a system, derive from this class and implement nodes() and the four protected
+// functions.
 template <typename State, typename Content>
 class TypedBehaviour : public Behaviour {
  public:

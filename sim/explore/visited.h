@@ -1,12 +1,11 @@
 #pragma once
 
-// The states a search has met, numbered in the order in which it met them; for each the state that
-// it was met from, and by which event.
+// The set of states that a search has found, numbered in the order of discovery.  For each state it
+// stores the predecessor and the event that led to it.
 //
-// A state takes 20 bytes and its share of the index, 9.4 to 12 bytes: never more than 32, but
-// while the index grows, when the old one is there as well.  A probe
-// of the index compares 32 bits of the fingerprint on the spot, so that looking up a state touches
-// one or two places in memory, whether it is there or not.
+// A state takes 20 bytes, plus 9.4 to 12 bytes in the hash index.  The total exceeds 32 bytes only
+// while the index grows and the old one still exists.  The index holds 32 bits of each fingerprint,
+// so a look-up touches only one or two places in memory, whether or not the state is present.
 
 #include <cstddef>
 #include <cstdint>
@@ -31,11 +30,11 @@ class Visited {
 
   Visited();
 
-  // The state with this fingerprint, entered if it is new: met from `from` (kNone: it begins there)
-  // by `event`.  Requires: size() < kNone.
+  // Adds the state if it is new, and returns its number.  `from` is its predecessor, or kNone for
+  // an initial state, and `event` leads from there to it.  Requires: size() < kNone.
   Added add(const Fingerprint& fingerprint, Number from, EventName event);
 
-  // The state will be asked for soon: its place in the index is fetched meanwhile.
+  // Prefetches the state's slot in the index, ahead of a call of has() or add().
   void prefetch(const Fingerprint& fingerprint) const {
     __builtin_prefetch(&index_[slot_of(fingerprint.high)]);
   }
@@ -44,17 +43,18 @@ class Visited {
 
   std::uint64_t size() const { return entries_.size(); }
 
-  // Makes room for so many at once: entered in the order of for_each() they would fall into one
-  // stretch of an index that grows.  Requires: it is empty.
+  // Sizes the index for `states` states.  Call it before adding states in the order of for_each(),
+  // because they would otherwise all collide in one region of the growing index.  Requires: the set
+  // is empty.
   void reserve(std::uint64_t states);
 
   struct Path {
-    // What add() was told of the state in which it begins.
+    // The `event` that was passed to add() for the path's initial state.
     EventName beginning;
     std::vector<EventName> events;
   };
 
-  // By which the state was met.  Requires: number < size().
+  // Returns the path by which the state was first reached.  Requires: number < size().
   Path path_to(Number number) const;
 
   template <typename Visit>
@@ -68,11 +68,12 @@ class Visited {
     }
   }
 
-  // Memory in use, less what the allocator adds.
+  // Returns the memory in use, without the allocator's overhead.
   std::uint64_t bytes() const;
 
  private:
-  // The tag, the lowest 32 bits of the fingerprint, is in the index.
+  // One state.  The lowest 32 bits of its fingerprint are stored in the index instead, as
+  // Slot::tag.
   struct Entry {
     std::uint32_t high[2];
     std::uint32_t middle;
@@ -85,7 +86,7 @@ class Visited {
     std::uint32_t tag;
   };
 
-  // In pieces, so that growing never copies it.
+  // An array that is allocated in chunks, so that growing never copies it.
   class Entries {
    public:
     std::size_t size() const { return size_; }
@@ -108,12 +109,12 @@ class Visited {
 
   static Entry entry_of(const Fingerprint& fingerprint, Number from, EventName event);
 
-  // Fingerprints fill the index in their order.
+  // Returns the first slot to probe.  Higher fingerprints map to higher slots.
   std::size_t slot_of(std::uint64_t high) const;
   std::size_t after(std::size_t slot) const;
   void grow();
 
-  // Where it is, or the first free place after where it would be.
+  // Returns the slot that holds the fingerprint, or the free slot in which it would be inserted.
   std::size_t find(const Fingerprint& fingerprint) const;
 
   Entries entries_;

@@ -1,6 +1,7 @@
 #pragma once
 
-// Random walks: what a space does far from where a search comes to an end.
+// Random walks through a state space.  They reach states that are too deep for an exhaustive
+// search.
 
 #include <cstdint>
 #include <functional>
@@ -11,20 +12,22 @@
 namespace holdfast::explore {
 
 struct Walked {
-  std::uint64_t walks = 0;  // that came to their end
+  std::uint64_t walks = 0;  // The number of completed walks.
   std::uint64_t steps = 0;
   std::uint64_t longest = 0;
   bool stopped = false;
 };
 
-// Takes walk after walk until one is wrong.  `take` takes one, says how many steps it had, and
-// whether it was right; `go_on` is asked before each.
+// Runs up to options.walks walks, and stops at the first violation.  `take` runs one walk, stores
+// its number of steps, and returns false on a violation.  `go_on` is called before each walk, and
+// returning false stops the walks.
 Walked walk_on(const WalkOptions& options,
                const std::function<bool(std::uint64_t key, Chooser&, std::uint64_t& steps)>& take,
                const std::function<bool(const Walked&)>& go_on);
 
-// Each walk begins anew and goes on until nothing can happen any more.  Requires: no walk is
-// endless, as where everything is bounded.  The first that meets one leaves its violation.
+// Each walk starts in an initial state and continues until no event is possible.  The first
+// violation found is stored in `violation`.  Requires: every walk is finite, which holds if all
+// events are bounded.
 Walked walk(StateSpace& space,
             const WalkOptions& options,
             const std::function<bool(const Walked&)>& go_on,
