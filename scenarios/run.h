@@ -1,12 +1,16 @@
 #pragma once
 
-// One run: a plan played to its end in a world of its own, with every judge watching.  The one
-// runner behind seeds, decision files and RapidCheck.
+// Plays one simulated run: executes a plan in a new simulated world while the judges (the checkers
+// of the log's properties) watch every event.  Seeds, plan files and RapidCheck tests all use this
+// runner.  A run has three phases:
 //
-//   1. every member boots; faults begin and applications act until world.length
-//   2. unless the plan goes beyond the fault budget: a core of members is healed, everything else
-//      freezes as it is, and an append by a member of the core must be acknowledged
-//   3. members of the core catch up and read everything; when the last was told, the run is over
+//   1. Every member boots.  Faults begin and applications use the log until world.length.
+//   2. The faults of a quorum of members are healed, while all other faults stay in force.  An
+//      append by a member of this healed quorum must then be acknowledged.
+//   3. The members of the healed quorum catch up and read the whole log.  The run ends when the
+//      last of them has finished.
+//
+// Phases 2 and 3 are left out if the plan allows more faults than the log promises to survive.
 
 #include <cstdint>
 #include <string>
@@ -21,8 +25,8 @@ namespace holdfast::scenarios {
 enum class RunOutcome : std::uint8_t {
   kPassed,
   kViolated,
-  // The events ran out before the end, or the members that are left cannot decide anything: neither
-  // passed nor failed.
+  // The run neither passed nor failed: it reached its limit of events before its end, or the
+  // remaining members cannot form a quorum.
   kUndecided,
 };
 
@@ -33,38 +37,42 @@ struct RunResult {
   sim::WorldCounters counters;
   PointCounts points{};
   std::uint64_t operations = 0;
-  // In the order they were found.
+  // The violations, in the order in which they were found.
   std::vector<properties::Violation> violations;
-  // 0, or 10, 11, 12 by the heaviest class of violation.
+  // 0 if nothing was violated.  Otherwise the code of the most serious kind of violation: 10
+  // (crash), 11 (liveness) or 12 (safety).
   int exit_code = 0;
-  // Why it is undecided, or who waits for what when liveness failed.
+  // The reason why the run is undecided or, after a liveness failure, what each member is waiting
+  // for.
   std::string note;
-  // With a user's state machine, if something was violated: its calls and the faults, a line each.
+  // The timeline of calls and faults, one per line.  Set only if a run of a user's state machine
+  // violated a property.
   std::string story;
 };
 
-// Who else looks on, and for how long.
+// Optional observers and callbacks for a run, and conditions that end the run early.
 struct RunHooks {
-  // Sees what the judges see.
+  // Receives the same notifications as the judges.
   sim::Observer* watcher = nullptr;
-  // Sees every event of the world.
+  // Receives every event of the simulated world.
   sim::EventSink* events = nullptr;
-  // The run ends after so many events of the world; 0: at its own end.
+  // Ends the run after this number of world events.  0 means no such limit.
   std::uint64_t until_event = 0;
-  // The run ends with the first violation, for those who only ask which it is.
+  // If true, the run ends at the first violation.
   bool until_violation = false;
-  // Asked now and then; true ends the run undecided.
+  // Polled during the run.  If it returns true, the run ends as undecided.
   std::function<bool()> interrupted;
-  // Called once, when every member was booted and before the first event of the world.
+  // Called once, after all members have booted and before the first world event.
   std::function<void(Cluster&)> at_start;
-  // Called once, after the event at which a judge objected for the first time, with the violations
-  // so far: the run goes on, and who knows whether it comes to its end.
+  // Called once, after the first event at which a judge reported a violation, with the violations
+  // found so far.  This lets the caller save them, because the run continues and may crash or hang
+  // later.
   std::function<void(const std::vector<properties::Violation>&)> at_violation;
-  // Called once, when the run is over and the cluster still stands.
+  // Called once, after the run has ended and before the cluster is destroyed.
   std::function<void(Cluster&)> at_end;
 };
 
-// Requires: validate(plan) found nothing.
+// Plays `plan` and returns the result.  Requires: validate(plan) reports no problem.
 RunResult run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks = {});
 
 class EarlierRelease;

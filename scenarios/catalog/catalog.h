@@ -1,6 +1,7 @@
 #pragma once
 
-// The explicit list of scenarios: each draws the plan of a run from a seed.
+// The list of the simulator's scenarios.  A scenario is a named way to generate the plan of a run
+// (settings, faults and operations) from a seed.
 
 #include <cstdint>
 #include <span>
@@ -17,10 +18,12 @@ std::span<const Scenario> scenarios();
 // None if no scenario has that name.
 const Scenario* find_scenario(std::string_view name);
 
-// Everything drawn from the seed.
+// Generates a plan of the default scenario, `swarm`, in which all settings, faults and operations
+// are chosen at random from the seed.
 RunPlan draw_swarm(std::uint64_t seed, sim::Profile profile);
 
-// Most seeds of the swarm: applications on the members use the log, and there are no clients.
+// Generates the kind of plan that most seeds of `swarm` get: applications on the members use the
+// log directly, and there are no network clients.
 RunPlan draw_members_only(std::uint64_t seed, sim::Profile profile);
 
 }  // namespace holdfast::scenarios

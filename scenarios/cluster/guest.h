@@ -1,7 +1,8 @@
 #pragma once
 
-// What a run needs to know of a user's state machine, which lives as a guest on every member and
-// takes the place of our own application.  tools/testing/machines implements it.
+// The interfaces through which a simulated run drives a user's state machine, which is called a
+// guest here.  An instance of the state machine runs on every member, in place of the simulator's
+// built-in application.  tools/testing/machines implements these interfaces.
 
 #include <cstdint>
 #include <memory>
@@ -17,30 +18,35 @@ namespace holdfast::scenarios {
 
 class Cluster;
 
-// The guests of one run, and their clients.  They outlive the cluster, and see what it sees.
+// The state machine instances of one run, and the clients that call them.  This object outlives the
+// cluster, and observes all of the cluster's events.
 class Guests : public sim::Observer {
  public:
-  // A member boots; this may come before begin().  Its life ends with a note to on_life().
+  // Creates the state machine for a member that boots, and returns its host.  May be called before
+  // begin().  on_life() reports when the member's process ends.
   virtual std::unique_ptr<Host> move_in(NodeId id, Node& node, Files& files) = 0;
 
-  // Before the first event of the world.
+  // Called before the first event of the simulated world.
   virtual void begin(Cluster& cluster) = 0;
 
-  // Between two steps.
+  // Performs an operation of the plan.  This function and after_event() are called only while no
+  // member's code is running.
   virtual void perform(const Operation& operation) = 0;
   virtual void after_event() = 0;
 
-  // `core` is healed and votes: the last calls begin.  They are over when all have succeeded, or
-  // when a judge has objected that they do not.
+  // Starts the final calls that check liveness.  Called when the members in `core`, the healed
+  // quorum, are free of faults and voting.  The final calls are over when all have succeeded, or
+  // when a judge has reported that they do not succeed.
   virtual void begin_last_calls(sim::NodeSet core) = 0;
   virtual bool last_calls_are_over() const = 0;
 
-  // The run is over: the history is judged.
+  // Checks the history of calls.  Called at the end of the run.
   virtual void finish() = 0;
 
   virtual std::uint64_t calls() const = 0;
 
-  // RunResult::story.  Requires: a judge has objected.
+  // Returns the timeline of calls and faults for RunResult::story.  Requires: a judge has reported
+  // a violation.
   virtual std::string story() const = 0;
 };
 

@@ -1,7 +1,8 @@
 #pragma once
 
-// What a run needs to know of an earlier release whose members live beside today's, and who runs
-// which.  scenarios/releases implements it.
+// Support for simulated runs in which some members run an earlier release of holdfast and others
+// run the current code.  scenarios/releases implements the interfaces EarlierMember and
+// EarlierRelease.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,29 +20,32 @@
 
 namespace holdfast::scenarios {
 
-// One life of a member that runs the earlier release, with that release's application on it.
+// The process of a member that runs the earlier release, from one boot to its end.  It includes
+// that release's test application.
 class EarlierMember : public Process {
  public:
   struct Standing {
     bool ready = false;
     bool votes = false;
     bool coordinates = false;
-    // It is up, and never was a member.
+    // True if the node is running but has never been a member.
     bool is_newcomer = false;
-    // Whom it takes for the coordinator.
+    // The member that this node believes to be the coordinator.
     std::optional<NodeId> coordinator;
   };
 
   virtual Standing standing() const = 0;
 
-  // It has refused its directory, by a fault of its release that is known and has been corrected.
-  // The judges see a crash, and the machine is upgraded: today's code has to open the directory.
+  // Returns true if the member refused to open its data directory because of a known bug in its
+  // release that the current code has fixed.  The judges are then told of a crash and the machine
+  // is upgraded, after which the current code must be able to open the directory.
   virtual bool needs_upgrade() const = 0;
 
-  // A step: Node::set_short_of_space(), if the release has it.
+  // Calls Node::set_short_of_space(), if the release has that function, as one step of the member.
   virtual void set_short_of_space(bool is_short) = 0;
 
-  // Each is a step, and does what the function of Application with the same name does.
+  // Each of these functions runs one step of the member, and behaves like the function of the same
+  // name in the class Application.
   virtual void perform(const Operation& operation) = 0;
   virtual void catch_up_then(std::function<void()> done) = 0;
   virtual void persist_until_appended(std::function<void()> done) = 0;
@@ -49,16 +53,17 @@ class EarlierMember : public Process {
 
 class EarlierRelease {
  public:
-  // A machine of the cluster.  All of it outlives the member.
+  // Describes the simulated machine on which a member runs.  Everything that this struct refers to
+  // outlives the member.
   struct Seat {
     const ClusterOptions& cluster;
     int members = 0;
     NodeId id;
-    // Counts the lives of its process.
+    // Counts the boots of the member's process.
     std::uint64_t life = 0;
     // See storage::DurableOptions.
     std::size_t log_zeros = 0;
-    // The log is in kLogDirectory.
+    // The machine's file system.  The log is stored in the directory kLogDirectory.
     Files& files;
     Notebook& notebook;
     const Application::Settings& application;
@@ -68,13 +73,14 @@ class EarlierRelease {
 
   virtual ~EarlierRelease() = default;
 
-  // Its members can change, and its entries have stamps from the first change on.
+  // Returns true if the release supports changes of the member list.  In such a release, entries
+  // carry stamps from the first change on.
   virtual bool has_member_lists() const = 0;
 
-  // What an operator does once, before the member ever runs.
+  // Initialises the member's data directory, as an operator does once before the first start.
   virtual void initialise(const Seat& seat) const = 0;
 
-  // `stopped` runs in the step in which its storage failed.
+  // Starts the member.  `stopped` is called in the step in which the member's storage fails.
   virtual std::unique_ptr<EarlierMember> boot(const Seat& seat,
                                               const Ports& ports,
                                               std::function<void()> stopped) const = 0;
@@ -87,22 +93,25 @@ inline bool changes_release(const Operation& operation) {
 // Which release is installed on each machine of one run, and which one runs there.
 class Rollout {
  public:
-  // Machines begin with the earlier release, unless the plan upgrades them at time 0.  `release`
-  // outlives this.
+  // Each machine starts with the earlier release, unless the plan upgrades the machine at time 0.
+  // `release` must outlive this object.
   Rollout(const EarlierRelease& release, const RunPlan& plan);
 
   const EarlierRelease& release() const { return release_; }
 
-  // The next life of the node runs the earlier release.
+  // Returns true if the node will run the earlier release at its next boot.
   bool has_earlier(NodeId id) const { return machines_[sim::index_of(id)].has_earlier; }
 
-  // Requires: changes_release(operation).
+  // Installs the release that an upgrade or downgrade operation asks for.  Requires:
+  // changes_release(operation).
   void install(const Operation& operation);
 
-  // Null while the node is down or runs today's code.
+  // Returns the node's process of the earlier release, or null while the node is down or runs the
+  // current code.
   EarlierMember* member(NodeId id) const { return machines_[sim::index_of(id)].member; }
 
-  // A life of the earlier release, which member() returns as long as it lasts.
+  // Starts a process of the earlier release.  member() returns that process for as long as it
+  // exists.
   std::unique_ptr<Process> boot(const EarlierRelease::Seat& seat,
                                 const Ports& ports,
                                 std::function<void()> stopped);

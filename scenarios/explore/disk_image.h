@@ -1,7 +1,8 @@
 #pragma once
 
-// A member's disk for the checker: what the records are, not how LevelDB keeps them.  A write is
-// atomic here; that LevelDB makes it so is for the storage's own tests to show.
+// The model checker's model of a member's disk: the stored records, without LevelDB's files.
+// Writes are atomic in this model.  The tests of the storage layer check that LevelDB makes them
+// atomic too.
 
 #include <map>
 #include <optional>
@@ -17,19 +18,19 @@
 
 namespace holdfast::scenarios {
 
-// What a disk holds.
+// The contents of a member's disk.
 struct DiskImage {
   std::optional<Metadata> metadata;
   std::map<Position, Action> records;
 
-  // Equal images have equal bytes.
+  // Serialises the image.  Equal images give equal bytes.
   explore::Image bytes() const;
 
-  // bytes() of what a store finds that opens it: of a disk without metadata it says what a new
-  // member has.
+  // Like bytes(), but for the contents that a store reports when it opens this disk: missing
+  // metadata is replaced by the default metadata of a new member.
   explore::Image bytes_as_opened() const;
 
-  // Requires: bytes() made them.
+  // Deserialises an image.  Requires: `bytes` was returned by bytes().
   static DiskImage of(const explore::Image& bytes);
 
   void apply(const WriteBatch& batch);
@@ -37,7 +38,8 @@ struct DiskImage {
 
 class CheckedStore final : public ExploredStore {
  public:
-  // What it is asked for is entered into the trace, if there is one, which must outlive it.
+  // Creates a store with the contents `image`.  If `trace` is not null, every change that the store
+  // makes is recorded in it, and it must outlive the store.
   explicit CheckedStore(const explore::Image& image, StoreTrace* trace = nullptr)
       : disk_(DiskImage::of(image)),
         trace_(trace) {}
@@ -46,7 +48,8 @@ class CheckedStore final : public ExploredStore {
 
   void refuse_next(bool done) override { refuses_ = done; }
 
-  // Deletions since the last write may be undone, the last ones first.
+  // Deletions since the last write are not synced, so a power failure may undo any number of them,
+  // starting with the latest.
   std::vector<explore::Image> survivors() const override { return images(); }
 
   void add_state(StateHash& hash) const override;
@@ -61,16 +64,19 @@ class CheckedStore final : public ExploredStore {
   const std::vector<explore::Image>& images() const;
   std::vector<explore::Image> made_survivors() const;
 
-  // Of the change that is about to be made, if it fails: whether it happens all the same.
+  // Returns and clears the failure that refuse_next() has set up.  Nullopt means that the next
+  // change succeeds.  Otherwise the change fails, and the value says whether it takes effect
+  // nevertheless.
   std::optional<bool> take_refusal() { return std::exchange(refuses_, std::nullopt); }
 
   DiskImage disk_;
   StoreTrace* trace_;
   StoreTrace::Place place_ = 0;
   std::optional<bool> refuses_;
-  // One entry per deletion since the last write, in order.
+  // The records deleted since the last write, with one element per deletion, oldest first.
   std::vector<std::vector<Action>> unsynced_;
-  // Empty: not made since the last change.  A node asks for them in every turn of a fiber.
+  // Caches the result of survivors(), because a node needs it every time one of its fibers runs.
+  // Empty if it has not been computed since the last change.
   mutable std::vector<explore::Image> survivors_;
 };
 

@@ -1,6 +1,7 @@
 #pragma once
 
-// Configurations of the log that the checker goes through, and what came of one.
+// Runs the model checker on the replicated log.  This header defines the configurations that can be
+// searched, the options of a search, and its result.  See docs/test/checker.md.
 
 #include <memory>
 #include <string>
@@ -12,33 +13,34 @@
 
 namespace holdfast::scenarios {
 
-// Where an exploration begins, and with whom.
+// A named setup for a search: the members, the initial state, and the budget of events.
 struct Configuration {
   std::string name;
   std::string text;
   LogNodeFactoryOptions node_factory;
-  // Leads from all members being down to the state in which the search begins.
+  // The commands that lead from the state in which all members are down to the initial state of the
+  // search.
   std::vector<explore::Command> script;
-  // What may happen from there on.
+  // The budget of operations and faults for the search, not counting those of the script.
   explore::Bounds bounds;
 };
 
-// In the order of their names.
+// Returns the built-in configurations, sorted by name.
 const std::vector<Configuration>& configurations();
 
 using explore::Engine;
 
 struct ExploreOptions {
   Engine engine = Engine::kMemo;
-  // Random walks instead of a search, where there are any.
+  // If walks.walks is greater than 0, random walks are taken instead of an exhaustive search.
   explore::WalkOptions walks;
   explore::Order order = explore::Order::kBreadthFirst;
   explore::Terms terms{.disks = explore::Disks::kEager, .identity = explore::Identity::kState};
   explore::Reductions reductions;
-  // Whether it is kept what the stores were asked for.
+  // If true, the changes that the members' stores make are recorded in Explored::stores.
   bool trace_stores = false;
-  // Whether each state is asked if a fair run from it reaches the goal of the log.  Of the engine
-  // with a memory.
+  // If true, checks for each state that a fair run from that state reaches goal_of_the_log().
+  // Engine::kMemo only.
   bool liveness = false;
 };
 
@@ -46,7 +48,8 @@ struct Explored : explore::Explored {
   StoreTrace stores;
 };
 
-// The same, with all members down: what the script would do is for the search to find.
+// Returns the configuration without its script, so that the search starts with all members down.
+// The script's operations and faults are added to the budget.
 Configuration from_boot(Configuration configuration);
 
 // The configuration as a model with these members, which record the events of the log.
@@ -57,15 +60,17 @@ Explored explore_log(const Configuration& configuration,
                      const ExploreOptions& options,
                      const explore::Limits& limits);
 
-// The same with other members, who record the events of the log.  Does not trace stores.
+// Like explore_log(), but with members that `node_factory` creates.  These members must record the
+// log's usual trace events.  ExploreOptions::trace_stores is ignored.
 Explored explore_node_factory(const explore::NodeFactory& node_factory,
                               const Configuration& configuration,
                               const ExploreOptions& options,
                               const explore::Limits& limits);
 
-// What all members do, from their boots on, when this happens to them within the configuration's
-// bounds, its script aside.  The counterexample ends before the first event that is not possible
-// there, or with the first that is wrong; `confirmed` says what is.
+// Plays `events` on members that start from their first boots, within the configuration's budget
+// and without its script.  Explored::counterexample receives the events that were played.  Playing
+// stops before the first event that is not possible, or after the first event that causes a
+// violation, which Explored::confirmed then describes.
 Explored play_events(const Configuration& configuration,
                      const ExploreOptions& options,
                      const std::vector<explore::SystemEvent>& events);

@@ -1,6 +1,7 @@
 #pragma once
 
-// What a member of the checker keeps its records in.
+// The interface of the store in which a member keeps its records under the model checker.  It adds
+// fault injection and state hashing to ReplicaStore.
 
 #include <vector>
 
@@ -14,14 +15,15 @@ namespace holdfast::scenarios {
 
 class ExploredStore : public ReplicaStore {
  public:
-  // The next write or deletion fails; `done`: it has happened all the same.
+  // Makes the next write or deletion fail.  If `done` is true, the change takes effect although it
+  // reports a failure.
   virtual void refuse_next(bool done) = 0;
 
-  // What may be left after the power failed; never none.  Of a store that is asked for nothing
-  // else afterwards.
+  // Returns every disk image that a power failure could leave; there is always at least one.  The
+  // store must not be used after this call.
   virtual std::vector<explore::Image> survivors() const = 0;
 
-  // What tells it from other stores.
+  // Adds to `hash` all state that distinguishes this store from other stores.
   virtual void add_state(StateHash& hash) const = 0;
 };
 

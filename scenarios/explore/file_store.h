@@ -1,9 +1,10 @@
 #pragma once
 
-// A member's disk for a schedule that is tried as the simulator would: real LevelDB on simulated
-// files, which go from life to life.
+// A store for replaying a schedule of the model checker on real LevelDB, with simulated files that
+// persist across a member's restarts.
 //
-// The checker's idea of a disk is kept beside it, asked for the same, and must answer the same.
+// Every call is also made on the checker's disk model (CheckedStore), and the two must give the
+// same answer.
 
 #include <map>
 #include <string>
@@ -17,19 +18,20 @@
 
 namespace holdfast::scenarios {
 
-// The disks of members that are down.
+// Holds the files of members while they are down, and the result of comparing LevelDB with the disk
+// model.
 struct KeptFiles {
-  // By what the records in them are.
+  // The saved file systems, keyed by the image of the records that they contain.
   std::map<explore::Image, sim::FileSystemImage> files;
-  // Power losses after which LevelDB was opened again.
+  // The number of power failures after which LevelDB was reopened.
   std::uint64_t reopened = 0;
-  // Where LevelDB and the checker's idea of a disk differ; empty: nowhere so far.
+  // Describes the first difference between LevelDB and the disk model.  Empty if none was found.
   std::string problem;
 };
 
 class FileStore final : public ExploredStore {
  public:
-  // `kept` outlives it.
+  // `kept` must outlive this store.
   FileStore(const explore::Image& image, KeptFiles& kept);
 
   void refuse_next(bool done) override;
@@ -43,12 +45,13 @@ class FileStore final : public ExploredStore {
   StoreResult<std::size_t> erase_below(Position bound, std::size_t records_max) override;
 
  private:
-  // Both must say the same of what they were asked for.
+  // Records a problem in `kept_` unless `same` is true, which means that LevelDB and the model gave
+  // the same answer to the call named `asked`.
   void expect(bool same, const char* asked) const;
 
   KeptFiles& kept_;
   CheckedStore model_;
-  // Asking what survives takes its power away.
+  // Mutable because survivors() simulates a power failure on this machine.
   mutable Machine machine_;
 };
 

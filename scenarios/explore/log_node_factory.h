@@ -1,6 +1,7 @@
 #pragma once
 
-// The log for the checker: the members that production runs, each with a small application.
+// Creates the nodes on which the model checker explores the replicated log.  Each node is a member
+// with the production code, and a small application that performs operations on it.
 
 #include <cstdint>
 #include <memory>
@@ -18,50 +19,53 @@
 
 namespace holdfast::scenarios {
 
-// Operations of the application, as kinds of the checker's budget.
+// The operations of the application.  The checker's budget limits how often each kind occurs.
 enum class LogOperation : std::uint8_t {
   kElect,
   kAppend,
-  kTruncate,   // everything up to the last acknowledged position
-  kCatchUp,    // and read what there is
-  kRead,       // all that was acknowledged to anybody, by a barrier
-  kRetry,      // the first append of the run once more, under its key
-  kOverreach,  // a truncation of more than was acknowledged to anybody, which must be refused
-  kTrim,       // everything below the last acknowledged position
-  kChange,     // makes LogNodeFactoryOptions::wanted the members of the log
+  kTruncate,   // Truncates up to and including the last acknowledged position.
+  kCatchUp,    // Catches up, then reads the log.
+  kRead,       // Uses a barrier to read everything that was acknowledged to any client.
+  kRetry,      // Repeats the first append of the run with the same idempotency key.
+  kOverreach,  // Truncates beyond what was acknowledged to any client, which must be refused.
+  kTrim,       // Truncates everything below the last acknowledged position.
+  kChange,     // Changes the member list to LogNodeFactoryOptions::wanted.
 };
 
 constexpr std::uint8_t kLogOperations = 9;
 
 struct LogNodeFactoryOptions {
-  // All machines.
+  // The total number of nodes, including the newcomers.
   std::uint8_t members = 3;
-  // So many of the last ones are no members at first, and listen.
+  // The number of nodes, counted from the last one, that start as listeners rather than members.
   std::uint8_t newcomers = 0;
-  // Bit n: node n is to be a member.  0: the members stay as they are, and nobody asks for a
-  // change.
+  // The member list that LogOperation::kChange asks for: bit n is set if node n is to be a member.
+  // If 0, no change is ever requested.
   std::uint32_t wanted = 0;
-  // An application goes on with a writer whose write failed, until it is told that it is not
-  // elected.
+  // If true, an application keeps using its writer after a failed write, until it is told that it
+  // is not elected.
   bool careless = false;
-  // A write is given up after a few alarms.
+  // If true, the write deadline is so short that a write times out after a few alarms.
   bool impatient = false;
-  // What is read of a disk for a read is one entry at a time.
+  // If true, a read fetches only one entry at a time from the disk.
   bool in_pieces = false;
   MesosCompat compat{};
-  // Nobody initialised the log; the members do it themselves.
+  // If true, the disks start uninitialised, and the members initialise the log themselves.
   bool blank = false;
-  // A disk that is lost comes back as it was when the log was initialised, and members that start
-  // ask the others what they remember.
+  // If true, a lost disk is replaced by a copy from the time when the log was initialised, and a
+  // starting member asks the others what they remember about it.
   bool older_copies = false;
-  // What the stores are asked for is entered there; outlives the node factory.
+  // If not null, the changes that the stores make are recorded here.  Must outlive the node
+  // factory.
   StoreTrace* stores = nullptr;
-  // Members keep their records in LevelDB, on simulated files that are kept there while they are
-  // down; outlives the node factory.  Nothing: records are kept as they are.
+  // If not null, members store their records in LevelDB on simulated files, and this object holds
+  // the files while a member is down.  Must outlive the node factory.  If null, members use the
+  // in-memory disk model (CheckedStore).
   KeptFiles* files = nullptr;
 };
 
-// All members vote, then an election is won, then an append is acknowledged.
+// Returns the goal of the liveness check: all members vote, then an election is won, then an append
+// is acknowledged.
 explore::Goal goal_of_the_log();
 
 class LogNodeFactory final : public explore::NodeFactory {

@@ -1,17 +1,19 @@
 #pragma once
 
-// What is right for the log, as an oracle of the checker: Lamport's Voting runs beside the code.
+// The oracle with which the model checker decides whether the log behaves correctly.  It runs
+// Lamport's TLA+ module Voting ("Paxos" in tlaplus/Examples) on the events that the members report.
 //
-// A promise that was said is IncreaseMaxBal, an acceptance VoteFor.  Each vote must be safe where
-// it is said: no other value was or can be chosen in a lower ballot (SafeAt of the module Voting,
-// "Paxos" in tlaplus/Examples).  So what is chosen never changes, and it is enough to ask of
-// learners and clients that they were told nothing else, and that reads have all of it.  What was
-// said stays said: wipes leave the ghosts of votes behind, and the ballots that they were given in.
+// A reported promise is Voting's action IncreaseMaxBal, and a reported acceptance is VoteFor.  Each
+// vote must be safe when it is reported: no other value was chosen, or can still be chosen, in a
+// lower ballot (Voting's SafeAt).  It follows that a chosen value never changes.  So it only
+// remains to check that learners and clients are told nothing but chosen values, and that reads
+// omit none of them.  The oracle keeps a member's votes and their ballots even after the member
+// loses its disk.
 //
-// Where the members of the log change, votes are counted by the list under which they were said.
-// That lists may be counted so is judged as well: each version is one list, differs from the one
-// before by one member at most, and takes effect after a quorum confirmed that it has the whole
-// log.
+// When the member list changes, each vote is counted under the list that was in force when the vote
+// was cast.  The oracle also checks the conditions that make this sound: each version number stands
+// for one list, which differs from the previous list by at most one member, and which takes effect
+// only after a quorum has confirmed that it has the whole log.
 
 #include <cstdint>
 #include <map>
@@ -26,7 +28,8 @@ namespace holdfast::scenarios {
 
 class LogOracle final : public explore::Oracle {
  public:
-  // Members have the ids 1 to `members`; so many of the last ones are `newcomers`.
+  // The nodes have the ids 1 to `members`.  The last `newcomers` of them are not in the initial
+  // member list.
   explicit LogOracle(std::uint32_t members, std::uint32_t newcomers = 0)
       : members_(members),
         founders_(members - newcomers) {}

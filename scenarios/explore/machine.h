@@ -1,7 +1,7 @@
 #pragma once
 
-// A machine of the checker on which LevelDB runs: simulated files, and the store that production
-// uses on them.
+// A simulated machine for the model checker's storage checks: the production store (LevelDB) on a
+// simulated file system.
 
 #include <cstddef>
 #include <memory>
@@ -20,13 +20,15 @@ namespace holdfast::scenarios {
 class Machine {
  public:
   struct Terms {
-    // So many zeros are written ahead of logs, as production does; 0: none.
+    // The number of zero bytes that are written ahead of the end of LevelDB's log files, as in
+    // production.  0 turns this padding off.
     std::size_t log_padding = 4096;
-    // For tests of those who look: files are as LevelDB leaves them, without the syncs that we add.
+    // If true, the directory syncs that holdfast adds to LevelDB are left out.  Tests use this to
+    // show that the storage checks detect the resulting data loss.
     bool directories_unsynced = false;
   };
 
-  // With an empty directory.
+  // Creates a machine with an empty data directory.
   explicit Machine(const Terms& terms);
 
   ~Machine() { close(); }
@@ -40,17 +42,18 @@ class Machine {
 
   StoreResult<Restored> open();
 
-  // Requires, for all but kOpen, that it is open.
+  // Applies the change to the store.  Requires: the store is open, unless the change is kOpen.
   StoreResult<void> apply(const StoreChange& change);
   StoreResult<std::size_t> erase_below(Position bound, std::size_t records_max);
   StoreResult<std::vector<Action>> read(Position from, Position to, std::size_t bytes_max);
 
   void close();
 
-  // Puts it there as earlier lives did, and ends this one.  Requires: nothing is there.
+  // Writes the records of `image` to the disk, as if an earlier process had stored them, and then
+  // closes the store.  Requires: the disk is empty.
   void prepare(const explore::Image& image);
 
-  // Opens it: what is on its disk, as a store finds it, or why it does not open.
+  // Opens the store and returns its contents, or the error that prevents it from opening.
   StoreResult<DiskImage> contents();
 
  private:

@@ -1,11 +1,13 @@
 #pragma once
 
-// The checker takes a write of the store for something that happens or does not.  Here that is
-// shown of the store that production uses, for the very writes that an exploration made: real
-// LevelDB on a simulated disk, which loses power at every change of a file that a write consists
-// of, with every beginning of what was not synced left, and directories in every way that
-// DirectoryModel knows of. After each of them it is opened again: the write is there whole or not
-// at all, and all before it.
+// Checks the model checker's assumption that a write to the store is atomic, for exactly the writes
+// that a search made.
+//
+// The writes are repeated on real LevelDB with a simulated disk.  The disk loses power at every
+// file operation of a write, keeping every possible prefix of the unsynced data, and treating
+// unsynced directory entries in every way that sim::DirectoryModel allows.  After each power
+// failure LevelDB is reopened.  It must then have all earlier writes, and either all or nothing of
+// the interrupted write.
 
 #include <cstdint>
 #include <functional>
@@ -16,27 +18,33 @@
 namespace holdfast::scenarios {
 
 struct StorageCheckOptions {
-  // Bytes that were not synced are cut at every multiple of this, and at both ends.
+  // Unsynced data is cut off at every multiple of this number of bytes, and at its start and its
+  // end.
   std::size_t cut_bytes = 1;
-  // So many zeros are written ahead of logs, as production does; 0: none.
+  // The number of zero bytes that are written ahead of the end of LevelDB's log files, as in
+  // production.  0 turns this padding off.
   std::size_t log_padding = 4096;
-  // Asked before each step; false ends the check.
+  // Called before each step of the trace, with the number of steps done.  If it returns false, the
+  // check stops.
   std::function<bool(std::uint64_t done)> go_on;
-  // For tests of this check: files are as LevelDB leaves them, without the syncs that we add.
+  // If true, the directory syncs that holdfast adds to LevelDB are left out.  Tests use this to
+  // show that the check detects the resulting data loss.
   bool directories_unsynced = false;
 };
 
 struct StorageChecked {
-  std::uint64_t steps = 0;   // of the trace, that were checked
-  std::uint64_t losses = 0;  // of power
-  std::uint64_t images = 0;  // of those, with files that were not the same before: opened again
-  std::uint64_t kept = 0;    // of those, with the change in flight whole
+  std::uint64_t steps = 0;   // Steps of the trace that were checked.
+  std::uint64_t losses = 0;  // Power failures that were simulated.
+  // Power failures that left a new state of the files, so that LevelDB was reopened.
+  std::uint64_t images = 0;
+  std::uint64_t kept = 0;  // Reopenings that found the interrupted change complete.
   bool stopped = false;
-  // What is wrong, with the step and the cut; nothing: all held.
+  // Describes the first problem, with the step and the point of the power failure.  Empty if the
+  // check passed.
   std::string problem;
 };
 
-// Ends with the first problem.
+// Checks every change in `trace`, and stops at the first problem.
 StorageChecked check_storage(const StoreTrace& trace, const StorageCheckOptions& options);
 
 }  // namespace holdfast::scenarios

@@ -1,6 +1,8 @@
 #pragma once
 
-// What the stores of an exploration were asked to do: every sequence of changes in one life, once.
+// Records the changes that the members' stores made during a search of the model checker, so that
+// storage_check.h can repeat them on LevelDB.  Each distinct sequence of changes between a boot and
+// the end of a process is recorded once.
 
 #include <compare>
 #include <cstddef>
@@ -15,38 +17,40 @@
 
 namespace holdfast::scenarios {
 
-// A change that a store was asked for.
+// One call to a store: an open, a write or a deletion.
 struct StoreChange {
   enum class Kind : std::uint8_t { kOpen, kWrite, kErase };
 
   Kind kind = Kind::kOpen;
-  explore::Image image;       // kOpen: what was on the disk
-  WriteBatch batch;           // kWrite
-  Position bound;             // kErase
-  std::size_t records_max{};  // kErase
+  explore::Image image;       // For kOpen: the contents of the disk.
+  WriteBatch batch;           // For kWrite: the batch that is written.
+  Position bound;             // For kErase: records below this position are deleted.
+  std::size_t records_max{};  // For kErase: the maximum number of records to delete.
 };
 
-// A tree: changes with a common beginning share it.
+// A prefix tree of sequences of changes: sequences that begin with the same changes share those
+// steps.
 class StoreTrace {
  public:
-  // Place 0 is before every open.
+  // Identifies a step in the tree.  Place 0 is the root, whose children are the opens.
   using Place = std::uint32_t;
 
   struct Step {
     Place before = 0;
-    std::uint32_t depth = 0;  // changes up to this one, the open included
+    std::uint32_t depth = 0;  // The number of changes from the open to this step, both included.
     StoreChange change;
   };
 
-  // Where the trace is once this was done there; entered if it is new.
+  // Returns the step that follows `before` with this change.  Adds the step if it is new.
   Place add(Place before, const StoreChange& change);
 
-  // Steps 1 to steps(), in the order in which they were entered: each after the one before it.
+  // Returns the number of steps.  Their places are 1 to steps(), in the order in which they were
+  // added, so each step has a higher number than its parent.
   std::size_t steps() const { return steps_.size(); }
 
   const Step& step(Place place) const { return steps_[place - 1]; }
 
-  // From the open up to this one.
+  // Returns the path of steps from the open to `place`.
   std::vector<Place> way_to(Place place) const;
 
  private:

@@ -1,11 +1,11 @@
 #pragma once
 
-// A schedule of the checker tried with what the simulator has: members on real LevelDB and
-// simulated files, judged by all properties.
+// Confirms a schedule of the model checker by replaying it under the simulator's conditions: the
+// members use real LevelDB on simulated files, and the simulator's judges check the events.
 //
-// The checker's search has neither: a disk there is a map of records, and who judges is an oracle
-// whose memory must be small, since it is part of every state.  What it finds is worth showing if
-// these say so as well.
+// The search itself uses neither.  Its disk is a map of records, and it checks events with an
+// oracle whose memory must be small, because that memory is part of every state.  A counterexample
+// is therefore more convincing if the judges report a violation too.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,28 +17,34 @@
 namespace holdfast::scenarios {
 
 struct Tried {
-  // Of the schedule; fewer than there are: the next is not possible there.
+  // The number of events that were played.  If the schedule has more, its next event was not
+  // possible in the replay.
   std::size_t events = 0;
-  // What the judges say who sit where so many disks may be lost, first things first: "voting:
-  // member 1 ..."; empty: nothing.
+  // The violations that the judges reported, in the order found, such as "voting: member 1 ...".
+  // If the budget allows more lost disks than the log survives, only the judges whose properties
+  // still hold are active.
   std::vector<std::string> violations;
-  // After so many events.  Nothing is wrong: of no meaning.
+  // The number of events after which the violations were found.  Meaningless if `violations` is
+  // empty.
   std::size_t wrong_after = 0;
-  // Power losses after which LevelDB was opened again.
+  // The number of power failures after which LevelDB was reopened.
   std::uint64_t reopened = 0;
-  // Where LevelDB and the checker's idea of a disk differ, which is a bug of one of them.
+  // If not empty, describes a difference between LevelDB and the checker's disk model, which is a
+  // bug in one of them.
   std::string problem;
 
-  // What happened there is what happened to the checker, in so many events.
+  // Returns true if the replay matched the search: all `of` events of the schedule were possible,
+  // and LevelDB agreed with the disk model.
   bool agrees(std::size_t of) const { return events == of && problem.empty(); }
 };
 
-// The configuration's script aside; what happens stays within its bounds.
+// Replays `events` within the configuration's budget.  The configuration's script is not played.
 Tried try_events(const Configuration& configuration,
                  const ExploreOptions& options,
                  const std::vector<explore::SystemEvent>& events);
 
-// Who judges: the properties but those that say what a healed cluster does.
+// Returns the names of the properties that try_events() checks.  It omits `progress` and `steady`,
+// which apply only to a cluster without faults.
 std::vector<std::string> tried_properties();
 
 }  // namespace holdfast::scenarios

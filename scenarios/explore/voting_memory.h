@@ -1,6 +1,7 @@
 #pragma once
 
-// What the oracle of the log remembers (log_oracle.h).
+// The state of the model checker's oracle for the log (log_oracle.h): the promises and votes that
+// members have reported, the chosen values, and what clients were told.
 
 #include <cstdint>
 #include <map>
@@ -15,20 +16,21 @@ struct VotingMemory {
   using Ballot = std::uint64_t;
   using Position = std::uint64_t;
   using Digest = std::uint64_t;
-  // Of a list of members.
+  // The version number of a member list.
   using Version = std::uint64_t;
-  // Of member i + 1, at index i.
+  // One incarnation number per member; index i belongs to member i + 1.  A member gets a new
+  // incarnation number when it recovers from the loss of its disk.
   using Numbers = std::vector<std::uint16_t>;
 
   struct Vote {
     Digest value = 0;
-    // What the voter knew of all members' incarnations.
+    // The incarnation numbers of all members, as the voter knew them when it voted.
     Numbers known;
 
     bool operator==(const Vote&) const = default;
   };
 
-  // In which ballot, and under which list of members.
+  // The ballot in which a vote was cast, and the version of the member list that was in force.
   struct Booth {
     Ballot ballot = 0;
     Version version = 0;
@@ -36,30 +38,30 @@ struct VotingMemory {
     friend auto operator<=>(const Booth&, const Booth&) = default;
   };
 
-  // What an acceptor said of one position.
+  // The promise and the votes that an acceptor has reported for one position.
   struct Spot {
-    // No lower ballot is voted in.
+    // The acceptor must not vote in a lower ballot than this.
     Ballot promised = 0;
     std::map<Booth, Vote> votes;
 
     bool operator==(const Spot&) const = default;
   };
 
-  // A member in one life of its disk.
+  // The promises and votes of one incarnation of a member.
   struct Acceptor {
-    // Of all positions of which it has said nothing by itself.
+    // The promise that applies to all positions that have no entry in `spots`.
     Ballot promised = 0;
     std::map<Position, Spot> spots;
 
     bool operator==(const Acceptor&) const = default;
   };
 
-  // The last time that a member said that it has everything up to a position on its disk, before a
-  // list of members was written.
+  // A member's latest confirmation that its disk has the whole log up to the position `upto`.  A
+  // quorum must confirm this before a new member list is written.
   struct Confirmed {
     Ballot ballot = 0;
     Position upto = 0;
-    // Of its list.
+    // The version of the member's list at the time of the confirmation.
     Version version = 0;
 
     friend auto operator<=>(const Confirmed&, const Confirmed&) = default;
@@ -68,69 +70,74 @@ struct VotingMemory {
   struct Member {
     std::uint16_t incarnation = 0;
     bool voting = false;
-    // Its disk was lost, and what was found since said VOTING: an older copy, which must not vote.
+    // True if the member lost its disk, and the disk that it has found since has the status VOTING.
+    // That disk is an older copy, so the member must not vote.
     bool may_be_copy = false;
-    // Of the list that it last said to be in force, and of the one on its disk.
+    // The version of the member list that the member last reported as in force, and the version on
+    // its disk.
     Version version = 0;
     Version stored_version = 0;
-    // Until the list is known that it was asked for.
+    // The member's latest confirmation.  Cleared once the next version of the member list appears.
     std::optional<Confirmed> confirmed;
-    // What it knows of all members' incarnations, and how much of that is on its disk.
+    // The incarnation numbers of all members as this member knows them, in memory and on its disk.
     Numbers known;
     Numbers stored;
-    // Where it said that its log begins.
+    // The first position of the member's log, as the member last reported it.
     Position begin = 0;
-    // By incarnation.
+    // The member's promises and votes, keyed by incarnation number.
     std::map<std::uint16_t, Acceptor> acceptors;
 
     bool operator==(const Member&) const = default;
   };
 
-  // Who votes under one version of the list of members.
+  // One version of the member list.
   struct List {
-    // Bit i: member i + 1.
+    // Bit i is set if member i + 1 is in the list.
     std::uint64_t members = 0;
     Digest digest = 0;
 
     bool operator==(const List&) const = default;
   };
 
-  // The votes for a position where something is chosen are forgotten.
+  // The value that is chosen at a position.  Once a value is chosen, the oracle forgets the votes
+  // for that position.
   struct Chosen {
     Digest value = 0;
     std::uint64_t flags = 0;
-    // The lowest in which a quorum was seen.
+    // The lowest ballot in which a quorum was seen to vote for the value.
     Ballot ballot = 0;
 
     bool operator==(const Chosen&) const = default;
   };
 
-  // An operation of a client.
+  // An operation that a client has called.
   struct Call {
-    Digest value = 0;                      // of an append
-    std::optional<Position> acknowledged;  // of an election or a barrier: what was, when called
-    bool failed = false;                   // of an append: the client was told so
+    Digest value = 0;  // For an append: the hash of the entry.
+    // For an election or a barrier: the highest acknowledged position at the time of the call.
+    std::optional<Position> acknowledged;
+    bool failed = false;  // For an append: true if the client was told that the append failed.
 
     bool operator==(const Call&) const = default;
   };
 
   std::vector<Member> members;
-  // As far as anybody was heard of one; 0: the founders.
+  // Every member list that any member has reported, by version.  Version 0 lists the initial
+  // members.
   std::map<Version, List> lists;
   std::map<Position, Chosen> chosen;
-  // Where a chosen TRUNCATE begins the log.
+  // The first position of the log, according to the chosen TRUNCATE entries.
   Position begin = 0;
-  // The highest position that a client was told.
+  // The highest position that was acknowledged to any client.
   std::optional<Position> acknowledged;
   std::map<std::uint64_t, Call> calls;
-  // What was appended again.
+  // The hashes of the entries whose append was retried.
   std::set<Digest> retried;
 
   bool operator==(const VotingMemory&) const = default;
 
   std::string bytes() const;
 
-  // Requires: bytes() made them.
+  // Deserialises a memory.  Requires: `bytes` was returned by bytes().
   static VotingMemory of(const std::string& bytes);
 };
 

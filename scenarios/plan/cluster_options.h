@@ -1,7 +1,8 @@
 #pragma once
 
-// What of a simulated cluster can be chosen besides its world (sim/plan/options.h): the members'
-// own settings, where they store, and what is broken on purpose.
+// The settings of a simulated cluster: the members' options, their kind of store, and bugs that are
+// planted on purpose.  The settings of the simulated network, clocks and disks are in
+// sim/plan/options.h.
 
 #include <cstdint>
 #include <string>
@@ -22,100 +23,111 @@ enum class StoreKind : std::uint8_t {
   kMemory,
 };
 
-// Members that serve clients as in production (protocol/service), and those clients.
+// Settings for runs in which the members serve simulated clients with the production code in
+// protocol/service.
 struct ClientSettings {
-  // 1: the last node is no member, but the machine of all clients.
+  // If 1, the run has clients.  They all run on the last node, which is then not a member.
   std::int64_t on = 0;
-  // Of each member.
+  // The limits of each member: client connections, requests in progress, waiting reads, bytes of
+  // answers queued for one client, and the free space below which a disk counts as low.
   std::int64_t connections_max = 64;
   std::int64_t requests_max = 256;
   std::int64_t awaiting_max = 256;
   std::int64_t queue_bytes_max = 64 << 10;
   std::int64_t reserve_bytes = 2 << 20;
-  // What the files of members with even numbers have for `key_positions`; 0: what the others have.
+  // If not 0, members with even ids use this value for the option `key_positions`, so that the
+  // members' configurations differ.
   std::int64_t even_key_positions = 0;
-  // From `clocks_wrong_from` on, the wall clocks of the first `wrong_clocks` members are behind by
-  // `clock_error`, or ahead if `clocks_ahead` is 1.
+  // From the time `clocks_wrong_from` on, the wall clocks of the first `wrong_clocks` members are
+  // behind by `clock_error`, or ahead by that much if `clocks_ahead` is 1.
   std::int64_t wrong_clocks = 0;
   std::int64_t clocks_ahead = 0;
   Duration clock_error;
   Duration clocks_wrong_from;
-  // For the judges `available` and `truthful`; the timeouts of clients are parts of it.
+  // The time for which the judges `available` and `truthful` let the cluster settle after a change.
+  // The clients' timeouts are fractions of this time.
   Duration bound = Duration::seconds(3);
 };
 
-// The options that members have in common, with the defaults of simulated ones, and what else there
-// is to choose.  member_options() fills in who a member is.
+// The options that all members share, with defaults for simulation, and the other settings of the
+// cluster.  member_options() adds the identity of one member.
 struct ClusterOptions : NodeOptions {
   ClusterOptions();
 
   StoreKind store = StoreKind::kLevelDb;
-  // LevelDB's memtable: small ones are flushed and compacted within a run.
+  // The size of LevelDB's memtable.  With a small memtable, flushes and compactions happen even in
+  // a short run.
   std::int64_t write_buffer_bytes = 256 << 10;
   // See storage::LevelDbOptions.
   std::int64_t compact_after_erased = 10'000;
   std::int64_t compact_after_bytes = 8 << 20;
-  // 0: LevelDB runs without the Env that syncs directories.  It then loses acknowledged writes on a
-  // strict disk, which the testbed must notice.
+  // If 0, LevelDB runs without our leveldb::Env that syncs directories.  On a simulated disk that
+  // requires those syncs, it then loses acknowledged writes, which the judges must detect.
   std::int64_t directory_sync = 1;
-  // 1: the canary.  Each node answers before its commit is durable, which the testbed must notice.
+  // If 1, turns on the canary, a planted bug that the judges must detect: each node answers before
+  // its commit is durable.
   std::int64_t canary = 0;
-  // 1: an application goes on with its writer after a refused write, until it is told that it is
-  // not elected.  Careless, and allowed.
+  // If 1, an application keeps using its writer after a refused write, until it is told that it is
+  // not elected.  This is careless, but the API allows it.
   std::int64_t careless_clients = 0;
 
-  // The first position of the log: keys change their width and old releases their sign at 2^31,
-  // 2^32 and 10^10.
+  // The first position of the log.  A high value tests the positions 2^31, 2^32 and 10^10, at which
+  // storage keys change their width or old releases overflow a signed integer.
   std::uint64_t first_position = 0;
 
-  // So many of the last nodes are no members at first.
+  // The number of nodes, counted from the last one, that are not members at the start of the run.
   std::int64_t newcomers = 0;
 
-  // The elector only.  0: no preference.  Else the members coordinate in the order of their ids,
-  // beginning with this one and going round.
+  // Applies only if the elector chooses the coordinator.  The members are preferred as coordinator
+  // in the order of their ids, starting at this id and wrapping around.  0 means no preference.
   std::int64_t preferred = 0;
 
-  // What the judge of steadiness objects to (properties/liveness/steady.h); 0: to nothing.
+  // The limits that the judge `steady` enforces (properties/liveness/steady.h): the number of
+  // elections, and the time without a coordinator.  0 means no limit.
   std::int64_t elections_max = 0;
   Duration leaderless_max;
 
-  // 1: it objects to members that keep too much in memory for their disks, or on them.  Not where
-  // resends are frequent: a member also asks itself again, and its answers wait as well.
+  // If 1, it is a violation when a member keeps too much data waiting in memory for its disk, or
+  // leaves too much data on its disk.  Do not use this where requests are resent often: a member
+  // also resends requests to itself, and the answers to those wait for the disk too.
   std::int64_t judges_disks = 0;
 
-  // 1: it objects to different learned values that nobody has noticed by the end of the run.
+  // If 1, it is a violation when members have learned different values for a position and no member
+  // has noticed the conflict by the end of the run.
   std::int64_t judges_conflicts = 0;
 
   ClientSettings clients;
 
-  // Of all settings.
+  // Compares all settings.
   bool operator==(const ClusterOptions& other) const;
 };
 
-// Chooses every setting anew for a seed, over orders of magnitude.
+// Chooses a random value for every setting from the seed.  The values range over orders of
+// magnitude.
 ClusterOptions draw_cluster_options(std::uint64_t seed);
 
-// Of the nodes of a world, those that are or may become members: the first ones.
+// Returns the number of nodes that are members or may become members.  These are the nodes with the
+// lowest ids.
 inline int members_in(const sim::WorldOptions& world, const ClusterOptions& cluster) {
   return static_cast<int>(world.nodes - cluster.clients.on);
 }
 
-// The settings of one member.  Requires: 1 <= nodes.
+// Returns the options of the member `self`.  Requires: 1 <= nodes.
 NodeOptions member_options(const ClusterOptions& options, int nodes, NodeId self);
 
-// Empty, or the first thing wrong and what to do.
+// Returns an empty string if the options are valid, otherwise the first problem and how to fix it.
 std::string validate(const ClusterOptions& options);
 
-// Name and value of each setting, as set_option() reads them.
+// Returns the name and value of each setting, in the form that set_option() accepts.
 std::vector<std::pair<std::string, std::string>> list_options(const ClusterOptions& options);
 
-// One line per setting: name, value with unit, what it is.
+// Returns one line per setting, with its name, its value and unit, and its description.
 std::string describe(const ClusterOptions& options);
 
-// Returns what is wrong, or nothing.
+// Changes the setting `name`.  Returns an error message, or an empty string on success.
 std::string set_option(ClusterOptions& options, std::string_view name, std::string_view value);
 
-// The same for a name that may be the world's or the cluster's.
+// Like the function above, but `name` may be a setting of the world or of the cluster.
 std::string set_option(sim::WorldOptions& world,
                        ClusterOptions& cluster,
                        std::string_view name,

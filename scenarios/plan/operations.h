@@ -1,7 +1,8 @@
 #pragma once
 
-// What applications do in a run, as data: the client's half of a run's decisions, next to the
-// faults.  Drawn from a seed, generated and shrunk by RapidCheck, written to plan files.
+// The workload of a simulated run: a list of operations that applications and clients perform at
+// given times.  A run's plan has this list beside its list of faults.  Operations are generated
+// from a seed or by RapidCheck, removed by shrinking, and stored in plan files.
 
 #include <cstdint>
 #include <iosfwd>
@@ -19,73 +20,82 @@
 namespace holdfast::scenarios {
 
 enum class OperationKind : std::uint8_t {
-  kElect = 1,      // start the node's writer
-  kAppend = 2,     // append `arg` entries at once; starts the writer first if it has none
-  kTruncate = 3,   // keep the last `arg` acknowledged positions
-  kRead = 4,       // read the last `arg` positions of what is learned locally; 0: all of it
-  kCatchUp = 5,    // catch up, then read all of it
-  kRetry = 6,      // append `arg` entries that were appended before again, under their keys
-  kBarrier = 7,    // wait for everything acknowledged so far, then read all of it
-  kAwait = 8,      // wait for the last position that any client was told, then read it
-  kCopy = 9,       // catch up and read all of it, again as long as truncations overtake it
-  kOversize = 10,  // append an entry of `arg` bytes more than are allowed, which must be refused
-  kStranger = 11,  // everybody but the node hears a frame that is not of this cluster; `arg`: which
-  // The coordinator, if there is one, is to make `members` the members.
+  kElect = 1,     // Starts the node's writer, which runs an election.
+  kAppend = 2,    // Appends `arg` entries at once, after starting the node's writer if necessary.
+  kTruncate = 3,  // Truncates all but the last `arg` acknowledged positions.
+  kRead = 4,      // Reads the last `arg` positions that the node has learned, or all if `arg` is 0.
+  kCatchUp = 5,   // Catches up, then reads the whole log.
+  kRetry = 6,     // Repeats `arg` earlier appends with their idempotency keys.
+  kBarrier = 7,   // Waits until the node has all acknowledged entries, then reads the whole log.
+  kAwait = 8,     // Waits for the highest position acknowledged to any client, then reads it.
+  kCopy = 9,  // Catches up and reads the whole log; starts over if a truncation overtakes the read.
+  kOversize = 10,  // Appends an entry that is `arg` bytes too large, which must be refused.
+  // Sends all other nodes a frame that is foreign to this cluster; `arg` selects it.
+  kStranger = 11,
+  // Asks the coordinator, if there is one, to change the member list to `members`.
   kChange = 12,
 
-  // Only where there are clients (ClientSettings).  They run on a machine of their own; `node` is
-  // the member that they ask first.
-  kCall = 13,          // `arg` clients come, append one entry each, and go
-  kCallAgain = 14,     // one appends `arg` earlier entries again, under their keys
-  kStream = 15,        // one has `arg` appends in flight on one connection
-  kCallTruncate = 16,  // one truncates all but `arg` acknowledged positions
-  kTail = 17,          // `arg` readers come, choose where to read, and follow the log
-  kTailAt = 18,        // the same, all at the node
-  kLeave = 19,         // `arg` readers go
-  kStall = 20,         // one sends `arg` reads to the node, and does not take the answers
-  kHandOver = 21,      // one asks for a hand-over to the node
-  kBlockName = 22,     // the name server does not answer for the node for `arg` ms
-  kBlockLog = 23,      // the reader of the node's log hangs for `arg` ms
-  kStop = 24,          // the node is told to end, and is started again
+  // The kinds from kCall to kStop need a run with clients (ClientSettings).  The clients run on a
+  // separate machine, and `node` is the member that they contact first.
+  kCall = 13,          // `arg` clients connect, append one entry each, and disconnect.
+  kCallAgain = 14,     // A client repeats `arg` earlier appends with their idempotency keys.
+  kStream = 15,        // A client has `arg` appends in flight on one connection.
+  kCallTruncate = 16,  // A client truncates all but the last `arg` acknowledged positions.
+  kTail = 17,          // `arg` reading clients each choose a member and follow the log there.
+  kTailAt = 18,        // Like kTail, but all of the clients read at `node`.
+  kLeave = 19,         // `arg` of the clients that follow the log disconnect.
+  kStall = 20,         // A client sends `arg` reads to `node` and does not receive the answers.
+  kHandOver = 21,      // A client asks the coordinator to hand its role over to `node`.
+  kBlockName = 22,     // Name look-ups for `node` hang for `arg` ms.
+  kBlockLog = 23,      // The consumer of the node's diagnostic log output hangs for `arg` ms.
+  kStop = 24,          // The node is told to shut down, and is then restarted.
 
-  // Only where a user's state machine runs on the members (guest.h).
-  kAsk = 25,     // a client makes `call` for `key`, first at the node; `arg` seeds its draws
-  kStrike = 26,  // the node loses power at its next moment that `arg` aims at
+  // kAsk and kStrike need a run in which a user's state machine runs on the members (guest.h).
+  // A client makes the call `call` for `key`, first at `node`.  `arg` seeds the call's random
+  // numbers.
+  kAsk = 25,
+  // The node loses power at its next crash point (Host::moment()) whose name is selected by `arg`.
+  // The value 1 selects every name.
+  kStrike = 26,
 
-  // Only beside an earlier release (rollout.h).  The node runs today's code, or that release, from
-  // its next start on; unless `arg` is 0, its process is ended now.
+  // kUpgrade and kDowngrade need a run with an earlier release (rollout.h).  From its next start
+  // on, the node runs the current code (kUpgrade) or the earlier release (kDowngrade).  Unless
+  // `arg` is 0, the node's process is ended immediately.
   kUpgrade = 27,
   kDowngrade = 28,
 
-  // Only where there are clients.  One finishes the upgrade, holds the last `arg` acknowledged
-  // positions, and has the log keep entries for a second.
+  // Needs a run with clients.  A client finishes the upgrade of the cluster, places a retention
+  // hold on the last `arg` acknowledged positions, and sets the retention age to one second.
   kRetain = 29,
 };
 
 struct Operation {
-  // Since the run began.
+  // Simulated time since the start of the run.
   Duration at;
-  // Which node's application acts; nothing happens while the node is down.
+  // The node whose application performs the operation.  Nothing happens if the node is down.
   NodeId node;
   OperationKind kind = OperationKind::kAppend;
   std::uint32_t arg = 1;
-  // kChange only.
+  // The new member list.  Used only by kChange.
   sim::NodeSet members{};
-  // kAsk only; words without blanks.
+  // The name of the call and its key, both without spaces.  Used only by kAsk.
   std::string call = {};
   std::string key = {};
 
   bool operator==(const Operation&) const = default;
 };
 
-// "append at=1500ms node=2 arg=3", "change at=2s node=1 members=1,2,4"
+// Formats an operation, for example as "append at=1500ms node=2 arg=3" or "change at=2s node=1
+// members=1,2,4".
 std::string to_string(const Operation& operation);
 std::ostream& operator<<(std::ostream& out, const Operation& operation);
 
-// None, and `error` says why and what to do.
+// Parses the format of to_string().  On failure, returns nullopt and sets `error` to a message that
+// says what is wrong and how to fix it.
 std::optional<Operation> parse_operation(std::string_view line, std::string& error);
 
-// How much of what; a mean time of 0 leaves a kind out.
+// How often each kind of operation is generated.  Each duration is the mean time between two
+// operations of that kind; 0 turns the kind off.
 struct WorkloadOptions {
   Duration appends_every = Duration::milliseconds(40);
   Duration elections_every = Duration::seconds(2);
@@ -99,16 +109,19 @@ struct WorkloadOptions {
   Duration oversizes_every;
   Duration strangers_every;
   std::uint32_t burst_max = 8;
-  // Of a million appends, how many come from the node that acts most: the others' duel with it.
+  // The share of writes and elections, in parts per million, that are given to one favoured node.
+  // The rest go to random nodes, which thereby compete with the favoured node for the role of
+  // coordinator.
   std::int64_t favourite_ppm = 800'000;
 };
 
 WorkloadOptions draw_workload(std::uint64_t seed, Duration length);
 
-// The one operation of a phase (sim::FaultKind::kPhase), chosen by the fault's `arg`.
+// Returns the single operation that is performed during a fault of the kind sim::FaultKind::kPhase.
+// `arg` is the argument of that fault, and selects the operation.
 Operation phase_operation(std::int64_t nodes, std::int64_t arg);
 
-// Ordered by time, none at or after world.length.
+// Generates the operations of a run, sorted by time.  All of them come before world.length.
 std::vector<Operation> draw_operations(const sim::WorldOptions& world,
                                        const WorkloadOptions& workload);
 

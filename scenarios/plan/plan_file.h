@@ -1,9 +1,10 @@
 #pragma once
 
-// A whole run as a text file: "decision file".  Written by every failure, taken by `replay`.
+// Reads and writes plan files.  A plan file is a text file that describes one whole simulated run.
+// The simulator writes one for every failure, and `replay` plays it again.
 //
-// It is a sim plan (sim/plan/plan.h: settings of the world and faults, one per line) whose scenario
-// lines hold the rest:
+// The format is that of sim/plan/plan.h (the settings of the simulated world and the faults, one
+// per line), with these additional lines:
 //
 //   scenario name swarm              what drew it, for people
 //   scenario with SWITCH...          the switches of a user's protocol that are on
@@ -18,6 +19,9 @@
 //   scenario recorded.trail.0 HEX...       what happened, in short: two digits per event of the
 //   scenario recorded.trail.1 HEX...       protocol, so that another build can say where it parts
 //   operation append at=1500ms node=2 arg=3
+//
+// The lines recorded.core, recorded.fingerprint and recorded.plan are either all present or all
+// absent, except that a run that did not end normally has no fingerprint.
 
 #include <cstdint>
 #include <optional>
@@ -32,17 +36,18 @@
 
 namespace holdfast::scenarios {
 
-// The run that a file was written for.
+// The result of the run for which a plan file was written.
 struct Recording {
-  // Names the build of the core that played it: a hash of its sources.
+  // The source hash of the build that played the run.
   std::uint64_t core = 0;
-  // None: the run did not end by itself.
+  // The hash of all events of the run.  Absent if the run did not end normally.
   std::optional<std::uint64_t> fingerprint;
-  // The first property that it broke, and the event of the protocol that showed it; empty: none, or
-  // a process that died.
+  // The first property that the run violated, and the number of the protocol event that showed the
+  // violation.  `property` is empty if no property was violated, or if the process died.
   std::string property;
   std::uint64_t event = 0;
-  // A byte per event of the protocol (tools/holdfast-sim/base/trail.h); empty: not recorded.
+  // One hash byte per protocol event (see tools/holdfast-sim/base/trail.h).  Empty if the events
+  // were not recorded.
   std::string trail;
 
   bool operator==(const Recording&) const = default;
@@ -51,15 +56,16 @@ struct Recording {
 struct PlanFile {
   RunPlan plan;
   std::optional<Recording> recording;
-  // The plan is no longer the recorded one: somebody edited the file.  Its fingerprint then means
-  // nothing.
+  // True if the plan differs from the recorded one because the file was edited.  The recorded
+  // fingerprint is then meaningless.
   bool edited = false;
-  // NonVoterNetwork that this build cannot read, each with the reason; parse_foreign_plan_file()
-  // only.
+  // The lines that this build cannot read, each with the reason.  Only parse_foreign_plan_file()
+  // fills this list.
   std::vector<std::string> skipped;
 };
 
-// Every line of `comment` becomes a comment at the top.
+// Returns the text of a plan file.  Each line of `comment` becomes a comment at the top of the
+// file.
 std::string save_plan_file(const RunPlan& plan,
                            const std::optional<Recording>& recording,
                            std::string_view comment = {});
@@ -75,7 +81,8 @@ tl::expected<PlanFile, std::string> parse_plan_file(std::string_view text, Subje
 tl::expected<PlanFile, std::string> parse_foreign_plan_file(std::string_view text,
                                                             Subjects subjects = {});
 
-// The core that recorded the file, if it says so, whatever else is in it.
+// Returns the source hash that is recorded in the text of a plan file, if there is one.  The rest
+// of the text need not be valid.
 std::optional<std::uint64_t> recorded_core(std::string_view text);
 
 }  // namespace holdfast::scenarios

@@ -1,7 +1,7 @@
 #pragma once
 
-// The items of a plan, faults and operations alike, in the order of their times: what shrinking
-// takes away and moves.
+// Functions that the shrinker uses to remove and move the items of a plan.  An item is a fault or
+// an operation.
 
 #include <algorithm>
 #include <cstddef>
@@ -14,14 +14,16 @@ inline std::size_t item_count(const RunPlan& plan) {
   return plan.faults.size() + plan.operations.size();
 }
 
-// Takes out the items number `from` to `end` (exclusive), by time; a fault comes before an
-// operation of its time.  What is left keeps its order.
+// Removes the items with the indexes `from` to `end` (exclusive).  Items are indexed in order of
+// time, and a fault comes before an operation with the same time.  The remaining items keep their
+// order.
 void erase_items(RunPlan& plan, std::size_t from, std::size_t end);
 
-// Of the last item; 0: there is none.
+// Returns the time of the last item, or 0 if the plan has no items.
 Duration last_time(const RunPlan& plan);
 
-// Calls visit(time&) for every item: faults, then operations.
+// Calls `visit` with a reference to the time of each item, first for the faults and then for the
+// operations.
 template <typename Plan, typename Visit>
 void for_each_time(Plan& plan, Visit&& visit) {
   for (auto& fault : plan.faults)
@@ -30,11 +32,12 @@ void for_each_time(Plan& plan, Visit&& visit) {
     visit(operation.at);
 }
 
-// The same cluster without `member`; members above it take the number below theirs.  What concerned
-// that member alone is gone.  The quorum is a majority.  Requires: two members at least.
+// Returns the plan without `member`.  Members with higher ids are renumbered down by one, items
+// that concerned only `member` are removed, and the quorum becomes a majority.  Requires: the plan
+// has at least two members.
 RunPlan without_member(const RunPlan& plan, NodeId member);
 
-// Leaves the items whose time the predicate likes.
+// Keeps only the items for whose time the predicate `which` returns true.
 template <typename Which>
 void keep(RunPlan& plan, Which&& which) {
   std::erase_if(plan.faults, [&](const sim::Fault& fault) { return !which(fault.at); });

@@ -1,7 +1,7 @@
 #pragma once
 
-// Everything that decides a run: settings and the explicit list of what goes wrong and what
-// applications do.  A seed is only a way to draw one.
+// A plan holds everything that determines a simulated run: the settings, the list of faults, and
+// the list of operations that applications perform.  A seed is only a way to generate a plan.
 
 #include <cstdint>
 #include <string>
@@ -18,13 +18,14 @@ namespace holdfast::scenarios {
 class Subject;
 
 struct RunPlan {
-  // What drew it, for people.
+  // The name of the scenario that generated the plan.
   std::string scenario = "swarm";
   sim::WorldOptions world;
   ClusterOptions cluster;
   std::vector<sim::Fault> faults;
   std::vector<Operation> operations;
-  // Events of the first phase, and of the phase in which an append must be acknowledged.
+  // The maximum numbers of world events in the first phase of the run (faults and workload) and in
+  // the second phase (in which an append must be acknowledged).  See scenarios/run.h.
   std::uint64_t events_max = 3'000'000;
   std::uint64_t liveness_events_max = 400'000;
 
@@ -36,7 +37,7 @@ struct RunPlan {
   bool operator==(const RunPlan&) const = default;
 };
 
-// Empty, or the first thing wrong and what to do.
+// Returns an empty string if the plan is valid, otherwise the first problem and how to fix it.
 std::string validate(const RunPlan& plan);
 
 // The part of validate() that is specific to the log: it refuses operations of other subjects.

@@ -1,24 +1,26 @@
 #pragma once
 
-// Makes a failing run small: delta debugging (Zeller and Hildebrandt 2002) over a plan.
+// Reduces the plan of a failing run to a smaller plan that still fails, by delta debugging (Zeller
+// and Hildebrandt 2002).
 //
-// Each pass lists simpler plans; the first of a list that still fails takes the place of the plan,
-// and the rest of the list goes on from there.  Passes run until none finds anything:
+// Each pass lists simpler candidate plans.  The first candidate that still fails replaces the
+// current plan, and the pass continues from there.  These passes repeat until none of them makes
+// progress:
 //
-//   time       what comes after the failure
-//   store      memory instead of LevelDB, which is also faster
-//   classes    all faults of a class or kind, all operations of a kind or node
-//   items      faults and operations, half of them at once, then quarters, ... then one by one
-//   settings   back to their defaults: all, those of a group, one by one
-//   members    two fewer, one fewer
-//   pairs      two faults or operations at once, when few are left
-//   phases     what a phase makes a member do, without the links it holds
-//   values     fewer links, shorter, smaller, rounder, sooner
+//   time       removes everything that comes after the failure
+//   store      replaces LevelDB by the in-memory store, which is also faster
+//   classes    removes all faults of one class or kind, or all operations of one kind or node
+//   items      removes faults and operations: half of them, then quarters, finally one by one
+//   settings   resets settings to their defaults: all at once, group by group, one by one
+//   members    removes two members, or one
+//   pairs      removes two faults or operations at once, when few are left
+//   phases     replaces a phase (sim::FaultKind::kPhase) by its operation, without blocking links
+//   values     makes faults hit fewer links, and values shorter, smaller, rounder or earlier
 //
-// Settings and values change only if the story does not become longer by it.
+// A setting or value is changed only if the run does not then need more events to fail.
 //
-// Which plan comes out depends on the plan that goes in and on what fails, not on how many
-// candidates are tried at once.
+// The result depends only on the original plan and on which candidates fail, not on how many
+// candidates are tried in parallel.
 
 #include <cstddef>
 #include <cstdint>
@@ -33,46 +35,49 @@
 
 namespace holdfast::scenarios {
 
-// Plans to try, in this order; made when they are asked for.
+// A list of candidate plans, to be tried in order.  Each plan is built on demand.
 struct ShrinkCandidates {
   std::size_t count = 0;
-  // Requires: index < count.  Valid plans only.
+  // Builds the candidate with this index, which is always a valid plan.  Requires: index < count.
   std::function<RunPlan(std::size_t index)> make;
-  // One that takes more events of the protocol to fail does not count; none: any does.
+  // If set, a candidate that needs more protocol events than this to fail does not count as
+  // failing.
   std::optional<std::uint64_t> events_max;
 };
 
-// Where a plan fails.
+// The point in a run at which the run fails.
 struct FailurePoint {
-  // Since the world began.
+  // Simulated time since the start of the run.
   Duration at;
-  // The number of the event of the protocol that shows it.
+  // The number of the protocol event that shows the failure.
   std::uint64_t event = 0;
 };
 
 struct ShrinkHit {
   std::size_t index = 0;
-  // None: that is not known.
+  // Where the candidate fails, if that is known.
   std::optional<FailurePoint> point;
 };
 
 struct ShrinkHooks {
-  // The first of the candidates that fails in the same way; none: none does, or `stopped`.
+  // Returns the first candidate that fails in the same way as the original plan.  Returns nullopt
+  // if no candidate does, or if `stopped` returns true.
   std::function<std::optional<ShrinkHit>(const ShrinkCandidates&)> first_failing;
-  // True: what there is so far is good enough.
+  // Returns true to end the shrinking with the smallest plan found so far.
   std::function<bool()> stopped;
-  // The plan became smaller.  May be empty.
+  // Optional.  Called whenever a pass has found a smaller plan.
   std::function<void(const RunPlan& plan, std::string_view pass)> improved;
 };
 
-// Requires: `plan` is valid and fails, at `point` if that is known.
+// Returns the smallest failing plan that was found.  Requires: `plan` is valid and fails; `point`,
+// if given, says where.
 RunPlan shrink(RunPlan plan, std::optional<FailurePoint> point, const ShrinkHooks& hooks);
 
-// Name and value of the settings that are not at their defaults; those that only say how a plan is
-// drawn left out.
+// Returns the name and value of each setting that differs from its default.  Settings that only
+// affect how a plan is generated from a seed are omitted.
 std::vector<std::pair<std::string, std::string>> list_unusual_settings(const RunPlan& plan);
 
-// Back to its default.  Requires: it is one of those.
+// Resets a setting to its default.  Requires: list_unusual_settings(plan) contains `name`.
 void reset_setting(RunPlan& plan, std::string_view name);
 
 }  // namespace holdfast::scenarios

@@ -1,7 +1,8 @@
 #pragma once
 
-// Members of two releases for the model checker.  An upgrade, and a downgrade, is an operation of
-// its budget: the process ends between two steps, and the other release boots on its records.
+// Creates members of two releases, an earlier one and the current code, for the model checker.
+// Upgrades and downgrades are operations that count against the search's budget.  In both, the
+// member's process ends between two steps, and the other release boots from the stored records.
 
 #include <cstdint>
 #include <memory>
@@ -17,12 +18,13 @@ namespace holdfast::scenarios {
 class MixedNodeFactory final : public explore::NodeFactory {
  public:
   static constexpr std::uint8_t kMembers = 3;
-  // Kinds of operations.  Those below are LogOperation's, which all releases have.
+  // Two additional kinds of operation.  The lower numbers are the values of LogOperation that all
+  // releases support.
   static constexpr std::uint8_t kUpgrade = 8;
   static constexpr std::uint8_t kDowngrade = 9;
 
-  // Bit n of `upgraded`: node n begins with today's code, also after it has lost its disk.
-  // `earlier` outlives this.
+  // If bit n of `upgraded` is set, node n runs the current code at the start, and again after
+  // losing its disk.  `earlier` must outlive this object.
   MixedNodeFactory(const Release& earlier, std::uint32_t upgraded, explore::Links links);
 
   explore::Node nodes() const override { return kMembers; }

@@ -1,6 +1,7 @@
 #pragma once
 
-// An earlier release, loaded from its plug-in.
+// An earlier release of holdfast, loaded from a plug-in (a shared library), so that the simulator
+// can run its members beside members with the current code.
 
 #include <cstdint>
 #include <memory>
@@ -16,22 +17,25 @@ namespace holdfast::scenarios {
 
 class Release final : public EarlierRelease {
  public:
-  // The first wire version that has such a frame, as the connections of members decide it.
+  // A function that returns the lowest wire version that supports `frame`.  It must be the rule
+  // that the connections between members use.
   using VersionOf = std::uint16_t (*)(std::string_view frame);
 
-  // The plug-in stays loaded until the process ends.  An error says why there is no such release,
-  // or why today's members would not talk to it.
+  // Loads the plug-in at the path `plug_in`, which then stays loaded until the process ends.  An
+  // error message says why the release could not be loaded, or why current members would refuse to
+  // talk to it.
   static tl::expected<std::unique_ptr<Release>, std::string> load(std::string version,
                                                                   const std::string& plug_in,
                                                                   VersionOf version_of);
 
-  // "0.1.0"
+  // Returns the release's version, such as "0.1.0".
   const std::string& version() const { return version_; }
 
   plug::Core& core() const { return *core_; }
 
-  // Whether a connection to a member of this release carries the frame.  It drops what the wire
-  // version of the hello lacks, and the sender is not told (protocol/link/mesh.cc).
+  // Returns true if a connection to a member of this release would carry the frame.  A connection
+  // silently drops frames that are newer than the wire version in the peer's hello
+  // (protocol/link/mesh.cc).
   bool is_sent(const Frame& frame) const;
 
   bool has_member_lists() const override;

@@ -1,6 +1,7 @@
 #pragma once
 
-// Runs in which members go from an earlier release to today's code and back.
+// Generates plans for simulated runs in which members are upgraded from an earlier release to the
+// current code, and downgraded again.
 
 #include <array>
 #include <cstdint>

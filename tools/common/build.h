@@ -1,6 +1,6 @@
 #pragma once
 
-// Which program this is.
+// Identifies the build of this program: its version, commit and source hash.
 
 #include <cstdint>
 #include <string>
@@ -8,11 +8,11 @@
 
 namespace holdfast::tools {
 
-// "0.2.0"
+// Returns the version, such as "0.2.0".
 const char* version();
 
-// "0123abcd", the commit that was built; "0123abcd-modified" if the sources differed from it;
-// "unknown" if they were no checkout.
+// Returns the commit that was built, such as "0123abcd".  Returns "0123abcd-modified" if the
+// sources differed from that commit, and "unknown" if they were not a git checkout.
 const char* commit();
 
 // Names the build of the core by its sources (tools/source_hash/main.cc): two programs of one hash
@@ -30,7 +30,7 @@ std::uint64_t program_digest();
 // commands also run inside users' programs.
 std::string simulator_name();
 
-// 16 digits, as hashes and fingerprints are printed.
+// Formats `value` as 16 hexadecimal digits, the format of hashes and fingerprints.
 std::string hex16(std::uint64_t value);
 
 // "holdfast-sim 0.2.0, core 5d0e0c1a2b3c4d5e": what decides how a run goes, and no more.

@@ -1,6 +1,7 @@
 #pragma once
 
-// Schedules that lead to a violation, with what can be left out left out.
+// Shortens a counterexample of the model checker by removing the events that the violation does not
+// need.
 
 #include <cstdint>
 #include <functional>
@@ -12,7 +13,8 @@
 
 namespace holdfast::explore {
 
-// One event of a counterexample, in the words of the reference.
+// One event of a counterexample and its effects, as played by the reference engine
+// (explore::System).
 struct Happened {
   SystemEvent event;
   // Deliveries.
@@ -27,8 +29,9 @@ struct Happened {
     std::string frame;
   };
 
-  // What it put on its way, and what it took away without delivering it; frames that can do nothing
-  // are left out, where they are taken away at once.
+  // The frames that this event sent, and the frames that it removed from the network without
+  // delivering them.  A frame that the checker discards as soon as it is sent, because it can have
+  // no effect, is in neither list.
   std::vector<Post> sent;
   std::vector<Post> gone;
 };
@@ -40,16 +43,17 @@ std::optional<Happened> happen(System& system, const SystemEvent& event);
 
 struct Shortened {
   std::vector<Happened> events;
-  // What the reference says at their end.
+  // The violation that the reference engine reports after `events`.
   std::string violation;
-  // Schedules that were played.
+  // The number of schedules that were played while shortening.
   std::uint64_t tried = 0;
 };
 
-// Leaves out runs of events, faults first, then single ones, until none can be left out: the rest
-// breaks the same property (what stands before the first ':' of a violation).  What is no longer
-// possible without them goes as well.  Frames are known by what they say, since a sender that did
-// less numbers its steps anew.  The first `kept` events stay.
+// Removes events for as long as the remaining ones violate the same property (the text before the
+// first ':' of the violation).  It tries to remove faults first, then ever shorter sequences of
+// events, down to single events.  Events that a removal makes impossible are dropped too.  Frames
+// are matched by their contents, because removing events renumbers the sender's steps.  The first
+// `kept` events are never removed.
 //
 // Requires: the events lead to a violation in `begin()`, which is asked for every try.
 Shortened shorten(const std::function<System()>& begin,

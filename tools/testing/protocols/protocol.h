@@ -1,7 +1,8 @@
 #pragma once
 
-// A protocol that is not ours, described once for seeds and for the model checker
-// (docs/test/protocols.md).
+// The API for testing a user's distributed protocol.  One description of the protocol serves both
+// the simulator, which plays random runs from seeds, and the model checker, which tries every
+// schedule.  See docs/test/protocols.md.
 
 #include <cstdint>
 #include <functional>
@@ -26,23 +27,26 @@ class NodeContext {
  public:
   virtual ~NodeContext() = default;
 
-  // Ids are 1 to Protocol::nodes.
+  // Returns this node's id, which is between 1 and Protocol::nodes.
   virtual NodeId self() const = 0;
 
-  // Whether one of Protocol::switches is on.
+  // Returns true if the switch `name`, one of Protocol::switches, is turned on.
   virtual bool has(std::string_view name) const = 0;
 
-  // The clock, the network, chance and disk jobs.  Nobody listens to the tracer.
+  // Returns the node's interfaces to the clock, the network, random numbers and disk jobs.  Events
+  // that are given to the tracer are ignored.
   virtual const Ports& ports() = 0;
 
-  // What the last save that reached the disk held when this life began; empty on a new disk.
+  // Returns the durable state that the node found at its boot: the bytes of the last save() that
+  // reached the disk.  Empty on a new disk.
   virtual const std::string& saved() const = 0;
 
-  // Replaces the node's durable state, whole or not at all, and then calls on_saved().  Saves
-  // happen in order.  If the disk fails, the process ends and is started again.
+  // Atomically replaces the node's durable state, and then calls ProtocolProcess::on_saved().
+  // Saves complete in order.  If the disk fails, the process is ended and restarted.
   virtual void save(std::string bytes) = 0;
 
-  // For disk jobs of the process.  Seeds only: the model checker refuses files and jobs.
+  // Returns the file system for the process's disk jobs.  Available only in the simulator; the
+  // model checker refuses files and disk jobs.
   virtual Files& files() = 0;
 
   // Reports an observation to the judges, and adds it to the timeline.  `what` is one word.
@@ -56,17 +60,20 @@ class NodeContext {
   }
 };
 
-// One life of a node.  A std::exception that leaves a step fails the run.
+// The user's code for one node.  A new object is created at each boot.  If a std::exception escapes
+// from one of its handlers, the run fails.
 class ProtocolProcess : public Process {
  public:
-  // A client asks for one of Protocol::requests.  `number` counts those of that name, from 1.
+  // Called when a client makes one of Protocol::requests.  `number` counts the requests with this
+  // name, starting at 1.
   virtual void on_request(std::string_view name, std::int64_t number) = 0;
 
-  // These bytes are durable.
+  // Called when the bytes that were passed to save() have become durable.
   virtual void on_saved(const std::string& /*bytes*/) {}
 
-  // For the model checker: everything in the object that its future depends on.  Without it, no two
-  // histories of a node count as one state, and there are many more states.
+  // Returns all state of this object that affects its future behaviour.  The model checker uses the
+  // digest to recognise equal states.  Without a digest, states that were reached by different
+  // histories are never merged, so the search has many more states.
   virtual std::optional<std::string> digest() const { return std::nullopt; }
 };
 
@@ -98,7 +105,7 @@ class JudgeMemory {
 };
 
 struct ProtocolJudge {
-  // One word.
+  // The name of the property that this judge checks, as a single word.
   std::string name;
   // The earlier names of `impact` and `check`.  Each is used if the field below is empty.  They
   // come first, so that {"name", "impact", check} works.
@@ -111,16 +118,16 @@ struct ProtocolJudge {
 };
 
 struct ProtocolRequest {
-  // One word.
+  // The name of the request, as a single word.
   std::string name;
-  // The nodes that clients take it to; empty: any.
+  // The nodes to which clients send this request.  Empty means any node.
   std::vector<int> nodes = {};
-  // How many of them the model checker makes.
+  // The number of such requests that the model checker makes in one schedule.
   int explored = 1;
 };
 
-// How often each may happen in one schedule of the model checker.  Any frame may also be lost,
-// late or overtaken.
+// The maximum number of each kind of event in one schedule of the model checker.  In addition, any
+// frame may be lost, delayed or reordered.
 struct ProtocolBounds {
   int crashes = 1;
   int alarms = 1;
@@ -129,32 +136,34 @@ struct ProtocolBounds {
 };
 
 struct Protocol {
-  // One word; files are named after it.
+  // The name of the protocol, as a single word.  It is used in the names of output files.
   std::string name;
-  // 1 to 7.
+  // The number of nodes, from 1 to 7.
   int nodes = 3;
   std::function<std::unique_ptr<ProtocolProcess>(NodeContext&)> make;
   // 1 to 10.
   std::vector<ProtocolRequest> requests = {};
   std::vector<ProtocolJudge> judges = {};
-  // Words that `--with` can turn on, such as planted bugs.
+  // The names of switches that the flag `--with` can turn on, for example to enable a planted bug.
   std::vector<std::string> switches = {};
-  // Faults that seeds leave out.  A protocol with checksums takes kCorrupt off the list.
+  // The kinds of faults that the simulator does not inject.  If the protocol has checksums, remove
+  // kCorrupt from this list.
   std::vector<sim::FaultKind> without = {sim::FaultKind::kCorrupt};
-  // How many disks may be lost in one run or schedule.
+  // The maximum number of disks that are lost in one run or schedule.
   int wipes = 0;
-  // How long a run goes on after all is healed.  Halfway, each request is made at each of its
-  // nodes.
+  // How long a simulated run continues after all faults have been healed.  Halfway through this
+  // time, each request is made once more at each of its nodes.
   Duration settle = Duration::seconds(200);
   ProtocolBounds bounds = {};
-  // A frame for people; without it, its bytes are shown.
+  // Optional.  Formats a frame for traces and reports.  By default, the frame's bytes are shown.
   std::function<std::string(std::string_view)> frame_text = {};
   // Lets the processes read the real clock, which otherwise fails the run.  Nothing that they do
   // may depend on that time.
   bool may_read_real_clock = false;
 };
 
-// Empty, or the first thing wrong and what to do.
+// Returns an empty string if the description is valid, otherwise the first problem and how to fix
+// it.
 std::string validate(const Protocol& protocol);
 
 }  // namespace holdfast::testing
