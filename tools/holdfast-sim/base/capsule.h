@@ -1,7 +1,7 @@
 #pragma once
 
-// Decision files that this program writes: a run that failed, with what is needed to play it again,
-// here or in another build.
+// Writes the plan file of a failed run, with everything that this build or another build needs to
+// replay the run and to compare the result.
 
 #include <string>
 #include <string_view>
@@ -13,18 +13,19 @@
 
 namespace holdfast::tools {
 
-// Plays the run once more, to its first violation, and keeps its trail in `record`.
-// Requires: the run does not crash.
+// Plays `plan` again up to its first violation, and stores the run's trail (one hash byte per
+// protocol event, see trail.h) in `record`.  Requires: the run does not crash the process.
 void add_trail(SeedRecord& record, const scenarios::RunPlan& plan, StackPool& stacks);
 
-// `about` becomes comments, after what was broken.  Returns what is wrong, or nothing.
+// Writes the plan file to `path`.  The comment at the top of the file describes the violation and
+// ends with the text `about`.  Returns an error message, or an empty string on success.
 std::string write_capsule(const std::string& path,
                           const scenarios::RunPlan& plan,
                           const SeedRecord& record,
                           std::string_view about);
 
-// What a replay says of a run that was recorded before: the same failure or another.  Empty: the
-// file does not say what failed.
+// Returns a line that says whether the replayed run `record` failed in the same way as the
+// `recorded` run.  Returns an empty string if the recording names no violated property.
 std::string compared_with(const scenarios::Recording& recorded, const SeedRecord& record);
 
 }  // namespace holdfast::tools

@@ -1,6 +1,7 @@
 #pragma once
 
-// What somebody asked to run, apart from the seed: a seed and a choice make a plan.
+// The command-line options that select what to simulate: the scenario, the fault profile and
+// overridden settings.  A Choice and a seed together determine the plan of a run.
 
 #include <cstdint>
 #include <optional>
@@ -21,12 +22,13 @@
 namespace holdfast::tools {
 
 struct Choice {
-  // Never null; lives for ever.
+  // Never null.  The scenario must stay valid for the rest of the program.
   const scenarios::Scenario* scenario = nullptr;
   sim::Profile profile = sim::Profile::kDefault;
-  // How long faults keep beginning and applications act, instead of the drawn length.
+  // If set, the simulated time during which faults begin and applications act.  It replaces the
+  // length that the seed would give.
   std::optional<Duration> sim_time;
-  // Settings by name, after the draw.
+  // Names and values of settings that override the values generated from the seed.
   std::vector<std::pair<std::string, std::string>> settings;
   // The switches of a user's protocol that are turned on.
   std::set<std::string> switches = {};
@@ -44,10 +46,11 @@ Choice default_choice(scenarios::Subjects subjects);
 // what to do.
 tl::expected<scenarios::RunPlan, std::string> plan_of(const Choice& choice, std::uint64_t seed);
 
-// The arguments of `replay` that make the same choice again: "--scenario", "duel", "--set", ...
+// Returns the arguments that make `replay` use the same choice, such as "--scenario", "duel",
+// "--set", ...
 std::vector<std::string> arguments_of(const Choice& choice);
 
-// The same in one line, for a shell.
+// Returns arguments_of(choice) as one line, quoted for a shell.
 std::string line_of(const Choice& choice);
 
 std::string_view name_of(sim::Profile profile);

@@ -1,7 +1,7 @@
 #pragma once
 
-// What nodes say, in words: events of protocol/model/events.h and frames of
-// protocol/model/messages.h.
+// Formats protocol events (protocol/model/events.h) and frames (protocol/model/messages.h) as
+// readable text.
 
 #include <cstdint>
 #include <optional>
@@ -15,17 +15,19 @@
 
 namespace holdfast::tools {
 
-// "position 17, ballot 3.0.1, append 5d0e0c1a, learned"; a word too many or too few is shown as it
-// is.
+// Formats the words (the numeric arguments) of an event, for example as "position 17, ballot 3.0.1,
+// append 5d0e0c1a, learned".  Missing words are skipped, and surplus words are printed as plain
+// numbers.
 std::string words_text(EventKind kind, std::span<const std::uint64_t> words);
 
-// When, which event, its words and its bytes, in columns.
+// Formats an event as one line, with columns for its time, its name, its words and its bytes.
 std::string event_line(std::string_view time,
                        EventKind kind,
                        std::span<const std::uint64_t> words,
                        std::string_view bytes);
 
-// "write #41 ballot 3.0.1, position 17, append of 12 bytes", or why it cannot be read.
+// Formats a frame, for example as "write #41 ballot 3.0.1, position 17, append of 12 bytes".  If
+// the frame cannot be decoded, returns the reason.
 std::string frame_text(Codec& codec, std::string_view frame);
 
 // What an event or a frame is about, for filters.
@@ -42,7 +44,7 @@ Topic topic_of(EventKind kind, std::span<const std::uint64_t> words);
 // Of a frame that cannot be read: nothing.
 Topic topic_of(Codec& codec, std::string_view frame);
 
-// Reads what ballot_text() writes.
+// Parses a ballot in the format of ballot_text().
 std::optional<Ballot> parse_ballot(std::string_view text);
 
 }  // namespace holdfast::tools

@@ -1,6 +1,7 @@
 #pragma once
 
-// What makes two failures the same, and how large one is.
+// Identifies the failure of a simulated run, so that two runs can be recognised as failing in the
+// same way, and measures the size of a failing plan.
 
 #include <compare>
 #include <cstddef>
@@ -13,42 +14,44 @@
 
 namespace holdfast::tools {
 
-// Of the first thing a run broke: every later one may be its consequence.
+// Identifies a failure by the run's first violation, because later violations may be mere
+// consequences of the first.
 struct FailureName {
-  // "safety", "liveness", "crash"
+  // The kind of failure: "safety", "liveness" or "crash".
   std::string kind;
   std::string property;
-  // The check that was false, as FILE:LINE; empty for a process that died without a word.
+  // The source location of the check that failed, as FILE:LINE.  Empty if the process died without
+  // naming a check.
   std::string check;
 
   auto operator<=>(const FailureName&) const = default;
 };
 
-// "agreement (safety), check properties/safety/agreement.cc:41"
+// Formats the name, for example as "agreement (safety), check properties/safety/agreement.cc:41".
 std::string to_string(const FailureName& name);
 
-// None: the run did not fail, or only in that it was not the same twice.
+// Returns nullopt if the run did not fail, or if its only failure is that it was not deterministic.
 std::optional<FailureName> name_of(const SeedRecord& record);
 
-// How large a plan is, for people.
+// The size of a plan, as shown in reports.
 struct PlanSize {
   std::size_t members = 0;
   std::size_t faults = 0;
   std::size_t operations = 0;
-  // Not at their defaults.
+  // The number of settings that differ from their defaults.
   std::size_t settings = 0;
-  // Of the protocol, until it fails; 0: not known.
+  // The number of protocol events before the failure, or 0 if that is not known.
   std::uint64_t events = 0;
 };
 
-// A place in the source.
+// A location in a source file.
 struct SourceLine {
   std::string file;
   std::string line;
 };
 
-// Where the check stands, for readers that show the source: FILE:LINE taken apart.  None: `check`
-// says something else.
+// Splits `check`, which has the form FILE:LINE, for tools that link to the source.  Returns nullopt
+// if `check` has another form.
 std::optional<SourceLine> source_line_of(std::string_view check);
 
 }  // namespace holdfast::tools

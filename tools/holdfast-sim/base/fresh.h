@@ -1,7 +1,7 @@
 #pragma once
 
-// The same run in a process of its own: a new image, new addresses, nothing left over from earlier
-// runs.
+// Repeats a run in a newly executed process, to check that the run is deterministic.  The new
+// process has different memory addresses and no state left over from earlier runs.
 
 #include <cstdint>
 #include <string>
@@ -13,16 +13,18 @@
 
 namespace holdfast::tools {
 
-// Which run: a seed or a file, and the arguments of `replay` that choose the rest.
+// Names the run to repeat: `what` is a seed or a plan file, and `arguments` are the other arguments
+// for the command `replay`.
 struct FreshRun {
   std::string what;
   std::vector<std::string> arguments;
 };
 
-// The fingerprint that a new process finds.  An error says how that process ended.
+// Plays the run in a new process and returns its fingerprint (the hash of all its events).  An
+// error message says how that process ended.
 tl::expected<std::uint64_t, std::string> fingerprint_afresh(const FreshRun& run);
 
-// All events as a new process sees them.
+// Plays the run in a new process and returns all its events.
 tl::expected<sim::EventLog, std::string> events_afresh(const FreshRun& run);
 
 }  // namespace holdfast::tools

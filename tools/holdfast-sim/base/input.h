@@ -1,7 +1,7 @@
 #pragma once
 
-// The files that the simulator's commands read, and their limits (docs/test/simulator.md,
-// "Limits").
+// Reads the input files of the simulator's commands, and defines their size limits (see "Limits" in
+// docs/test/simulator.md).
 
 #include <cstddef>
 #include <cstdint>
@@ -12,24 +12,26 @@
 
 namespace holdfast::tools {
 
-// Decision files, and the files of a sweep.
+// The maximum size of a plan file, and of each file of a sweep.
 constexpr std::uint64_t kPlanBytesMax = std::uint64_t{64} << 20;
-// Schedules, scripts, the quarantine, the ledger and the list of changed files.
+// The maximum size of a schedule, a script, a quarantine file, a soak ledger, or a list of changed
+// files.
 constexpr std::uint64_t kListBytesMax = std::uint64_t{8} << 20;
-// What --save-events writes.
+// The maximum size of a file of events that --save-events wrote.
 constexpr std::uint64_t kEventsBytesMax = std::uint64_t{1} << 30;
-// A line of a file that is read line by line.
+// The maximum length of a line in a file that is read line by line.
 constexpr std::size_t kLineBytesMax = 64 << 10;
 constexpr int kJsonDepthMax = 32;
 
-// As read_file(), without a leading byte order mark.
+// Like read_file(), but removes a leading byte order mark.
 tl::expected<std::string, std::string> read_text(const std::string& path, std::uint64_t bytes_max);
 
-// Reads only the beginning of the file.  False if it cannot be read.
+// Returns true if the first line of the file is `line`, and false if it differs or the file cannot
+// be read.  Reads only the beginning of the file.
 bool has_first_line(const std::string& path, std::string_view line);
 
-// Whether arrays and objects are nested deeper than kJsonDepthMax.  Ask before parsing: copying and
-// printing JSON recurse.
+// Returns true if arrays and objects are nested deeper than kJsonDepthMax.  Call this before
+// parsing, because copying and printing JSON are recursive and could overflow the stack.
 bool is_nested_too_deep(std::string_view json);
 
 }  // namespace holdfast::tools

@@ -1,6 +1,6 @@
 #pragma once
 
-// What people name on a command line: a run.
+// Loads the run that a command-line argument names, either as a seed or as a plan file.
 
 #include <string>
 #include <string_view>
@@ -13,8 +13,9 @@
 
 namespace holdfast::tools {
 
-// A seed, whose plan is drawn by `choice`, or the path of a decision file.  An error names what was
-// asked for, the line of a file, and what to do.
+// `what` is either a seed, whose plan is generated according to `choice`, or the path of a plan
+// file.  An error message names the argument or the offending line of the file, and says what to
+// do.
 tl::expected<scenarios::PlanFile, std::string> load_run(const std::string& what,
                                                         const Choice& choice);
 
@@ -23,12 +24,14 @@ tl::expected<scenarios::PlanFile, std::string> load_run(const std::string& what,
 tl::expected<scenarios::PlanFile, std::string> load_decision_file(const std::string& path,
                                                                   scenarios::Subjects subjects);
 
-// The paths of a folder's files with names that begin and end so, sorted.
+// Returns the sorted paths of the files in `folder` whose names start with `begin` and end with
+// `end`.
 tl::expected<std::vector<std::string>, std::string> list_files(const std::string& folder,
                                                                std::string_view begin,
                                                                std::string_view end);
 
-// Whether the file's fingerprint binds: the same plan, played by the same core.
+// Returns true if a replay must reproduce the file's recorded fingerprint.  That is the case if the
+// plan is unedited and was recorded by a build with the same source hash.
 bool binds(const scenarios::PlanFile& file);
 
 }  // namespace holdfast::tools

@@ -1,6 +1,6 @@
 #pragma once
 
-// Plays the runs of a choice, and some of them again to see whether they are the same.
+// Plays the run of a seed, and repeats the runs of some seeds to check that they are deterministic.
 
 #include <cstdint>
 #include <functional>
@@ -15,29 +15,30 @@
 
 namespace holdfast::tools {
 
-// Which runs are played twice.
+// Selects which runs are repeated.
 enum class Repeats : std::uint8_t {
   kNone,
-  // 5 of 100 seeds a second time in the same process, 1 of them again in a new one.  The seed says
-  // which.
+  // Repeats 5% of the seeds in the same process, and a fifth of those also in a new process.  The
+  // seed itself determines whether it is repeated.
   kSome,
-  // The same, but never in a new process: for programs that have no command `replay`.
+  // Like kSome, but never uses a new process.  For programs that have no `replay` command.
   kSomeHere,
 };
 
 class Player {
  public:
-  // What the worker's surroundings say and hear; either may be null.
+  // Callbacks into the code that runs the player.  Each of them is optional.
   struct Hooks {
-    // Asked now and then; true ends the run.
+    // Polled during the run.  If it returns true, the run ends.
     std::function<bool()> interrupted;
-    // The plan is drawn and the run begins.
+    // Called after the plan has been generated, just before the run begins.
     std::function<void()> begins_run;
-    // A judge objected, and the run goes on (scenarios::RunHooks).
+    // Called when a judge first reports a violation; the run continues.  See scenarios::RunHooks.
     std::function<void(const std::vector<properties::Violation>&)> at_violation;
   };
 
-  // How a plan becomes a result: scenarios::run, but in tests of the repeats.
+  // The function that plays a plan.  It is scenarios::run, except in tests of the determinism
+  // check.
   using Run = std::function<scenarios::RunResult(
       const scenarios::RunPlan&, StackPool&, const scenarios::RunHooks&)>;
 

@@ -1,13 +1,14 @@
 #pragma once
 
-// Worker processes that run seeds, so that a run that aborts takes nothing down but its worker.
+// A pool of worker processes that play simulated runs, so that a run that aborts kills only its
+// worker.
 //
-// Workers are forked, take the next index from shared memory, say there what they are about to do,
-// and send what came out through a pipe.  When one dies, the parent knows which run it was in,
-// reports that as a crash with what it wrote to its standard error, and starts another.
+// The workers are forked.  Each takes the index of its next run from shared memory, notes there
+// which run it is playing, and sends the result through a pipe.  If a worker dies, the parent
+// reports its run as a crash, together with the worker's standard error, and starts a new worker.
 //
-// The process that makes a pool has one thread and is the only one that reads or waits for its
-// children.
+// The process that creates a pool must have a single thread, and nothing but the pool may read from
+// or wait for its child processes.
 
 #include <cstdint>
 #include <functional>
@@ -26,46 +27,49 @@ namespace holdfast::tools {
 class Pool {
  public:
   struct Options {
-    // Indexes 0 to count - 1 are run.
+    // The number of runs.  They have the indexes 0 to count - 1.
     std::uint64_t count = 1;
-    // Workers; at least 1.
+    // The number of worker processes, at least 1.
     unsigned jobs = 1;
-    // A run that takes longer is killed, and counts as crashed.
+    // The timeout for one run.  A run that takes longer is killed and counts as a crash.
     Duration patience = Duration::seconds(900);
-    // No workers: runs are in this very process, as a debugger wants them.
+    // If true, no workers are forked and the runs are played in the calling process, which suits a
+    // debugger.
     bool here = false;
   };
 
-  // What a worker may ask and tell while it works.
+  // The interface through which a run in a worker communicates with the pool.
   class Dispatcher {
    public:
     virtual ~Dispatcher() = default;
 
-    // True: give up, nobody waits for the result any more.
+    // Returns true if the result is no longer wanted, so that the run should end.
     virtual bool interrupted() const = 0;
 
-    // From now on a death is the run's, not the drawing of its plan.
+    // Reports that the plan has been generated.  If the worker dies after this call, the crash is
+    // attributed to the run and not to the generation of its plan.
     virtual void begins_run() = 0;
 
-    // What the judges objected to so far, should the process die before it can say so in its
-    // record.
+    // Reports the violations found so far, so that they are not lost if the worker dies before it
+    // returns its record.
     virtual void found(const std::vector<ViolationRecord>& so_far) = 0;
   };
 
-  // Called in a worker.  `index` of the record is set by the pool.
+  // Plays the run with the given index, in a worker.  The pool sets the `index` field of the
+  // returned record.
   using Work = std::function<SeedRecord(std::uint64_t index, Dispatcher& dispatcher)>;
 
-  // What a worker died in.
+  // Describes the death of a worker: the index of its run, and a text that says how it died.
   struct Death {
     std::uint64_t index = 0;
     std::string text;
-    // It had a plan already.
+    // True if the worker had called begins_run(), that is, had finished generating the plan.
     bool in_run = false;
-    // What the worker had told its dispatcher.
+    // The violations that the worker had reported through found().
     std::vector<ViolationRecord> found;
   };
 
-  // Makes the record of a run whose process died; called in the parent.
+  // Creates the record of a run whose worker died.  Called in the parent process.
   using Bury = std::function<SeedRecord(const Death& death)>;
 
   Pool(const Options& options, Work work, Bury bury);
@@ -74,18 +78,18 @@ class Pool {
   Pool(const Pool&) = delete;
   Pool& operator=(const Pool&) = delete;
 
-  // The next record in the order of indexes.  None: nothing is left, or `tick` has passed and
-  // nothing came (see over()).  Once nothing more will come, indexes that were left out by stop()
-  // and interrupt() are skipped.
+  // Returns the next record in order of index.  Returns nullopt if no records are left, or if none
+  // arrived within `tick`; over() tells these cases apart.  Indexes that stop() or interrupt() left
+  // without a result are skipped once no more results can arrive.
   std::optional<SeedRecord> next(Duration tick);
 
-  // Nothing more will come.
+  // Returns true if next() will return no more records.
   bool over() const;
 
-  // No further run begins; those under way end and are reported.
+  // Starts no more runs.  Runs in progress finish and are reported.
   void stop();
 
-  // Those under way end at once and are not reported.
+  // Ends the runs in progress immediately, without reporting them.
   void interrupt();
 
  private:
@@ -112,10 +116,11 @@ class Pool {
   std::uint64_t next_index_ = 0;
 };
 
-// Hooks by which a run in a worker asks and tells its dispatcher.
+// Returns run hooks that pass a run's violations to `dispatcher`, and end the run when `dispatcher`
+// is interrupted.
 scenarios::RunHooks hooks_of(Pool::Dispatcher& dispatcher);
 
-// True under a debugger.
+// Returns true if a debugger is attached to this process.
 bool is_debugged();
 
 }  // namespace holdfast::tools

@@ -1,7 +1,8 @@
 #pragma once
 
-// All text of the simulator's commands is printed here, since much of it comes from users' code and
-// files.  JSON and annotations for GitHub are escaped by their own rules instead.
+// The functions through which the simulator's commands print all text.  They escape the text,
+// because much of it comes from users' code and files.  JSON and GitHub annotations do not pass
+// through here, since they have their own escaping rules.
 
 #include <cstdio>
 #include <string>
@@ -12,12 +13,12 @@
 
 namespace holdfast::tools {
 
-// Text that gives no commands to a terminal or a CI system.  Control characters other than newline
-// and tab become \xNN, and so does the first character of "##[", of "##vso[", and of a "::" that
-// begins a line, indented or not.
+// Escapes `text` so that neither a terminal nor a CI system interprets any of it as a command.
+// Control characters other than newline and tab become \xNN.  So does the first character of "##[",
+// of "##vso[", and of a "::" at the start of a line, even an indented one.
 std::string printable(std::string_view text);
 
-// The same as one line.
+// Like printable(), but the result is a single line.
 std::string printable_line(std::string_view text);
 
 // For text and attributes of XML 1.0, in UTF-8.  What XML cannot hold is written as \xNN.
@@ -28,7 +29,7 @@ void print_text(fmt::format_string<Arguments...> format, Arguments&&... argument
   fmt::print("{}", printable(fmt::format(format, std::forward<Arguments>(arguments)...)));
 }
 
-// A standard error that cannot be written is no reason to fail.
+// Prints to standard error.  A failure to write there is ignored.
 template <typename... Arguments>
 void print_error(fmt::format_string<Arguments...> format, Arguments&&... arguments) {
   std::fputs(printable(fmt::format(format, std::forward<Arguments>(arguments)...)).c_str(), stderr);

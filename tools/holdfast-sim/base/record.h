@@ -1,6 +1,7 @@
 #pragma once
 
-// What came out of one seed: handed from a worker process to the one that reports.
+// The result of one simulated run, in the form in which a worker process sends it to the process
+// that reports.  This header also defines the program's exit codes.
 
 #include <cstdint>
 #include <optional>
@@ -12,28 +13,29 @@
 
 namespace holdfast::tools {
 
-// The exit codes of the program.  10 to 12 are properties::exit_code().
+// The exit codes of the program.  The codes 10 to 12 are those of properties::exit_code().
 inline constexpr int kExitPassed = 0;
 inline constexpr int kExitUsage = 2;
 inline constexpr int kExitCrash = 10;
 inline constexpr int kExitLiveness = 11;
 inline constexpr int kExitSafety = 12;
 inline constexpr int kExitNotDeterministic = 13;
-// A sweep has seeds left to play.
+// A sweep has seeds that have not been played yet.
 inline constexpr int kExitUnfinished = 14;
-// Nothing failed, and a path that was to be taken was not.
+// No run failed, but a required coverage point or kind of fault was never reached.
 inline constexpr int kExitPoints = 15;
-// A figure that others published was not found.
+// `calibrate` did not reproduce a published figure.
 inline constexpr int kExitFigures = 16;
 inline constexpr int kExitInterrupted = 130;
 
-// The one that counts of two: safety, then determinism, liveness, crash.
+// Returns the more serious of two exit codes.  The order is safety, determinism, liveness, crash.
 int heavier_exit(int a, int b);
 
-// "safety", "not deterministic", ...: the kind of failure an exit code stands for.
+// Returns the kind of failure that an exit code stands for, such as "safety" or "not
+// deterministic".
 std::string_view exit_name(int code);
 
-// As properties::Violation, with texts of its own.
+// A copy of a properties::Violation that owns all its strings.
 struct ViolationRecord {
   std::string property;
   std::string kind;
@@ -47,7 +49,7 @@ struct ViolationRecord {
   bool operator==(const ViolationRecord&) const = default;
 };
 
-// The figures of a run, plain bytes.
+// The outcome and the counters of a run.  The struct is copied between processes as plain bytes.
 struct RunFigures {
   scenarios::RunOutcome outcome = scenarios::RunOutcome::kPassed;
   int exit_code = 0;
@@ -56,11 +58,11 @@ struct RunFigures {
   std::uint64_t operations = 0;
   sim::WorldCounters counters;
   scenarios::PointCounts points{};
-  // How often the run was repeated to see whether it is the same again.
+  // How often the run was repeated to check determinism, in the same process and in a new process.
   std::uint32_t repeated = 0;
   std::uint32_t repeated_afresh = 0;
 
-  // Sums over runs of what happened in them.
+  // Adds the counters of another run to these.
   void add(const RunFigures& other);
 };
 
@@ -69,51 +71,56 @@ struct SeedRecord {
   std::uint64_t seed = 0;
   RunFigures figures;
   std::vector<ViolationRecord> found;
-  // Why it is undecided, or who waits for what.
+  // The reason why the run is undecided or, after a liveness failure, what each member is waiting
+  // for.
   std::string note;
-  // scenarios::RunResult::story.
+  // The timeline of a user's state machine; see scenarios::RunResult::story.
   std::string story;
-  // Not empty: two runs differed, and how.
+  // If not empty, a repetition of the run differed from the first run, and this text says how.
   std::string divergence;
-  // Not empty: the process that ran it died, and how.
+  // If not empty, the process that played the run died, and this text says how.
   std::string crash;
-  // Not empty: there is no such run, and why.
+  // If not empty, no valid plan could be generated for the seed, and this text says why.
   std::string invalid;
-  // Of a run that broke something: what happened, in short (trail.h).
+  // For a run with a violation: one hash byte per protocol event (see trail.h).
   std::string trail;
-  // What a replay or a shrinking run has to tell besides.
+  // Additional text that the worker passes back to its caller, such as the trace of a replayed or
+  // shrunk run.
   std::string telling;
-  // What the run wrote to its standard error.
+  // The text that the run wrote to standard error.
   std::string output;
-  // Drawing its plan did not crash.  Kept by whoever buries a run, not saved.
+  // False if the worker crashed while generating the plan.  The parent process sets this field, and
+  // save() does not store it.
   bool has_plan = true;
-  // Somebody ended the run: it says nothing.
+  // True if the run was interrupted, so that its result is meaningless.
   bool interrupted = false;
 
   bool failed() const { return exit_code() != kExitPassed; }
 
-  // Requires: valid.
+  // Returns the exit code for this run.  Requires: `invalid` is empty.
   int exit_code() const;
 };
 
 SeedRecord record_of(std::uint64_t index, std::uint64_t seed, const scenarios::RunResult& result);
 
-// As they are kept in records.
+// Converts violations to the form in which a SeedRecord stores them.
 std::vector<ViolationRecord> found_of(const std::vector<properties::Violation>& violations);
 
-// Whatever a process died of, it is a broken promise of the same kind as a node that stops.
-// `before`: what its judges had objected to by then; the heaviest of it all counts.
+// Returns the record of a run whose process died.  Whatever the cause, the death counts as a
+// violation of the property `no_abort`, like a member that stops.  `before` lists the violations
+// reported before the death.  The most serious of all violations determines the exit code.
 SeedRecord record_of_death(std::uint64_t seed,
                            std::string text,
                            std::vector<ViolationRecord> before);
 
-// Its process died before any judge objected: the death is what failed, and no consequence.
+// Returns true if the process died before any judge reported a violation.  The death is then the
+// failure itself, and not the consequence of an earlier violation.
 bool died_first(const SeedRecord& record);
 
-// Bytes for the same program on the same machine.
+// Serialises a record.  Only the same program on the same machine can read the result.
 std::string save(const SeedRecord& record);
 
-// None: `bytes` is not what save() wrote.
+// Deserialises a record.  Returns nullopt if `bytes` is not a result of save().
 std::optional<SeedRecord> load(std::string_view bytes);
 
 }  // namespace holdfast::tools

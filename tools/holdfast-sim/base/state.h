@@ -1,7 +1,8 @@
 #pragma once
 
-// What a member is and what of the log it has, at one moment of a run: what `--until` prints and
-// what the picture of a run shows at its cursor.
+// A snapshot of a member's status and of its part of the log at one point of a simulated run.
+// `replay --until` prints these snapshots, and the HTML page of a run shows them for the selected
+// event.
 
 #include <optional>
 #include <string>
@@ -17,7 +18,8 @@ namespace holdfast::tools {
 struct MemberState {
   enum class Life : std::uint8_t {
     kDown,
-    // Opening its directory, or stopped; nothing below is known.
+    // The member is still opening its data directory, or has stopped.  Its status and log are
+    // unknown.
     kOpening,
     kUp,
   };
@@ -25,10 +27,11 @@ struct MemberState {
   Life life = Life::kDown;
   bool paused = false;
 
-  // Of a member that is up.
+  // This field and the following ones are valid only while `life` is kUp.
   Status status = Status::kEmpty;
   Incarnation incarnation;
-  // The largest implicit promise.
+  // The highest ballot that the member has promised for all positions at once (an implicit
+  // promise).
   Ballot promised;
   Position begin;
   std::optional<Position> end;
@@ -40,10 +43,12 @@ struct MemberState {
 
 MemberState state_of(scenarios::Cluster& cluster, NodeId id);
 
-// "VOTING, promised 3.0.1, begin 0, end 17, learned 0-15,17, coordinating"
+// Formats the state, for example as "VOTING, promised 3.0.1, begin 0, end 17, learned 0-15,17,
+// coordinating".
 std::string to_text(const MemberState& state);
 
-// What the member knows of one position: "accepted append 5d0e0c1a by 3.0.1".  Requires: it is up.
+// Describes what the member holds at one position, for example "accepted append 5d0e0c1a by 3.0.1".
+// Requires: the member is up.
 std::string record_text(const Node& member, Position position);
 
 }  // namespace holdfast::tools

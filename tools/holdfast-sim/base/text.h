@@ -1,6 +1,6 @@
 #pragma once
 
-// The reports people read.
+// Helper functions that format the simulator's text output.
 
 #include <cstdint>
 #include <string>
@@ -12,38 +12,42 @@
 
 namespace holdfast::tools {
 
-// "14.318221s"
+// Formats nanoseconds as seconds, for example "14.318221s".
 std::string seconds_text(std::int64_t ns);
 
-// amount / real_ns; 0 before any time has passed.
+// Returns amount / real_ns, or 0 if no time has passed.
 double ratio_of(double amount, std::int64_t real_ns);
 
-// "1234567" as "1,234,567".
+// Formats a number with thousands separators, for example "1,234,567".
 std::string grouped(std::uint64_t value);
 
-// An argument as a shell takes it: quoted if it must be, and as $'...' if it is not printable.
+// Formats `text` as one shell argument.  It is quoted only if necessary, and written as $'...' if
+// it has unprintable characters.
 std::string shell_word(std::string_view text);
 
-// Arguments, each as shell_word(), with spaces between them.
+// Formats each argument with shell_word(), and joins them with spaces.
 std::string shell_line(const std::vector<std::string>& words);
 
-// Everything that was drawn: settings with units, and how many faults and operations of each kind.
+// Describes a plan: its settings with their units, and the number of faults and operations of each
+// kind.
 std::string describe_plan(const scenarios::RunPlan& plan);
 
 std::vector<std::string> split_lines(const std::string& text);
 
-// "fault      crash_lost at=...", "operation  append at=...": one line each, by time.
+// Returns one line for each fault and operation of the plan, sorted by time, such as "operation
+// append at=...".
 std::vector<std::string> item_lines(const scenarios::RunPlan& plan);
 
-// The violation that names a failed run: the first of the heaviest kind.  None: it only differed
-// from its repetition.
+// Returns the violation that a report of the failed run leads with: the first one of the most
+// serious kind.  Returns null if there is no violation, as when the run only differed from its
+// repetition.
 const ViolationRecord* worst_of(const SeedRecord& record);
 
-// What a failed run broke and where.
+// Describes a failed run: which properties it violated, at which events and in which checks.
 std::string account_of(const SeedRecord& record, int exit_code);
 
-// Prints what is wrong, if anything is, as a message of `command`.  Returns the exit code, which
-// was to be `code`.
+// Prints `problem`, unless it is empty, as an error of `command`.  Returns `code`, except that a
+// problem turns kExitPassed into kExitUsage.
 int complain(std::string_view command, const std::string& problem, int code = kExitPassed);
 
 }  // namespace holdfast::tools

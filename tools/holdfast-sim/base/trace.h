@@ -1,6 +1,7 @@
 #pragma once
 
-// A run as a story: one line per event of the protocol, per frame, per fault and per life.
+// Prints the trace of a simulated run: one line for each protocol event, frame, fault, boot and
+// crash.
 
 #include <cstdint>
 #include <cstdio>
@@ -18,15 +19,15 @@
 
 namespace holdfast::tools {
 
-// What of a run is shown; all that is set must hold.
+// Selects the lines of a trace.  A line is shown only if it meets all conditions that are set.
 struct TraceFilter {
-  // Of the protocol: after the event with this number nothing more is shown.
+  // Shows nothing after the protocol event with this number.
   std::optional<std::uint64_t> until;
   bool frames = true;
   bool points = true;
-  // Events of the node, and frames to and from it.
+  // Shows only this node's events, and the frames that it sends or receives.
   std::optional<NodeId> node;
-  // Events and frames about the position, or a range with it in.
+  // Shows only events and frames that refer to this position, or to a range that contains it.
   std::optional<Position> position;
   std::optional<Ballot> ballot;
 };
@@ -59,15 +60,16 @@ class Trace final : public sim::Observer {
   TraceFilter filter_;
   const scenarios::Subject& tested_;
   bool over_ = false;
-  // Points have no time of their own.
+  // The time of the latest notification.  It is used for coverage points, which have no timestamp.
   Instant latest_;
   Codec codec_;
 };
 
-// "fault begins"
+// Returns the trace's name for a stage of a fault, such as "fault begins".
 std::string_view moment_text(sim::FaultMoment moment);
 
-// One line per node: life, status, promise, what of the log it has.
+// Returns one line per node, which says whether the node is up and gives its status, its promise
+// and the part of the log that it has.
 std::string state_text(scenarios::Cluster& cluster);
 
 }  // namespace holdfast::tools

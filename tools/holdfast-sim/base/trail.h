@@ -1,8 +1,8 @@
 #pragma once
 
-// What happened in a run, a byte per event of the protocol: enough to say in which event a run of
-// another build parts from it.  Times are left out, so that a timeout that changed is no difference
-// until something happens differently.
+// A trail is a compact record of a run, with one hash byte per protocol event.  It is stored in a
+// plan file, so that another build can find the first event at which its replay differs.  Times are
+// not hashed, so a changed timeout is no difference until it changes the events.
 
 #include <cstdint>
 #include <optional>
@@ -13,13 +13,13 @@
 
 namespace holdfast::tools {
 
-// A longer run is remembered up to here.
+// The maximum number of events in a trail.  Later events are not recorded.
 inline constexpr std::size_t kTrailMax = 20'000;
 
-// "#17 0.000201s node 1 restored VOTING, promised 0"
+// Formats an event, for example as "#17 0.000201s node 1 restored VOTING, promised 0".
 std::string event_line(const sim::TraceEvent& event);
 
-// Sees events only.
+// A base class for observers that need only protocol events, and ignore all other notifications.
 class EventWatcher : public sim::Observer {
  public:
   void on_point(NodeId, Point) override {}
@@ -41,15 +41,15 @@ class TrailRecorder final : public EventWatcher {
   std::string trail_;
 };
 
-// Follows a run and compares.
+// Compares the events of a run with a recorded trail.
 class TrailFollower final : public EventWatcher {
  public:
   explicit TrailFollower(std::string trail) : trail_(std::move(trail)) {}
 
   void on_event(const sim::TraceEvent& event) override;
 
-  // Once the run is over: where it parts from the recorded one, with what happens there instead and
-  // what came before; empty: nowhere, as far as the trail goes.
+  // Call this after the run.  Describes the first event that differs from the trail, and the few
+  // events before it.  Returns an empty string if the run matches the whole trail.
   std::string difference() const;
 
  private:
@@ -61,10 +61,12 @@ class TrailFollower final : public EventWatcher {
   std::optional<std::string> here_;
 };
 
-// Passes everything on to several, in order.
+// An observer that forwards every notification to several observers, in the order in which they
+// were added.
 class Watchers final : public sim::Observer {
  public:
-  // Asked for frames when the world is made.  `watcher` outlives this.
+  // Adds an observer, which must outlive this object.  Call this before the world is created,
+  // because the world calls wants_frames() at that time.
   void add(sim::Observer& watcher) { all_.push_back(&watcher); }
 
   void on_event(const sim::TraceEvent& event) override {

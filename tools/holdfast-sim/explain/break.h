@@ -1,11 +1,12 @@
 #pragma once
 
-// `replay --break-at EVENT`: the run stops in a debugger where a node records that event, with the
-// stacks of all its fibers in reach.
+// Implements `replay --break-at EVENT`, which stops the run in a debugger at the code that records
+// the given event.  The stacks of all fibers of the node can then be inspected.
 //
-// The program starts gdb on itself with the same command line; under a debugger it plays the run in
-// its own process and calls holdfast_sim_break() at the event. tools/holdfast-sim/explain/in_gdb.py
-// is told to gdb, stops there and knows how to walk a fiber that does not run.
+// The program starts gdb on itself with the same command line.  Under the debugger, it plays the
+// run in its own process instead of a worker, and calls holdfast_sim_break() at the event.  gdb
+// loads the script tools/holdfast-sim/explain/in_gdb.py, which sets a breakpoint on that function
+// and can show the stacks of suspended fibers.
 
 #include <cstdint>
 #include <string>
@@ -15,19 +16,20 @@
 
 namespace holdfast::tools {
 
-// Stops the run at an event, for whoever debugs this process.
+// An observer that stops this process in its debugger at the protocol event with a given number.
 class BreakPoint final : public EventWatcher {
  public:
   explicit BreakPoint(std::uint64_t event) : event_(event) {}
 
   ~BreakPoint() override;
 
-  // Before the first event; `cluster` outlives this.
+  // Call this before the first event.  `cluster` must outlive this object.
   void attach(scenarios::Cluster& cluster);
 
   void on_event(const sim::TraceEvent& event) override;
 
-  // After the run: that it had no such event; empty: it stopped there.
+  // Call this after the run.  Returns an error message if the run never reached the event,
+  // otherwise an empty string.
   std::string problem() const;
 
  private:
@@ -35,9 +37,9 @@ class BreakPoint final : public EventWatcher {
   std::uint64_t last_ = 0;
 };
 
-// Replaces this process by gdb on this very command line: with a prompt on a terminal, else gdb
-// tells what there is to see at the event and ends.  Returns only if that fails: what is wrong and
-// what to do.
+// Replaces this process with gdb, running the same command line.  On a terminal, gdb gives the user
+// a prompt.  Otherwise gdb prints the state at the event and exits.  This function returns only if
+// gdb cannot be started, with a message that says why and what to do.
 std::string become_debugger();
 
 }  // namespace holdfast::tools

@@ -1,6 +1,6 @@
 #pragma once
 
-// Where two runs part.
+// The command `diff`, which finds the first difference between two simulated runs.
 
 #include <string>
 
@@ -9,18 +9,18 @@
 namespace holdfast::tools {
 
 struct DiffCommand {
-  // Each a seed or the path of a decision file.
+  // The two runs.  Each is a seed or the path of a plan file.
   std::string first;
   std::string second;
-  // For seeds: how their plans are drawn.
+  // Determines how the plan of a seed is generated.  Not used for plan files.
   Choice choice;
   unsigned jobs = 1;
-  // Events that differ in nothing but their time are the same.
+  // If true, events that differ only in their time count as equal.
   bool ignore_times = false;
 };
 
-// Plays both and names the first event of the protocol in which they differ.  Returns the exit
-// code: 0 they are the same, 1 they differ.
+// Plays both runs and prints the first protocol event in which they differ.  Returns the exit code:
+// 0 if the runs are the same, 1 if they differ.
 int diff_command(const DiffCommand& command);
 
 }  // namespace holdfast::tools

@@ -1,7 +1,8 @@
 #pragma once
 
-// What a bug needs, and when it was decided: a small failing run, played many times with a part
-// left out, or with chance drawn anew from some moment on.
+// Explains a shrunk failing run: which of its parts the failure needs, and after which event the
+// failure became inevitable.  To find out, it replays the run many times, with one part removed or
+// with new random decisions from some point on.
 
 #include <string>
 
@@ -11,7 +12,8 @@
 
 namespace holdfast::tools {
 
-// Requires: `plan` fails as `name` says.  What there was no time for is left out.
+// Returns the explanation as text.  Findings for which the time budget of `plan_runner` did not
+// suffice are omitted.  Requires: `plan` fails with the failure `name`.
 std::string explain(const scenarios::RunPlan& plan,
                     const FailureName& name,
                     PlanRunner& plan_runner);

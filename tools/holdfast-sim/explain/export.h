@@ -1,6 +1,6 @@
 #pragma once
 
-// From a decision file to a regression test.
+// The command `export`, which turns a plan file into a regression test.
 
 #include <string>
 
@@ -9,18 +9,20 @@
 namespace holdfast::tools {
 
 struct ExportCommand {
-  // A decision file.
+  // The path of the plan file.
   std::string file;
-  // What it is about, in a few words: lost_vote; empty: the property that it broke.
+  // A short name for the test, such as "lost_vote".  If empty, the name of the violated property is
+  // used.
   std::string name;
-  // Where the tests look (scenarios/tests/regress_test.cc).
+  // The folder from which the regression tests load their plan files
+  // (scenarios/tests/regress_test.cc).
   std::string folder = "scenarios/regress";
   // The subjects of the program.
   scenarios::Subjects subjects = {};
 };
 
-// Writes NN_NAME.plan, with the next free number, and says what is to be done by hand.  Returns the
-// exit code.
+// Writes the file NN_NAME.plan, where NN is the next free number, and prints the steps that are
+// left for the user.  Returns the exit code.
 int export_command(const ExportCommand& command);
 
 }  // namespace holdfast::tools

@@ -1,6 +1,7 @@
 #pragma once
 
-// Plays plans in workers, many of them, for those who want to know what fails.
+// Plays many plans in worker processes and reports which of them fail.  Shrinking, explaining and
+// comparing runs are built on this class.
 
 #include <cstdint>
 #include <functional>
@@ -17,18 +18,20 @@ class PlanRunner {
  public:
   struct Options {
     unsigned jobs = 1;
-    // Real time; then nothing more is tried.
+    // If set, no further plan is tried after this much real time.
     std::optional<Duration> budget;
   };
 
   enum class Until : std::uint8_t {
-    // The first violation.
+    // Stops each run at its first violation.
     kViolation,
-    // The run's own end; a failed one then has its trail and its story (story.h).
+    // Plays each run to its end.  The record of a failed run also gets its trail (base/trail.h)
+    // and, in `telling`, its timeline (story.h).
     kEnd,
-    // The first violation; what happened is told, a line per event of the protocol.
+    // Like kViolation, and stores the trace in the record's `telling`, with one line per protocol
+    // event.
     kViolationTold,
-    // The same to the run's own end.
+    // Like kViolationTold, but plays each run to its end.
     kEndTold,
   };
 
@@ -38,24 +41,26 @@ class PlanRunner {
 
   std::uint64_t runs() const { return runs_; }
 
-  // The budget is used up, or Ctrl-C was pressed.
+  // Returns true if the time budget is used up or the user has pressed Ctrl-C.
   bool stopped() const;
 
-  // From now on there is so much time.
+  // Sets the time budget to end `budget` from now.
   void extend(Duration budget);
 
-  // None: Ctrl-C was pressed.
+  // Plays one plan, regardless of the time budget.  Returns nullopt if the user pressed Ctrl-C.
   std::optional<SeedRecord> play(const scenarios::RunPlan& plan, Until until);
 
-  // All of them, in their order; fewer if there is no time for all.
+  // Plays the plans and returns their records in the same order.  Returns fewer records if
+  // stopped() becomes true first.
   std::vector<SeedRecord> play_all(const std::vector<scenarios::RunPlan>& plans, Until until);
 
-  // The first that fails as `name` says.
+  // Returns the first candidate that fails with the failure `name`, or nullopt if none was found.
   std::optional<scenarios::ShrinkHit> first_failing(const scenarios::ShrinkCandidates& candidates,
                                                     const FailureName& name);
 
  private:
-  // Hands over the records in the order of the candidates, until `take` has seen enough.
+  // Plays the candidates and passes their records to `take` in order, until `take` returns false or
+  // `is_over` returns true.
   void play_each(const scenarios::ShrinkCandidates& candidates,
                  Until until,
                  const std::function<bool()>& is_over,
@@ -66,7 +71,8 @@ class PlanRunner {
   std::uint64_t runs_ = 0;
 };
 
-// Where a run failed first; none: it did not, or the process died.
+// Returns the time and event of the run's first violation.  Returns nullopt if the run had no
+// violation, or if its process died before one.
 std::optional<scenarios::FailurePoint> failure_point(const SeedRecord& record);
 
 }  // namespace holdfast::tools

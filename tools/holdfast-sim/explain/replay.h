@@ -1,5 +1,8 @@
 #pragma once
 
+// The command `replay`, which plays one run again and can print its trace, draw it, or stop it at
+// an event.
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -11,28 +14,30 @@
 namespace holdfast::tools {
 
 enum class Verbosity : std::uint8_t {
-  kQuiet,   // the fingerprint only
-  kResult,  // what the run was and what came out
-  kTrace,   // and every step of it
+  kQuiet,   // Prints only the fingerprint (the hash of all events).
+  kResult,  // Prints a description of the run and its result.
+  kTrace,   // Also prints every event of the run.
 };
 
 struct ReplayCommand {
-  // A seed, or the path of a decision file, of a recording or of a schedule of the checker.
+  // What to replay: a seed, or the path of a plan file, of a recording of holdfastd, or of a
+  // schedule of the model checker.
   std::string what;
-  // For a seed: how its plan is drawn.
+  // Determines how the plan is generated if `what` is a seed.
   Choice choice;
   Verbosity verbosity = Verbosity::kResult;
-  // Of the trace; its `until` is the one below.
+  // Selects the lines of the trace.  The filter's `until` is replaced by the field `until` below.
   TraceFilter filter;
-  // The number of an event of the protocol: the run stops there and the state of each node is
-  // shown.
+  // If set, the run stops at the protocol event with this number, and the state of each node is
+  // printed.
   std::optional<std::uint64_t> until;
-  // The run stops there in a debugger.
+  // If set, the run stops in a debugger at the protocol event with this number.
   std::optional<std::uint64_t> break_at;
-  // Files of all events of the world, to write and to compare with; empty: none.
+  // Optional paths.  All world events are written to the file `save_events`, and are compared with
+  // those in the file `compare_events`.
   std::string save_events;
   std::string compare_events;
-  // Files for the picture of the run (tools/holdfast-sim/picture/picture.h), empty: none; and the
+  // Optional paths for visualisations of the run (tools/holdfast-sim/picture/picture.h), and the
   // part of the run that they show.
   std::string html;
   std::string perfetto;
@@ -41,10 +46,11 @@ struct ReplayCommand {
   bool draws() const { return !html.empty() || !perfetto.empty(); }
 };
 
-// Plays one run again.  Returns the exit code.
+// Implements the command `replay`, which plays one run again.  Returns the exit code.
 int replay_command(const ReplayCommand& command);
 
-// Plays it for its pictures only, and prints nothing.  Returns what is wrong, or nothing.
+// Plays the run only to write the files `html` and `perfetto`, and prints nothing.  Returns an
+// error message, or an empty string on success.
 std::string draw_run(const ReplayCommand& command);
 
 }  // namespace holdfast::tools

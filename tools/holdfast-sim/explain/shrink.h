@@ -17,17 +17,20 @@ namespace holdfast::tools {
 
 struct ShrinkOptions {
   unsigned jobs = 1;
-  // Real time; what there is then is the result.
+  // The real time allowed for shrinking.  When it is used up, the smallest plan so far is the
+  // result.
   std::optional<Duration> budget;
-  // And as much for what the bug needs; none: do not ask.
+  // The additional real time allowed for explaining the failure (explain.h).  If absent, no
+  // explanation is produced.
   std::optional<Duration> explain = Duration::seconds(20);
-  // Shows what is going on, on a terminal.
+  // If true, a progress line is shown when the output is a terminal.
   bool progress = true;
 };
 
 PlanSize size_of(const scenarios::RunPlan& plan, const SeedRecord& record);
 
-// "5 members, 23 faults, 120 operations, 14 settings, 8213 events"
+// Formats the size, for example as "5 members, 23 faults, 120 operations, 14 unusual settings, 8213
+// events".
 std::string to_string(const PlanSize& size);
 
 struct Shrunk {
@@ -35,53 +38,58 @@ struct Shrunk {
   FailureName name;
   PlanSize before;
   PlanSize after;
-  // What the small one broke, played to its end.
+  // The result of playing the shrunk plan to its end.
   SeedRecord record;
-  // What happens up to there (story.h); empty: too much to read.
+  // The timeline of the shrunk run up to its failure (story.h).  Empty if the run has too many
+  // events to read.
   std::string events;
-  // What it needs and when it was decided (explain.h).
+  // Says which parts of the plan the failure needs, and when it became inevitable (explain.h).
   std::string explanation;
   std::uint64_t runs = 0;
   std::int64_t real_ns = 0;
-  // All passes came to an end; else the budget or Ctrl-C ended them.
+  // True if shrinking ran to completion, and false if the time budget or Ctrl-C ended it.
   bool complete = false;
 };
 
-// Plays in workers.  An error says why there is nothing to shrink.
+// Shrinks `plan`, playing the candidates in worker processes.  Returns an error message if the plan
+// does not fail or the user interrupts.
 tl::expected<Shrunk, std::string> shrink(const scenarios::RunPlan& plan,
                                          const ShrinkOptions& options);
 
 struct ShrinkCommand {
-  // A seed, or the path of a decision file.
+  // The run to shrink: a seed, or the path of a plan file.
   std::string what;
-  // For a seed: how its plan is drawn.
+  // Determines how the plan is generated if `what` is a seed.
   Choice choice;
   ShrinkOptions options;
-  // Where the small one goes; empty: beside the file, or into holdfast-failures.
+  // The path for the shrunk plan file.  If empty, the file is written beside the original file or,
+  // for a seed, into the folder holdfast-failures.
   std::string out;
-  // As this program was called, quoted for the shell.
+  // The name under which this program was started, quoted for the shell.
   std::string program = "holdfast-sim";
 };
 
-// The path for the small version of a decision file: a.plan gives a.small.plan.
+// Returns the path for the shrunk version of a plan file: "a.plan" gives "a.small.plan".
 std::string small_path_of(const std::string& path);
 
-// Writes the small plan to `path`; what is wrong, or nothing.
+// Writes the shrunk plan to `path`.  Returns an error message, or an empty string on success.
 std::string write_small_plan(const Shrunk& shrunk, const std::string& path);
 
-// The account: how much smaller, what is left of it, and what happens in it.
+// Returns the full report: the sizes before and after shrinking, the time spent, and then
+// small_run_text().
 std::string story_of(const Shrunk& shrunk);
 
-// The same without what it took to get there.
+// Describes the shrunk run: its settings, faults and operations, its timeline, and the explanation
+// of its failure.
 std::string small_run_text(const Shrunk& shrunk);
 
-// Settings that are not at their defaults, a line each.
+// Lists the settings that differ from their defaults, one per line.
 std::string settings_text(const scenarios::RunPlan& plan);
 
-// Where the small plan lies, and the line that replays it.
+// Returns two lines: the path of the shrunk plan file, and the command that replays it.
 std::string where_text(const std::string& program, const std::string& path);
 
-// Returns the exit code.
+// Runs the command and returns its exit code.
 int shrink_command(const ShrinkCommand& command);
 
 }  // namespace holdfast::tools

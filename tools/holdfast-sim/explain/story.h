@@ -1,16 +1,18 @@
 #pragma once
 
-// A short run for somebody who looks for the bug: the trace without frames and points, and with
-// what the events leave out.
+// Produces the timeline of a short failing run, as an aid to finding the bug.  The timeline is the
+// run's trace without frames and coverage points, and with these additional lines:
 //
-//   commit begins, commit ends   a disk job that changed the disk; deletions count too
-//   disk job begins              one that had not ended when its member died, or the story did
-//   promise answer               what an answer to a promise carried when it arrived
-//   bounds answer                the end that a barrier, a catch-up or a recovery was told
-//   own record, own end          the same of the asking member, which sends itself no frames
+//   commit begins, commit ends   a disk job that changed the disk, including by a deletion
+//   disk job begins              a job that was unfinished when its member died or the timeline
+//   ended promise answer               the contents of an answer to a promise request, at its
+//   arrival bounds answer                the end of the log as reported to a barrier, catch-up or
+//   recovery own record, own end          the same facts for the asking member, which sends itself
+//   no frames
 //
-// Disks are seen from outside.  A job that runs beside another one has a beginning only if it
-// outlasts that one, and the beginning is shown then.
+// Disk jobs are detected only by watching whether a disk is busy.  If two jobs overlap, the start
+// of the second is therefore shown only if it outlasts the first, and at the time when the first
+// ends.
 
 #include <string>
 #include <string_view>
@@ -22,8 +24,8 @@
 
 namespace holdfast::tools {
 
-// Plays `plan` up to its first violation, which is `failure`.  Of a long run the story has the end,
-// and the events that the failure names.
+// Plays `plan` up to its first violation, which must be `failure`, and returns the timeline.  For a
+// long run, the timeline has only the last lines and the events that the failure refers to.
 std::string tell_story(const scenarios::RunPlan& plan,
                        const ViolationRecord& failure,
                        StackPool& stacks);

@@ -1,7 +1,7 @@
 #pragma once
 
-// One account of a whole sweep, or of several of one core: what the shards in one or more folders
-// come to.  No seed is ever counted twice, and none is left out in silence.
+// The command `merge`, which adds up the results of the shards of a sweep (shard.h), or of several
+// sweeps with the same source hash.  No seed is counted twice, and every missing seed is reported.
 
 #include <cstdint>
 #include <string>
@@ -15,8 +15,8 @@
 namespace holdfast::tools {
 
 struct Merged {
-  // What was swept, and by which core.  Of several sweeps: the first; they differ in seeds and
-  // shards only.
+  // The parameters of the sweep.  If several sweeps were merged, this is the first one; the others
+  // differ from it only in their seeds and shards.
   Sweep sweep;
   // The subject of the sweep's scenario; never null.
   const scenarios::Subject* subject = &scenarios::log_subject();
@@ -26,29 +26,34 @@ struct Merged {
   std::uint64_t shards_finished = 0;
   Summary account;
 
-  // A line each.
+  // One message for each shard that has no result, and for each shard that is unfinished.
   std::vector<std::string> missing;
   std::vector<std::string> unfinished;
-  // Results of which something is counted already: nothing of them is counted.
+  // One message for each result that overlaps seeds that were already counted.  Such a result is
+  // ignored entirely.
   std::vector<std::string> overlapping;
-  // Files that are damaged, or of another sweep.
+  // One message for each file that is damaged or belongs to a different sweep.
   std::vector<std::string> refused;
-  // A shard that was played twice and came out differently.
+  // One message for each shard that was played twice with different results.
   std::vector<std::string> contradictions;
 };
 
-// An error names the folder, what is wrong with it and what to do.
+// Merges the sweeps in `folders`.  An error message names the folder, and says what is wrong and
+// what to do.
 tl::expected<Merged, std::string> merge(const std::vector<std::string>& folders);
 
-// 10 to 13 by the heaviest failure; 14 if seeds are missing; else 0.
+// Returns the code of the most serious failure (10 to 13).  Without a failure, returns 14 if seeds
+// are missing and otherwise 0.
 int exit_code_of(const Merged& merged);
 
-// Of the failures of a class, one for each set of faults that they need: as far as is known, one
-// for each bug.  The one with the lowest seed, of those shrunk if there are any: what is not shrunk
-// tells nothing of what it needs.
+// Returns examples of the failures in one class, one for each distinct set of fault kinds, which is
+// the best available guess at one example per bug.  Each example is the failure with the lowest
+// seed.  If any failures of the class were shrunk, only those are considered, because only a shrunk
+// run shows which faults it needs.
 std::vector<FailedSeed> stories_of(const Summary& account, const FailureClass& failure);
 
-// The account for people, and for the other formats: the JSON has schema "holdfast-sim/merge/1".
+// summary_text() formats the result as plain text, and report_of() builds the report for the other
+// formats.  The report's JSON has the schema "holdfast-sim/merge/1".
 std::string summary_text(const Merged& merged, std::string_view program);
 Report report_of(const Merged& merged, std::string_view program);
 
@@ -61,7 +66,7 @@ struct MergeCommand {
   std::string program = "holdfast-sim";
 };
 
-// Returns the exit code.
+// Runs the command and returns its exit code.
 int merge_command(const MergeCommand& command);
 
 }  // namespace holdfast::tools

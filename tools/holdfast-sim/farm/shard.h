@@ -1,16 +1,17 @@
 #pragma once
 
-// A sweep: a range of seeds cut into shards, each played by some process on some machine that sees
-// the same folder.  The folder holds
+// The files of a sweep.  A sweep is a range of seeds that is divided into shards, so that processes
+// on several machines can play it in parallel.  The processes share a folder with these files:
 //
-//   sweep.json               what is swept; written by whoever comes first, compared by all others
-//   shard-03-of-64.json      a shard that is finished; never changes again
-//   shard-03-of-64.part.json one that is under way: its first so many seeds
-//   capsules/                decision files of examples of failures
+//   sweep.json                 the parameters; the first process writes them, the others check them
+//   shard-03-of-64.json        the result of a finished shard, which never changes again
+//   shard-03-of-64.part.json   the result so far of an unfinished shard
+//   capsules/                  the plan files of example failures
 //
-// Nothing is locked: a shard's result is a function of its seeds, every file appears whole (written
-// aside, synced, renamed), and a finished shard has a name that no unfinished one ever takes.  Two
-// processes on one shard waste time and nothing else, also over NFS.
+// No locks are needed.  A shard's result depends only on its seeds, every file is written
+// atomically (to a temporary file that is synced and renamed), and finished and unfinished shards
+// have different file names.  If two processes play the same shard, they only waste time, even over
+// NFS.
 
 #include <cstdint>
 #include <string>
@@ -24,15 +25,16 @@
 
 namespace holdfast::tools {
 
-// What all shards of a sweep agree on.
+// The parameters that all shards of a sweep must have in common.
 struct Sweep {
-  // Of the program: only equal cores play the same runs.
+  // The source hash of the program.  Only programs with the same source hash play identical runs.
   std::string core;
   std::string scenario;
   std::string profile;
-  // arguments_of() the choice.
+  // The arguments that select the scenario and its settings, as arguments_of() returns them.
   std::vector<std::string> arguments;
-  // Of all shards; which one is for ShardResult to say.
+  // The seeds of the whole sweep and the number of shards.  The index of a particular shard is in
+  // ShardResult::shard.
   Seeds seeds;
 
   bool operator==(const Sweep&) const = default;
@@ -40,27 +42,29 @@ struct Sweep {
 
 Sweep make_sweep(const Choice& choice, const Seeds& seeds);
 
-// Where two sweeps differ, with both values; empty: nowhere.
+// Describes a parameter in which two sweeps differ, with both values.  Returns an empty string if
+// they do not differ.
 std::string difference_of(const Sweep& a, const Sweep& b);
 
-// What became of a shard, so far.
+// The result of one shard, which may be unfinished.
 struct ShardResult {
   Sweep sweep;
-  // From 0.
+  // The index of the shard, counted from 0.
   std::uint64_t shard = 0;
-  // `account.seeds` of its seeds were played: the first ones, without a gap.
+  // The summary of the seeds played so far.  These are always the first `account.seeds` seeds of
+  // the shard.
   Summary account;
-  // Nothing more will come.
+  // True if the shard is finished, so that this result is final.
   bool finished = false;
 };
 
-// With spaces between them.
+// Joins `words` with spaces.
 std::string joined(const std::vector<std::string>& words);
 
-// The seeds of a shard.  Requires: shard < sweep.seeds.shards.
+// Returns the seeds of a shard.  Requires: shard < sweep.seeds.shards.
 SeedRange range_of(const Sweep& sweep, std::uint64_t shard);
 
-// "shard 3/64 (seeds 31 to 40)"
+// Describes a shard, for example as "shard 3/64 (seeds 31 to 40)".
 std::string shard_text(const Sweep& sweep, std::uint64_t shard);
 
 std::string sweep_path(const std::string& folder);
@@ -71,7 +75,8 @@ std::string capsules_path(const std::string& folder);
 std::string save(const Sweep& sweep);
 std::string save(const ShardResult& result);
 
-// The content of a file.  An error names the file, says what is wrong with it and what to do.
+// These two functions read and parse the file at `path`.  An error message names the file, and says
+// what is wrong and what to do.
 tl::expected<Sweep, std::string> load_sweep(const std::string& path);
 tl::expected<ShardResult, std::string> load_shard(const std::string& path);
 

@@ -1,5 +1,8 @@
 #pragma once
 
+// The command `sweep`, which plays one shard of a range of seeds that is divided among several
+// processes or machines.
+
 #include <optional>
 #include <string>
 
@@ -8,16 +11,19 @@
 namespace holdfast::tools {
 
 struct SweepCommand {
-  // Its seeds are the whole sweep's, and say which shard this process plays.
+  // The campaign's `seeds` give the range of the whole sweep, and select the shard that this
+  // process plays.
   Campaign campaign;
-  // The folder of the sweep (shard.h), shared by all shards.
+  // The folder of the sweep, which all shards share (see shard.h).
   std::string folder;
-  // Real time to make an example of each class of failures small; none: they stay as they are.
+  // The real time allowed for shrinking an example of each class of failures.  If absent, failures
+  // are not shrunk.
   std::optional<Duration> shrink = Duration::seconds(60);
 };
 
-// Plays one shard of a sweep, or what is left of it, and writes what came out into the folder.
-// Returns the exit code, which says whether the shard is finished, not what its runs came to.
+// Implements the command `sweep`: plays one shard of a large range of seeds, or the rest of that
+// shard, and writes the result into the folder.  The returned exit code says whether the shard is
+// finished, not whether its runs passed.
 int sweep_command(const SweepCommand& command);
 
 }  // namespace holdfast::tools

@@ -1,10 +1,11 @@
 #pragma once
 
-// A run as something to look at: what the page of `--html` and the tracks of `--perfetto` are made
-// of.  Plain data; recorder.h fills it, page.cc and perfetto.cc write it.
+// The data for visualising a run, from which `--html` makes a web page and `--perfetto` a trace
+// file.  recorder.h fills in this data, and page.cc and perfetto.cc write it out.
 //
-// A row is a line of the trace (tools/holdfast-sim/base/trace.h): an event of the protocol, a frame
-// and its fate, a fault, a life, a point.  Rows are named by their place, from 0, everywhere below.
+// A row is one line of the run's trace (tools/holdfast-sim/base/trace.h): a protocol event, a frame
+// being sent, delivered or lost, a fault, a boot or crash, or a coverage point.  The structs below
+// refer to a row by its index in Picture::rows.
 
 #include <cstdint>
 #include <optional>
@@ -23,7 +24,7 @@ namespace holdfast::tools {
 
 using RowIndex = std::uint32_t;
 
-// What kinds of rows have in common; decides shape, colour and lane.
+// The category of a row, which determines its shape, colour and lane in the picture.
 enum class PictureGroup : std::uint8_t {
   kPromise,
   kVote,
@@ -45,41 +46,42 @@ enum class PictureGroup : std::uint8_t {
 std::string_view name_of(PictureGroup group);
 
 struct PictureKind {
-  // As in the trace: "accepted", "frame sent".
+  // The name that the trace uses, such as "accepted" or "frame sent".
   std::string name;
   PictureGroup group = PictureGroup::kPoint;
 };
 
 struct PictureRow {
-  // Of the world.
+  // The simulated time.
   std::int64_t time_ns = 0;
-  // How many events of the world have passed when this one is over: the state at a row is the one
-  // after the last of them.
+  // The number of the world event that produced this row, counting from 1.  The members' states
+  // that are shown for the row are those after that world event.
   std::uint64_t step = 0;
-  // 0: nobody in particular.
+  // The node that the row belongs to, or 0 if it belongs to none.
   NodeId node;
-  // Of a frame: who is at its other end.
+  // For a frame: the node at the other end.
   NodeId peer;
-  // Indices of Picture::kinds and Picture::texts.
+  // Indexes into Picture::kinds and Picture::texts.
   std::uint16_t kind = 0;
   std::uint32_t text = 0;
-  // The number after # in the trace; none: the row is no event of the protocol.
+  // The number of the protocol event, which the trace shows after '#'.  Absent if the row is not a
+  // protocol event.
   std::optional<std::uint64_t> sequence;
   Topic subject;
   // Of Picture::messages.
   std::optional<std::uint32_t> message;
-  // Of an event of a client: which operation it belongs to.
+  // For a client's event: the id of the operation that the event belongs to.
   std::optional<std::uint64_t> operation;
 };
 
-// One copy of a frame on its way.
+// One copy of a frame, from when it is sent until it is delivered or lost.
 struct PictureMessage {
   enum class Fate : std::uint8_t {
-    // Still on its way, or held, when the picture ends.
+    // The frame is still in flight, or held by its link, at the end of the picture.
     kUnderWay,
     kDelivered,
     kLost,
-    // By the link, when it was sent or when it arrived.
+    // The frame was dropped because its link was cut, when it was sent or when it arrived.
     kCut,
     kOverflowed,
     kReceiverDown,
@@ -89,67 +91,70 @@ struct PictureMessage {
   NodeId to;
   Fate fate = Fate::kUnderWay;
   bool damaged = false;
-  // The second copy of a duplicated frame.
+  // True for the second copy of a duplicated frame.
   bool duplicate = false;
-  // None: before the window.
+  // The row at which the frame was sent.  Absent if that was before the picture's window.
   std::optional<RowIndex> sent;
-  // Where it was held by a frozen link, the first time.
+  // The row at which a frozen link first held the frame back, if that happened.
   std::optional<RowIndex> held;
   std::optional<RowIndex> ended;
 };
 
 std::string_view name_of(PictureMessage::Fate fate);
 
-// Something that lasts.
+// Something that lasts from one row to a later one: a fault, a client's operation, an election, a
+// term as coordinator, or a catch-up.
 struct PictureSpan {
   enum class Kind : std::uint8_t { kFault, kOperation, kCandidacy, kReign, kCatchUp, kCount };
 
   Kind kind = Kind::kFault;
-  // Whose it is.  Of a fault: whom it hits; none: the network, or everybody.
+  // The nodes that the span belongs to.  For a fault, these are the affected nodes; the set is
+  // empty if the fault affects the whole network or all nodes.
   sim::NodeSet nodes;
   RowIndex first = 0;
-  // None: it lasts longer than the picture.
+  // The last row of the span.  Absent if the span continues beyond the end of the picture.
   std::optional<RowIndex> last;
-  // It began before the window.
+  // True if the span began before the picture's window.
   bool begun_before = false;
-  // "append", "cut at=1500ms for=200ms target=2", "ballot 3.0.1"
+  // The label, such as "append", "cut at=1500ms for=200ms target=2" or "ballot 3.0.1".
   std::string text;
-  // How it ended: "ok", "unknown", "stepped down: ...", "crash"
+  // How the span ended, such as "ok", "unknown", "stepped down: ..." or "crash".
   std::string outcome;
 };
 
 std::string_view name_of(PictureSpan::Kind kind);
 
-// What a member's state was from a step on.
+// A member's state from the world event `step` on.
 struct PictureState {
   std::uint64_t step = 0;
   NodeId node;
   MemberState state;
 };
 
-// What a member knew of a position from a step on, while that life of it lasted.
+// What a member held at one log position, from the world event `step` on.  It applies at most until
+// the member's process ends.
 struct PictureRecord {
   std::uint64_t step = 0;
   NodeId node;
   Position position;
-  // Of Picture::texts.
+  // The description of the record, as an index into Picture::texts.
   std::uint32_t text = 0;
 };
 
-// Which events of the protocol a picture is about, by their numbers.
+// The part of a run that a picture shows, as a range of protocol event numbers.
 struct PictureWindow {
   std::uint64_t from = 0;
   std::optional<std::uint64_t> to;
 };
 
 struct Picture {
-  // More would be no picture but a load for the browser.
+  // The maximum number of rows.  More rows would overload a browser.
   static constexpr std::size_t kRowsMax = 400'000;
 
   std::string scenario;
   std::string profile;
   std::uint64_t seed = 0;
-  // What it is a picture of, if that is no seed of a scenario.
+  // Describes what the picture shows, if it is not the run of a scenario's seed.
   std::string subject;
 
   // The system under test; never null.
@@ -157,12 +162,12 @@ struct Picture {
   std::string title() const;
   int nodes = 0;
   int quorum = 0;
-  // The line that plays the run again.
+  // The command line that replays the run.
   std::string replay;
   PictureWindow window;
-  // Of the protocol, in the whole run; none: there was no event.
+  // The number of the last protocol event of the whole run.  Absent if there was no event.
   std::optional<std::uint64_t> last_sequence;
-  // Rows in the window, whether or not they fit.
+  // The number of rows in the window, including those that were dropped because of kRowsMax.
   std::uint64_t rows_seen = 0;
   SeedRecord result;
 
@@ -177,13 +182,14 @@ struct Picture {
   bool fits() const { return rows_seen <= kRowsMax; }
 };
 
-// Why nobody could look at it, and what to do; nothing: it can be shown.
+// Returns an empty string if the picture can be shown, otherwise the reason and what to do.
 std::string problem_of(const Picture& picture);
 
-// One self-contained page.
+// Renders the picture as one self-contained HTML page.
 std::string page_of(const Picture& picture);
 
-// Chrome's trace format, as ui.perfetto.dev and chrome://tracing load it.
+// Renders the picture in Chrome's trace format, which ui.perfetto.dev and chrome://tracing can
+// load.
 std::string perfetto_of(const Picture& picture);
 
 }  // namespace holdfast::tools

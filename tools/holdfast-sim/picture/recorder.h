@@ -18,9 +18,9 @@
 
 namespace holdfast::tools {
 
-// Watches a run and draws up its picture: the watcher and the event sink of scenarios::RunHooks.
-// Watching changes nothing; what is shown of a member is read from it between two events of the
-// world.
+// Observes a simulated run and builds the data for its visualisation (picture.h).  Use it as both
+// `watcher` and `events` in scenarios::RunHooks.  It does not affect the run: it only reads the
+// members' states between two world events.
 class PictureRecorder final : public sim::Observer, public sim::EventSink {
  public:
   // Of a run of so many nodes.
@@ -28,14 +28,17 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
                   PictureWindow window,
                   const scenarios::Subject& tested = scenarios::log_subject());
 
-  // The cluster that is watched; outlives the last call of what follows.
+  // Sets the cluster from which the members' states are read.  The cluster must outlive the last
+  // call of the functions below.
   void attach(scenarios::Cluster& cluster) { cluster_ = &cluster; }
 
-  // Instead of a cluster: what a member is from the event of the world on that happens.
+  // For callers that have no cluster to attach: sets a member's state, or its record at one
+  // position, from the current world event on.
   void show(NodeId node, MemberState state);
   void show(NodeId node, Position position, std::string record);
 
-  // The run is over.  The fields that name the run are the caller's to fill in.
+  // Returns the picture after the run has ended.  The caller must fill in the fields that identify
+  // the run, such as the scenario and the seed.
   Picture take();
 
   void on_world_event(const sim::EventRecord& record) override;
@@ -53,7 +56,8 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
  private:
   using SpanKind = PictureSpan::Kind;
 
-  // A frame on one link.  Keeps the bytes, so that no other frame gets their address.
+  // A frame in flight on one link.  Frames are identified by address, so this struct keeps the
+  // bytes alive to prevent another frame from getting the same address.
   struct Flight {
     Frame frame;
     NodeId from;
@@ -69,7 +73,7 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
     std::optional<std::uint32_t> message;
   };
 
-  // A span that has not ended: of whom, and which operation or fault.
+  // A span that has not ended yet.  `node` and `key` identify its operation or fault.
   struct OpenSpan {
     NodeId node;
     std::uint64_t key = 0;
@@ -78,19 +82,19 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
 
   bool in_window() const;
 
-  // Nothing was noted yet, and something will be.
+  // Returns true until the first row inside the window has been added.
   bool before_window() const { return picture_.rows_seen == 0; }
 
   std::uint16_t kind_of(std::string_view name, PictureGroup group);
   std::uint32_t text_of(std::string text);
-  // Sets here_.
+  // Adds the row if it is inside the window and there is room, and sets `here_`.
   void add(PictureRow row);
   // Adds an event of a subject that is not the log.
   void add_event(const sim::TraceEvent& event, scenarios::EventText text);
   void open_window();
 
   void open_span(OpenSpan span);
-  // Ends those that `ends` says.
+  // Closes the open spans for which the predicate `ends` returns true.
   template <typename Ends>
   void close_spans(Ends ends, std::string_view outcome);
   void close_span(SpanKind kind, NodeId node, std::uint64_t key, std::string_view outcome);
@@ -99,13 +103,13 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
   void end_life(NodeId node, std::string_view how);
 
   bool at_sender(const sim::FrameNote& note) const;
-  // The copy that `note` is about.
+  // Finds the in-flight copy of the frame that `note` refers to.
   Flights::iterator copy_of(const sim::FrameNote& note);
   void note_sent(const sim::FrameNote& note);
   void note_copy(const sim::FrameNote& note);
   void note_damage(const sim::FrameNote& note);
   void note_fate(const sim::FrameNote& note);
-  // None: outside the window.
+  // Adds a message to the picture and returns its index, or nullopt if it is outside the window.
   std::optional<std::uint32_t> add_message(PictureMessage message);
 
   void note_state(NodeId node);
@@ -117,19 +121,23 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
   Picture picture_;
   std::unordered_map<std::string, std::uint32_t> texts_;
   std::map<std::string, std::uint16_t, std::less<>> kinds_;
-  // How many events of the world are over.
+  // The number of world events that have completed.
   std::uint64_t passed_ = 0;
-  // Of the world, as of the last note: points have no time of their own.
+  // The simulated time of the latest notification.  It is used for coverage points, which have no
+  // timestamp.
   Instant latest_;
   std::optional<std::uint64_t> sequence_;
-  // The event that ends the window was seen, and the event of the world that it is part of is over.
+  // `window_ends_` is set at the last protocol event of the window.  `window_over_` is set when the
+  // world event that contains that protocol event has completed.
   bool window_ends_ = false;
   bool window_over_ = false;
-  // Where the row that is being noted stands; none: outside the window, or too many.
+  // The index of the row that was just added.  Absent if that row was dropped, because it is
+  // outside the window or beyond the limit of rows.
   std::optional<RowIndex> here_;
-  // Copies on their way; no message: outside the window.
+  // The frames in flight, each with its index in Picture::messages.  Frames outside the window have
+  // no index.
   Flights flights_;
-  // What was sent last, while its fate is not known.
+  // The frame that was sent last, until it is known whether its link accepted or dropped it.
   std::optional<Departure> departing_;
   std::vector<OpenSpan> open_;
   std::vector<MemberState> states_;
@@ -137,7 +145,7 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
   std::vector<sim::LifeNote> changed_lives_;
   // Positions that members named in the event of the world that happens.
   std::vector<std::pair<NodeId, Position>> named_;
-  // What was known of positions when the window began.
+  // Each member's records before the window begins, as indexes into Picture::texts.
   std::map<std::pair<NodeId, Position>, std::uint32_t> before_;
 };
 

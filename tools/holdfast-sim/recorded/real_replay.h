@@ -1,14 +1,14 @@
 #pragma once
 
-// Recordings of holdfastd (real/record/recording.h), run again.
+// Replays a recording of a real holdfastd process (real/record/recording.h).
 
 #include "tools/holdfast-sim/explain/replay.h"
 
 namespace holdfast::tools {
 
-// Requires: command.what is the path of a recording.  Returns the exit code: 0 all happened again
-// as it is written, 2 it cannot be read, 13 something else did, and as replay_command() for
-// signals.
+// Returns the exit code: 0 if the replay matches the recording, 2 if the recording cannot be read,
+// 13 if the replay differs, and 128 plus the signal's number if it was interrupted.  Requires:
+// command.what is the path of a recording.
 int replay_recording_command(const ReplayCommand& command);
 
 }  // namespace holdfast::tools

@@ -1,44 +1,46 @@
 #pragma once
 
-// What members of a real cluster wrote of themselves (real/trace/trace_file.h): shown, and judged
-// by the properties that judge simulated runs.
+// Commands for the trace files that members of a real cluster write (real/trace/trace_file.h).  One
+// prints a trace, and the other checks traces with the same judges as simulated runs.
 
 #include <string>
 #include <vector>
 
 namespace holdfast::tools {
 
-// Prints the last events of a life.
+// The arguments of the command that prints the last events of one process of a member.
 struct FlightCommand {
   std::string file;
-  // 0: all.
+  // The number of events to print.  0 prints all of them.
   unsigned last = 100;
 };
 
-// Returns the exit code: 0 printed, 2 it cannot be read.
+// Returns the exit code: 0 if the events were printed, 2 if the file cannot be read.
 int flight_command(const FlightCommand& command);
 
-// Merges by time what members and clients of one machine wrote, and judges it.
+// The arguments of the command `judge`.  It merges, by time, the events of members and clients that
+// ran on one machine, and checks them with the judges.
 //
-// Traces of members end with the life that wrote them.  What clients saw, and what was done to
-// members, is text, by time, a line each:
+// Each file in `traces` covers one process of a member.  The files in `notes` are text, sorted by
+// time, and say what clients saw and what was done to members.  Each line has one of these forms:
 //
-//   TIME NODE append_called WORD...      an event of protocol/model/events.h; a client is a node of
-//   a
-//                                        number that no member has
-//   TIME NODE crash|wipe|disk            its process ended; its directory was lost, or not what it
-//                                        wrote
+//   TIME NODE EVENT WORD...   a client saw an event of protocol/model/events.h, such as
+//                             append_called; NODE is a number that no member has
+//   TIME NODE crash           the member's process ended
+//   TIME NODE wipe            the member's data directory was lost
+//   TIME NODE disk            the member's data directory no longer holds what the member wrote
 //
 // TIME is CLOCK_MONOTONIC in nanoseconds.
 struct JudgeCommand {
   std::vector<std::string> traces;
   std::vector<std::string> notes;
-  // Ids from 1 on.
+  // The number of members.  Their ids are 1 to `members`.
   unsigned members = 3;
   bool json = false;
 };
 
-// Returns the exit code: 0 nothing to object to, 2 something cannot be read, or as for runs.
+// Returns the exit code: 0 if no property was violated, 2 if a file cannot be read, and otherwise
+// the code that a simulated run with the same violation gives.
 int judge_command(const JudgeCommand& command);
 
 }  // namespace holdfast::tools

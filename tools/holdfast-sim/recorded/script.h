@@ -1,6 +1,7 @@
 #pragma once
 
-// holdfast-sim script: plays golden traces, or writes them anew.
+// The command `holdfast-sim script`.  It plays golden traces (text files with commands and their
+// expected output), and either compares the output or rewrites the files with it.
 
 #include <cstdint>
 #include <string>
@@ -13,8 +14,9 @@ struct ScriptCommand {
   enum class Do : std::uint8_t { kCompare, kRewrite } what = Do::kCompare;
 };
 
-// Exit code: 0 every file went as written (or was written anew), 2 a file cannot be read, written
-// or understood, 12 a file went otherwise or a judge objects.  Safety wins.
+// Returns the exit code: 0 if every file matched or was rewritten; 2 if a file cannot be read,
+// written or parsed; 12 if the output differed or a judge reported a violation.  If both 2 and 12
+// apply, the result is 12.
 int script_command(const ScriptCommand& command);
 
 }  // namespace holdfast::tools

@@ -1,7 +1,8 @@
 #pragma once
 
-// Seeds, played by workers and added up in order.  `run`, `soak` and `sweep` are all this: they
-// differ in which seeds they choose and in where the account goes.
+// A campaign plays many seeds in worker processes and adds up the results in the order of the
+// seeds.  The commands `run`, `soak` and `sweep` each play a campaign.  They differ in which seeds
+// they choose and in where they write the summary.
 
 #include <cstdint>
 #include <functional>
@@ -25,37 +26,40 @@ class Strikes;
 struct CampaignResult;
 
 struct Campaign {
-  // What Ctrl-C does to the runs that are under way.
+  // What happens to the runs in progress when the user presses Ctrl-C.
   enum class OnInterrupt : std::uint8_t {
     kDropRuns,
-    // The seeds played then have no gap.
+    // Lets the runs finish, so that the seeds that were played form a range without gaps.
     kFinishRuns,
   };
 
   Choice choice;
   Seeds seeds;
-  // Worker processes.
+  // The number of worker processes.
   unsigned jobs = 1;
   Repeats repeats = Repeats::kSome;
-  // Ends after so many failed seeds that are not quarantined.
+  // The campaign ends after this number of failed seeds, not counting quarantined failures.
   std::uint64_t failures_max = 10;
-  // Of a class of failures so many are told and written down; the others are only counted.
+  // The maximum number of failures of one class (FailureClass) that are printed and saved.  Further
+  // failures of that class are only counted.
   std::uint64_t examples_max = std::numeric_limits<std::uint64_t>::max();
-  // Why a failure is quarantined; empty: it counts.  Null: all count.
+  // Returns the reason why a failure is quarantined (known and tolerated), or an empty string if
+  // the failure counts.  If this function is null, all failures count.
   std::function<std::string(const SeedRecord&)> excuse;
   OnInterrupt on_interrupt = OnInterrupt::kDropRuns;
-  // Sees every so often what came out so far, to keep it.  False: no further seed begins.  May be
-  // null.
+  // Optional.  Called at intervals of `keep_every` with the result so far, so that the caller can
+  // save it.  If it returns false, no further seed is started.
   std::function<bool(const CampaignResult&)> keep;
   Duration keep_every = Duration::seconds(30);
-  // Hears of every run, and may have seeds skipped: `seeds.count` is then the number of runs.  May
-  // be null.
+  // Optional.  Receives the result of every run, and may skip seeds to steer toward coverage
+  // points.  With a guide, `seeds.count` is the number of runs rather than the length of the range
+  // of seeds.
   Guide* guide = nullptr;
-  // Is told which faults have struck.  May be null.
+  // Optional.  Records which kinds of faults were injected.
   Strikes* strikes = nullptr;
-  // Where decision files go.
+  // The folder into which the plan files of failures are written.
   std::string out = "holdfast-failures";
-  // As this program was called, quoted for the shell.
+  // The name under which this program was started, quoted for the shell.
   std::string program = "holdfast-sim";
 };
 
@@ -64,25 +68,26 @@ struct CampaignResult {
 
   End end = End::kAll;
   Summary account;
-  // What is wrong with the choice, after End::kInvalid; else why a decision file could not be
-  // written; empty: nothing.
+  // After End::kInvalid, says what is wrong with Campaign::choice.  Otherwise says why a plan file
+  // could not be written, or is empty if there was no problem.
   std::string problem;
 
   int exit_code() const;
 };
 
-// Prints failures to standard output and, on a terminal, progress to standard error.  The account
-// goes on after `before`, which has `seeds.done` seeds.
+// Plays the campaign.  Prints failures to standard output and, on a terminal, progress to standard
+// error.  The results are added to `before`, the summary of the `seeds.done` seeds that were played
+// earlier.
 CampaignResult play(const Campaign& campaign, Summary before = {});
 
-// The lines that say who plays what.
+// Prints the opening lines, which identify the build and say what will be played.
 void print_banner(const Campaign& campaign, std::string_view seeds);
 
-// "swarm-17.plan": the name of the decision file of a seed.
+// Returns the name of the plan file for a seed, such as "swarm-17.plan".
 std::string decision_file_name(const Choice& choice, std::uint64_t seed);
 
-// Shrinks a failure that has a decision file, and writes the small one beside it.  An error says
-// why there is none.
+// Shrinks a failure that has a plan file, and writes the shrunk plan file beside the original.  An
+// error message says why no shrunk plan file was written.
 tl::expected<Shrunk, std::string> shrink_failure(FailedSeed& failed,
                                                  const Choice& choice,
                                                  const ShrinkOptions& options);

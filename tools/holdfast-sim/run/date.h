@@ -1,14 +1,17 @@
 #pragma once
 
+// Calendar dates for the ledger of `soak` and for the expiry of quarantine entries.
+
 #include <string>
 #include <string_view>
 
 namespace holdfast::tools {
 
-// "2026-11-22", UTC.  Such dates compare as texts.
+// Returns the current date in UTC, such as "2026-11-22".  Dates in this format can be compared as
+// strings.
 std::string today();
 
-// A date as above that the calendar has.
+// Returns true if `text` is a valid calendar date in the format YYYY-MM-DD.
 bool is_date(std::string_view text);
 
 }  // namespace holdfast::tools

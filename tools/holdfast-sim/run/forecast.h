@@ -1,10 +1,11 @@
 #pragma once
 
-// What a plan is likely to be worth, learned from plans that were played.
+// A small regression model that predicts a score for a plan, trained on plans that were already
+// played.  guide.h uses it to pick the seeds that are most likely to reach given coverage points.
 //
-// A forecast is a sum of rules such as "more than three wipes: so much more", each fitted to what
-// those before it left unexplained (boosted stumps).  All of it is in integers, so that every
-// machine learns the same.
+// The model uses boosted decision stumps.  The score is a sum of rules such as "if the plan has
+// more than three wipes, add 100", and each rule is fitted to the error that the earlier rules
+// leave.  All arithmetic is in integers, so that every machine learns the same model.
 
 #include <cstddef>
 #include <cstdint>
@@ -15,10 +16,11 @@
 
 namespace holdfast::tools {
 
-// Numbers that describe a plan; as many, and in the same order, for every plan.
+// The feature vector of a plan.  Its length and order are the same for all plans.
 using Traits = std::vector<std::int64_t>;
 
-// Its settings, and how many faults and operations of each kind it has.  Not its seed.
+// Returns the features of a plan: its settings, and its number of faults and operations of each
+// kind.  The seed is not a feature.
 Traits traits_of(const scenarios::RunPlan& plan);
 
 class Forecast {
@@ -28,19 +30,20 @@ class Forecast {
 
   struct Lesson {
     const Traits* traits = nullptr;
-    // 0 to kWorthMax.
+    // The score that this training example achieved, from 0 to kWorthMax.
     std::int64_t worth = 0;
   };
 
-  // All plans are worth the same.
+  // Creates an untrained model, which gives all plans the same score.
   Forecast() = default;
 
-  // Has no rule for a difference that chance would explain.  Requires: kLessonsMax at most.
+  // Trains a model on the examples `lessons`.  Differences that are small enough to be random get
+  // no rule.  Requires: there are at most kLessonsMax examples.
   explicit Forecast(std::span<const Lesson> lessons);
 
   bool empty() const { return rules_.empty(); }
 
-  // Only comparisons mean anything.
+  // Returns the predicted score.  Scores are meaningful only in comparison with each other.
   std::int64_t worth(const Traits& traits) const;
 
  private:

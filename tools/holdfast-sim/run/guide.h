@@ -1,11 +1,12 @@
 #pragma once
 
-// Steers a campaign toward points.  A steered run is the most promising one of several seeds in a
-// row, by what the earlier runs of the campaign reached; the others are skipped.  Nothing of a run
-// is changed, so its seed replays it.
+// Steers a campaign (campaign.h) toward coverage points by choosing among seeds.  For a steered
+// run, the guide looks at several consecutive seeds, plays the one that earlier runs suggest is
+// most likely to reach the points, and skips the others.  The run itself is not altered, so its
+// seed replays it.
 //
-// It learns only between stretches of runs, from all that came before.  So the seeds are the same
-// with any number of workers.
+// The guide learns only between batches of runs, called stretches, and then from all runs before.
+// The chosen seeds therefore do not depend on the number of workers.
 
 #include <cstdint>
 #include <deque>
@@ -18,51 +19,55 @@
 
 namespace holdfast::tools {
 
-// Which runs of a campaign are steered, and where.
+// Says which runs of a campaign are steered, and toward which coverage points.
 struct Course {
-  // Empty: none is.
+  // The coverage points to steer toward.  If this set is empty, no run is steered.
   Targets targets;
-  // The first so many are not.
+  // The number of runs at the start that are not steered, and serve only as training data.
   std::uint64_t learning = 0;
-  // One in so many of all runs is; after the learning, those that are due come first.
+  // One in every `one_in` runs is steered.  The training runs count too, so after them every run is
+  // steered until this share is reached.
   std::uint64_t one_in = 1;
-  // A target is given up when a run has reached it.
+  // If true, a target is dropped as soon as one run has reached it.
   bool once = false;
 
-  // Of the first `runs`.
+  // Returns how many of the first `runs` runs are steered.
   std::uint64_t steered(std::uint64_t runs) const;
 };
 
 class Guide {
  public:
-  // A steered run is chosen among so many seeds.
+  // The number of consecutive seeds from which a steered run is chosen.
   static constexpr std::uint64_t kAmong = 16;
-  // From so many runs there is something to learn.
+  // The number of runs that are needed before there is enough data to learn from.
   static constexpr std::uint64_t kLearning = 200;
 
   explicit Guide(Choice choice) : choice_(std::move(choice)) {}
 
-  // Runs are counted from 0 again.  What it has learned stays.
+  // Sets what to steer toward, and counts runs from 0 again.  What the guide has learned is kept.
   void set(Course course);
 
   const Course& course() const { return course_; }
 
-  // Learns from what was noted.  Returns how many more runs may be played before it is asked again.
+  // Trains on the runs passed to note() so far.  Returns the number of runs that may be played
+  // before this function must be called again.
   std::uint64_t begin_stretch();
 
-  // The first of the seeds that the run is chosen among, in a campaign that begins with `first`.
+  // Returns the first candidate seed for run number `run`, in a campaign that starts at the seed
+  // `first`.
   std::uint64_t first_seed_of(std::uint64_t run, std::uint64_t first) const;
 
-  // Draws plans.
+  // Returns the seed to play for run number `run`.  For a steered run, this generates the plans of
+  // all candidate seeds.
   std::uint64_t seed_of(std::uint64_t run, std::uint64_t first) const;
 
-  // Every run, in order.
+  // Records the result of a run.  Must be called for every run, in order.
   void note(const SeedRecord& record);
 
-  // Of the runs that were noted since set().
+  // Returns how many of the runs recorded since set() were steered.
   std::uint64_t steered() const { return course_.steered(runs_); }
 
-  // "800 seeds were steered toward kFillNop, and ...".
+  // Returns a line for the report, such as "800 seeds were steered toward kFillNop: ...".
   std::string summary() const;
 
  private:
@@ -70,11 +75,11 @@ class Guide {
     std::uint64_t seed = 0;
     std::uint64_t events = 0;
     scenarios::PointCounts points{};
-    // Drawn when they are first needed.
+    // The features of the run's plan, computed when they are first needed.
     Traits traits{};
   };
 
-  // How often runs reached a target, in how many events.
+  // How many times a group of runs reached a target, and the total number of events of those runs.
   struct Yield {
     std::uint64_t reached = 0;
     std::uint64_t events = 0;
@@ -86,10 +91,10 @@ class Guide {
 
   Choice choice_;
   Course course_;
-  // Of its targets.
+  // The targets of `course_` that have not been dropped.
   Targets wanted_;
   std::uint64_t runs_ = 0;
-  // The latest.
+  // The most recent runs, at most Forecast::kLessonsMax of them.
   std::deque<Played> played_;
   Forecast forecast_;
   Yield plain_;

@@ -1,7 +1,8 @@
 #pragma once
 
-// The ledger of `soak`: which seeds were run for which build of the core, and what came out.  A
-// Markdown file that people read and this program continues.
+// The ledger of the command `soak` records which seeds were played for each source hash, and with
+// what result.  It is a Markdown file that people can read and that `soak` extends.  In this
+// header, `core` is the source hash.
 
 #include <cstdint>
 #include <map>
@@ -15,10 +16,11 @@
 
 namespace holdfast::tools {
 
-// Seeds `first` to `first` + `seeds` - 1, without a gap; or, if they were steered, one of each
-// `among` in a row from `first` on.
+// One row of the ledger: the seeds `first` to `first` + `seeds` - 1.  If the runs were steered
+// (guide.h), each of them is instead one seed out of a group of `among` consecutive seeds, and the
+// groups start at `first`.
 struct SoakRange {
-  // "2026-11-22", UTC.
+  // The date in UTC, such as "2026-11-22".
   std::string date;
   std::uint64_t core = 0;
   std::string scenario;
@@ -28,14 +30,15 @@ struct SoakRange {
   std::uint64_t events = 0;
   // Simulated time, in whole seconds.
   std::uint64_t simulated_s = 0;
-  // "passed", or what failed where.
+  // Either "passed", or the kinds of failures and their seeds.
   std::string result;
   std::uint64_t among = 1;
 
   bool operator==(const SoakRange&) const = default;
 };
 
-// What the ranges of one core, scenario and profile add up to.  Only equal cores add up.
+// The sum of the ranges that have the same source hash, scenario and profile.  Ranges with
+// different source hashes are never added together.
 struct SoakTotal {
   std::uint64_t ranges = 0;
   std::uint64_t seeds = 0;
@@ -46,36 +49,38 @@ struct SoakTotal {
 
 class Ledger {
  public:
-  // The content of a file; empty: a new one.  An error names the line and what to do.
+  // Parses the contents of a ledger file.  Empty text gives a new ledger.  An error message names
+  // the line and says what to do.
   static tl::expected<Ledger, std::string> parse(std::string_view text);
 
   std::string format() const;
 
-  // Adds a range, and what was injected in it to the table of its core.
+  // Adds a range, and adds the counts of its injected faults to the table for its source hash.
   void add(const SoakRange& range, const Counts& faults);
 
   const std::vector<SoakRange>& ranges() const { return ranges_; }
 
-  // By core; none if it never ran.
+  // Returns the counts of injected faults for a source hash, or null if the ledger has none.
   const Counts* faults(std::uint64_t core) const;
 
   SoakTotal total(const SoakRange& like) const;
 
-  // The seed after the last that a range of the same core, scenario and profile covers; or, when
-  // there is none, first_seed_of(core).
+  // Returns the seed after the last one that is covered by a range with the same source hash,
+  // scenario and profile as `like`.  If there is no such range, returns first_seed_of(like.core).
   std::uint64_t next_seed(const SoakRange& like) const;
 
-  // Different cores see different seeds: each has a thousand million of its own.
+  // Returns the first seed for a source hash.  Each source hash gets a block of a billion seeds, so
+  // that different builds play different seeds.
   static std::uint64_t first_seed_of(std::uint64_t core);
 
  private:
-  // What people wrote above the first table.
+  // The hand-written text above the first table of the file.
   std::string preface_;
   std::vector<SoakRange> ranges_;
   std::map<std::uint64_t, Counts> faults_;
 };
 
-// "3 ranges, 1,200 seeds, ...".
+// Formats a total, for example as "3 ranges, 1,200 seeds, ...".
 std::string to_string(const SoakTotal& total);
 
 }  // namespace holdfast::tools

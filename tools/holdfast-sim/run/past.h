@@ -1,7 +1,7 @@
 #pragma once
 
-// Decision files of failures that somebody had before: whatever else a run plays, it plays these
-// first.
+// Loads and replays the plan files of past failures.  The command `run` plays these files before
+// any seeds.
 
 #include <functional>
 #include <optional>
@@ -17,17 +17,17 @@
 namespace holdfast::tools {
 
 struct PastCapsule {
-  // "swarm-17.plan", and where it lies.
+  // The name of the file, such as "swarm-17.plan", and its path.
   std::string name;
   std::string path;
   scenarios::PlanFile file;
 };
 
-// A capsule, and what came out of it this time.
+// The plan file of a past failure, and the result of replaying it.
 struct PastRun {
   PastCapsule capsule;
   SeedRecord record;
-  // Not empty: known, and why it does not count (quarantine.h).
+  // If not empty, the failure is quarantined and this text gives the reason (quarantine.h).
   std::string quarantined;
 };
 
@@ -35,15 +35,16 @@ struct PastRun {
 tl::expected<std::vector<PastCapsule>, std::string> load_past(const std::string& folder,
                                                               scenarios::Subjects subjects);
 
-// Plays all of them in workers; `told` hears of each, in order.  None: somebody interrupted.
+// Plays all files in worker processes, and calls `told` with each result, in order.  Returns
+// nullopt if the user interrupted the program.
 std::optional<std::vector<PastRun>> play_past(std::vector<PastCapsule> capsules,
                                               unsigned jobs,
                                               const std::function<void(PastRun&)>& told);
 
-// "3 played: 2 passed, 1 failed (0 of them quarantined)"
+// Summarises the results, for example as "3 played: 2 passed, 1 failed (0 of them quarantined)".
 std::string past_text(std::span<const PastRun> past);
 
-// The heaviest of what failed and is not quarantined, or 0.
+// Returns the exit code of the most serious failure that is not quarantined, or 0 if there is none.
 int exit_code_of(std::span<const PastRun> past);
 
 }  // namespace holdfast::tools

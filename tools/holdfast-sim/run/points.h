@@ -1,7 +1,7 @@
 #pragma once
 
-// The gate of the sometimes-points (protocol/model/points.h): tests that never take a path do not
-// test it.
+// Reports the coverage points (protocol/model/points.h) that no run reached.  A coverage point
+// marks a path in the code, which is tested only if some run takes it.
 
 #include <cstdint>
 #include <string>
@@ -15,31 +15,34 @@
 
 namespace holdfast::tools {
 
-// The points not tagged rare that nobody reached, a line each; empty: none.
+// Lists the unreached points that are not tagged as rare, one per line.  Returns an empty string if
+// all of them were reached.
 std::string missed_points(const Counts& points);
 
-// The same of those that a soak of the scenario must reach, the rare ones too.  The swarm: every
-// point but those that another scenario is there for.  A user's simulation: none.
+// Lists the unreached points, including rare ones, that `soak` must reach with this scenario.  The
+// default scenario must reach every point that is not assigned to another scenario.  A user's
+// simulation need not reach any.
 std::string missed_points(const Counts& points, const scenarios::Scenario& scenario);
 
-// The same as targets.
+// Returns the same points as the function above, as a set of targets for steering.
 Targets points_to_reach(const Counts& points, const scenarios::Scenario& scenario);
 
-// From so many seeds of it on they are expected.
+// Returns the number of seeds after which the scenario is expected to have reached all its points.
 std::uint64_t seeds_to_reach(const scenarios::Scenario& scenario);
 
 struct Unreached {
   const PointInfo* point = nullptr;
-  // It lies in code that a failure of the account involves.
+  // True if the point is in code that is responsible for a property that one of the runs violated.
   bool related = false;
 };
 
-// A bug often closes a path.  So the related points come first: common ones before rare ones, and
-// each by how closely its code bears on the broken property.  One seed leaves out most paths, and
-// has none listed.
+// Returns the points that no run reached.  A bug often makes a path unreachable, so the points that
+// are related to a failure come first: common ones before rare ones, and then by how closely their
+// code is tied to the violated property.  Returns an empty list for a single seed, because one run
+// misses most points anyway.
 std::vector<Unreached> unreached_points(const Summary& account);
 
-// The related ones that are not rare, a line each.
+// Returns one line for each unreached point that is related to a failure and is not rare.
 std::vector<std::string> suspect_points(const Summary& account);
 
 }  // namespace holdfast::tools

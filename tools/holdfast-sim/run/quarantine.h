@@ -1,14 +1,15 @@
 #pragma once
 
-// Known failures that do not fail a run: a small text file beside the tests of whoever uses
-// holdfast.  A line each:
+// The quarantine is a list of known failures that do not make the command `run` fail.  Users keep
+// it in a small text file beside their tests, with one entry per line:
 //
 //   capsule NAME [until=DATE] [issue=REF] REASON...
 //   property SCENARIO PROPERTY [until=DATE] [issue=REF] REASON...
 //
-// `capsule` names one decision file: of a past failure, or of a seed.  `property` covers every run
-// of a scenario that breaks nothing but properties quarantined so.  An entry has a date, after
-// which it counts for nothing, or an issue, or both; and a reason.  `#` begins a comment.
+// A `capsule` entry names one plan file, either of a past failure or of a failing seed.  `property`
+// entries cover every run of the scenario that violates only properties with such an entry.  Each
+// entry needs a reason, and an expiry date or an issue or both.  After its expiry date, an entry
+// has no effect.  `#` begins a comment.
 
 #include <cstdint>
 #include <functional>
@@ -27,50 +28,52 @@ namespace holdfast::tools {
 
 struct QuarantineEntry {
   std::size_t line = 0;
-  // Either this,
+  // For a `capsule` entry: the name of the plan file.  Otherwise empty.
   std::string capsule;
-  // or these two.
+  // For a `property` entry: the names of the scenario and of the property.  Otherwise empty.
   std::string scenario;
   std::string property;
-  // Empty: none.
+  // The expiry date and the issue.  Each is empty if the entry does not give it.
   std::string until;
   std::string issue;
   std::string reason;
 };
 
-// A run that failed.
+// A failed run that is to be looked up in the quarantine.
 struct Suspect {
   std::string_view scenario;
-  // The name of its decision file, without folders.
+  // The name of the run's plan file, without its folder.
   std::string_view capsule;
   const SeedRecord& record;
 };
 
-// What was played in all.
+// Everything that a command has played.  It is used to find entries that are no longer needed.
 struct Played {
-  // Names of past decision files; empty: none were asked for, and nothing is known of them.
+  // The names of the plan files of past failures that were played.  If this set is empty, no past
+  // failures were requested, and unused `capsule` entries are not reported.
   std::set<std::string, std::less<>> capsules;
-  // Runs by scenario.
+  // The number of runs of each scenario.
   std::map<std::string, std::uint64_t, std::less<>> runs;
 };
 
 class Quarantine {
  public:
-  // Nothing is quarantined.
+  // Creates an empty quarantine.
   Quarantine() = default;
 
-  // `path` is for messages, `today` decides what has expired.  An error names the line and what to
-  // do.
+  // Parses the text of a quarantine file.  `path` is used only in messages, and `today` determines
+  // which entries have expired.  An error message names the line and says what to do.
   static tl::expected<Quarantine, std::string> parse(std::string_view text,
                                                      const std::string& path,
                                                      std::string_view today,
                                                      scenarios::Subjects subjects);
 
-  // Why the failure does not count; empty: it does.  Entries that were of use are remembered.
+  // Returns the reason why the failure is quarantined, or an empty string if the failure counts.
+  // Marks the matching entries as used.
   std::string excuse(const Suspect& suspect);
 
-  // Entries to remove: those that name what no longer fails, or was not there; and those that have
-  // expired.  A line each, with file and line.
+  // Returns one message, with file and line, for each entry that should be removed: because it has
+  // expired, or because what it names no longer fails or does not exist.
   std::vector<std::string> stale(const Played& played) const;
 
  private:
@@ -83,7 +86,7 @@ class Quarantine {
   static tl::expected<QuarantineEntry, std::string> parse_entry(std::string_view line,
                                                                 scenarios::Subjects subjects);
 
-  // The first that has not expired and names what is asked for.
+  // Returns the first unexpired entry for which `names` returns true, or null if there is none.
   Row* find(const std::function<bool(const QuarantineEntry&)>& names);
 
   std::string path_;

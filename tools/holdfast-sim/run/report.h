@@ -1,6 +1,7 @@
 #pragma once
 
-// Every format in which people, CI systems and programs get an account.
+// Formats the results of many runs (a Summary) as text, JSON, JUnit XML, Markdown and GitHub
+// annotations.
 
 #include <cstdint>
 #include <string>
@@ -14,15 +15,16 @@
 namespace holdfast::tools {
 
 enum class Detail : std::uint8_t {
-  kShort,  // a screenful
-  kWhole,  // with a line for every kind of fault, and for every point that was not reached
+  kShort,  // About one screen of text.
+  kWhole,  // Adds a line for each kind of fault and for each coverage point that was not reached.
 };
 
-// "412 seeds, 206.0 seeds/s, ...": while it runs.
+// Returns the progress line that is shown while seeds run, such as "412 seeds, 206.0 seeds/s, ...".
 std::string progress_text(const Summary& account);
 
-// The line that replays a failure: its file if it has one.  `program` is how this program was
-// called, `choice` the arguments that chose the run.
+// Returns the command line that replays a failure, from its plan file if it has one and otherwise
+// from its seed.  `program` is the name under which this program was started, and `choice` holds
+// the arguments that selected the scenario and its settings.
 std::string replay_line(const FailedSeed& failed,
                         std::string_view program,
                         std::string_view choice);
@@ -32,61 +34,63 @@ std::string failure_text(const FailedSeed& failed, std::string_view program, con
 
 std::string summary_text(const Summary& account, Detail detail);
 
-// Names with what they are, a line each.
+// A table with a label and a value in each row.  to_text() prints one line per row.
 using Rows = std::vector<std::pair<std::string, std::string>>;
 
 std::string to_text(const Rows& rows);
 
-// "1,199 passed, 1 failed, 0 undecided"
+// Returns the counts of outcomes, such as "1,199 passed, 1 failed, 0 undecided".
 std::string outcome_text(const Summary& account);
 
-// The figures but the seeds.  `real_time` says whose that is.
+// Returns the statistics of the summary, except for the counts of seeds.  `real_time` is the label
+// for the row with the elapsed real time.
 Rows figures_of(const Summary& account, std::string_view real_time);
 
-// All of it, and a line for every kind of fault and for every point that was not reached.
+// Returns all statistics, with a line for each kind of fault and for each coverage point that was
+// not reached.
 std::string whole_text(const Summary& account, std::string_view real_time);
 
-// Something that failed.
+// One failure in a report.
 struct Incident {
-  // "seed 17"
+  // The run that failed, such as "seed 17".
   std::string who;
-  // Of its test case; those of one name are one case.
+  // The name of the JUnit test case.  Incidents with the same name share one test case.
   std::string name;
-  // "agreement (safety)"
+  // The violated property and its kind, such as "agreement (safety)".
   std::string broke;
-  // In one line, and all there is to say.
+  // `what` describes the failure in one line, and `text` describes it in full.
   std::string what;
   std::string text;
-  // How its process died; empty: it did not.
+  // Says how the run's process died.  Empty if the process did not die.
   std::string crash;
-  // The check that was false, as FILE:LINE if it has a place.
+  // The check that failed, as FILE:LINE if it has a source location.
   std::string check;
-  // Not empty: it does not count, and why.
+  // If not empty, the failure is quarantined (does not count) and this text gives the reason.
   std::string quarantined;
-  // The line that plays it again.
+  // The command line that replays the run.
   std::string replay;
-  // For the test cases of the properties.
+  // The run's violations, which make the JUnit test cases of their properties fail.
   std::vector<ViolationRecord> found;
   // What a client could lose, and FailedSeed::story; either may be empty.
   std::string impact;
   std::string story;
 };
 
-// What else is to be said, a line each.
+// A titled list of messages that a report has in addition to the failures.
 struct Notes {
-  // Notices are no failures.
+  // Errors and warnings appear as failed JUnit test cases, and notices do not.
   enum class Level : std::uint8_t { kError, kWarning, kNotice };
 
   Level level = Level::kNotice;
-  // "sweep: missing", for readers who see nothing else.
+  // A short name that is clear without the rest of the report, such as "sweep: missing".
   std::string topic;
   std::string title;
   std::vector<std::string> lines;
 };
 
-// Whatever was played, for every format but text for people.
+// The result of a command, from which every format except plain text is generated.
 struct Report {
-  // "holdfast-sim sweep wipes"
+  // The title of the report, such as "holdfast-sim sweep wipes".
   std::string name;
   // Each property of this subject is a test case; never null.
   const scenarios::Subject* subject = &scenarios::log_subject();
@@ -96,39 +100,43 @@ struct Report {
   std::uint64_t real_ns = 0;
   Rows rows;
   std::vector<Incident> incidents;
-  // Test cases that passed, besides those of the properties.
+  // The names of the test cases that passed, apart from the test cases for properties.
   std::vector<std::string> passed;
   std::vector<Notes> notes;
-  // Paths that no run took, in code that the failures involve.
+  // The coverage points that no run reached and that are related to the failures (points.h).
   std::vector<std::string> unreached;
-  // The whole, with a schema of its own (docs/test/simulator.md).
+  // The complete report as JSON.  Each command has its own schema (docs/test/simulator.md).
   nlohmann::ordered_json json;
 };
 
-// One test case per property, incident, and note that is no notice.
+// Returns JUnit XML with one test case for each property, each incident, and each error or warning
+// in `notes`.
 std::string to_junit(const Report& report);
 
-// A section with a heading of its own.
+// Returns the report as a Markdown section, including its heading.
 std::string to_markdown(const Report& report);
 
-// Workflow commands of GitHub, which shows them beside the source: one for each incident, and for
-// each kind of notes.
+// Returns GitHub workflow commands, which GitHub shows beside the source code.  There is one for
+// each incident and one for each element of `notes`.
 std::string to_annotations(const Report& report);
 
-// The first lines of a long list.
+// Formats `lines` as a list, with `bullet` before each line.  Of a long list, only the first lines
+// and the number of omitted lines are shown.
 std::string bulleted(const std::vector<std::string>& lines, std::string_view bullet);
 
-// Where reports go besides the text.
+// Selects the report formats that are produced in addition to the plain text.
 struct ReportFiles {
-  // To write, or, for Markdown, to append to; empty: none.
+  // The paths of the report files; an empty path turns that format off.  The Markdown file is
+  // appended to, and the others are overwritten.
   std::string json;
   std::string junit;
   std::string markdown;
-  // Prints annotations.
+  // If true, GitHub annotations are printed.
   bool annotate = false;
 };
 
-// What is wrong, or nothing.
+// Writes the report in the formats that `files` selects.  Returns an error message, or an empty
+// string on success.
 std::string publish(const Report& report, const ReportFiles& files);
 
 }  // namespace holdfast::tools

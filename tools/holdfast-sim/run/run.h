@@ -1,5 +1,7 @@
 #pragma once
 
+// The command `run`, which plays a range of seeds in the simulator and reports the results.
+
 #include <cstdint>
 #include <span>
 #include <string>
@@ -15,46 +17,49 @@ enum class ShrinkWish : std::uint8_t { kOnTerminal, kYes, kNo };
 
 struct RunCommand {
   Campaign campaign;
-  // A folder of decision files that are played before the seeds; empty: none.
+  // Optional.  A folder of plan files that are played before the seeds.
   std::string first;
-  // A file of known failures (quarantine.h); empty: none.
+  // Optional.  The path of a file that lists known failures (quarantine.h).
   std::string quarantine;
-  // Whether failures are made small, one of each kind.
+  // Whether one failure of each kind is shrunk to a minimal plan.
   ShrinkWish shrink = ShrinkWish::kOnTerminal;
-  // Real time for all of them together.
+  // The total real time that may be spent on shrinking.
   Duration shrink_budget = Duration::seconds(60);
-  // Points that are not rare and were not reached fail the run.
+  // If true, the command fails when a coverage point that is not tagged as rare was never reached.
   bool gate_points = false;
-  // So do sorts of faults that never struck (strikes.h).
+  // If true, the command fails when some kind of fault was never injected (strikes.h).
   bool gate_faults = false;
-  // Points and files that the seeds are steered to (guide.h).
+  // The coverage points and source files toward which the choice of seeds is steered (guide.h).
   std::vector<std::string> toward;
-  // A file that lists the files of a change, which get a fifth of the seeds; empty: none.
+  // Optional.  The path of a file that lists changed source files.  A fifth of the runs are steered
+  // toward the coverage points in those files.
   std::string changed;
   Detail detail = Detail::kShort;
   ReportFiles files;
-  // The picture of the first failure (tools/holdfast-sim/picture/picture.h); empty: none.
+  // Optional.  The path for an HTML page that shows the first failure
+  // (tools/holdfast-sim/picture/picture.h).
   std::string html;
   // Prints every event of the first failure.
   bool trace = false;
 };
 
-// Plays the seeds and prints the account.  Returns the exit code.
+// Implements the command `run`: plays the seeds and prints the summary.  Returns the exit code.
 int run_command(const RunCommand& command);
 
-// What came out of a command.
+// The result of the command `run`.
 struct RunResult {
   const RunCommand& command;
   const CampaignResult& seeds;
   std::span<const PastRun> past;
-  // Entries of the quarantine that should go.
+  // One message for each quarantine entry that should be removed.
   std::vector<std::string> stale;
-  // Null: no seed was to be steered.
+  // The guide that steered the choice of seeds, or null if there was no steering.
   const Guide* guide = nullptr;
   int exit_code = 0;
 };
 
-// For programs: schema "holdfast-sim/run/1" (docs/test/simulator.md).
+// Builds the report for the machine-readable formats.  Its JSON has the schema "holdfast-sim/run/1"
+// (docs/test/simulator.md).
 Report report_of(const RunResult& result);
 
 }  // namespace holdfast::tools

@@ -1,5 +1,7 @@
 #pragma once
 
+// Describes which seeds a command of the simulator plays.
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -8,7 +10,7 @@
 
 namespace holdfast::tools {
 
-// Seeds `first` to `first` + `count` - 1.
+// The seeds from `first` to `first` + `count` - 1.
 struct SeedRange {
   std::uint64_t first = 0;
   std::uint64_t count = 0;
@@ -16,21 +18,24 @@ struct SeedRange {
   bool operator==(const SeedRange&) const = default;
 };
 
-// Which seeds are run: those of a range, of one shard of it, or what is left of either.
+// Selects the seeds that a command plays: a range, or one shard of a range, without any seeds that
+// were already played.
 struct Seeds {
   std::uint64_t first = 1;
   std::uint64_t count = 1;
-  // The first one follows from this commit; empty: it does not.
+  // The git commit from which `first` was derived.  Empty if `first` was chosen in another way.
   std::string commit;
-  // The range is cut into so many shards; this one, from 0, is run.  Requires: shard < shards.
+  // The range is divided into `shards` parts, and the part with the index `shard` (counted from 0)
+  // is played.  Requires: shard < shards.
   std::uint64_t shard = 0;
   std::uint64_t shards = 1;
-  // The first so many of the shard were run before, and are not run again.
+  // The number of seeds at the start of the shard that were played earlier and are skipped.
   std::uint64_t done = 0;
-  // Real time after which no further seed begins.
+  // If set, no further seed is started after this much real time.
   std::optional<Duration> budget;
 
-  // The shards are the range in order, and differ by one seed at most.
+  // Returns all seeds of this shard.  The shards are consecutive parts of the range, and their
+  // sizes differ by at most one.
   SeedRange all_of_shard() const;
   SeedRange left() const;
 

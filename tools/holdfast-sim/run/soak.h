@@ -1,5 +1,8 @@
 #pragma once
 
+// The command `soak`, which plays new seeds for a long time and records them in a ledger file, so
+// that a later call can continue where this one stopped.
+
 #include <cstdint>
 #include <string>
 
@@ -7,22 +10,26 @@
 
 namespace holdfast::tools {
 
-// Whether seeds of this core that were run before are expected.
+// With kYes, `soak` continues after the seeds that its ledger (ledger.h) already lists for this
+// source hash.  With kNo, it is an error if the ledger lists any.
 enum class Resume : std::uint8_t { kNo, kYes };
 
 struct SoakCommand {
-  // Of its seeds the ledger chooses all but how many.
+  // The campaign's seeds give only the number of seeds and the time budget.  The ledger determines
+  // the first seed.
   Campaign campaign;
   Resume resume = Resume::kNo;
-  // No seed is skipped.  Else the second half of the count or the budget is steered to the points
-  // that the first has missed.
+  // If true, seeds are played consecutively.  If false, the second half of the seeds or of the time
+  // budget is steered toward the coverage points that the first half missed.
   bool in_order = false;
-  // In the current folder, as holdfast-failures is: an installed program has no build tree.
+  // The path of the ledger.  By default it is in the current folder, like holdfast-failures,
+  // because an installed program has no build tree.
   std::string ledger = "soak.md";
 };
 
-// Plays seeds that this build of the core has not seen, until the count, the budget or Ctrl-C, and
-// keeps the ledger: what was done is in it at most a minute later.  Returns the exit code.
+// Implements the command `soak`: plays seeds that have not yet been played with this source hash,
+// until the count or the time budget is used up or the user presses Ctrl-C.  The ledger is updated
+// at least once a minute.  Returns the exit code.
 int soak_command(const SoakCommand& command);
 
 }  // namespace holdfast::tools

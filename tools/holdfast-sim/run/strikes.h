@@ -1,7 +1,8 @@
 #pragma once
 
-// The gate of the faults: one that is no longer injected can leave every point reached, since most
-// paths have several causes.
+// Checks that every kind of fault is really injected (`--gate-faults`).  Coverage points cannot
+// show this: most code paths have several causes, so all points may still be reached after one kind
+// of fault has stopped working.
 
 #include <map>
 #include <string>
@@ -12,9 +13,10 @@
 
 namespace holdfast::tools {
 
-// Watches runs: which sorts of faults were drawn, and whether any of each has struck.  A fault is
-// of the sort of its kind ("crash_torn"), of its class and the role it aims at ("crashes aimed at
-// recovering"), and, as a crash within a step, of one more.
+// Observes runs, and records which categories of faults were planned and which of them took effect
+// at least once.  A fault belongs to up to three categories: its kind (such as "crash_torn"), its
+// class together with the role that it targets (such as "crashes aimed at recovering"), and
+// "crashes within a step".
 class Strikes final : public sim::Observer {
  public:
   void on_event(const sim::TraceEvent&) override {}
@@ -26,19 +28,21 @@ class Strikes final : public sim::Observer {
 
   void on_heal(Instant, sim::NodeSet) override {}
 
-  // Hands over what it has seen, for add() in another process.
+  // Returns the observations in serialised form, and clears them.  Another process passes the
+  // result to add().
   std::string take();
   void add(const std::string& taken);
 
-  // The sorts that were drawn and never struck, a line each; empty: none.  Of the swarm also those
-  // that were not even drawn.
+  // Lists the categories that were planned but never took effect, one per line, or returns an empty
+  // string if there are none.  For the scenario `swarm`, also lists the categories that were never
+  // planned.
   std::string missed(const scenarios::Scenario& scenario, sim::Profile profile) const;
 
  private:
   void note(const sim::Fault& fault, bool struck);
 
   std::map<std::string, bool> struck_;
-  // Crashes that wait for their step.
+  // The crash faults that have begun, but whose member has not gone down yet.
   std::map<NodeId, sim::Fault> armed_;
 };
 

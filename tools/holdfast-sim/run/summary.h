@@ -1,7 +1,7 @@
 #pragma once
 
-// What seeds came to: reported by `run`, noted in the ledger of `soak`, written down by `sweep`,
-// and added up by `merge`.
+// The combined results of many seeds.  `run` prints such a summary, `soak` adds it to its ledger,
+// `sweep` saves one for each shard, and `merge` adds up the shards' summaries.
 
 #include <compare>
 #include <cstdint>
@@ -20,50 +20,56 @@
 
 namespace holdfast::tools {
 
-// Numbers by name, in the order in which reports have them.
+// Named counters, in the order in which reports list them.
 using Counts = std::vector<std::pair<std::string, std::uint64_t>>;
 
 std::uint64_t number_of(const Counts& counts, std::string_view name, std::uint64_t absent = 0);
 
 void add(Counts& sums, const Counts& more);
 
-// What makes two failures one, as far as a run alone can tell: what it broke first, and the kind of
-// event that showed it.
+// Groups failures that probably have the same cause, as far as that can be told without shrinking:
+// by the first violation, and by the kind of event that showed it.
 struct FailureClass {
   FailureName name;
-  // Empty: no event did.
+  // Empty if no event showed the failure.
   std::string event_kind;
 
   auto operator<=>(const FailureClass&) const = default;
 };
 
-// Requires: it failed.
+// Returns the class of the run's failure.  Requires: the run failed.
 FailureClass class_of(const SeedRecord& record);
 
-// "agreement (safety), check properties/safety/agreement.cc:32, on accepted"
+// Formats the class, for example as "agreement (safety), check properties/safety/agreement.cc:32,
+// on accepted".
 std::string to_string(const FailureClass& failure);
 
-// The kinds of faults of a plan by name, sorted, each once: of a shrunk plan those that the failure
-// needs, which tells apart two bugs of one class.
+// Returns the sorted names of the kinds of faults in the plan, without duplicates.  For a shrunk
+// plan these are the faults that the failure needs, which helps to tell apart two bugs of the same
+// class.
 std::vector<std::string> fault_set(const scenarios::RunPlan& plan);
 
 struct FailedSeed {
   std::uint64_t seed = 0;
   FailureClass what;
-  // What broke first, and the kinds of faults: of the shrunk run, if there is one.
+  // The event number and the text of the first violation, and the kinds of faults in the plan.
+  // They describe the shrunk run, if there is one.
   std::uint64_t event = 0;
   std::string text;
   std::vector<std::string> faults;
-  // Its decision file, and the one of the shrunk run; empty: there is none.
+  // The paths of the run's plan file and of the shrunk plan file.  Each is empty if that file was
+  // not written.
   std::string file;
   std::string small_file;
-  // For people: what happens in the shrunk run, or else the calls of a user's state machine.
+  // A readable timeline of the shrunk run.  If the run was not shrunk, the timeline of the calls to
+  // a user's state machine, if any.
   std::string story;
 
-  // The rest is known to the process that played it, and not written down.
+  // The remaining fields are not saved in a shard's file, so only the process that played the seed
+  // has them.
   SeedRecord record;
   std::optional<PlanSize> small;
-  // Not empty: known, and why it does not count (quarantine.h).
+  // If not empty, the failure is quarantined and this text gives the reason (quarantine.h).
   std::string quarantined;
 
   const std::string& smallest_file() const { return small_file.empty() ? file : small_file; }
@@ -78,7 +84,7 @@ struct Summary {
   std::uint64_t seeds = 0;
   std::uint64_t passed = 0;
   std::uint64_t failed = 0;
-  // Of the failed ones: known, and not counted against the run.
+  // The number of failed seeds that are quarantined, and so do not affect the exit code.
   std::uint64_t quarantined = 0;
   std::uint64_t undecided = 0;
   std::uint64_t events = 0;
@@ -90,40 +96,47 @@ struct Summary {
   std::uint64_t played_twice = 0;
   std::uint64_t played_afresh = 0;
   std::uint64_t simulated_ns = 0;
-  // Of all processes that played them, together.
+  // The elapsed real time, summed over all processes that contributed a summary.
   std::uint64_t real_ns = 0;
-  // The same for any order of the runs and any division among machines: a sum over all of them.
+  // The sum of a hash of each run's seed and fingerprint.  As a sum, it does not depend on the
+  // order of the runs or on how they were divided among machines.
   std::uint64_t digest = 0;
-  // Of the run if there was one, else of all runs in order; known of what one process played.
+  // The fingerprint of the run if there was only one, otherwise a hash of all runs' fingerprints in
+  // order.  It is not kept when summaries are saved or added up.
   std::uint64_t fingerprint = 0;
   Counts undecided_reasons;
-  // Injected; and those that the world planned and left out, which are not written down.
+  // The counts of injected faults, and of planned faults that were skipped because of the fault
+  // budget or for lack of a target.  The counts of skipped faults are not saved by to_json().
   Counts faults;
   Counts faults_over_budget;
   Counts faults_without_target;
   Counts points;
-  // All failures that count.
+  // The number of failures in each class, without the quarantined ones.
   std::map<FailureClass, ClassCount> classes;
-  // Those that are told: the first ones of each class, and some that are quarantined.
+  // The failures that are reported in detail: the first ones of each class, and a few quarantined
+  // ones.
   std::vector<FailedSeed> failures;
 
   Summary& operator+=(const Summary& other);
 
-  // What runs did; not what came out of them.
+  // Adds the counters of runs, such as events, messages and faults.  Does not change the counts of
+  // passed and failed seeds.
   void add(const RunFigures& sums);
 
-  // The heaviest of all failures that count, or 0.
+  // Returns the exit code of the most serious failure that is not quarantined, or 0 if there is
+  // none.
   int exit_code() const;
 };
 
-// Both directions, without the failures; from_json throws what nlohmann::json throws when a field
-// is missing or of another type.
+// Convert a summary to and from JSON, without `classes` and `failures`.  from_json() throws
+// nlohmann::json's exceptions if a field is missing or has the wrong type.
 void to_json(nlohmann::ordered_json& json, const Summary& account);
 void from_json(const nlohmann::ordered_json& json, Summary& account);
 
 nlohmann::ordered_json counts_json(const Counts& counts);
 
-// 64 bits as text, because readers of JSON keep 53.
+// Parses a 64-bit number from a JSON string.  Such numbers are stored as strings because many JSON
+// readers keep only 53 bits of a number.
 std::uint64_t number_from(const nlohmann::ordered_json& json, int base);
 
 }  // namespace holdfast::tools

@@ -1,6 +1,7 @@
 #pragma once
 
-// Where seeds can be steered: to points, and to files by the points that lie in them.
+// Resolves the targets toward which the choice of seeds can be steered (guide.h).  A target is a
+// coverage point, and a source file stands for all coverage points in it.
 
 #include <set>
 #include <string>
@@ -15,19 +16,23 @@ namespace holdfast::tools {
 
 using Targets = std::set<Point>;
 
-// The points of a file, given by its path from the root of the sources or any path that ends so.  A
-// header has those of its source.  Rules that take no point themselves, as the acceptor's, have
-// those that their callers take for them.  Empty: it has none.
+// Returns the coverage points of a source file, or an empty set if it has none.  `path` is relative
+// to the root of the source tree, or is any path that ends with such a path.  A header stands for
+// its .cc file.  A file that has no points itself because its callers record them, such as the
+// acceptor's, gets those points.
 Targets points_of_file(std::string_view path);
 
-// `name` is a point, or a file; "recovery.cc" is short for "protocol/recovery/recovery.cc".  An
-// error says why it is no target and what to use.
+// Resolves `name`, which is a coverage point or a source file.  A file's folder may be omitted:
+// "recovery.cc" means "protocol/recovery/recovery.cc".  An error message says why `name` is not a
+// target and what to use instead.
 tl::expected<Targets, std::string> find_target(std::string_view name);
 
-// The other points of the files that take `point`, the nearest in the text first.
+// Returns the other coverage points in the files that contain `point`, sorted by their distance
+// from `point` in the source.
 std::vector<Point> neighbours_of(Point point);
 
-// "kFillNop, kFillAdopts"; of many, their number.
+// Returns the names of the points, such as "kFillNop, kFillAdopts", or only their number if there
+// are many.
 std::string to_string(const Targets& targets);
 
 }  // namespace holdfast::tools
