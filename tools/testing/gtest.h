@@ -1,6 +1,6 @@
 #pragma once
 
-// Simulations in GoogleTest:
+// Runs the simulation of a user's state machine inside a GoogleTest test:
 //
 //   TEST(Store, KeepsItsPromises) { EXPECT_TRUE(holds(simulation(), 300)); }
 
@@ -16,7 +16,8 @@ inline ::testing::AssertionResult holds(const Result& result) {
   return ::testing::AssertionResult(result.passed) << "\n" << result.text;
 }
 
-// See play_seeds().
+// Plays `seeds` random runs of the simulation, and succeeds if none of them fails.  See
+// play_seeds().
 inline ::testing::AssertionResult holds(const Definition& simulation, std::uint64_t seeds) {
   return holds(play_seeds(simulation, seeds));
 }

@@ -1,7 +1,7 @@
 #pragma once
 
-// For testing a protocol of one's own in holdfast's simulated world and model checker
-// (docs/test/protocols.md).
+// The header to include for testing your own distributed protocol with holdfast's simulator and
+// model checker.  See docs/test/protocols.md.
 //
 //   int main(int argc, char** argv) {
 //     return holdfast::testing::protocol_main(argc, argv, {.name = "mine", .make = ...});

@@ -1,6 +1,7 @@
 #pragma once
 
-// Simulations in RapidCheck, which draws and shrinks the calls and faults:
+// RapidCheck generators for the simulation of a user's state machine.  With them, RapidCheck
+// generates and shrinks the calls and faults of a run:
 //
 //   RC_GTEST_PROP(Store, KeepsItsPromises, ()) {
 //     const Result result = play_lines(simulation, *any_lines(simulation));
@@ -17,12 +18,13 @@
 
 namespace holdfast::testing {
 
-// Of all values below `end`, whatever the size of the test; shrinks towards `begin`.
+// Generates a number from `begin` up to but excluding `end`, regardless of RapidCheck's size
+// parameter.  The number shrinks towards `begin`.
 inline rc::Gen<int> any_number(int begin, int end) {
   return rc::gen::resize(rc::kNominalSize, rc::gen::inRange(begin, end));
 }
 
-// A call of the simulation, as a line for play_lines().
+// Generates one of the simulation's calls, as a line for play_lines().
 inline rc::Gen<std::string> any_call(const Definition& simulation) {
   std::vector<std::string> calls;
   for (const CallKind& kind : simulation.calls) {
@@ -40,7 +42,8 @@ inline rc::Gen<std::string> any_call(const Definition& simulation) {
       any_number(1, 1000));
 }
 
-// The same for a fault of one member.  Calls, if the simulation survives no such fault.
+// Generates a fault of one member, as a line for play_lines().  If the simulation excludes all such
+// faults with without(), generates a call instead.
 inline rc::Gen<std::string> any_fault(const Definition& simulation) {
   std::vector<std::string> kinds;
   const auto add = [&](Faults faults, const char* kind) {

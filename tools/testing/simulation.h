@@ -1,6 +1,7 @@
 #pragma once
 
-// Tests a state machine under faults (docs/test/state-machines.md).  Link holdfast::testing.
+// The header to include for testing your own state machine under simulated faults.  Link with
+// holdfast::testing, and see docs/test/state-machines.md.
 //
 //   Simulation<Store> store("store");
 //   store.write("put", [](Store& s, Call& call) { call.outcome = s.put(call.key, call.input); })

@@ -1,6 +1,7 @@
 #pragma once
 
-// Ready checks on histories.  Each looks at the reads and writes of one key at a time.
+// Ready-made checks for the history of calls to a user's state machine (history.h).  Each check
+// examines the reads and writes of every key separately.
 
 #include <cstddef>
 #include <functional>
@@ -11,30 +12,33 @@
 
 namespace holdfast::testing {
 
-// One key on one machine without faults: applies a call to `value`, which is empty at first, and
-// returns the output that the call must have.  A read leaves `value` as it is.
+// The sequential specification of one key.  It applies a call to `value`, which is initially empty,
+// and returns the output that the call must have.  A read must not change `value`.
 using Model = std::function<std::string(std::string& value, const Call& call)>;
 
-// A write sets the value to its input, or appends its input to it, and has no output.  A read
+// Two ready-made models.  In register_model a write replaces the value with its input, and in
+// list_model a write appends its input to the value.  In both, a write has no output and a read
 // returns the value.
 std::string register_model(std::string& value, const Call& call);
 std::string list_model(std::string& value, const Call& call);
 
-// Every call seems to happen at one instant between its beginning and its end, as `model` says.  A
-// write with an unknown outcome may happen at any later time, or never.  If there are too many
-// orders to try, it objects that it cannot decide; the two models above need by far the fewest.
+// Checks that every call appears to take effect at one instant between its start and its end, with
+// the output that `model` gives.  A write with an unknown outcome may take effect at any time after
+// its start, or never.  If there are too many possible orders to try, the check fails and says that
+// it cannot decide.  The search is far smaller with the two models above than with any other.
 Check linearizable(Model model);
 
-// How often the effect of `write` shows in what `read` returned.
+// A function that counts how many times the effect of `write` appears in the output of `read`.
 using Sightings = std::function<std::size_t(const Call& write, const Call& read)>;
 
-// How often the input of `write` occurs in the output of `read`; right for lists.
+// Counts how many times the input of `write` occurs in the output of `read`.  This suits state
+// machines that behave like list_model.
 std::size_t occurrences(const Call& write, const Call& read);
 
-// No read shows a write twice, or one that failed.
+// Checks that no read shows a write twice, and that no read shows a write that failed.
 Check exactly_once(Sightings sightings = occurrences);
 
-// Every read shows the writes that were acknowledged before it began.
+// Checks that every read shows all writes that were acknowledged before the read began.
 Check nothing_lost(Sightings sightings = occurrences);
 
 }  // namespace holdfast::testing

@@ -1,7 +1,8 @@
 #pragma once
 
-// All that a user says about a state machine and its tests, without the user's types.  Written by
-// testing::Simulation; read by the simulator and the model checker.
+// The type-erased description of a user's state machine and of its test: the calls, the checks, and
+// the faults to leave out.  testing::Simulation builds this description, and the simulator and the
+// model checker read it.
 
 #include <cstdint>
 #include <functional>
@@ -14,36 +15,37 @@
 
 namespace holdfast::testing {
 
-// Where a client takes a call.
+// The member to which a client sends a call.
 enum class To : std::uint8_t {
   kAnyMember,
-  // It asks any member who coordinates, and believes the answer.
+  // The client asks some member which member is the coordinator, and sends the call there even if
+  // the answer is out of date.
   kCoordinator,
 };
 
-// What a state machine may decline to survive.
+// The categories of faults that a test can leave out with Simulation::without().
 enum class Faults : std::uint8_t {
-  kNetwork,     // links that are cut or stall; frames that are lost, late or repeated
-  kCrashes,     // killed processes and losses of power, also at moments
-  kPauses,      // processes that stand still or run slowly
-  kClocks,      // drift and jumps
-  kDiskErrors,  // failed operations, and full or slow disks
-  kWipes,       // lost disks
+  kNetwork,     // Cut or stalled links, and lost, late or duplicated frames.
+  kCrashes,     // Killed processes and power failures, including those at Host::moment().
+  kPauses,      // Processes that are paused or run slowly.
+  kClocks,      // Clocks that drift or jump.
+  kDiskErrors,  // Failed disk operations, and full or slow disks.
+  kWipes,       // Disks that lose all their data.
 };
 
 struct CallKind {
   std::string name;
   Role role = Role::kOther;
   To to = To::kAnyMember;
-  // Runs on a fiber of the member.
+  // Performs the call.  It runs on a fiber of the member that received the call.
   std::function<void(StateMachine&, Call&)> body;
 };
 
-// How far an instance has come, and what it holds there.
+// How much of the log an instance of the state machine has applied, and the resulting state.
 struct Applied {
-  // The first position that it has not applied.
+  // The first log position that the instance has not applied.
   Position next;
-  // Equal on all members that have come equally far.
+  // The instance's state, which must be equal on all members that have the same `next`.
   std::string state;
 };
 
@@ -53,7 +55,8 @@ struct Instance {
   const StateMachine* machine = nullptr;
 };
 
-// A promise about all live instances; `find` says what is wrong, or returns an empty text.
+// A condition on all running instances of the state machine.  `find` returns a description of a
+// violation, or an empty string if the condition holds.
 struct Invariant {
   std::string name;
   std::function<std::string(const std::vector<Instance>&)> find;
@@ -67,12 +70,14 @@ struct Definition {
   std::vector<CallKind> calls = {};
   std::vector<Check> checks = {};
   std::vector<Invariant> invariants = {};
-  // If set, standbys must equal the coordinator.
+  // If set, the test checks that instances which have applied the same positions have the same
+  // state.  See Simulation::standbys_agree().
   std::function<Applied(const StateMachine&)> applied = {};
   Site applied_site = {};
   std::vector<Faults> without = {};
   bool may_read_real_clock = false;
-  // For the model checker: everything in the object that its future depends on.
+  // Returns all state of an instance that affects its future behaviour.  Only the model checker
+  // needs this.
   std::function<std::string(const StateMachine&)> digest = {};
 };
 

@@ -1,6 +1,7 @@
 #pragma once
 
-// What the clients of a state machine asked, and what they were told.
+// The history of a test run: the calls that clients made to a user's state machine, and the results
+// that they received.  This header also defines the type of the checks that examine a history.
 
 #include <cstdint>
 #include <functional>
@@ -17,47 +18,51 @@
 
 namespace holdfast::testing {
 
-// What a call means to the ready checks, which pass over kOther.
+// Says whether a call is a write or a read.  The ready-made checks (checks.h) ignore kOther calls.
 enum class Role : std::uint8_t { kWrite, kRead, kOther };
 
-// One request of a client.  If it is repeated, all attempts are one call.
+// One request of a client.  If the client retries the request, all attempts belong to the same
+// Call.
 struct Call {
-  // --- Given to the body of the call.
+  // --- Inputs for the function that performs the call (its body).
 
-  // Counts the calls of a run, from 1.
+  // The number of the call within its run, starting at 1.
   std::uint64_t number = 0;
   std::string name = {};
   Role role = Role::kOther;
   // One of the simulation's keys; empty for Role::kOther.
   std::string key = {};
-  // For a write, a text that no other call has and that is no part of another: "<12>".  The body
-  // may put something else here.
+  // For a write: a unique text, such as "<12>", that is not a substring of any other call's input.
+  // The body may replace it.
   std::string input = {};
 
-  // The same in all attempts, and in no other call.
+  // Returns an idempotency key that is the same for all attempts of this call, and differs from
+  // that of every other call.
   IdempotencyKey id() const { return {.client = number, .sequence = 1}; }
 
-  // A number below `bound`; the same sequence in every attempt and every replay.
+  // Returns a pseudo-random number below `bound`.  The sequence is the same in every attempt and in
+  // every replay.
   std::uint64_t draw(std::uint64_t bound) { return mix(seed, ++draws) % bound; }
 
   // --- Set by the body.
 
-  // kFailed promises that the call had no effect and never will.
+  // The result of the call.  Set kFailed only if the call had no effect and never will have one.
   Outcome outcome = Outcome::kUnknown;
   std::string output = {};
 
-  // Sets both; an empty `answer` means kFailed.  For reads.
+  // Sets `outcome` and `output` for a read.  An `answer` of nullopt means that the read failed.
   void returns(const std::optional<std::string>& answer) {
     outcome = answer ? Outcome::kOk : Outcome::kFailed;
     output = answer.value_or("");
   }
 
-  // --- Set by the test.
+  // --- Set by the test framework.
 
-  // Of the last attempt.
+  // The member that received the last attempt.
   NodeId member = {};
-  // Of the first attempt, and of the last answer.  Checks compare only the order of these, which
-  // are equal for no two calls; `returned` is never while the outcome is kUnknown.
+  // The start of the first attempt, and the time of the last answer.  Checks use only the order of
+  // these times, and no two calls share a time.  `returned` is Instant::never() while the outcome
+  // is kUnknown.
   Instant called = {};
   Instant returned = Instant::never();
 
@@ -65,34 +70,35 @@ struct Call {
   std::uint64_t draws = 0;
 };
 
-// In the order of their numbers.
+// The calls of a run, sorted by number.
 using History = std::vector<Call>;
 
-// What a check finds wrong.
+// A violation that a check has found.
 struct Objection {
-  // A sentence with all operands.
+  // A sentence that describes the violation, including the values involved.
   std::string text;
-  // The numbers of the calls that show it.
+  // The numbers of the calls that demonstrate the violation.
   std::vector<std::uint64_t> calls = {};
 };
 
-// Where in a test a promise is made.
+// The source location at which a test declares a check.
 struct Site {
   const char* file = "";
   unsigned line = 0;
 
-  // As a default argument: of the caller.
+  // When used as a default argument, returns the location of the caller.
   static constexpr Site here(const char* file = __builtin_FILE(),
                              unsigned line = __builtin_LINE()) {
     return {file, line};
   }
 };
 
-// A promise about histories.  It is also asked about histories that are not finished.
+// A property that every history must satisfy.  `find` returns a violation, or nullopt if there is
+// none.  It is also called with the histories of unfinished runs.
 struct Check {
-  // One word, such as "linearizable".
+  // The name of the check, as a single word such as "linearizable".
   std::string name;
-  // What it promises, in one sentence.
+  // The property, stated in one sentence.
   std::string statement;
   std::function<std::optional<Objection>(const History&)> find;
   Site site = {};

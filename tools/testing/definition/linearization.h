@@ -1,6 +1,7 @@
 #pragma once
 
-// The search behind linearizable(): for an order of one key's calls that explains their answers.
+// The algorithm behind linearizable().  It searches for a sequential order of one key's calls in
+// which the model gives the outputs that the calls really had.
 
 #include <cstdint>
 #include <string>
@@ -10,18 +11,20 @@
 
 namespace holdfast::testing::internal {
 
-// Writes and answered reads of one key, in the order in which they began.
+// The writes and the successful reads of one key, sorted by their start times.
 using Calls = std::vector<const Call*>;
 
-// What is known about the model; it only makes the search shorter.
+// Says whether the model is register_model, list_model or neither.  This only speeds up the search.
 enum class Shape : std::uint8_t { kUnknown, kRegister, kList };
 
 struct Verdict {
-  // There were too many orders to try; nothing else is set.
+  // True if there were too many orders to try.  The other fields are then not set.
   bool gave_up = false;
-  // The first answer that no order explains, together with the answers before it.  Null: none.
+  // The first call whose output, together with the earlier outputs, fits no order.  Null if the
+  // calls are linearizable.
   const Call* unexplained = nullptr;
-  // At most two outputs that it could have had instead, and whether there are no others.
+  // Up to two outputs that the `unexplained` call could have had instead.  `are_all` is true if no
+  // other output was possible.
   std::vector<std::string> possible = {};
   bool are_all = false;
 };

@@ -1,6 +1,7 @@
 #pragma once
 
-// Says how a state machine is tested (docs/test/state-machines.md).
+// The builder with which a user describes the test of a state machine: the calls that clients make,
+// and the properties that must hold.  See docs/test/state-machines.md.
 
 #include <concepts>
 #include <functional>
@@ -16,48 +17,51 @@ namespace holdfast::testing {
 template <std::derived_from<StateMachine> Machine>
 class Simulation {
  public:
-  // Runs on a fiber of a member, so it may wait; sets the outcome and the output of the call.
+  // A function that performs a call on the state machine, and sets the call's outcome and output.
+  // It runs on a fiber of a member, so it may wait.
   using Body = std::function<void(Machine&, Call&)>;
 
-  // Each life of each member gets a Machine(host, arguments...).  Names of simulations, calls, keys
-  // and checks consist of letters, digits and `_`.
+  // At each boot of each member, the test constructs a Machine(host, arguments...).  The names of
+  // simulations, calls, keys and checks may contain only letters, digits and `_`.
   template <typename... Arguments>
   explicit Simulation(std::string name, Arguments... arguments)
       : definition_{.name = std::move(name), .make = [arguments...](Host& host) {
                       return std::make_unique<Machine>(host, arguments...);
                     }} {}
 
-  // What reads and writes are about; by default "a" and "b".
+  // Sets the keys that reads and writes use.  The default keys are "a" and "b".
   Simulation& keys(std::vector<std::string> keys) {
     definition_.keys = std::move(keys);
     return *this;
   }
 
-  // A call that changes a key.  It goes to the coordinator.  If its outcome is not kOk, the client
-  // may repeat it with the same Call::id(), at any time and at another member.
+  // Adds a call that changes a key.  Clients send it to the coordinator.  If its outcome is not
+  // kOk, the client may retry it with the same Call::id(), at any time and at another member.
   Simulation& write(std::string name, Body body) {
     return add(std::move(name), Role::kWrite, To::kCoordinator, std::move(body));
   }
 
-  // A call that reads a key, at any member.  When the faults have ended, it must succeed for every
-  // key on every member.
+  // Adds a call that reads a key.  Clients send it to any member.  After the faults have ended, it
+  // must succeed for every key on every member.
   Simulation& read(std::string name, Body body) {
     return add(std::move(name), Role::kRead, To::kAnyMember, std::move(body));
   }
 
-  // Any other call, such as "save a snapshot".  It is not repeated.
+  // Adds a call that is neither a read nor a write, such as "save a snapshot".  Clients do not
+  // retry it.
   Simulation& call(std::string name, To to, Body body) {
     return add(std::move(name), Role::kOther, to, std::move(body));
   }
 
-  // A promise about the history of calls; checks.h has ready ones.
+  // Adds a check of the history of calls.  checks.h has ready-made checks.
   Simulation& check(Check check, Site site = Site::here()) {
     check.site = site;
     definition_.checks.push_back(std::move(check));
     return *this;
   }
 
-  // A promise about all live instances, after every step: `find` says what is wrong, or returns "".
+  // Adds an invariant over all running instances, which is checked after every step of a member.
+  // `find` returns a description of a violation, or an empty string if the invariant holds.
   Simulation& always(std::string name,
                      std::function<std::string(const std::vector<const Machine*>&)> find,
                      Site site = Site::here()) {
@@ -74,8 +78,8 @@ class Simulation {
     return *this;
   }
 
-  // Promises that a standby equals the coordinator: any two instances that have come equally far
-  // hold the same state, and all catch up when the faults have ended.
+  // Checks that the instances on all members agree: any two that have applied the log up to the
+  // same position must have the same state, and all must catch up after the faults have ended.
   Simulation& standbys_agree(std::function<Applied(const Machine&)> applied,
                              Site site = Site::here()) {
     definition_.applied_site = site;
@@ -85,19 +89,21 @@ class Simulation {
     return *this;
   }
 
-  // Faults that the state machine does not promise to survive.
+  // Leaves out a category of faults that the state machine is not meant to survive.
   Simulation& without(Faults faults) {
     definition_.without.push_back(faults);
     return *this;
   }
 
-  // For code that reads the real clock without depending on it, such as a logging library.
+  // Allows the state machine to read the real clock, which otherwise fails the run.  Use this for
+  // code whose behaviour does not depend on that time, such as a logging library.
   Simulation& allow_real_clock() {
     definition_.may_read_real_clock = true;
     return *this;
   }
 
-  // For the model checker, which merges instances with equal digests.
+  // Sets the function that returns all state of an instance that affects its future behaviour.  The
+  // model checker treats instances with equal digests as being in the same state.
   Simulation& digest(std::function<std::string(const Machine&)> digest) {
     definition_.digest = [digest = std::move(digest)](const StateMachine& machine) {
       return digest(static_cast<const Machine&>(machine));
@@ -105,7 +111,8 @@ class Simulation {
     return *this;
   }
 
-  // NOLINTNEXTLINE(google-explicit-constructor): whatever runs simulations takes any of them.
+  // The conversion is implicit, so that functions which take a Definition accept any Simulation.
+  // NOLINTNEXTLINE(google-explicit-constructor): see the line above.
   operator const Definition&() const { return definition_; }
 
  private:

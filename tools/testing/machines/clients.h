@@ -1,7 +1,7 @@
 #pragma once
 
-// The clients of a user's state machine in one run: they make calls on the members, repeat writes,
-// and keep the history.
+// The simulated clients of a user's state machine in one run.  They make calls on the members,
+// retry writes, and record the history of all calls.
 
 #include <cstdint>
 #include <deque>
@@ -15,44 +15,47 @@
 
 namespace holdfast::testing {
 
-// Bits of the `arg` of an operation `ask`, which also seeds Call::draw().  With 1, the plainest,
-// nothing is lost and a write is repeated soon.
-inline constexpr std::uint32_t kAnswerArrives = 3;  // if both are 0, the first "ok" is lost
-inline constexpr std::uint32_t kPauseBits = 12;     // how long the client waits before it repeats
+// Bit masks for the `arg` of an `ask` operation, which also seeds Call::draw().  The value 1 gives
+// the simplest behaviour: no answer is lost, and a write is retried after the shortest pause.
+inline constexpr std::uint32_t kAnswerArrives = 3;  // If both bits are 0, the first "ok" is lost.
+inline constexpr std::uint32_t kPauseBits = 12;     // Selects the pause before a retry.
 
 class Clients {
  public:
-  // The state machine on a member; null while there is none.
+  // Returns the instance of the state machine on a member, or null if none is running there.
   using MachineOf = std::function<StateMachine*(NodeId)>;
 
-  // The references outlive all events of the cluster's world.
+  // The referenced objects must stay valid for as long as the cluster's world runs events.
   Clients(const Definition& definition,
           scenarios::Cluster& cluster,
           Story& story,
           MachineOf machine_of);
 
-  // Between steps.  A client makes the call; nothing happens if it finds no member that is up.
+  // Makes a client perform the call that `operation` describes.  Nothing happens if the client
+  // finds no running member.  Call this only while no member's code is running.
   void ask(const scenarios::Operation& operation);
 
-  // The same for one of the last calls, which is tried once.  `done` hears of its answer.
+  // Like ask(), for one of the final calls that check liveness after the faults have ended.  The
+  // call is tried once, and `done` receives its result.
   void ask_last(const CallKind& kind,
                 const std::string& key,
                 NodeId member,
                 std::function<void(const Call&)> done);
 
-  // The process on a member has ended, and its calls with it.
+  // Reports that a member's process has ended.  Its calls in progress end with an unknown outcome.
   void on_death(NodeId member);
 
-  // With all that is under way as unknown.
+  // Returns the history of calls.  Calls that are still in progress have an unknown outcome.
   const History& history();
 
   std::uint64_t calls() const { return history_.size(); }
 
-  // The number of the latest call of that kind on a member (0: on any); 0: none.
+  // Returns the number of the latest call with this name and key at `member`, or at any member if
+  // `member` is 0.  Returns 0 if there is no such call.
   std::uint64_t latest_at(NodeId member, const std::string& name, const std::string& key) const;
 
  private:
-  // What a client wants, over all attempts.
+  // The state of one call across all its attempts.
   struct Wish {
     const CallKind* kind = nullptr;
     std::string key;
@@ -60,18 +63,18 @@ class Clients {
     std::uint32_t arg = 1;
     int attempts_left = 1;
     int attempts = 0;
-    // Set for the last calls.
+    // Set only for the final calls (ask_last()).
     std::function<void(const Call&)> done = {};
-    // 0: no member has had it yet.
+    // The number of the call, or 0 until an attempt has reached a member.
     std::uint64_t number = 0;
-    // An earlier attempt may have had an effect.
+    // True if an earlier attempt may have taken effect.
     bool is_open = false;
     bool has_lost_answer = false;
   };
 
   struct Attempt {
     Wish& wish;
-    // What the body works on.
+    // The copy of the call that is passed to the user's function.
     Call call;
     std::size_t line = 0;
     bool is_over = false;
@@ -89,7 +92,7 @@ class Clients {
   scenarios::Cluster& cluster_;
   Story& story_;
   const MachineOf machine_of_;
-  // Fibers and events of the world refer to the elements of both.
+  // These are deques because fibers and scheduled events hold references to their elements.
   std::deque<Wish> wishes_;
   std::deque<Attempt> attempts_;
   History history_;

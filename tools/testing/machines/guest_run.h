@@ -1,6 +1,7 @@
 #pragma once
 
-// A user's state machines in one run of the simulator, and the judges of the user's promises.
+// Runs a user's state machine on the members of one simulated run, and checks the properties that
+// the user has declared.
 
 #include <memory>
 #include <span>
@@ -12,7 +13,8 @@
 
 namespace holdfast::testing {
 
-// Watches a run from outside the simulated world, and lives as long as the run.
+// Watches the user's code from outside the simulation for behaviour that would make the run
+// non-deterministic.  One guard exists for the duration of each run.
 class DeterminismGuard {
  public:
   virtual ~DeterminismGuard() = default;
@@ -20,11 +22,12 @@ class DeterminismGuard {
   virtual void after_event() = 0;
 };
 
-// What a definition promises.  The names refer to it.
+// Returns the properties that are checked for `definition`.  Their names point into `definition`,
+// which must outlive them.
 std::vector<properties::PropertyInfo> properties_of(const Definition& definition);
 
-// `properties` are the definition's, and outlive the result like it.  `determinism guard` may be
-// null.
+// Creates the state machines and clients for one run.  `properties` must be
+// properties_of(definition), and both must outlive the result.  `determinism_guard` may be null.
 std::unique_ptr<scenarios::Guests> make_guests(const Definition& definition,
                                                std::span<const properties::PropertyInfo> properties,
                                                std::unique_ptr<DeterminismGuard> determinism_guard);

@@ -14,7 +14,8 @@
 
 namespace holdfast::testing {
 
-// Empty, or the first thing wrong and what to do.
+// Returns an empty string if the definition is valid, otherwise the first problem and how to fix
+// it.
 std::string validate(const Definition& definition);
 
 class Simulated final : public scenarios::LogSubject {
@@ -28,7 +29,8 @@ class Simulated final : public scenarios::LogSubject {
   Simulated(const Simulated&) = delete;
   Simulated& operator=(const Simulated&) = delete;
 
-  // Three members that have time to elect one of them; no faults, and no calls.
+  // Returns a plan with three members and no faults or calls, which runs long enough to elect a
+  // coordinator.
   scenarios::RunPlan quiet_plan() const;
 
   Kind kind() const override { return Kind::kStateMachine; }

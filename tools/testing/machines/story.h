@@ -1,6 +1,7 @@
 #pragma once
 
-// A run as the user of a state machine sees it: calls and faults, a line each.
+// The timeline that is printed when a user's state machine fails a test.  It has one line for each
+// call and each fault.
 
 #include <cstdint>
 #include <set>
@@ -13,44 +14,50 @@
 
 namespace holdfast::testing {
 
-// "append a <3>"
+// Formats the request of a call: its name, key and input.
 std::string question_of(const Call& call);
 
-// "ok", "ok \"<1><2>\"", "failed", "unknown"
+// Formats the result of a call: "ok", followed by the output if there is one, or "failed" or
+// "unknown".
 std::string answer_of(const Call& call);
 
-// Users' text as part of one line: in quotes, escaped, and cut in the middle if it is long.
+// Formats a user's text for use within one line: quotes and escapes the text, and omits its middle
+// if it is longer than `bytes_max`.
 std::string in_quotes(std::string_view text, std::size_t bytes_max = 60);
 
 class Story {
  public:
-  // Returns the line's number.
+  // Adds a line and returns its index.
   std::size_t add(Instant at, std::string text);
 
-  // The same for an attempt of a call.  One of the last calls is told only if it shows something.
+  // Adds a line for an attempt of a call, and returns its index.  `is_last` marks one of the final
+  // calls that check liveness; such a call is printed only if it demonstrates the failure.
   std::size_t add_call(Instant at, std::uint64_t call, bool is_last, std::string text);
 
   void extend(std::size_t line, const std::string& text) { lines_[line].text += text; }
 
-  // A member has stopped by itself; told once, however often it happens.
+  // Adds a line saying that a member stopped itself.  The same member and reason are listed only
+  // once.
   void add_stop(Instant at, NodeId member, std::string_view reason);
 
   void on_fault(const sim::FaultNote& note);
   void on_life(const sim::LifeNote& note);
 
-  // What happened until then.  `shown` are the calls that show what is wrong.
+  // Returns the timeline up to the time `until`.  `shown` holds the numbers of the calls that
+  // demonstrate the failure, which are marked with '*'.
   std::string tell(Instant until, const std::set<std::uint64_t>& shown) const;
 
  private:
   struct Line {
     Instant at;
     std::string text;
-    // 0: it is no call.
+    // The number of the call, or 0 if the line is not about a call.
     std::uint64_t call = 0;
     bool is_last = false;
   };
 
-  // A crash may wait for a step of its victim.
+  // A crash that is scheduled for a later step of its member.  Its line is added when the crash
+  // happens.
   struct Crash {
     NodeId member;
     std::string text;
