@@ -74,7 +74,7 @@ class EarlierRelease {
   virtual ~EarlierRelease() = default;
 
   // Returns true if the release supports changes of the member list.  In such a release, entries
-  // carry stamps from the first change on.
+  // carry stamps (their time and a running byte count) from the first change on.
   virtual bool has_member_lists() const = 0;
 
   // Initialises the member's data directory, as an operator does once before the first start.

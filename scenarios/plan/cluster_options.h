@@ -71,8 +71,8 @@ struct ClusterOptions : NodeOptions {
   // not elected.  This is careless, but the API allows it.
   std::int64_t careless_clients = 0;
 
-  // The first position of the log.  A high value tests the positions 2^31, 2^32 and 10^10, at which
-  // storage keys change their width or old releases overflow a signed integer.
+  // The first position of the log.  A high value makes the run cross 2^31, 2^32 or 10^10, where
+  // storage keys change their width or, in old releases, their sign.
   std::uint64_t first_position = 0;
 
   // The number of nodes, counted from the last one, that are not members at the start of the run.
