@@ -111,8 +111,7 @@ class Simulation {
     return *this;
   }
 
-  // The conversion is implicit, so that functions which take a Definition accept any Simulation.
-  // NOLINTNEXTLINE(google-explicit-constructor): see the line above.
+  // NOLINTNEXTLINE(google-explicit-constructor): so that any Simulation converts to a Definition.
   operator const Definition&() const { return definition_; }
 
  private:

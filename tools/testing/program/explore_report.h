@@ -1,6 +1,7 @@
 #pragma once
 
-// What a search of a user's state machine has covered, for people and for programs.
+// Formats the result of a model checker's search of a user's state machine, as text and as JSON.
+// The certificate says what the search covered.
 
 #include <string>
 #include <vector>

@@ -1,10 +1,11 @@
 #pragma once
 
-// Ends a run in which a user's code leaves the simulated world, and says what it did and where: a
-// step that does not end, a thread, the real clock, chance, a socket, a real file.
+// Detects when a user's code does something that the simulation cannot control: it runs without
+// ever waiting, starts a thread, reads the real clock, draws random numbers, or uses a socket or a
+// real file.  The guard then ends the run, and reports what the code did and where.
 //
-// The program has its own definitions of these functions of the C library.  Outside a run, and on
-// other threads, they only pass the call on.
+// To do so, the test program replaces the C library's functions for these things.  Outside a run,
+// and on other threads, the replacements only forward to the C library.
 
 #include <memory>
 

@@ -1,7 +1,8 @@
 #pragma once
 
-// Runs of a simulation, for test frameworks.  Each is played in a process of its own, so a state
-// machine that crashes or hangs fails like any other.
+// Functions that run the simulation of a user's state machine from a unit test.  Each run is played
+// in a separate process, so a crash or a hang of the state machine is reported as an ordinary
+// failure.
 
 #include <cstdint>
 #include <iosfwd>
@@ -14,9 +15,10 @@ namespace holdfast::testing {
 
 struct Result {
   bool passed = false;
-  // The broken promise, the story and how to replay it; or what was played.
+  // After a failure: the violated property, the timeline of the run, and how to replay it.
+  // Otherwise a summary of what was played.
   std::string text;
-  // Where the failing run was written; empty: nowhere.
+  // The path of the plan file that was written for the failing run.  Empty if none was written.
   std::string file = {};
 
   explicit operator bool() const { return passed; }
@@ -24,17 +26,18 @@ struct Result {
 
 std::ostream& operator<<(std::ostream& out, const Result& result);
 
-// Plays the seeds from 1 to `seeds` on all cores, every twentieth of them twice.  The first failure
-// is shrunk, and written to the folder holdfast-failures as a file and a page.
+// Plays the seeds from 1 to `seeds` on all processor cores, and every twentieth seed twice to check
+// determinism.  The first failure is shrunk, and saved in the folder holdfast-failures as a plan
+// file and an HTML page.
 //
-// The environment can change that: HOLDFAST_SEEDS is how many seeds are played, HOLDFAST_SEED the
-// first one, and HOLDFAST_REPLAY a file of this simulation to play instead.
+// Environment variables override this: HOLDFAST_SEEDS sets the number of seeds, HOLDFAST_SEED sets
+// the first seed, and HOLDFAST_REPLAY names a plan file of this simulation to play instead.
 Result play_seeds(const Definition& simulation, std::uint64_t seeds);
 
-// Plays a file that a failure has written.
+// Replays a plan file that was saved for a failure.
 Result play_file(const Definition& simulation, const std::string& path);
 
-// Plays lines such as that file has, on three members:
+// Plays the given calls and faults on three members.  The lines have the format of a plan file:
 //
 //   operation ask at=1s node=1 call=append key=a
 //   fault crash_lost at=1100ms for=50ms target=coordinator

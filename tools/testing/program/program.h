@@ -1,6 +1,6 @@
 #pragma once
 
-// Makes a whole program of simulations.
+// The main function for a user's test program, which runs simulations of the user's state machines.
 
 #include <initializer_list>
 
@@ -8,11 +8,12 @@
 
 namespace holdfast::testing {
 
-// Any Simulation<Machine>, which must outlive this.
+// A reference to a Simulation<Machine> of any Machine type.  The simulation must outlive this
+// object.
 class AnySimulation {
  public:
   template <typename Simulation>
-  // NOLINTNEXTLINE(google-explicit-constructor): so that a list can have several types.
+  // NOLINTNEXTLINE(google-explicit-constructor): so that one list can hold simulations of any type.
   AnySimulation(const Simulation& simulation)
       : definition_(&static_cast<const Definition&>(simulation)) {}
 
@@ -22,8 +23,8 @@ class AnySimulation {
   const Definition* definition_;
 };
 
-// The commands of holdfast-sim, for these simulations: run, replay, shrink, sweep, explore and the
-// others.  Returns the exit code.
+// Provides the commands of holdfast-sim (run, replay, shrink, sweep, explore and others) for the
+// given simulations.  Returns the exit code.
 int main_of(int argc, char** argv, std::initializer_list<AnySimulation> simulations);
 
 }  // namespace holdfast::testing

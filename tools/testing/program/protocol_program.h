@@ -1,5 +1,7 @@
 #pragma once
 
+// The entry point of a program that tests a user's protocol (docs/test/protocols.md).
+
 #include "tools/testing/protocols/protocol.h"
 
 namespace holdfast::testing {

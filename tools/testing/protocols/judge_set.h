@@ -1,6 +1,6 @@
 #pragma once
 
-// The judges of a user's protocol, with what they remember.
+// Runs the judges of a user's protocol (Protocol::judges), and stores their memory.
 
 #include <cstdint>
 #include <map>
@@ -12,10 +12,10 @@
 
 namespace holdfast::testing::user {
 
-// What is broken by a step or a judge that throws.
+// The name of the property that is violated when a process or a judge throws an exception.
 inline constexpr std::string_view kNoException = "no_exception";
 
-// Letters, digits, - and _, and at least one of them.
+// Returns true if `text` is not empty and has only letters, digits, '-' and '_'.
 bool is_word(std::string_view text);
 
 // "acknowledged 3 7", and back.  Requires: the text was written by the first.
@@ -23,10 +23,10 @@ std::string to_text(const Observation& observation);
 Observation observation_of(NodeId node, std::string_view text);
 
 struct Violation {
-  // The name of a judge, or kNoException.
+  // The name of the judge that reported the violation, or kNoException.
   std::string judge;
   std::string text;
-  // The number of the event that shows it, and its time.
+  // The number and the time of the event that shows the violation.
   std::uint64_t event = 0;
   Instant at = {};
   // The node of that event; 0 if it has none.
@@ -37,13 +37,13 @@ struct Violation {
 
 class JudgeSet {
  public:
-  // `memory`: as memory() gave it.  The protocol outlives the judge set.
+  // `memory` is empty or a result of memory().  `protocol` must outlive this object.
   explicit JudgeSet(const Protocol& protocol, std::string_view memory = {});
 
   // The first objection, if any.  Events count from 1; 0: they are not numbered.
   std::optional<Violation> hear(const Observation& observation, std::uint64_t event);
 
-  // Equal bytes: the judges remember the same.
+  // Serialises the judges' memory.  Equal memories give equal bytes.
   std::string memory() const;
 
  private:
@@ -55,7 +55,8 @@ class JudgeSet {
   };
 
   const Protocol& protocol_;
-  // By the judge's name, a blank and the entry's; none is 0.
+  // The numbers that the judges have stored, keyed by the judge's name, a space and the number's
+  // name.  Numbers that are 0 are not stored.
   std::map<std::string, Entry> entries_;
 };
 

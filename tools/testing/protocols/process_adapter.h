@@ -1,7 +1,8 @@
 #pragma once
 
-// One life of a user's process, as far as seeds and the model checker have it in common.  It tells
-// what happens through the tracer of its ports, in the bytes of three kinds of events.
+// Runs a user's ProtocolProcess from one boot to its end.  The simulator and the model checker
+// share this code.  It reports what happens through the tracer of its ports, as the text of the
+// three kinds of trace events below.
 
 #include <cstdint>
 #include <deque>
@@ -24,7 +25,7 @@ inline constexpr EventKind kSaid = EventKind::kNoted;
 inline constexpr EventKind kRemarked = EventKind::kMoment;
 inline constexpr EventKind kThrown = EventKind::kStopped;
 
-// A protocol, and which of its switches are on.
+// A protocol together with the switches that are turned on.
 struct Variant {
   const Protocol& protocol;
   std::set<std::string, std::less<>> switches = {};
@@ -38,13 +39,13 @@ class DurableState {
  public:
   virtual ~DurableState() = default;
 
-  // In a disk job.  False: it failed.
+  // Stores `bytes`, and returns false if that fails.  Called inside a disk job.
   virtual bool write(const std::string& bytes) = 0;
 
-  // In a step: a write failed, and the process ends with this step.
+  // Called during a step after a write has failed.  It must end the process when that step ends.
   virtual void give_up() = 0;
 
-  // Null: the process may have neither files nor disk jobs.
+  // Returns the node's file system, or null if the process may not use files or disk jobs.
   virtual Files* files() = 0;
 };
 
@@ -54,14 +55,15 @@ class ProcessAdapter final : private NodeContext,
                              private Disk,
                              private Tracer {
  public:
-  // All of them outlive it.
+  // `variant`, `durable_state` and the objects behind `ports` must outlive this object.
   ProcessAdapter(const Variant& variant,
                  NodeId self,
                  const Ports& ports,
                  DurableState& durable_state);
   ~ProcessAdapter() override;
 
-  // Steps.  The process is made by the first; the others do nothing before that.
+  // Each of these functions runs one step of the process.  start() creates the process, and the
+  // others do nothing until then.
   void start(std::string saved);
   void on_frame(const Frame& frame);
   void on_alarm();
@@ -70,7 +72,7 @@ class ProcessAdapter final : private NodeContext,
 
   bool started() const { return process_ != nullptr; }
 
-  // Adds all that its future depends on.  False: the process has no digest.
+  // Hashes all state that affects future behaviour.  Returns false if the process has no digest.
   bool add_state(StateHash& hash) const;
 
  private:

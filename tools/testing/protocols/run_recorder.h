@@ -1,7 +1,7 @@
 #pragma once
 
-// Watches a run or a schedule of a user's protocol: numbers its events, passes them to the judges,
-// and keeps the story.  Nothing after the first violation counts.
+// Observes a simulated run or a schedule of a user's protocol.  It numbers the events, passes them
+// to the judges, and records the timeline.  Everything after the first violation is ignored.
 
 #include <cstdint>
 #include <optional>
@@ -20,7 +20,7 @@ namespace holdfast::testing::user {
 
 struct StoryLine {
   struct Event {
-    // From 1; 0: a remark, which judges do not hear.
+    // The number of the event, counted from 1.  0 for a line that is not passed to the judges.
     std::uint64_t number = 0;
   };
 
@@ -36,23 +36,23 @@ struct StoryLine {
   };
 
   Instant at;
-  // How many events of the world came before.
+  // The number of world events before this line.
   std::uint64_t step = 0;
-  // Of a frame: the sender.
+  // The node that the line is about.  For a frame, this is the sender.
   NodeId node;
   std::string what;
   std::string text;
   std::variant<Event, sim::LifeNote, FaultAt, FrameAt> detail;
 };
 
-// What came of a run or a schedule.
+// The result of a run or a schedule.
 struct RunSummary {
   std::optional<Violation> violation;
-  // Empty unless it was asked for.
+  // The timeline.  Empty unless Telling::kStory was requested.
   std::vector<StoryLine> story;
   std::uint64_t fingerprint = 0;
   std::uint64_t world_events = 0;
-  // The events ran out before the end.
+  // True if the run reached its limit of events before its end.
   bool undecided = false;
   // Only a run in the simulated world has these figures.
   Duration simulated;

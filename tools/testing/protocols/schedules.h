@@ -1,7 +1,7 @@
 #pragma once
 
-// A user's protocol in the model checker: every order of frames, saves, requests and faults within
-// the protocol's bounds.
+// Runs the model checker on a user's protocol.  It tries every order of frames, saves, requests and
+// faults within Protocol::bounds.
 
 #include <vector>
 

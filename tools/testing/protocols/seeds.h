@@ -13,7 +13,7 @@
 
 namespace holdfast::testing::user {
 
-// All below require: validate(protocol) found nothing.
+// All functions below require that validate(protocol) reports no problem.
 
 scenarios::RunPlan draw_plan(const Protocol& protocol, std::uint64_t seed);
 

@@ -1,11 +1,12 @@
 #pragma once
 
-// The folder of a state machine as a value: what it holds, and what a loss of power may leave.
+// The model checker's model of the folder in which a user's state machine keeps its files.  It
+// holds the current contents, and computes every state that a power failure could leave.
 //
-// A file may be left as it was at its last sync or after any change since, or with one write cut
-// short.  Of the names that were made, changed or removed since the folder's last sync, any subset
-// of changes may be left; a rename happens whole or not at all.  The folder itself may be gone
-// until its parent is synced.
+// A power failure may leave a file as it was at its last sync, as it was after any later change, or
+// with one write cut short.  Any subset of the creations, renames and removals since the folder's
+// last sync may survive, and a rename is atomic.  The folder itself may be lost until its parent is
+// synced.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,14 +20,15 @@ namespace holdfast::scenarios::guest {
 
 class Folder {
  public:
-  // Stays the same when the file's name changes.
+  // Identifies a file, and stays the same when the file is renamed.
   using File = std::size_t;
   using Names = std::map<std::string, File>;
 
-  // Equal for folders that hold the same and may lose the same.  Empty: there is no folder.
+  // Serialises the folder.  Two folders give equal bytes if they have the same contents and the
+  // same unsynced changes.  A folder that does not exist gives an empty string.
   std::string bytes() const;
 
-  // Requires: bytes() made them.
+  // Deserialises a folder.  Requires: `bytes` was returned by bytes().
   static Folder of(std::string_view bytes);
 
   bool exists() const { return being_ != Being::kAbsent; }
@@ -41,25 +43,28 @@ class Folder {
 
   const std::string& contents(File file) const { return files_[file].back(); }
 
-  // Require that the folder exists, and that the name is new or is there, as they need it.
+  // These functions require that the folder exists.  create() requires a name that is not in use,
+  // and rename() and remove() require an existing file.
   File create(const std::string& name);
   void rename(const std::string& from, const std::string& to);
   void remove(const std::string& name);
   void sync_names();
 
-  // The write may be cut at so many places, evenly spread.
+  // Appends `bytes` to the file.  A power failure may cut this write short at any of `tears` evenly
+  // spaced offsets.
   void append(File file, std::string_view bytes, std::size_t tears);
   void shorten(File file, std::size_t size);
   void sync(File file);
 
-  // The bytes() of all that may be left, each once; first the one that has lost nothing.  Stops
-  // when it has more than `most`.
+  // Returns the bytes() of every distinct folder that a power failure could leave, starting with
+  // the one in which nothing is lost.  Stops as soon as it has found more than `most`.
   std::vector<std::string> survivors(std::size_t most) const;
 
  private:
   enum class Being : std::uint8_t { kAbsent, kUnsynced, kSynced };
 
-  // `from` is empty for a new file, `to` for one that is removed.
+  // An unsynced creation, rename or removal.  `from` is empty for a creation, and `to` for a
+  // removal.
   struct Change {
     std::string from;
     std::string to;
@@ -75,9 +80,10 @@ class Folder {
   Being being_ = Being::kAbsent;
   Names synced_;
   std::vector<Change> changes_;
-  // The synced ones with all changes.
+  // The current names: `synced_` with all of `changes_` applied.
   Names names_;
-  // What each may be left with; the last is what it holds.
+  // For each file, all contents that a power failure could leave.  The last one is the current
+  // content.
   std::vector<std::vector<std::string>> files_;
 };
 

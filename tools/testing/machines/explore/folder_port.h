@@ -1,8 +1,9 @@
 #pragma once
 
-// The port Files over one Folder.  What the model does not have is refused and reported: other
-// folders, locks, background work, writes anywhere but at the end of a file, and files that are
-// used outside the job that opened them.
+// Implements the file system interface (Files) on one modelled Folder, for a user's state machine
+// under the model checker.  Operations that the model does not support are refused and reported:
+// other folders, locks, background work, writes anywhere but at the end of a file, and using a file
+// outside the disk job that opened it.
 
 #include <cstddef>
 #include <functional>
@@ -24,17 +25,18 @@ class FolderPort final : public Files {
   static constexpr std::string_view kParent = "/member";
   static constexpr std::string_view kPath = "/member/state";
 
-  // `tears` is for Folder::append().
+  // `tears` is the number of offsets at which a write may be cut short; see Folder::append().
   FolderPort(Folder folder, std::size_t tears)
       : folder_(std::move(folder)),
         bytes_(folder_.bytes()),
         tears_(tears) {}
 
-  // What one job of the disk did.
+  // The effects of one disk job.
   struct Done {
-    // Names all that it was told.
+    // A hash of all results that the job received from its file operations.
     StateHash answers;
-    // Of each change: "syncs 'snapshot'", and the folder after it.
+    // For each change that the job made: a description such as "syncs 'snapshot'", and the state of
+    // the folder after the change.
     std::vector<std::string> deeds;
     std::vector<Folder> stages;
   };
@@ -43,15 +45,16 @@ class FolderPort final : public Files {
 
   const Folder& folder() const { return folder_; }
 
-  // The next change fails with EIO; `done`: it has happened all the same.
+  // Makes the next change fail with EIO.  If `done` is true, the change takes effect nevertheless.
   void fail_next(bool done) { failing_ = done; }
 
   bool has_failed() const { return has_failed_; }
 
-  // The first thing that was refused, as in "the machine ...", or nothing.
+  // Describes the first unsupported operation, as a phrase that continues "the machine ...".  Empty
+  // if there was none.
   const std::string& unmodelled() const { return unmodelled_; }
 
-  // Between jobs.
+  // Hashes all state that affects future behaviour.  Call this only while no job is running.
   void add_state(StateHash& hash) const;
 
   int open(const std::string& path, Opening how, std::unique_ptr<OpenFile>* file) override;
@@ -70,21 +73,22 @@ class FolderPort final : public Files {
  private:
   class Handle;
 
-  // Returns the errno for it.
+  // Records an unsupported operation, and returns the errno with which it fails.
   int refuse(const std::string& what);
   int answer(int error, std::string_view data = {});
   int change(std::string deed, const std::function<void()>& make);
-  // Empty, and refused: the path is no file in the folder.
+  // Returns the file name in `path`.  If `path` does not name a file in the folder, records an
+  // unsupported operation and returns an empty string.
   std::string name_of(const std::string& path);
 
   Folder folder_;
-  // Of the folder after the last job.
+  // The result of folder_.bytes() after the last job.
   std::string bytes_;
   const std::size_t tears_;
   std::optional<bool> failing_;
   bool has_failed_ = false;
   std::string unmodelled_;
-  // None: no job runs.
+  // The effects of the running job so far.  Absent while no job is running.
   std::optional<Done> done_;
   std::size_t handles_ = 0;
 };

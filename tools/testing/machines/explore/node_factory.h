@@ -1,20 +1,25 @@
 #pragma once
 
-// A user's state machine for the checker: on each member the real Node, with a Host.
+// Creates the nodes on which the model checker explores a user's state machine.  Each node is a
+// production Node with a Host that runs the state machine.
 //
-// Why two states with one name have the same future.  A member's future is a function of
+// The checker merges states with equal hashes, which is sound only if they behave the same in
+// future.  A member's future behaviour depends on four things, all of which are hashed:
 //
-//   * the node, named as in any search of the log (ADR 0009);
-//   * its disk: the log's records, the folder with all that it may lose, and the jobs that wait;
-//   * the machine's object and all that it points to, which the user's digest names;
-//   * the stacks of the machine's fibers, which their trails name (trails.h).
+//   * the Node, which is hashed as in any search of the log (ADR 0009);
+//   * the disk: the log's records, the folder with its unsynced changes, and the waiting jobs;
+//   * the state machine object and everything it points to, which the user's digest covers;
+//   * the stacks of the state machine's fibers, for which their trails stand (trails.h).
 //
-// A trail has the digest in every turn, the clock, the bounds of the log, the member's status and
-// term, who coordinates, all that jobs of the disk were told, and the outcome, positions and
-// entries that calls of the log returned.  So two things are assumed: the digest leaves nothing
-// out, and no local variable keeps anything else of the node across a later wait, such as the
-// reason of a failure or a record of Node::image().  Setup::audit looks for breaches of both.
-// The rest of a state is the frames in flight, the budget and the oracle's memory (oracle.h).
+// A trail hashes the inputs of a fiber each time the fiber runs: the digest, the clock, the bounds
+// of the log, the member's status and term, the current coordinator, the results of disk jobs, and
+// the outcomes, positions and entries that calls of the log returned.  So the checker makes two
+// assumptions.  First, the digest omits nothing.  Second, no local variable holds any other data of
+// the Node across a wait, such as the reason for a failure or a record from Node::image().
+// Setup::audit looks for violations of both assumptions.
+//
+// The rest of a global state consists of the frames in flight, the remaining budget and the
+// oracle's memory (oracle.h).
 
 #include <cstdint>
 #include <functional>
@@ -32,15 +37,18 @@
 
 namespace holdfast::scenarios::guest {
 
-// Jobs end within their step unless the member holds them back.
+// Returns the checker's settings for this setup.  Disk jobs complete within the step that submits
+// them, unless the member itself holds them back (outlet.h).
 explore::Terms terms_of(const Setup& setup);
 
-// So many different folders may be left by one loss of power.
+// The maximum number of different folder states that one power failure may leave.  A state machine
+// that exceeds it is reported as not modelled.
 constexpr std::size_t kSurvivorsMax = 48;
 
 class NodeFactory final : public explore::NodeFactory {
  public:
-  // `setup` outlives it.  With `narrates`, a boot also tells which job the crash has cut short.
+  // `setup` must outlive this object.  If `narrates` is true, the report of each boot also says
+  // which disk job the preceding crash interrupted.
   explicit NodeFactory(const Setup& setup, bool narrates = false)
       : setup_(setup),
         narrates_(narrates) {}
@@ -55,14 +63,16 @@ class NodeFactory final : public explore::NodeFactory {
 
   std::string name_of(std::uint8_t kind) const override { return setup_.name_of(kind); }
 
-  // For invariants, which need all members alive at once: an instance with the member, the role and
-  // the digest of the one that Report::kInstance has named so.  Not within a step.
+  // Returns a live instance of the state machine with the member, role and digest for which
+  // Report::kInstance reported the hash `name`.  Invariants need this, because they examine the
+  // instances of all members at once.  Must not be called during a step.
   const testing::Instance& instance(const StateName& name) const;
 
  private:
   class Member;
 
-  // How an instance came about, and a life that has gone the same way.
+  // The steps that produced an instance, and a process that has replayed them to recreate the
+  // instance.
   struct Specimen {
     std::uint32_t life = 0;
     explore::Image image;
@@ -76,7 +86,8 @@ class NodeFactory final : public explore::NodeFactory {
   mutable StackPool stacks_;
   mutable std::map<StateName, Specimen> specimens_;
   mutable const Member* last_booted_ = nullptr;
-  // By the image that it left.
+  // The description of the disk job that a crash interrupted, keyed by the disk image that the
+  // crash left.
   mutable std::map<explore::Image, std::string> cut_short_;
 };
 

@@ -1,19 +1,20 @@
 #pragma once
 
-// What is right for a user's state machine, as an oracle of the checker: the user's checks and
-// invariants, that standbys agree, and what holdfast's own oracle says of votes, of what is
-// learned and truncated, and of reads of the log.
+// The oracle with which the model checker decides whether a user's state machine behaves correctly.
+// It applies the user's checks and invariants, and Simulation::standbys_agree().  It also applies
+// holdfast's oracle for the log to votes, learned values, truncations and reads.
 //
-// All that its verdicts depend on is in its memory, which is part of every state:
+// The verdicts depend only on the oracle's memory, which is part of every state and holds:
 //
-//   * The history of calls, with their order but no times.  Calls that begin with no answer between
-//     them count as begun in the order of their numbers, and so do answers with no beginning
-//     between them.  Clients could have seen that history, since requests and answers take time,
-//     and it has the same pairs of calls of which one ended before the other began.  Of a repeated
-//     write only the last attempt's answer counts; the earlier ones are taken for lost.
-//   * For each position, the state of the first instance that came so far, dead or alive.
-//   * The digest of each live instance at the end of its last step.  Invariants are asked of
-//     instances with those digests (NodeFactory::instance()).
+//   * The history of calls, with their order but without times.  Calls that start with no answer
+//     between them are ordered by call number, and so are answers with no start between them.
+//     Clients could have observed this history, since requests and answers take time, and it
+//     preserves which calls ended before which others began.  For a retried write, only the answer
+//     to the last attempt counts; earlier answers are treated as lost.
+//   * For each log position, the state of the first instance that applied the log up to there, even
+//     if that instance has crashed since.
+//   * The digest of each running instance at the end of its last step.  Invariants are checked on
+//     instances with these digests (NodeFactory::instance()).
 
 #include <cstdint>
 #include <map>
@@ -27,18 +28,19 @@
 
 namespace holdfast::scenarios::guest {
 
-// What happened anywhere in a search.
+// Coverage statistics, collected over all states of a search.
 struct Reached {
-  // Places in Setup::calls: a read or a write succeeded, or any other call returned.
+  // The indexes in Setup::calls of the reads and writes that succeeded at least once, and of the
+  // other calls that returned at least once.
   std::set<std::size_t> calls;
   std::set<std::string> moments;
-  // Different ones that the checks were asked about.
+  // The number of distinct histories that were checked.
   std::size_t histories = 0;
 };
 
 class Oracle final : public explore::Oracle {
  public:
-  // Both outlive it.
+  // `setup` and `node_factory` must outlive this object.
   Oracle(const Setup& setup, const NodeFactory& node_factory)
       : setup_(setup),
         node_factory_(node_factory),
@@ -46,7 +48,7 @@ class Oracle final : public explore::Oracle {
 
   std::string start() const override;
 
-  // A violation stays.
+  // Once a violation has been found, it is kept in the memory and reported for all later steps too.
   explore::Ruling judge(const std::string& memory,
                         const explore::Observed& observed) const override;
 
@@ -64,7 +66,7 @@ class Oracle final : public explore::Oracle {
   const NodeFactory& node_factory_;
   LogOracle log_;
   mutable Reached reached_;
-  // By history.
+  // Caches the result of the user's checks for each history.
   mutable std::map<std::string, std::string> verdicts_;
 };
 

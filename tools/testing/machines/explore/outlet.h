@@ -1,12 +1,16 @@
 #pragma once
 
-// Stands between a member and the checker's ports, and adds two kinds of places for other events.
+// A layer between a member and the model checker's network, disk and tracer.  It gives the checker
+// two more kinds of places at which to insert events.
 //
-// Moments.  The checker can crash a member before each job of a step, so a moment becomes an empty
-// job.  The code runs on as it does in production, but what it sends, records and submits waits
-// here until that job has ended.  After a crash nothing has left that came after the moment.
+// Crash points (Host::moment()).  The checker can crash a member before each disk job of a step, so
+// a crash point is turned into an empty disk job.  The member's code keeps running, as it does in
+// production, but its later frames, trace events and jobs are queued here until the empty job has
+// completed.  If the member crashes there, nothing that it did after the crash point has any
+// effect.
 //
-// Bulk jobs.  They can be held here, in their order, until an operation releases the oldest.
+// Bulk jobs (the disk jobs other than the log's commits).  They can be queued here in order, until
+// an operation of the checker releases the oldest one.
 
 #include <cstddef>
 #include <deque>
@@ -24,17 +28,17 @@ class Outlet final : public Network, public Disk, public Tracer {
    public:
     virtual ~Owner() = default;
 
-    // As the member records it.
+    // Called as soon as the member records a trace event, even if the event is then queued.
     virtual void on_record(EventKind kind, std::initializer_list<std::uint64_t> words) = 0;
-    // Names what a job can hold that is submitted now.
+    // Returns a hash of all data that a job which is being submitted could have captured.
     virtual StateName name_job() = 0;
-    // Runs a bulk job and its end.
+    // Runs a bulk job and then its completion callback.
     virtual void finish_bulk(const Job& job, const Done& done) = 0;
-    // Runs one of the member's steps.
+    // Runs `code` as one step of the member.
     virtual void step(const std::function<void()>& code) = 0;
   };
 
-  // Both outlive it.
+  // The objects behind `ports`, and `owner`, must outlive this object.
   Outlet(const Ports& ports, Owner& owner) : ports_(ports), owner_(owner) {}
 
   void send(NodeId to, Frame frame) override;
@@ -47,27 +51,29 @@ class Outlet final : public Network, public Disk, public Tracer {
 
   void moment(std::string_view name);
 
-  // From now on bulk jobs are held, or end within the step.
+  // Sets whether bulk jobs are queued from now on (true), or complete within the step that submits
+  // them (false).
   void hold(bool holds) { holds_ = holds; }
 
-  // The oldest bulk job that has not run; null: there is none.
+  // Returns the oldest bulk job that has not run yet, or null if there is none.
   const Job* oldest() const { return held_.empty() ? nullptr : &held_.front().job; }
 
-  // Lets it end within this step.
+  // Makes the oldest queued bulk job complete within the current step.
   void release();
 
-  // The member has stopped: bulk jobs that are held never run.
+  // Discards the queued bulk jobs.  Called when the member has stopped.
   void drop_held();
 
-  // Whether the checker's step has jobs left.
+  // Returns true if jobs that were passed to the checker in its current step have not completed
+  // yet.
   bool is_busy() const { return jobs_ > 0; }
 
   std::size_t jobs_in_step() const { return jobs_in_step_; }
 
-  // After each of the member's steps.
+  // Must be called after each step of the member.
   void end_step();
 
-  // Between the checker's steps.
+  // Hashes the queued jobs.  Call this only between steps of the checker.
   void add_state(StateHash& hash) const;
 
  private:
@@ -83,7 +89,7 @@ class Outlet final : public Network, public Disk, public Tracer {
 
   Ports ports_;
   Owner& owner_;
-  // Behind a moment.
+  // True while the member's output is queued behind a crash point.
   bool is_gated_ = false;
   std::deque<std::function<void()>> delayed_;
   bool holds_ = true;

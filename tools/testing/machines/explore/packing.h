@@ -1,6 +1,7 @@
 #pragma once
 
-// Numbers and texts in a row, for what the checker keeps as bytes.  Equal rows have equal bytes.
+// Serialises a sequence of numbers and strings, for state that the model checker stores as bytes.
+// Equal sequences give equal bytes.
 
 #include <cstdint>
 #include <string>
@@ -21,7 +22,7 @@ inline void pack(std::string& bytes, std::string_view text) {
   bytes += text;
 }
 
-// Takes from the front what pack() wrote.
+// Reads back, in the same order, the values that pack() wrote.
 class Unpacker {
  public:
   explicit Unpacker(std::string_view bytes) : rest_(bytes) {}

@@ -1,12 +1,13 @@
 #pragma once
 
-// What a member with a state machine records for the oracle and for stories, besides the events
-// of the log:
+// The trace events that a member with a user's state machine records under the model checker, in
+// addition to the events of the log.  The oracle and the timeline of a failure are built from them.
+// Each line below gives the kind of event, its numeric words in braces, and its text:
 //
-//   kAsked     {number, attempt}
-//   kAnswered  {number, attempt, outcome}, the output
-//   kMoment    {0}, the name
-//   kNoted     {report, ...}
+//   kAsked     {call number, attempt}
+//   kAnswered  {call number, attempt, outcome}, the call's output
+//   kMoment    {0}, the name of the crash point
+//   kNoted     {a value of Report, further words as listed below}
 
 #include <cstdint>
 #include <string>
@@ -19,26 +20,29 @@
 namespace holdfast::scenarios::guest {
 
 enum class Report : std::uint8_t {
-  kNote,   // Host::note()
-  kInput,  // {number}: the body of the call has set this input
-  kFiles,  // what a job did to the files
-  kFound,  // what the files hold at a boot
-  // The step has jobs; they have all ended.  A step that ends between the two ended in a crash.
+  kNote,   // The text is a note from Host::note().
+  kInput,  // {call number}: the call's function has changed its input to the text.
+  kFiles,  // The text says what a disk job did to the files.
+  kFound,  // The text says what the files contain at a boot.
+  // kBusy is recorded when a step submits its first disk job, and kIdle when all its jobs have
+  // completed.  A step with kBusy but without kIdle ended in a crash.
   kBusy,
   kIdle,
-  kApplied,   // {Applied::next}, Applied::state: when they have changed
-  kInstance,  // {two words that name it}: at the end of a step, when they have changed
-  kWrong,     // a violation
+  kApplied,  // {Applied::next}, with Applied::state as the text.  Recorded when either changes.
+  // {two words of the instance's hash}.  Recorded at the end of a step in which the hash changed.
+  kInstance,
+  kWrong,  // The text describes a violation.
 };
 
 inline bool is_report(const explore::Seen& seen, Report report) {
   return seen.kind == EventKind::kNoted && seen.words[0] == static_cast<std::uint64_t>(report);
 }
 
-// Begins a violation that is no fault of the machine: it does what the checker has no model of.
+// The prefix of a violation that is not a bug in the state machine, but an action that the checker
+// does not model.
 constexpr std::string_view kUnmodelled = "unmodelled: ";
 
-// In double quotes, with escapes, and cut off if it is long.
+// Returns `bytes` in double quotes, escaped, and shortened if they are long.
 std::string shown(std::string_view bytes);
 
 }  // namespace holdfast::scenarios::guest

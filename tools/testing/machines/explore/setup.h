@@ -1,6 +1,7 @@
 #pragma once
 
-// What a search of a user's state machine covers.
+// The configuration of a model checker's search of a user's state machine: the members, the calls,
+// and the budget of events.
 
 #include <cstddef>
 #include <cstdint>
@@ -14,56 +15,68 @@
 
 namespace holdfast::scenarios::guest {
 
-// Kinds of the checker's operations.  Those from kFirstCall on are Setup::calls.
+// The kinds of operations that the checker can perform on a member.  kFirstCall + i stands for
+// Setup::calls[i].
 constexpr std::uint8_t kElect = 0;
-// The n-th repeats the n-th write, or comes before it; after the last write, the first one again.
+// Retries a write.  The n-th retry repeats the n-th write, wrapping around after the last write.  A
+// retry may also happen before the original attempt.
 constexpr std::uint8_t kRetry = 1;
-// The oldest job in the bulk lane of the disk ends.  Free.
+// Completes the oldest bulk job of the member's disk (see Setup::slow_files).  The budget does not
+// limit this operation.
 constexpr std::uint8_t kJob = 2;
 constexpr std::uint8_t kFirstCall = 3;
 
 constexpr std::size_t kCallKindsMax = explore::kOperationKinds - kFirstCall;
 
-// One of the user's calls, on one key.
+// One of the user's calls, combined with one key.
 struct KeyedCall {
-  // In Definition::calls.
+  // The index of the call in Definition::calls.
   std::size_t index = 0;
-  // Empty for Role::kOther.
+  // The key; empty for a call with Role::kOther.
   std::string key;
-  // "append", or "append:b" for any key but the first.
+  // The name in budgets and schedules: "append" for the first key, and "append:b" for another key
+  // "b".
   std::string name;
 };
 
 struct Setup {
-  // Outlives the setup.
+  // The definition must outlive this struct.
   const testing::Definition* definition = nullptr;
   std::uint8_t members = 3;
   std::vector<KeyedCall> calls = {};
-  // Before the search all members boot, and member 1 is elected.  Then it is given these calls,
-  // each when the one before has come to rest.
+  // The calls that lead to the initial state of the search.  First all members boot and member 1 is
+  // elected.  Then member 1 receives these calls, each after all activity from the previous one has
+  // ended.
   std::vector<std::uint8_t> script = {};
-  // What may happen from there on.
+  // The budget of operations and faults for the search, not counting the script.
   explore::Bounds bounds = {.budget = {}, .links = explore::Links::kConnections, .where = {}};
-  // Each job in the bulk lane is an event: the machine's files, and reads and deletions of the log.
-  // Otherwise it ends in the step that asked for it, as the log's commits always do.
+  // If true, the completion of each bulk job is a separate event.  Bulk jobs are the operations on
+  // the state machine's files, and the reads and deletions of the log.  If false, a bulk job
+  // completes in the step that submits it, as the log's commits always do.
   bool slow_files = true;
-  // At how many places a write may be cut.
+  // The number of offsets at which a power failure may cut a write short.
   std::size_t tears = 1;
-  // What the machine's fibers keep on their stacks follows from its digest (trails.h).
+  // If true, the checker assumes that the digest also determines the local variables of the state
+  // machine's fibers (trails.h).
   bool trusts_digest = false;
-  // For Call::draw().  None: a call that draws is not covered.
+  // The seed for Call::draw().  Without a seed, a call that uses draw() is reported as not
+  // modelled.
   std::optional<std::uint64_t> seed = {};
-  // Histories that are taken for one state are compared.
+  // If true, the checker verifies that the histories which it merges into one state really behave
+  // the same.
   bool audit = false;
 
-  // With what the script uses up, and with kJob.
+  // Returns `bounds` plus the budget for the first election and the script, and an unlimited budget
+  // for kJob.
   explore::Bounds whole_bounds() const;
 
-  // Calls have numbers from 1, kind after kind, whatever the order in which they happen.
-  // Requires: it is a call, or kRetry with a write in the budget.
+  // Returns the call number for an operation.  Calls are numbered from 1, one kind after the other,
+  // regardless of the order in which they happen.  Requires: the operation is a call, or it is
+  // kRetry and the budget has a write.
   std::uint64_t number_of(explore::Operation operation) const;
 
-  // Of the call with this number: its place in `calls`, and the call as its body gets it.
+  // For the call with this number, place_of() returns its index in `calls`, and call_of() returns
+  // the Call that the user's function receives.
   std::size_t place_of(std::uint64_t number) const;
   testing::Call call_of(std::uint64_t number) const;
 
@@ -71,10 +84,10 @@ struct Setup {
     return definition->calls[calls[place].index];
   }
 
-  // The numbers of all writes.
+  // Returns the call numbers of all writes.
   std::vector<std::uint64_t> writes() const;
 
-  // "elect", "append:b"
+  // Returns the name of a kind of operation, such as "elect" or "append:b".
   std::string name_of(std::uint8_t kind) const;
 };
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// A schedule in the user's terms: calls and answers, elections, files, crashes.  Frames are left
-// out.
+// Describes a schedule of the model checker in terms of the user's state machine: calls and their
+// results, elections, file operations and crashes.  Network frames are omitted.
 
 #include <cstddef>
 #include <string>

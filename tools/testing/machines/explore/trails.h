@@ -1,13 +1,15 @@
 #pragma once
 
-// Names for what the user's code keeps on the stacks of its fibers.
+// Computes hashes that stand for the local variables on the fiber stacks of a user's state machine,
+// which the model checker cannot read.
 //
-// The scheduler names a fiber by all that surrounded it in each turn, but forgets that at a
-// NotedWait, because holdfast's own functions say what is in their frames (ADR 0009).  The user's
-// functions do not, and they call ours.  So each of the user's fibers also carries a trail, which
-// nothing resets: a hash of where it began, of what it could see in each turn, and of what its
-// calls returned.  Its frames are a function of that.  A fiber and those that spawned it may use
-// each other's frames, so their trails take in each other's turns.
+// The scheduler hashes a fiber by everything that the fiber could see in each of its turns (a turn
+// lasts from one wait to the next).  It resets that hash at a NotedWait, because holdfast's
+// functions declare their local variables there (ADR 0009).  The user's functions do not declare
+// theirs, and they call holdfast's functions.  So each of the user's fibers also has a trail, a
+// hash that is never reset.  The trail covers where the fiber started, what it could see in each
+// turn, and what its calls returned, which together determine its stack.  A fiber and its ancestors
+// may use each other's local variables, so their trails also include each other's turns.
 
 #include <cstdint>
 #include <functional>
@@ -22,27 +24,28 @@ namespace holdfast::scenarios::guest {
 
 class Trails {
  public:
-  // With `only_beginnings` a trail says where its fiber began, and no more.
+  // If `only_beginnings` is true, a trail covers only where its fiber started.
   explicit Trails(bool only_beginnings) : only_beginnings_(only_beginnings) {}
 
-  // Before all else.  Requires: the scheduler is watched and has no fibers.
+  // Must be called first.  Requires: scheduler.watched() is true, and the scheduler has no fibers.
   void start(Scheduler& scheduler);
 
-  // The fibers that `spawn` spawns are the user's, and so are those that they spawn; `origin` names
-  // what they begin with.  Outside of fibers.
+  // Calls `spawn`, and gives a trail to each fiber that it spawns and later to their descendants.
+  // `origin` is the hash of the data with which these fibers start.  Must not be called on a fiber.
   void adopt(const StateName& origin, const std::function<void()>& spawn);
 
-  // Whenever the scheduler asks for the surroundings.  If a turn of the user's begins, `view` is
-  // asked what it can see.
+  // Call this whenever the scheduler hashes the state around a fiber.  If a turn of one of the
+  // user's fibers is starting, `view` is called for the hash of what that fiber can see.
   void on_surroundings(const std::function<StateName()>& view);
 
-  // In a turn: a call returned this to the fiber.
+  // Adds the hash of a call's result to the trail of the running fiber.
   void on_result(const StateName& result);
 
-  // In a turn: the trail of the fiber, if it has one.
+  // Returns the trail of the running fiber, or a zero hash if that fiber has no trail.
   StateName running() const;
 
-  // Calls `name` while the scheduler's name of each fiber includes its trail.  Between turns.
+  // Calls `name` and returns its result.  During that call, the scheduler's hash of each fiber
+  // includes the fiber's trail.  Call this only while no fiber is running.
   StateName with_trails(const std::function<StateName()>& name);
 
  private:
@@ -55,10 +58,11 @@ class Trails {
   void end_turn();
 
   const bool only_beginnings_;
-  // Older than all of the user's fibers, and so the way to them.
+  // An idle fiber that is older than all of the user's fibers.  They are found by following the
+  // scheduler's list from this one.
   std::weak_ptr<internal::FiberState> anchor_;
   std::vector<std::shared_ptr<Trail>> trails_;
-  // Whose turn it is or was last, and its name before that.
+  // The trail of the fiber that is running or ran last, and its hash before that turn.
   std::shared_ptr<Trail> running_;
   StateName before_;
 };
