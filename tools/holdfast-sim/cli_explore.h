@@ -1,6 +1,6 @@
 #pragma once
 
-// The subcommands of the model checker: explore, calibrate.
+// Adds the model checker's subcommands, `explore` and `calibrate`, to the command-line parser.
 
 #include <functional>
 #include <string>

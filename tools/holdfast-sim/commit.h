@@ -1,7 +1,7 @@
 #pragma once
 
-// Seeds from a commit: every commit plays seeds of its own, and whoever plays a commit again, on
-// any machine, plays the same ones.
+// Derives the first seed from the id of a git commit.  Each commit thus plays different seeds, and
+// the same commit plays the same seeds on every machine.
 
 #include <cstdint>
 #include <string>
@@ -11,16 +11,17 @@
 
 namespace holdfast::tools {
 
-// The id in lower case.  `text` is the whole id of a commit, 40 or 64 hexadecimal digits, since a
-// shortened one would draw other seeds; or "ci": the CI system says it in a variable.  An error
-// says why it is none and what to do.
+// Returns the commit id in lower case.  `text` is either a full id of 40 or 64 hexadecimal digits,
+// or "ci" to read the id from the CI system's environment variables.  An abbreviated id is refused,
+// because it would give different seeds.  An error message says what is wrong and what to do.
 tl::expected<std::string, std::string> find_commit(std::string_view text);
 
-// XXH3-64 of the characters of the id, its lowest 24 bits cut off so that a seed can be typed.
-// Never changes: reports of old runs name such seeds.
+// Returns the XXH3-64 hash of the id's characters, shifted right by 24 bits so that the seed is
+// short enough to type.  This function must never change, because reports of old runs name such
+// seeds.
 std::uint64_t first_seed_of(std::string_view id);
 
-// GITHUB_ACTIONS is "true".
+// Returns true if the environment variable GITHUB_ACTIONS is "true".
 bool running_on_github();
 
 }  // namespace holdfast::tools

@@ -1,7 +1,7 @@
 #pragma once
 
-// What the subcommands of holdfast-sim have in common on their command lines: values with their
-// refusals, and flags that several of them take.
+// Command-line helpers that the subcommands of holdfast-sim share: parsers for the values of flags,
+// and the flags that several subcommands take.
 
 #include <cstdint>
 #include <functional>
@@ -18,32 +18,34 @@
 
 namespace holdfast::tools {
 
-// Throws what the parser of the command line reports: flag, value, and what to use instead.
+// Throws the command-line parser's exception for an invalid value.  The message names the flag and
+// the value, and `use` says what to write instead.
 [[noreturn]] void refuse(const std::string& flag, const std::string& value, const std::string& use);
 
-// Values of flags; each refuses what is none.
+// Each of these functions parses `text` as the value of `flag`, and calls refuse() if it is
+// invalid.
 std::uint64_t seed_of(const std::string& flag, const std::string& text);
 std::uint64_t count_of(const std::string& flag, const std::string& text);
 Duration duration_of(const std::string& flag, const std::string& text);
 sim::Profile profile_of(const std::string& flag, const std::string& text);
 std::pair<std::string, std::string> setting_of(const std::string& flag, const std::string& text);
 
-// What the help of commands that judge runs ends with.
+// The text at the end of the help of the commands that check runs.
 inline constexpr const char* kExitCodes =
     "exit codes: 0 passed, 2 bad usage, 10 a process crashed or asserted, 11 liveness, 12 safety,\n"
     "13 not deterministic, 15 coverage points missed, 130 interrupted.\n"
     "If several runs fail, the exit code is the first of 12, 13, 11 and 10 that applies.\n"
     "See docs/test/simulator.md.";
 
-// A flag whose value `take(name, text)` makes something of.
+// Adds a flag whose value is handled by calling `take(name, text)`.
 template <typename Take>
 CLI::Option* add(CLI::App& app, const std::string& name, Take take, const std::string& help) {
   return app.add_option_function<std::string>(
       name, [name, take](const std::string& text) { take(name, text); }, help);
 }
 
-// What is checked when all flags are known to be flags: a scenario may be the value of a flag that
-// was mistyped.
+// Checks that are deferred until the whole command line has been parsed.  For example, the value of
+// a mistyped flag may be taken for a scenario's name, and the error should then name the flag.
 using Later = std::vector<std::function<void()>>;
 
 // What a command needs to know when it adds its flags to the parser.

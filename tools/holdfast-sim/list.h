@@ -1,5 +1,7 @@
 #pragma once
 
+// The command `list`, which prints what the simulator can run, check, inject and configure.
+
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,7 +19,7 @@ std::string list_names(scenarios::Subjects subjects);
 // The same for programs: schema "holdfast-sim/list/1" (docs/test/simulator.md).
 std::string list_json(scenarios::Subjects subjects);
 
-// One setting, taken from a line of describe().
+// One setting, parsed from a line of the output of describe().
 struct SettingLine {
   std::string name;
   std::string value;

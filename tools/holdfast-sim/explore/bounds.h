@@ -1,6 +1,7 @@
 #pragma once
 
-// What may happen in an exploration, and at which members, in words.
+// Parses and formats the bounds of a model checker's search: how often each kind of event may
+// happen (--budget), and at which members (--where).
 
 #include <string>
 

@@ -1,6 +1,7 @@
 #pragma once
 
-// holdfast-sim calibrate: the figures that others published of their models, found by our search.
+// The command `holdfast-sim calibrate`, which tests the model checker.  It searches published
+// models and compares the numbers of states with the published figures.
 
 #include <string>
 #include <vector>
@@ -8,11 +9,11 @@
 namespace holdfast::tools {
 
 struct CalibrateCommand {
-  std::vector<std::string> names;  // none: all
-  std::string json;                // a file, or nothing
+  std::vector<std::string> names;  // The models to search; empty means all.
+  std::string json;                // The path for a JSON report; empty means none.
 };
 
-// Returns the exit code.
+// Runs the command and returns its exit code.
 int calibrate_command(const CalibrateCommand& command);
 
 }  // namespace holdfast::tools

@@ -1,6 +1,6 @@
 #pragma once
 
-// How many states a search breadth first may still meet.
+// Estimates the total number of states that a running breadth-first search will find.
 
 #include <cstdint>
 #include <optional>
@@ -8,15 +8,16 @@
 
 namespace holdfast::tools {
 
-// `levels`: how many states were met after 0, 1, 2... events, the last not complete.
+// `levels` holds the number of states found at depth 0, 1, 2 and so on; the last level is
+// incomplete.
 //
-// Budgets end a space: its levels grow by less and less, and then shrink, about as the logarithms
-// of a bell curve's ordinates do.  So the ratio of each level to the one before is taken to go on
-// falling as it did over the last ones.
+// The budget makes the state space finite, so the levels grow ever more slowly and then shrink,
+// roughly like a bell curve.  The estimate assumes that the ratio of each level to the previous one
+// keeps falling as it did over the last few levels.
 //
-// A guess, not a bound, and none at all while levels grow as they like: nothing is said of few
-// states, nor before a third of all are met, by it.  For five spaces of half a million to two
-// million states it then was 1.0 to 1.7 times the truth, but for one moment of one of them (0.3).
+// The result is a guess, not a bound.  Returns nullopt if few states have been found, or if they
+// are less than a third of the estimated total.  For five spaces of 0.5 to 2 million states, the
+// estimates were 1.0 to 1.7 times the true number, except for a single estimate of 0.3 times.
 std::optional<std::uint64_t> states_expected(std::span<const std::uint64_t> levels);
 
 }  // namespace holdfast::tools

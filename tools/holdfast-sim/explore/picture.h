@@ -1,7 +1,7 @@
 #pragma once
 
-// A counterexample of the model checker as the page of a run
-// (tools/holdfast-sim/picture/picture.h): a millisecond for each event.
+// Converts a counterexample of the model checker into the data for an HTML page
+// (tools/holdfast-sim/picture/picture.h).  Each event is shown as taking one millisecond.
 
 #include "tools/holdfast-sim/explore/report.h"
 #include "tools/holdfast-sim/picture/picture.h"

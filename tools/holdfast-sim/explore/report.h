@@ -1,6 +1,6 @@
 #pragma once
 
-// What came of an exploration, for people and for programs.
+// Formats the result of a model checker's search of the log, as text and as JSON.
 
 #include <cstdint>
 #include <optional>
@@ -25,7 +25,7 @@ struct ExploreReport {
   std::optional<explore::Happened> fatal = {};
 };
 
-// The certificate: what was met, and on what it rests.
+// Returns the certificate, which says what the search covered and what it assumed.
 std::string certificate_text(const ExploreReport& report);
 
 // The events that lead to a violation.  `trace` asks for every event and frame.

@@ -1,13 +1,14 @@
 #pragma once
 
-// What an exploration that was stopped has done, as a file that another one goes on from.
+// Saves the progress of a stopped search of the model checker in a file, from which a later search
+// continues.  The file contains:
 //
 //   holdfast-exploration 1
-//   {"core": ..., "configuration": ..., ...}   what it explored, and its figures so far
-//   16 bytes for each closed state
-//   8 bytes: a checksum of those
+//   {"core": ..., "configuration": ..., ...}   the parameters of the search, and its statistics
+//   16 bytes for each closed state             a state is closed if all its successors are explored
+//   8 bytes                                    a checksum of the closed states
 //
-// A state of 128 bits takes no less; 100 million of them are 1.6 GB.
+// Each state is a 128-bit hash, so 100 million states take 1.6 GB.
 
 #include <cstdint>
 #include <memory>
@@ -22,24 +23,24 @@
 namespace holdfast::tools {
 
 struct ExplorationFile {
-  // Everything that must be the same for another exploration to go on, by name, as JSON.
+  // A JSON object with all parameters that a later search must share to resume this one.
   std::string what;
-  // Real time, and explorations, before this one.
+  // The real time that earlier searches have spent, and the number of those searches.
   std::int64_t real_ns = 0;
   std::uint64_t sessions = 0;
   explore::Closed closed;
 };
 
-// Replaces the file in one step.  Returns what is wrong, or nothing.
+// Replaces the file atomically.  Returns an error message, or an empty string on success.
 std::string write_exploration(const std::string& path,
                               const ExplorationFile& file,
                               const explore::ForEachClosed& for_each);
 
-// Reads the states one by one.
+// Reads the closed states from a file, one at a time.
 class ExplorationReader {
  public:
-  // Checks the whole file first, and that it is about `what`.  An error names the file and says
-  // what is wrong with it.
+  // Opens the file, after checking all of its contents and that its parameters equal `what`.  An
+  // error message names the file and says what is wrong with it.
   static tl::expected<std::unique_ptr<ExplorationReader>, std::string> open(
       const std::string& path, const std::string& what);
 
@@ -49,23 +50,26 @@ class ExplorationReader {
   virtual bool next(explore::Fingerprint& state) = 0;
 };
 
-// An exploration that goes on from another, and that others may go on from; or neither.
+// Implements `--resume` for one search: loads the progress of an earlier search if there is any,
+// and saves the progress if this search is stopped.
 class Resumed {
  public:
-  // Nothing, if `path` is empty.  The subject is what subject_json() says.
+  // If `path` is empty, nothing is loaded or saved.  `subject` is the result of subject_json().
   Resumed(std::string path, std::string subject);
 
-  // Says what is wrong with the file, or with writing it.
+  // Returns the error from reading or writing the file, or an empty string if there was none.
   const std::string& problem() const { return problem_; }
 
-  // Both outlive the search.
+  // Sets up `limits` so that the search loads and saves its progress.  This object and `watch` must
+  // outlive the search.
   void attach(explore::Limits& limits, const ExploreWatch& watch);
 
   std::int64_t real_ns_before() const { return reader_ ? reader_->file().real_ns : 0; }
 
   std::uint64_t sessions() const { return reader_ ? reader_->file().sessions + 1 : 1; }
 
-  // Of the certificate, for people; may be empty.
+  // Returns the certificate's last line, which says what became of the file.  May return an empty
+  // string.
   std::string last_line(explore::Ending ending) const;
 
  private:

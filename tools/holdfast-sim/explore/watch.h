@@ -1,6 +1,7 @@
 #pragma once
 
-// Shows somebody who waits how far a search is, and stops it when that one has enough.
+// Shows the progress of a model checker's search, and stops the search when it reaches a limit of
+// time or memory or when the user interrupts it.
 
 #include <cstdint>
 #include <string>
@@ -13,7 +14,7 @@ namespace holdfast::tools {
 
 class ExploreWatch {
  public:
-  // 0: without limit.
+  // The limits of real time and of memory.  0 means no limit.
   struct Limits {
     std::int64_t real_ns = 0;
     std::uint64_t bytes = 0;
@@ -23,10 +24,11 @@ class ExploreWatch {
 
   ExploreWatch(std::string name, Limits limits);
 
-  // False: the search is to stop.
+  // Updates the progress line.  Returns false if the search must stop.
   bool go_on(const explore::Progress& progress);
 
-  // Why it was stopped: "interrupted", "the time is up", "the memory is used up", or nothing.
+  // Returns why the search was stopped: "interrupted", "the time is up" or "the memory is used up".
+  // Empty if it was not stopped.
   const std::string& stopped_by() const { return stopped_by_; }
 
   std::int64_t real_ns() const;

@@ -1,5 +1,7 @@
 #pragma once
 
+// Records a simulated run for the visualisations of `--html` and `--perfetto`.
+
 #include <map>
 #include <optional>
 #include <string>

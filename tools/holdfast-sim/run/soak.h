@@ -28,8 +28,8 @@ struct SoakCommand {
 };
 
 // Implements the command `soak`: plays seeds that have not yet been played with this source hash,
-// until the count or the time budget is used up or the user presses Ctrl-C.  The ledger is updated
-// at least once a minute.  Returns the exit code.
+// until the count or the time budget is used up or the user presses Ctrl-C.  Finished seeds reach
+// the ledger within a minute.  Returns the exit code.
 int soak_command(const SoakCommand& command);
 
 }  // namespace holdfast::tools
