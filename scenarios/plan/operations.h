@@ -28,10 +28,9 @@ enum class OperationKind : std::uint8_t {
   kRetry = 6,     // Repeats `arg` earlier appends with their idempotency keys.
   kBarrier = 7,   // Waits until the node has all acknowledged entries, then reads the whole log.
   kAwait = 8,     // Waits for the highest position acknowledged to any client, then reads it.
-  kCopy = 9,  // Catches up and reads the whole log; starts over if a truncation overtakes the read.
+  kCopy = 9,      // Like kCatchUp, but starts over if a truncation overtakes the read.
   kOversize = 10,  // Appends an entry that is `arg` bytes too large, which must be refused.
-  // Sends all other nodes a frame that is foreign to this cluster; `arg` selects it.
-  kStranger = 11,
+  kStranger = 11,  // Sends all other nodes a frame that is not from this cluster; `arg` picks it.
   // Asks the coordinator, if there is one, to change the member list to `members`.
   kChange = 12,
 
