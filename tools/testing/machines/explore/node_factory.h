@@ -9,14 +9,14 @@
 //   * the Node, which is hashed as in any search of the log (ADR 0009);
 //   * the disk: the log's records, the folder with its unsynced changes, and the waiting jobs;
 //   * the state machine object and everything it points to, which the user's digest covers;
-//   * the stacks of the state machine's fibers, for which their trails stand (trails.h).
+//   * the stacks of the state machine's fibers, for which hashes called trails stand (see below).
 //
-// A trail hashes the inputs of a fiber each time the fiber runs: the digest, the clock, the bounds
-// of the log, the member's status and term, the current coordinator, the results of disk jobs, and
-// the outcomes, positions and entries that calls of the log returned.  So the checker makes two
-// assumptions.  First, the digest omits nothing.  Second, no local variable holds any other data of
-// the Node across a wait, such as the reason for a failure or a record from Node::image().
-// Setup::audit looks for violations of both assumptions.
+// A trail (tools/testing/machines/explore/trails.h) hashes the inputs of a fiber each time the
+// fiber runs: the digest, the clock, the bounds of the log, the member's status and term, the
+// current coordinator, the results of disk jobs, and the outcomes, positions and entries that calls
+// of the log returned.  So the checker makes two assumptions.  First, the digest omits nothing.
+// Second, no local variable holds any other data of the Node across a wait, such as the reason for
+// a failure or a record from Node::image(). Setup::audit looks for violations of both assumptions.
 //
 // The rest of a global state consists of the frames in flight, the remaining budget and the
 // oracle's memory (oracle.h).
@@ -38,7 +38,7 @@
 namespace holdfast::scenarios::guest {
 
 // Returns the checker's settings for this setup.  Disk jobs complete within the step that submits
-// them, unless the member itself holds them back (outlet.h).
+// them, unless the member itself holds them back (tools/testing/machines/explore/outlet.h).
 explore::Terms terms_of(const Setup& setup);
 
 // The maximum number of different folder states that one power failure may leave.  A state machine

@@ -57,7 +57,7 @@ struct Setup {
   // The number of offsets at which a power failure may cut a write short.
   std::size_t tears = 1;
   // If true, the checker assumes that the digest also determines the local variables of the state
-  // machine's fibers (trails.h).
+  // machine's fibers (tools/testing/machines/explore/trails.h).
   bool trusts_digest = false;
   // The seed for Call::draw().  Without a seed, a call that uses draw() is reported as not
   // modelled.
