@@ -4,11 +4,10 @@
 // run's trace without frames and coverage points, and with these additional lines:
 //
 //   commit begins, commit ends   a disk job that changed the disk, including by a deletion
-//   disk job begins              a job that was unfinished when its member died or the timeline
-//   ended promise answer               the contents of an answer to a promise request, at its
-//   arrival bounds answer                the end of the log as reported to a barrier, catch-up or
-//   recovery own record, own end          the same facts for the asking member, which sends itself
-//   no frames
+//   disk job begins              a job still running when its member died or the timeline ended
+//   promise answer               the contents of an answer to a promise request, at its arrival
+//   bounds answer                the end of the log as reported to a barrier, catch-up or recovery
+//   own record, own end          the asking member's own answer, which is not sent as a frame
 //
 // Disk jobs are detected only by watching whether a disk is busy.  If two jobs overlap, the start
 // of the second is therefore shown only if it outlasts the first, and at the time when the first

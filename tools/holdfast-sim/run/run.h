@@ -27,7 +27,8 @@ struct RunCommand {
   Duration shrink_budget = Duration::seconds(60);
   // If true, the command fails when a coverage point that is not tagged as rare was never reached.
   bool gate_points = false;
-  // If true, the command fails when some kind of fault was never injected (strikes.h).
+  // If true, the command fails when some kind of fault was never injected
+  // (tools/holdfast-sim/run/strikes.h).
   bool gate_faults = false;
   // The coverage points and source files toward which the choice of seeds is steered (guide.h).
   std::vector<std::string> toward;
