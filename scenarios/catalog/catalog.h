@@ -12,10 +12,10 @@
 
 namespace holdfast::scenarios {
 
-// The first is the default.
+// Returns all scenarios.  The first one is the default.
 std::span<const Scenario> scenarios();
 
-// None if no scenario has that name.
+// Returns null if no scenario has this name.
 const Scenario* find_scenario(std::string_view name);
 
 // Generates a plan of the default scenario, `swarm`, in which all settings, faults and operations

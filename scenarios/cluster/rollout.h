@@ -90,7 +90,7 @@ inline bool changes_release(const Operation& operation) {
   return operation.kind == OperationKind::kUpgrade || operation.kind == OperationKind::kDowngrade;
 }
 
-// Which release is installed on each machine of one run, and which one runs there.
+// Tracks, for each machine of one run, which release is installed and which release is running.
 class Rollout {
  public:
   // Each machine starts with the earlier release, unless the plan upgrades the machine at time 0.

@@ -76,8 +76,9 @@ std::string save_plan_file(const RunPlan& plan,
 // The plan is complete and valid.  An error names the line, the item, and what to do.
 tl::expected<PlanFile, std::string> parse_plan_file(std::string_view text, Subjects subjects = {});
 
-// The same for a file that another build recorded: a line that this one cannot read, say because a
-// setting or a kind of fault is no more, is left out and named.
+// Like parse_plan_file(), for a file that another build wrote.  A line that this build cannot read,
+// for example because it has an unknown setting or kind of fault, is ignored and listed in
+// PlanFile::skipped.
 tl::expected<PlanFile, std::string> parse_foreign_plan_file(std::string_view text,
                                                             Subjects subjects = {});
 

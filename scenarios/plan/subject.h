@@ -34,7 +34,7 @@ struct RunResult;
 // A named way to draw the plan of a run from a seed.
 struct Scenario {
   std::string_view name;
-  // One line, for `holdfast-sim list`.
+  // A one-line description, printed by `holdfast-sim list`.
   std::string_view summary;
   // Only the scenarios of the catalog have a function.  Other subjects override Subject::draw().
   RunPlan (*draw)(std::uint64_t seed, sim::Profile profile) = nullptr;

@@ -33,10 +33,11 @@ std::string simulator_name();
 // Formats `value` as 16 hexadecimal digits, the format of hashes and fingerprints.
 std::string hex16(std::uint64_t value);
 
-// "holdfast-sim 0.2.0, core 5d0e0c1a2b3c4d5e": what decides how a run goes, and no more.
+// Returns a line with the simulator's name, version and source hash.  The line omits the commit,
+// which does not affect how a run goes.
 std::string program_line(std::uint64_t code_digest = 0);
 
-// What `program` says to --version: "holdfast 0.2.0 (commit 0123abcd, core 5d0e0c1a2b3c4d5e)".
+// Returns the output of `--version` for `program`: its name, version, commit and source hash.
 std::string version_line(std::string_view program, std::uint64_t code_digest = 0);
 
 }  // namespace holdfast::tools

@@ -11,12 +11,13 @@
 
 namespace holdfast::tools {
 
-// What there is: scenarios, properties, fault kinds, points, settings.
+// Returns the output of the command `list`: all scenarios, properties, kinds of faults, coverage
+// points and settings.
 std::string list_text(scenarios::Subjects subjects);
 // The names of the scenarios, one on each line.
 std::string list_names(scenarios::Subjects subjects);
 
-// The same for programs: schema "holdfast-sim/list/1" (docs/test/simulator.md).
+// Returns the same list as JSON, with the schema "holdfast-sim/list/1" (docs/test/simulator.md).
 std::string list_json(scenarios::Subjects subjects);
 
 // One setting, parsed from a line of the output of describe().

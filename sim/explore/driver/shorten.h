@@ -38,7 +38,8 @@ struct Happened {
 
 std::vector<SystemEvent> events_of(const std::vector<Happened>& all);
 
-// Lets the event happen.  None: it is not possible.
+// Applies the event to `system` and returns its effects.  Returns nullopt if the event is not
+// possible in the current state.
 std::optional<Happened> happen(System& system, const SystemEvent& event);
 
 struct Shortened {

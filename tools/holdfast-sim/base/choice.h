@@ -41,9 +41,9 @@ struct Choice {
 // Returns the default scenario of a program with these subjects.
 Choice default_choice(scenarios::Subjects subjects);
 
-// The plan of a seed.  What a scenario drew from settings of the world (faults and operations of
-// the swarm) is drawn again when such settings are overridden.  An error names the setting and
-// what to do.
+// Generates the plan for `seed`.  If a setting of the world is overridden, the faults and
+// operations that depend on it are generated again.  An error message names the invalid setting and
+// says how to fix it.
 tl::expected<scenarios::RunPlan, std::string> plan_of(const Choice& choice, std::uint64_t seed);
 
 // Returns the arguments that make `replay` use the same choice, such as "--scenario", "duel",

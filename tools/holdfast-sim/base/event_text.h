@@ -30,9 +30,10 @@ std::string event_line(std::string_view time,
 // the frame cannot be decoded, returns the reason.
 std::string frame_text(Codec& codec, std::string_view frame);
 
-// What an event or a frame is about, for filters.
+// The log positions and the ballot that an event or a frame refers to.  Trace filters match against
+// these.
 struct Topic {
-  // None: of no position, or of the whole log.
+  // Absent if the event or frame refers to no position, or to the whole log.
   std::optional<Interval> positions;
   std::optional<Ballot> ballot;
 
@@ -41,7 +42,7 @@ struct Topic {
 
 Topic topic_of(EventKind kind, std::span<const std::uint64_t> words);
 
-// Of a frame that cannot be read: nothing.
+// Returns an empty Subject if the frame cannot be decoded.
 Topic topic_of(Codec& codec, std::string_view frame);
 
 // Parses a ballot in the format of ballot_text().

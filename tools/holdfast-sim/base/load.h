@@ -19,8 +19,8 @@ namespace holdfast::tools {
 tl::expected<scenarios::PlanFile, std::string> load_run(const std::string& what,
                                                         const Choice& choice);
 
-// A decision file.  One that another build recorded is read without the lines that this one does
-// not know (PlanFile::skipped).
+// Loads a plan file.  If another build wrote the file, lines that this build does not understand
+// are ignored and listed in PlanFile::skipped.
 tl::expected<scenarios::PlanFile, std::string> load_decision_file(const std::string& path,
                                                                   scenarios::Subjects subjects);
 

@@ -34,7 +34,7 @@ struct TraceFilter {
 
 class Trace final : public sim::Observer {
  public:
-  // Writes to `out`, which outlives it.
+  // Writes the trace to `out`, which must outlive this object.
   Trace(std::FILE* out,
         const TraceFilter& filter,
         const scenarios::Subject& tested = scenarios::log_subject())

@@ -29,10 +29,11 @@ std::string tell_story(const scenarios::RunPlan& plan,
                        const ViolationRecord& failure,
                        StackPool& stacks);
 
-// What a client could lose, as an indented line; empty if the catalog does not know the property.
+// Returns an indented line that says what a client could lose if `property` is violated.  Returns
+// an empty string for a property that is not in holdfast's catalog.
 std::string impact_text(std::string_view property, const scenarios::Subject& subject);
 
-// account_of(), and what is at stake.
+// Returns the description of a failure from account_of(), followed by its impact_text().
 std::string account_with_impact(const SeedRecord& record, const scenarios::Subject& subject);
 
 }  // namespace holdfast::tools

@@ -15,8 +15,10 @@ struct ExploreReport {
   const ExploreModel& model;
   const explore::SearchOptions& options;
   const explore::Explored& explored;
-  std::string stopped_by = {};  // by whom the search was stopped; empty: it was not
-  std::int64_t real_ns = 0;     // explorations that this one goes on from included
+  std::string stopped_by =
+      {};  // Why the search was stopped early; empty if it was not.
+           // The elapsed real time, including the earlier searches that this one resumed.
+  std::int64_t real_ns = 0;  // explorations that this one goes on from included
   std::uint64_t sessions = 1;
   // Repeats it.  Empty: a schedule file was played, and nothing was searched.
   std::string command = {};
@@ -50,7 +52,7 @@ struct SearchCase {
 
 std::string junit_of(const std::vector<SearchCase>& cases);
 
-// What another exploration must be about to go on from this one, as JSON.
+// Returns, as JSON, the parameters that a later search must share with this one to resume it.
 std::string subject_json(const ExploreModel& model, const ModelSettings& settings);
 
 // The hash of the code under test, as certificates and schedules name it.

@@ -20,7 +20,7 @@ struct Merged {
   Sweep sweep;
   // The subject of the sweep's scenario; never null.
   const scenarios::Subject* subject = &scenarios::log_subject();
-  // Seeds of all sweeps, each once.
+  // The number of distinct seeds that the sweeps were meant to play.
   std::uint64_t asked = 0;
   std::uint64_t shards = 0;
   std::uint64_t shards_finished = 0;
@@ -62,7 +62,7 @@ struct MergeCommand {
   ReportFiles files;
   // The subjects of the program; not empty.
   scenarios::Subjects subjects = {};
-  // As this program was called, quoted for the shell.
+  // The name under which this program was started, quoted for the shell.
   std::string program = "holdfast-sim";
 };
 

@@ -25,7 +25,7 @@ namespace holdfast::tools {
 // members' states between two world events.
 class PictureRecorder final : public sim::Observer, public sim::EventSink {
  public:
-  // Of a run of so many nodes.
+  // Records the part `window` of a run that has `nodes` nodes.
   PictureRecorder(int nodes,
                   PictureWindow window,
                   const scenarios::Subject& tested = scenarios::log_subject());
@@ -145,7 +145,7 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
   std::vector<MemberState> states_;
   // Boots, crashes and pauses in the current event of the world, if the nodes do not run the log.
   std::vector<sim::LifeNote> changed_lives_;
-  // Positions that members named in the event of the world that happens.
+  // The positions whose records members may have changed during the current world event.
   std::vector<std::pair<NodeId, Position>> named_;
   // Each member's records before the window begins, as indexes into Picture::texts.
   std::map<std::pair<NodeId, Position>, std::uint32_t> before_;

@@ -31,7 +31,8 @@ struct PastRun {
   std::string quarantined;
 };
 
-// Every *.plan of a folder, by name.  An error names the file, the line and what to do.
+// Loads every *.plan file in `folder`, sorted by name.  An error message names the file and the
+// line, and says what to do.
 tl::expected<std::vector<PastCapsule>, std::string> load_past(const std::string& folder,
                                                               scenarios::Subjects subjects);
 

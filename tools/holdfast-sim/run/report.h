@@ -29,7 +29,7 @@ std::string replay_line(const FailedSeed& failed,
                         std::string_view program,
                         std::string_view choice);
 
-// What failed where, and the lines that replay it.
+// Describes a failure, and gives the command lines that replay it.
 std::string failure_text(const FailedSeed& failed, std::string_view program, const Choice& choice);
 
 std::string summary_text(const Summary& account, Detail detail);
@@ -71,7 +71,8 @@ struct Incident {
   std::string replay;
   // The run's violations, which make the JUnit test cases of their properties fail.
   std::vector<ViolationRecord> found;
-  // What a client could lose, and FailedSeed::story; either may be empty.
+  // The impact of the violation (what a client could lose), and the timeline from
+  // FailedSeed::story.  Either may be empty.
   std::string impact;
   std::string story;
 };

@@ -22,7 +22,7 @@ class Simulated final : public scenarios::LogSubject {
  public:
   using MakeDeterminismGuard = std::function<std::unique_ptr<DeterminismGuard>(const Definition&)>;
 
-  // Requires: validate(definition) found nothing; it outlives this.
+  // Requires: validate(definition) reports no problem, and `definition` outlives this object.
   Simulated(const Definition& definition,
             MakeDeterminismGuard make_determinism_guard,
             std::uint64_t code_digest);

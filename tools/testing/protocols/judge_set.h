@@ -18,7 +18,8 @@ inline constexpr std::string_view kNoException = "no_exception";
 // Returns true if `text` is not empty and has only letters, digits, '-' and '_'.
 bool is_word(std::string_view text);
 
-// "acknowledged 3 7", and back.  Requires: the text was written by the first.
+// to_text() formats an event, for example as "acknowledged 3 7", and saying_of() parses such a
+// text.  Requires: `text` was returned by to_text().
 std::string to_text(const Observation& observation);
 Observation observation_of(NodeId node, std::string_view text);
 
@@ -31,7 +32,7 @@ struct Violation {
   Instant at = {};
   // The node of that event; 0 if it has none.
   NodeId node = {};
-  // It was the end of the run that a judge objected to.
+  // True if the violation was reported for the event `ended`, at the end of the run.
   bool at_end = false;
 };
 
@@ -40,7 +41,8 @@ class JudgeSet {
   // `memory` is empty or a result of memory().  `protocol` must outlive this object.
   explicit JudgeSet(const Protocol& protocol, std::string_view memory = {});
 
-  // The first objection, if any.  Events count from 1; 0: they are not numbered.
+  // Passes an event to the judges, and returns the first violation, if any.  `event` is the event's
+  // number, counted from 1, or 0 if events are not numbered.
   std::optional<Violation> hear(const Observation& observation, std::uint64_t event);
 
   // Serialises the judges' memory.  Equal memories give equal bytes.

@@ -34,7 +34,7 @@ struct Variant {
 // Turns a switch on.  Returns what is wrong with the name, or an empty string.
 std::string turn_on(Variant& variant, const std::string& name);
 
-// Where durable state goes.
+// The storage for a node's durable state.
 class DurableState {
  public:
   virtual ~DurableState() = default;

@@ -22,7 +22,8 @@
 
 namespace holdfast::testing {
 
-// What one life of a node has.  It outlives the process.
+// The environment of a node's process, from one boot until the process ends.  It outlives the
+// process.
 class NodeContext {
  public:
   virtual ~NodeContext() = default;
@@ -84,7 +85,7 @@ class ProtocolProcess : public Process {
 //   healed             from now on nothing fails; seeds only
 //   ended              Protocol::settle has passed since; seeds only
 struct Observation {
-  // 0 for `healed` and `ended`.
+  // The node at which the event happened; 0 for `healed` and `ended`.
   NodeId node;
   std::string what;
   std::vector<std::int64_t> values;
@@ -94,8 +95,9 @@ struct Observation {
 using Station = NodeContext;
 using Saying = Observation;
 
-// All that a judge remembers: numbers by name, each 0 at first.  The model checker keeps it in
-// every state.  A failure names the events that set what the judge read last.
+// The only state that a judge may keep: named numbers, each initially 0.  The model checker stores
+// this memory as part of every state.  A failure report names the events that set the numbers which
+// the judge read last.
 class JudgeMemory {
  public:
   virtual ~JudgeMemory() = default;

@@ -121,7 +121,8 @@ scenarios::EventText event_text(const sim::TraceEvent& event);
 // The text of a frame: Protocol::frame_text if there is one, else the bytes.
 std::string frame_text(const Protocol& protocol, std::string_view bytes);
 
-// A line each, in the columns of traces.  `whole`: also every frame as it is sent.
+// Formats the timeline, one line per entry, with the same columns as a trace.  If `whole` is true,
+// the sending of each frame is listed too.
 std::vector<std::string> story_lines(const RunSummary& account, bool whole);
 
 }  // namespace holdfast::testing::user

@@ -20,8 +20,8 @@ scenarios::RunPlan draw_plan(const Protocol& protocol, std::uint64_t seed);
 // Draws the faults and requests of a plan for its settings of the world.
 void draw_items(const Protocol& protocol, scenarios::RunPlan& plan);
 
-// Ends with the first violation.  Requires: the plan is valid, and has the protocol's nodes and
-// requests.
+// Plays the plan, and stops at the first violation.  Requires: the plan is valid, and its nodes and
+// requests are those of the protocol.
 RunSummary play(const Variant& variant,
                 const scenarios::RunPlan& plan,
                 Telling telling,

@@ -13,7 +13,8 @@
 
 namespace holdfast::scenarios::guest {
 
-// A line for each thing that happened.  The first boots and the first election are not told.
+// Returns the timeline, with one line for each thing that happened.  The initial boots and the
+// first election are omitted.
 std::vector<std::string> story_of(const Setup& setup, const std::vector<explore::Happened>& events);
 
 }  // namespace holdfast::scenarios::guest
