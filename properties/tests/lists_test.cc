@@ -91,7 +91,7 @@ TEST_F(ListsTest, two_members_at_a_time) {
 TEST_F(ListsTest, who_is_no_member_does_not_vote) {
   changed(run_, 3, 1, 0b0110);
   run_.accepted(3, 1, ballot(6), entry(2));
-  EXPECT_THAT(run_.describe(), HasSubstr("is no member"));
+  EXPECT_THAT(run_.describe(), HasSubstr("of which it is not a member"));
 }
 
 }  // namespace
