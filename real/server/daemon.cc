@@ -8,7 +8,6 @@
 
 #include <signal.h>
 #include <string.h>
-#include <systemd/sd-daemon.h>
 #include <time.h>
 
 #include "protocol/env/check.h"
@@ -25,6 +24,7 @@
 #include "real/server/http_pages.h"
 #include "real/server/metrics.h"
 #include "real/server/status_poller.h"
+#include "real/server/systemd.h"
 #include "real/server/watchdog.h"
 #include "real/service/client_port.h"
 #include "real/service/service.h"
@@ -79,9 +79,7 @@ bool pause_in_crash_loop(const FlightRecord& flight, const Signals& signals, Jou
                {"next",
                 "report this bug with the output of `holdfast-sim flight` for "
                 "flight.crashed/first; the member starts after the pause"}});
-  maybe(::sd_notify(0,
-                    "STATUS=paused after repeated crashes\n"
-                    "EXTEND_TIMEOUT_USEC=90000000") > 0);
+  notify_systemd("STATUS=paused after repeated crashes\nEXTEND_TIMEOUT_USEC=90000000");
   return signals.pause(pause);
 }
 
@@ -342,12 +340,12 @@ class Daemon {
                   {"client_address", member.client_address.text()},
                   {"http_address", member.http_address ? member.http_address->text() : "none"},
                   {"grpc_address", member.grpc_address ? member.grpc_address->text() : "none"}});
-    maybe(::sd_notify(0, "READY=1") > 0);
+    notify_systemd("READY=1");
   }
 
   void wind_down() {
     journal_.say(Level::kInfo, "stopping", {{"signal", ::sigabbrev_np(*signal_)}});
-    maybe(::sd_notify(0, "STOPPING=1") > 0);
+    notify_systemd("STOPPING=1");
     server_.begin_shutdown();
     member_.run_until([this] { return server_.has_shut_down(); });
   }

@@ -2,9 +2,7 @@
 
 #include <cstdint>
 
-#include <systemd/sd-daemon.h>
-
-#include "protocol/env/check.h"
+#include "real/server/systemd.h"
 
 namespace holdfast::real {
 namespace {
@@ -15,14 +13,14 @@ constexpr std::int64_t kPerPeriod = 3;
 }  // namespace
 
 Watchdog::Watchdog(EventLoop& loop) : loop_(loop), timer_(loop, [this] { tell(); }) {
-  std::uint64_t period_us = 0;
-  if (::sd_watchdog_enabled(0, &period_us) <= 0) return;
-  every_ = Duration::microseconds(static_cast<std::int64_t>(period_us)) / kPerPeriod;
+  const auto period = systemd_watchdog_period();
+  if (!period) return;
+  every_ = *period / kPerPeriod;
   tell();
 }
 
 void Watchdog::tell() {
-  maybe(::sd_notify(0, "WATCHDOG=1") > 0);
+  notify_systemd("WATCHDOG=1");
   timer_.set(loop_.now() + every_);
 }
 

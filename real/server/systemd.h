@@ -1,0 +1,19 @@
+#pragma once
+
+// The messages that a service sends to systemd (man sd_notify).  The protocol is one datagram, so
+// holdfast needs no libsystemd for it.
+
+#include <optional>
+#include <string_view>
+
+#include "protocol/env/time.h"
+
+namespace holdfast::real {
+
+// Sends a message such as "READY=1".  Does nothing if systemd did not start this process.
+void notify_systemd(std::string_view message);
+
+// The time within which systemd expects "WATCHDOG=1" from this process, if it expects it at all.
+std::optional<Duration> systemd_watchdog_period();
+
+}  // namespace holdfast::real
