@@ -11,15 +11,16 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 PACKAGES = """# a comment
-[build]
+[sim]
 cmake      # why
+[build]
 ninja-build
 [check]
 clang-tidy
 [long]
 munge
 [peers]
-new-boost | old-boost   # either
+new-boost | old-boost | boost*-dev   # either
 """
 # Installing X pulls in libX, and removes Y if $CONFLICTS has X:Y.  Calls that change the machine are written down.
 APT_GET = """
@@ -36,13 +37,14 @@ done
 """
 # dpkg-query knows only $INSTALLED, and the package libmunge starts a service.
 STUBS = {
-    "dpkg-query": 'for p in "${@:3}"; do case " $INSTALLED " in *" $p "*) echo "installed $p" ;; esac; done; exit 1',
+    "dpkg-query": 'for p in "${@:3}"; do for i in $INSTALLED; do [[ $i != $p ]] || echo "installed $i"; done; done; exit 1',
+    "apt-cache": "printf '%s\\n' boost-doc boost1.88-dev",
     "apt-get": APT_GET,
     "apt-config": "echo archives=/nowhere/",
     "dpkg-deb": '[[ $2 != /nowhere/libmunge_* ]] || echo "deb-systemd-invoke start munge.service"',
     "id": 'echo "$FAKE_UID"',
     "cmake": "mkdir -p build/release && touch build/release/build.ninja",
-    "ninja": 'case "$*" in *-n*) echo "ninja: no work to do." ;; esac',
+    "ninja": 'echo "ninja: no work to do."',
 }
 
 
@@ -56,7 +58,7 @@ class DevPackages(unittest.TestCase):
         (self.root / "tools/packages.txt").write_text(PACKAGES)
         self.bin = self.root / "bin"
         self.bin.mkdir()
-        for name in ("bash", "env", "awk", "dirname", "mkdir", "touch", "tail", "flock", "cmp", "cp", "nproc", "cat"):
+        for name in ("bash", "env", "awk", "dirname", "mkdir", "touch", "tail", "flock", "cmp", "cp", "nproc", "cat", "rm", "sleep", "chmod"):
             (self.bin / name).symlink_to(shutil.which(name))
         for name, body in STUBS.items():
             self.stub(name, body)
@@ -116,13 +118,15 @@ class DevPackages(unittest.TestCase):
         self.assertIn("\n  apt-get install --no-install-recommends ninja-build\n", output)
 
     def test_either_of_two_packages_will_do(self):
-        for boost in ("new-boost", "old-boost"):
+        for boost in ("new-boost", "old-boost", "boost1.90-dev"):
             self.assertEqual(self.dev("peers", installed=f"cmake ninja-build {boost}")[2], [])
         self.assertTrue(self.dev("peers", installed="cmake ninja-build")[2][-1].endswith("--no-remove new-boost"))
 
     def test_it_takes_the_one_that_removes_nothing(self):
         _, _, calls = self.dev("peers", installed="cmake ninja-build", CONFLICTS="new-boost:old-headers")
         self.assertTrue(calls[-1].endswith("--no-remove old-boost"), calls)
+        _, _, calls = self.dev("peers", installed="cmake ninja-build", CONFLICTS="new-boost:x old-boost:x")
+        self.assertTrue(calls[-1].endswith("--no-remove boost1.88-dev"), calls)
 
     def test_sudo_when_not_root(self):
         self.stub("sudo", 'echo "sudo" >>"$CALLS"; exec "$@"')
@@ -144,12 +148,36 @@ class DevPackages(unittest.TestCase):
 
     def test_other_systems_are_told(self):
         os.remove(self.bin / "dpkg-query")
-        status, output, _ = self.dev("build", installed="")
-        self.assertEqual(status, 2)
-        self.assertIn("build holdfast on Debian 12", output)
+        os.remove(self.bin / "ninja")
+        status, output, calls = self.dev("build", installed="")
+        self.assertEqual((status, calls), (2, []))
+        self.assertRegex(output, r"missing programs: ninja, g\+\+ .*, python3")
+        for name in ("ninja", "clang++", "python3"):
+            self.stub(name, "")
+        self.stub("cmake", 'echo "cmake $*" >>"$CALLS"')
+        status, _, calls = self.dev("build", installed="", CXX="clang++")
+        self.assertEqual((status, calls), (0, ["cmake --preset release -DCMAKE_CXX_COMPILER=clang++"]))
+
+    def test_the_simulator_needs_less_until_another_command_needs_all(self):
+        self.stub("cmake", 'echo "cmake $*" >>"$CALLS"; mkdir -p build/release/bin; touch build/release/build.ninja\n'
+                           'printf "#\\nCMAKE_HOME_DIRECTORY:INTERNAL=%s\\nHOLDFAST_DAEMON:BOOL=%s\\n" "$PWD" "${3#*=}" '
+                           '>build/release/CMakeCache.txt')
+        configured = ["cmake --preset release -DHOLDFAST_DAEMON=OFF"]
+        self.assertEqual(self.dev("sim", installed="cmake")[2], configured)
+        self.assertEqual(self.dev("sim", installed="cmake")[2], configured)
+        configured.append("cmake --preset release -DHOLDFAST_DAEMON=ON")
+        self.assertEqual(self.dev("build", installed="cmake ninja-build")[2], configured)
+        self.assertEqual(self.dev("sim", installed="cmake ninja-build")[2], configured)
+
+    def test_a_build_shows_its_progress_and_the_time_left(self):
+        self.stub("ninja", 'echo "[1/20] Building a"; sleep 3; echo "[2/20] Building b"; echo "[20/20] Linking c"')
+        lines = self.dev("build", installed="cmake ninja-build")[1].splitlines()
+        self.assertEqual(lines[1], "dev: building release all: step 1 of 20")
+        self.assertRegex(lines[2], r"step 2 of 20, about \d+ (s|min) left$")
+        self.assertEqual(lines[3:], ["dev: building release all: step 20 of 20"])
 
     def test_a_failed_build_shows_why(self):
-        self.stub("ninja", 'case "$*" in *-n*) echo "[1/1] x" ;; *) echo "x.cc:1: error: no"; exit 1 ;; esac')
+        self.stub("ninja", 'echo "x.cc:1: error: no"; exit 1')
         status, output, _ = self.dev("build", installed="cmake ninja-build")
         self.assertEqual(status, 1)
         self.assertIn("x.cc:1: error: no", output)
@@ -170,12 +198,22 @@ class DevPackages(unittest.TestCase):
         self.assertEqual(self.dev("build", installed=everything)[:2], (0, ""))
 
     def test_arguments_and_directory_reach_the_program(self):
-        program = self.root / "build/release/bin/holdfast-sim"
+        program = self.root / "build/release/bin/holdfast-run"
         program.parent.mkdir(parents=True)
         program.write_text(f"#!{shutil.which('bash')}\necho \"$PWD: $*\"; exit 12\n")
         program.chmod(0o755)
         status, output, _ = self.dev("sim", "--seed", "7 8", installed="cmake ninja-build")
         self.assertEqual((status, output.splitlines()[0]), (12, f"{self.root.resolve()}: run --seed 7 8"))
+
+    def test_the_whole_simulator_is_built_when_it_is_first_called(self):
+        self.stub("ninja", 'file=build/release/bin/${*: -1}; mkdir -p "${file%/*}"; rm -f "$file"\n'
+                           'echo "echo ${*: -1} \\"\\$*\\"" >"$file"; chmod +x "$file"')
+        self.assertIn("holdfast-run run 7\n", self.dev("sim", "7", installed="cmake")[1])
+        environment = {"PATH": str(self.bin), "INSTALLED": "cmake"}
+        said = subprocess.run([self.root / "build/release/bin/holdfast-sim", "explore", "a b"], env=environment,
+                              capture_output=True, text=True, check=True).stdout
+        self.assertEqual(said, "holdfast-sim explore a b\n")
+        self.assertIn("holdfast-sim run 7\n", self.dev("sim", "7", installed="cmake")[1])
 
     def test_mistakes_are_named(self):
         for arguments, text in [(["frob"], "unknown command 'frob'"), (["build", "fast"], "unknown preset 'fast'"),
