@@ -1,6 +1,7 @@
 #include "sim/explore/state_space.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace holdfast::explore {
 

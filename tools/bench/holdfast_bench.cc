@@ -102,6 +102,15 @@ void restart(benchmark::State& state) {
     replica.restart();
 }
 
+// The field has another name from Google Benchmark 1.8 on.
+bool failed(const auto& run) {
+  if constexpr (requires { run.skipped; }) {
+    return run.skipped != 0;
+  } else {
+    return run.error_occurred;
+  }
+}
+
 // Prints what Google Benchmark prints, and keeps the best repetition of each for the table: what
 // else runs on the machine only ever adds time.
 class Keeping final : public benchmark::ConsoleReporter {
@@ -109,7 +118,7 @@ class Keeping final : public benchmark::ConsoleReporter {
   void ReportRuns(const std::vector<Run>& runs) override {
     ConsoleReporter::ReportRuns(runs);
     for (const Run& run : runs) {
-      if (run.error_occurred || run.run_type != Run::RT_Iteration) continue;
+      if (failed(run) || run.run_type != Run::RT_Iteration) continue;
       const double iterations = static_cast<double>(run.iterations);
       const double cpu = run.cpu_accumulated_time / iterations;
       std::map<std::string, double>& row = rows_[run.run_name.function_name + run.run_name.args];

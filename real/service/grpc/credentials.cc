@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <grpc/grpc.h>
+#include <grpcpp/version_info.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 
@@ -17,12 +18,11 @@ namespace {
 // gRPC's C++ credentials take certificates either once or from files that nobody has checked.
 class FetchedCredentials final : public grpc::ServerCredentials {
  public:
-  FetchedCredentials(grpc_ssl_server_certificate_config_callback fetch, void* from)
-      : credentials_(
-            ::grpc_ssl_server_credentials_create_with_options(
-                ::grpc_ssl_server_credentials_create_options_using_config_fetcher(
-                    GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY, fetch, from)),
-            ::grpc_server_credentials_release) {}
+#if GRPC_CPP_VERSION_MINOR >= 64
+  explicit FetchedCredentials(grpc_server_credentials* owned) : ServerCredentials(owned) {}
+#else
+  explicit FetchedCredentials(grpc_server_credentials* owned)
+      : credentials_(owned, ::grpc_server_credentials_release) {}
 
   void SetAuthMetadataProcessor(const std::shared_ptr<grpc::AuthMetadataProcessor>&) override {
     HOLDFAST_UNREACHABLE("clients are known by their certificates alone");
@@ -34,6 +34,7 @@ class FetchedCredentials final : public grpc::ServerCredentials {
   }
 
   std::unique_ptr<grpc_server_credentials, void (*)(grpc_server_credentials*)> credentials_;
+#endif
 };
 
 template <typename Write>
@@ -83,7 +84,9 @@ std::shared_ptr<grpc::ServerCredentials> Credentials::for_server() {
   // gRPC does not start without certificates.  use() replaces these before the first connection.
   const std::lock_guard lock(mutex_);
   next_ = Certificates::read({config_.tls->files, config_.tls->client_authority}).value_or(nullptr);
-  return std::make_shared<FetchedCredentials>(fetch, this);
+  return std::make_shared<FetchedCredentials>(::grpc_ssl_server_credentials_create_with_options(
+      ::grpc_ssl_server_credentials_create_options_using_config_fetcher(
+          GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY, fetch, this)));
 }
 
 grpc_ssl_certificate_config_reload_status Credentials::fetch(

@@ -1,8 +1,19 @@
 #include "real/service/grpc/grpc_log.h"
 
 #include <mutex>
+#include <string_view>
 
+#include <grpcpp/version_info.h>
+
+// From version 1.65 on, gRPC logs through Abseil.
+#if GRPC_CPP_VERSION_MINOR >= 65
+#include <absl/log/globals.h>
+#include <absl/log/initialize.h>
+#include <absl/log/log_sink.h>
+#include <absl/log/log_sink_registry.h>
+#else
 #include <grpc/support/log.h>
+#endif
 
 namespace holdfast::real {
 namespace {
@@ -17,6 +28,36 @@ constexpr std::size_t kCallersKept = 1024;
 std::mutex hearing;
 GrpcLog* current = nullptr;
 
+using ErrorHandler = void (*)(std::string_view file, int line, std::string_view message);
+
+// Sends the errors that gRPC logs to `handler`, and no longer to the standard error.
+void redirect_errors(ErrorHandler handler) {
+  static const ErrorHandler kHandler = handler;
+#if GRPC_CPP_VERSION_MINOR >= 65
+  struct Sink final : absl::LogSink {
+    Sink() {
+      absl::InitializeLog();
+      absl::SetStderrThreshold(absl::LogSeverityAtLeast::kFatal);
+      absl::AddLogSink(this);
+    }
+
+    void Send(const absl::LogEntry& entry) override {
+      // These versions log a failed handshake below the level of errors.
+      const std::string_view text = entry.text_message();
+      if (entry.log_severity() >= absl::LogSeverity::kError || text.starts_with("Handshake "))
+        kHandler(entry.source_filename(), entry.source_line(), text);
+    }
+  };
+
+  // gRPC's threads may log until the process ends.
+  [[maybe_unused]] static const Sink* const kSink = new Sink;
+#else
+  gpr_set_log_function([](gpr_log_func_args* said) {
+    if (said->severity >= GPR_LOG_SEVERITY_ERROR) kHandler(said->file, said->line, said->message);
+  });
+#endif
+}
+
 }  // namespace
 
 GrpcLog::GrpcLog(EventLoop& loop, Journal& journal)
@@ -25,11 +66,10 @@ GrpcLog::GrpcLog(EventLoop& loop, Journal& journal)
       journal_(journal) {
   const std::lock_guard lock(hearing);
   current = this;
-  gpr_set_log_function([](gpr_log_func_args* said) {
-    if (said->severity < GPR_LOG_SEVERITY_ERROR) return;
+  redirect_errors([](std::string_view file, int line, std::string_view message) {
     const std::lock_guard heard(hearing);
     if (current == nullptr) return;
-    current->hear(std::string(said->file) + ":" + std::to_string(said->line), said->message);
+    current->hear(std::string(file) + ":" + std::to_string(line), std::string(message));
   });
 }
 

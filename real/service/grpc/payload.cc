@@ -147,7 +147,8 @@ std::optional<Failed> parse_payload(grpc::ByteBuffer& payload,
   if (!bytes) return bytes.error();
   if (count_entries(*bytes) > kRequestEntriesMax) return too_large(kRequestEntriesMax, "entries");
   if (request.ParseFromString(*bytes)) return std::nullopt;
-  return malformed("the request is no " + request.GetTypeName() + " of holdfast.proto");
+  return malformed("the request is no " + std::string(request.GetTypeName()) +
+                   " of holdfast.proto");
 }
 
 grpc::ByteBuffer payload_of(const google::protobuf::MessageLite& response) {

@@ -1,6 +1,7 @@
 #include "tools/holdfast-sim/explore/explorable.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "protocol/codec/codec.h"
 

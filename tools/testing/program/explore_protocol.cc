@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/explore/bounds.h"

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/testing/machines/explore/model.h"
