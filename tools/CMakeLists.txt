@@ -1,9 +1,18 @@
+# With sanitizers these files compile a quarter faster at -Og, and simulations spend their time elsewhere.
+if(PROJECT_IS_TOP_LEVEL AND CMAKE_BUILD_TYPE STREQUAL "Debug")
+  add_compile_options(-Og)
+endif()
+
 add_subdirectory(source_hash)
 add_subdirectory(common)
-add_subdirectory(holdfast)
-add_subdirectory(holdfastd)
 add_subdirectory(holdfast-sim)
 add_subdirectory(testing)
+if(NOT HOLDFAST_DAEMON)
+  return()
+endif()
+
+add_subdirectory(holdfast)
+add_subdirectory(holdfastd)
 
 # What man(1) and the shells know of them.
 set(manual ${PROJECT_BINARY_DIR}/manual)
@@ -24,19 +33,22 @@ foreach(page holdfast.1 holdfastd.8 holdfast-sim.1)
 endforeach()
 add_custom_target(manuals ALL DEPENDS ${pages})
 
+# A member makes many small allocations that live for one batch, and the checker makes many to boot members.  jemalloc
+# is faster at both.  Sanitizers have their own allocator.
+find_library(HOLDFAST_JEMALLOC jemalloc)
+if(HOLDFAST_JEMALLOC AND NOT CMAKE_EXE_LINKER_FLAGS MATCHES "-fsanitize")
+  foreach(program holdfastd holdfast-sim holdfast-run holdfast-upgrades)
+    if(TARGET ${program})
+      target_link_libraries(${program} PRIVATE ${HOLDFAST_JEMALLOC})
+    endif()
+  endforeach()
+endif()
+
+holdfast_rest_is_for_developers()
+
 # What runs entry points of fuzzing in tests (holdfast_fuzz).
 add_library(holdfast_mutate_main OBJECT fuzz/mutate_main.cc)
 target_link_libraries(holdfast_mutate_main PRIVATE holdfast::env holdfast_warnings)
-
-# A member's work is many small allocations that live for one batch, and the checker's to bring
-# members to life.  Sanitizers have their own allocator.
-if(NOT CMAKE_EXE_LINKER_FLAGS MATCHES "-fsanitize")
-  find_library(HOLDFAST_JEMALLOC jemalloc REQUIRED)
-  target_link_libraries(holdfastd PRIVATE ${HOLDFAST_JEMALLOC})
-  target_link_libraries(holdfast-sim PRIVATE ${HOLDFAST_JEMALLOC})
-  target_link_libraries(holdfast-run PRIVATE ${HOLDFAST_JEMALLOC})
-  target_link_libraries(holdfast-upgrades PRIVATE ${HOLDFAST_JEMALLOC})
-endif()
 
 # What sanitizers would find in these they find in the others, and each takes several times as long with them:
 # preset dev runs them with --long only.
@@ -45,6 +57,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Debug")
   set(once long)
 endif()
 
+add_subdirectory(bench)
 add_subdirectory(lint)
 add_subdirectory(mutants)
 add_subdirectory(promises)

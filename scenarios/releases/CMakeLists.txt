@@ -67,10 +67,11 @@ list(TRANSFORM adapter PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 # Sources include the release's headers as <protocol/node.h>.  Nothing but the entry is exported.
 function(holdfast_release_plug_in)
   add_library(${plug_in} MODULE ${ARGN} ${adapter})
-  target_include_directories(${plug_in} SYSTEM PRIVATE ${tree} ${CMAKE_CURRENT_BINARY_DIR})
+  target_include_directories(${plug_in} SYSTEM PRIVATE ${tree} ${CMAKE_CURRENT_BINARY_DIR} ${HOLDFAST_XXHASH_INCLUDE})
   target_include_directories(${plug_in} PRIVATE ${PROJECT_BINARY_DIR}/releases/include)
-  target_compile_options(${plug_in} PRIVATE -O1 -ffile-prefix-map=${tree}/=${version}/)
-  target_link_libraries(${plug_in} PRIVATE holdfast_warnings Boost::context tl::expected
+  target_compile_options(${plug_in} PRIVATE
+    $<TARGET_PROPERTY:holdfast_warnings,INTERFACE_COMPILE_OPTIONS> -O1 -ffile-prefix-map=${tree}/=${version}/)
+  target_link_libraries(${plug_in} PRIVATE Boost::context tl::expected
     protobuf::libprotobuf-lite ${HOLDFAST_LEVELDB_SHARED})
   target_link_options(${plug_in} PRIVATE LINKER:--exclude-libs,ALL)
   set_target_properties(${plug_in} PROPERTIES

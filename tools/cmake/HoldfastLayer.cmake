@@ -26,9 +26,7 @@ endfunction()
 # Compiles the sources of a target as one file.  Most of their time goes into the templates of CLI11, JSON and
 # GoogleTest, which are then instantiated once.  The price: no two may give the same name to something of their own.
 function(holdfast_compile_together target)
-  if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
-  endif()
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
 endfunction()
 
 # holdfast_layer(<name> HEADERS <h>... [SOURCES <cc>...] [DEPS <layer>...] [LIBS <lib>...] [PARSED <headers>] [APART])
@@ -63,12 +61,12 @@ function(holdfast_layer name)
   list(TRANSFORM ARG_HEADERS PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
   set_property(GLOBAL APPEND PROPERTY HOLDFAST_LAYERS ${name})
   set_property(GLOBAL PROPERTY HOLDFAST_HEADERS_${name} ${ARG_HEADERS})
+  # A project that includes holdfast sees only the copies of the headers (real/api/CMakeLists.txt).
   if(PROJECT_IS_TOP_LEVEL)
     target_include_directories(${target} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
+  endif()
+  if(HOLDFAST_TESTS)
     holdfast_layer_checks(${name} ${ARG_HEADERS})
-  else()
-    # Others see the copies under a name of our own (real/api/CMakeLists.txt).
-    target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
   endif()
 endfunction()
 
@@ -86,10 +84,9 @@ function(holdfast_layer_checks name)
   add_test(NAME link_${name} COMMAND link_${name})
 endfunction()
 
-# Ends the list of a folder here when holdfast is part of another project, which has no use for what
-# follows: tests and benchmarks.
+# Ends the list of a folder here, unless tests and benchmarks are built.
 macro(holdfast_rest_is_for_developers)
-  if(NOT PROJECT_IS_TOP_LEVEL)
+  if(NOT HOLDFAST_TESTS)
     return()
   endif()
 endmacro()
@@ -178,9 +175,16 @@ endfunction()
 # ccache with a base_dir, which hands the compiler paths from the build folder.
 file(RELATIVE_PATH from_build ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
 add_library(holdfast_warnings INTERFACE)
+target_include_directories(holdfast_warnings INTERFACE ${PROJECT_SOURCE_DIR})
+target_include_directories(holdfast_warnings SYSTEM INTERFACE ${HOLDFAST_XXHASH_INCLUDE})
 if(PROJECT_IS_TOP_LEVEL)
+  # Each new compiler has new warnings, which must not stop a user's build.
+  set(werror "")
+  if(HOLDFAST_WERROR AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 14)\\.")
+    set(werror -Werror)
+  endif()
   target_compile_options(holdfast_warnings INTERFACE
-    -Wall -Wextra -Werror -Wshadow -Wnon-virtual-dtor -Wno-missing-field-initializers)
+    -Wall -Wextra ${werror} -Wshadow -Wnon-virtual-dtor -Wno-missing-field-initializers)
 else()
   # A project that holdfast is a part of asks for warnings about its own code, and may make errors of them.
   target_compile_options(holdfast_warnings INTERFACE -w)

@@ -55,6 +55,7 @@ include(CMakePackageConfigHelpers)
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/holdfastConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${PROJECT_SOURCE_DIR}/tools/cmake/holdfastConfig.cmake ${PROJECT_BINARY_DIR}/holdfastConfigVersion.cmake
               ${PROJECT_SOURCE_DIR}/tools/cmake/holdfastSimulations.cmake ${PROJECT_SOURCE_DIR}/tools/cmake/holdfastSimulationTests.cmake
+              ${PROJECT_SOURCE_DIR}/tools/cmake/holdfastFind.cmake
         DESTINATION ${config} COMPONENT dev)
 
 # holdfast_pkg_config(<name> <description> LAYERS <layer>... REQUIRES <package>... [LIBS <library>...]
@@ -104,7 +105,7 @@ set(CPACK_DEBIAN_DAEMON_PACKAGE_SECTION database)
 set(CPACK_DEBIAN_DAEMON_PACKAGE_DEPENDS "passwd")
 set(CPACK_DEBIAN_DAEMON_PACKAGE_CONTROL_EXTRA ${from}/conffiles ${from}/postinst ${from}/prerm ${from}/postrm)
 
-# What find_package(holdfast) looks for: libraries of [build], but those that only programs and tests
+# What find_package(holdfast) looks for: libraries of [sim] and [build], but those that only programs and tests
 # link.
 file(READ ${PROJECT_SOURCE_DIR}/tools/packages.txt packages)
 string(REGEX REPLACE "\n\\[check\\].*" "" packages "${packages}")

@@ -1,13 +1,10 @@
-# Linked into whatever links LevelDB (tools/cmake/LevelDb.cmake).
-add_library(holdfast_leveldb_checksum OBJECT leveldb_checksum.cc)
-
 # Programs print the source hash that they were built with.
 set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
 file(MAKE_DIRECTORY ${generated})
 add_custom_command(
   OUTPUT ${generated}/source_hash_value.h
-  COMMAND source_hash ${PROJECT_SOURCE_DIR} ${generated}/source_hash_value.h ${generated}/source_hash_value.d
-  DEPENDS source_hash
+  COMMAND holdfast_source_hash ${PROJECT_SOURCE_DIR} ${generated}/source_hash_value.h ${generated}/source_hash_value.d
+  DEPENDS holdfast_source_hash
   DEPFILE ${generated}/source_hash_value.d
   COMMENT "Computing the source hash")
 # And the commit they are of.

@@ -110,7 +110,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
   add_test(NAME examples
     COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/examples_test.py ${PROJECT_BINARY_DIR} ${CMAKE_CXX_COMPILER})
   set_tests_properties(examples PROPERTIES LABELS real TIMEOUT 600)
-  foreach(case installed part part_built)
+  foreach(case installed part part_built plain)
     add_test(NAME linking_${case}
       COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/linking_test.py ${case} ${PROJECT_BINARY_DIR} ${CMAKE_CXX_COMPILER})
     set_tests_properties(linking_${case} PROPERTIES LABELS real TIMEOUT 900)

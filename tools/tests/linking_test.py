@@ -5,6 +5,7 @@ installed   from an installation: by CMake and by pkg-config, from a plugin,
             and beside headers of the same names
 part        as a part of another project, which is only configured
 part_built  the same, built and run
+plain       by CMake without a preset, which is only configured
 """
 
 from __future__ import annotations
@@ -106,6 +107,11 @@ target_link_libraries(mixed PRIVATE holdfast::real_client
                                     holdfast::protocol)
 set_target_properties(mixed PROPERTIES INCLUDE_DIRECTORIES "")
 add_test(NAME users COMMAND client)
+if(TARGET holdfast::testing)
+  add_executable(store_test EXCLUDE_FROM_ALL
+                 ${holdfast_SOURCE_DIR}/tools/examples/kv/store_test.cc)
+  target_link_libraries(store_test PRIVATE holdfast::testing)
+endif()
 """
 
 
@@ -252,24 +258,61 @@ def test_part(_: pathlib.Path, compiler: str, folder: pathlib.Path) -> None:
     names = [test["name"] for test in tests]
     check(names == ["users"], f"the project has its own tests only: {names}")
     foreign = {name for name in targets(build) if not re.match(
-        r"holdfast|client$|mixed$|(Experimental|Nightly|Continuous)", name)}
+        r"holdfast|client$|mixed$|store_test$|"
+        "(Experimental|Nightly|Continuous)", name)}
     check(not foreign, f"its names are its own: {foreign}")
     rules = (build / "_deps/holdfast-build/cmake_install.cmake").read_text()
     check("file(INSTALL" not in rules, "it installs nothing of ours")
     check(not list(build.rglob("CPack*")), "and packs nothing")
+    check("store_test" in targets(build), "it gets holdfast::testing")
+
+    # Boost's headers without Boost.Context leave the client.
+    shutil.rmtree(build / ".cmake/api/v1/reply")
+    said = run("cmake", build, "-DCMAKE_DISABLE_FIND_PACKAGE_boost_context=ON")
+    check("no holdfast::member, which needs: Boost.Context" in said
+          and "store_test" not in targets(build), f"it is told so: {said}")
 
 
 def test_part_built(_: pathlib.Path, compiler: str,
                     folder: pathlib.Path) -> None:
     build = configure_part(compiler, folder)
-    run("ninja", "-C", build, "client", "mixed")
+    run("ninja", "-C", build, "client", "mixed", "store_test")
     said = run(build / "client", cwd=folder)
     check(said == SAID, f"the client's answer: {said}")
     run(build / "mixed")
+    said = run(build / "store_test", "run", "--seed", 1, "--seeds", 5,
+               cwd=folder)
+    check("5 passed" in said, f"the example's simulation passes: {said}")
+
+
+def test_plain(_: pathlib.Path, compiler: str, folder: pathlib.Path) -> None:
+    def without(*packages: str) -> list[str]:
+        return [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in packages]
+
+    configure = ["cmake", "-S", ROOT, "-B", folder,
+                 f"-DCMAKE_CXX_COMPILER={compiler}",
+                 *without("GTest", "rapidcheck", "benchmark")]
+    write(folder, {".cmake/api/v1/query/codemodel-v2": ""})
+    run(*configure, "-DBUILD_TESTING=OFF")
+    names = targets(folder)
+    check({"holdfast", "holdfastd", "holdfast-sim"} <= names and not any(
+        re.search("_test$|_fuzz$|bench|^link_", name) for name in names),
+        f"there are the programs, and no tests: {names}")
+    commands = json.loads((folder / "compile_commands.json").read_text())
+    check(all(" -O2 " in each["command"] and "-Werror" not in each["command"]
+              for each in commands), "it is optimised, and warnings pass")
+
+    refused = call(*configure, "-DBUILD_TESTING=ON", *without("fmt", "gRPC"))
+    check(refused.returncode != 0 and all(
+        word in refused.stderr for word in (
+            "fmt", "gRPC", "GTest", "-DHOLDFAST_DAEMON=OFF")),
+        f"all that is missing is named at once: {refused.stderr}")
+    run(*configure, "-DHOLDFAST_DAEMON=OFF", *without("prometheus-cpp"),
+        "-DCMAKE_DISABLE_FIND_PACKAGE_fmt=OFF")
 
 
 CASES = {"installed": test_installed, "part": test_part,
-         "part_built": test_part_built}
+         "part_built": test_part_built, "plain": test_plain}
 
 
 def main() -> None:

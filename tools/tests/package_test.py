@@ -26,7 +26,7 @@ KEPT_BY_OTHERS = re.compile(r"(var/(lib/dpkg|log|cache|backups)|run|tmp|usr/shar
                             r"gshadow|subuid|subgid)-?$|etc/\.pwd\.lock$|etc/ld\.so\.cache$")
 ACCOUNTS = ("etc/passwd", "etc/group")
 PATIENCE = 60  # seconds: for a busy machine
-LIBRARIES = {"libisal2", "libssl3", "libgrpc++1.51", "libprotobuf-lite32", "libsystemd0"}
+LIBRARIES = {"libisal2", "libssl3", "libgrpc++1.51", "libprotobuf-lite32"}
 
 
 def run(*command):

@@ -1,5 +1,4 @@
 # The gRPC API, apart: a program that embeds a member does not link gRPC.
-find_package(ZLIB REQUIRED)
 set(generated ${PROJECT_BINARY_DIR}/generated)
 set(base ${generated}/real/service/grpc/holdfast)
 set(sources ${base}.pb.cc ${base}.grpc.pb.cc)
@@ -20,4 +19,7 @@ holdfast_layer(real_grpc APART
   SOURCES calls.cc convert.cc credentials.cc grpc_endpoint.cc grpc_log.cc payload.cc ${sources} ${headers}
   DEPS real_service
   LIBS gRPC::grpc++ protobuf::libprotobuf ZLIB::ZLIB)
+if(TARGET absl::log_initialize)
+  target_link_libraries(holdfast_real_grpc PRIVATE absl::log_initialize absl::log_sink_registry)
+endif()
 target_include_directories(holdfast_real_grpc SYSTEM PUBLIC ${generated})
