@@ -1,64 +1,49 @@
 #pragma once
 
-// Tells AddressSanitizer about the stack switches of fibers.  In builds without AddressSanitizer
-// these functions do nothing.
+// Tells AddressSanitizer about the stacks that fibers switch between.
+//
+// The sanitizer's functions are weak references, which are null in a program without the sanitizer.
+// So a user can sanitize a program that links our libraries as they are installed.
 
 #include <cstddef>
 #include <span>
 
-#if defined(__SANITIZE_ADDRESS__)
-#define HOLDFAST_ADDRESS_SANITIZER 1
-#elif defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define HOLDFAST_ADDRESS_SANITIZER 1
-#endif
-#endif
-
-#ifdef HOLDFAST_ADDRESS_SANITIZER
-#include <sanitizer/asan_interface.h>
-#include <sanitizer/common_interface_defs.h>
-#endif
+// NOLINTBEGIN(readability-identifier-naming): the sanitizer's names
+extern "C" {
+__attribute__((weak)) void __sanitizer_start_switch_fiber(void**, const void*, std::size_t);
+__attribute__((weak)) void __sanitizer_finish_switch_fiber(void*, const void**, std::size_t*);
+__attribute__((weak)) void __asan_unpoison_memory_region(const volatile void*, std::size_t);
+}
+// NOLINTEND(readability-identifier-naming): the sanitizer's names
 
 namespace holdfast::internal {
 
-// The address range of a stack, in the form that the sanitizer uses.
+// The address range of a stack.
 struct StackBounds {
   const void* lowest = nullptr;
   std::size_t size = 0;
 };
 
-#ifdef HOLDFAST_ADDRESS_SANITIZER
-
-inline constexpr bool kAddressSanitizer = true;
-
-// Call before switching to the stack `to`.  `*own_fake_stack` receives a value to pass to
-// finish_switch() when the current stack runs again.  Pass null if the current stack will never run
-// again.
-inline void start_switch(void** own_fake_stack, StackBounds to) {
-  __sanitizer_start_switch_fiber(own_fake_stack, to.lowest, to.size);
+inline bool has_address_sanitizer() {
+  return __asan_unpoison_memory_region != nullptr;
 }
 
-// Call immediately after a switch.  Unless `from` is null, it receives the bounds of the previous
-// stack.
+// Call before switching to the stack `to`.  `own_fake_stack` receives what finish_switch() needs
+// when the present stack runs again; pass null if it never will.
+inline void start_switch(void** own_fake_stack, StackBounds to) {
+  if (has_address_sanitizer()) __sanitizer_start_switch_fiber(own_fake_stack, to.lowest, to.size);
+}
+
+// Call first after a switch.  `from`, if not null, receives the bounds of the stack that was left.
 inline void finish_switch(void* own_fake_stack, StackBounds* from) {
+  if (!has_address_sanitizer()) return;
   __sanitizer_finish_switch_fiber(
       own_fake_stack, from ? &from->lowest : nullptr, from ? &from->size : nullptr);
 }
 
+// Clears the marks that earlier frames left in a stack, before another fiber uses it.
 inline void unpoison(std::span<std::byte> memory) {
-  __asan_unpoison_memory_region(memory.data(), memory.size());
+  if (has_address_sanitizer()) __asan_unpoison_memory_region(memory.data(), memory.size());
 }
-
-#else
-
-inline constexpr bool kAddressSanitizer = false;
-
-inline void start_switch(void**, StackBounds) {}
-
-inline void finish_switch(void*, StackBounds*) {}
-
-inline void unpoison(std::span<std::byte>) {}
-
-#endif
 
 }  // namespace holdfast::internal

@@ -86,7 +86,8 @@ int recurse(int depth) {
 }
 
 TEST(StackPoolDeathTest, AnOverflowHitsTheGuardPage) {
-  if (internal::kAddressSanitizer) GTEST_SKIP() << "the sanitizer reports the overflow its own way";
+  if (internal::has_address_sanitizer())
+    GTEST_SKIP() << "the sanitizer reports the overflow its own way";
   ManualClock clock;
   Scheduler scheduler(clock);
   int sum = 0;
