@@ -165,7 +165,7 @@ bool Node::is_too_much(const Message& message) const {
   return true;
 }
 
-// RequestHandler that are counted, and what only a member of the present list may ask, need the
+// Answers that are counted, and what only a member of the present list may ask, need the
 // same list on both sides.  The rest are facts, which are true under any list.
 bool Node::is_fenced(const Envelope& envelope) {
   if (envelope.version == members_.version()) return false;

@@ -232,7 +232,7 @@ StateName Node::state_name() const {
 
 // --- what a frame can still do
 
-// Asked of frames that are in flight.  RequestHandler are sent to one life and one request, and
+// Asked of frames that are in flight.  Answers are sent to one life and one request, and
 // neither comes again; what is learned stays so, and pairs and numbers that were heard of only
 // rise: unless a restart forgets what the disk does not have.
 bool Node::deaf_to(const Frame& frame, Losses losses) const {

@@ -20,7 +20,7 @@ class GatherTest : public ::testing::Test {
  protected:
   ~GatherTest() override { scheduler_.shut_down(); }
 
-  // RequestHandler `reply` in the name of `node` after so many ticks.
+  // Answers `reply` in the name of `node` after so many ticks.
   void answer(int ticks, std::uint8_t node, const std::string& reply) {
     scheduler_.spawn([=, this] {
       scheduler_.sleep_for(kTick * ticks);

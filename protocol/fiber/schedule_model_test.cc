@@ -179,7 +179,7 @@ class Model {
 
   using Line = std::vector<std::size_t>;
 
-  // NonVoterNetwork of waiters: the events, then the joiners of each fiber.
+  // Lines of waiters: the events, then the joiners of each fiber.
   Line& line_of_event(const Action& action) { return lines_[action.object % kEvents]; }
 
   Line& joiners(std::size_t fiber) { return lines_[kEvents + fiber]; }

@@ -15,7 +15,7 @@ constexpr std::int64_t kHoldsSilent = 3;
 constexpr std::int64_t kPatienceMax = 64;
 // A coordinator has better things to do, but it may be the only member that is up.
 constexpr std::int64_t kHoldsAtCoordinator = 60;
-// RequestHandler in a row that lack entries which are known to be chosen.
+// Answers in a row that lack entries which are known to be chosen.
 constexpr std::uint64_t kBehindMax = 2;
 // In one round; then it begins again with the members.
 constexpr std::size_t kAskedMax = 256;

@@ -10,7 +10,7 @@
 namespace holdfast {
 namespace {
 
-// RequestHandler of more than this part of what one may carry are too many bytes to be sent by
+// Answers of more than this part of what one may carry are too many bytes to be sent by
 // everybody.
 constexpr std::size_t kHeavyShare = 8;
 

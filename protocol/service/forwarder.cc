@@ -144,7 +144,7 @@ void Forwarder::advance() {
     resume_at_ = now;
   }
   if (!is_reached() || now < resume_at_) return;
-  // RequestHandler may come at once, and remove writes.
+  // Answers may come at once, and remove writes.
   for (auto at = writes_.lower_bound(next_); at != writes_.end() && !is_refused_;
        at = writes_.lower_bound(next_)) {
     const std::uint64_t number = at->first;

@@ -190,7 +190,7 @@ TEST(MesosBugs, B7OneLostMessageDoesNotKeepAMemberFromRecovering) {
   EXPECT_GT(messages, 20);
 }
 
-// RequestHandler to members that have begun to start do not reach them; `alone` votes first.
+// Answers to members that have begun to start do not reach them; `alone` votes first.
 Rule only_one_starts(Cluster& cluster, std::uint8_t alone) {
   return [&cluster, alone](const SentMessage& m) {
     const bool late = m.to.value != alone && m.as<RecoverReply>() && cluster.up(m.to.value) &&

@@ -22,7 +22,7 @@
 namespace holdfast::real {
 namespace {
 
-// RequestHandler are as long as the member makes them: one page of entries.
+// Answers are as long as the member makes them: one page of entries.
 constexpr std::size_t kAnswerBytesMax = std::size_t{1} << 30;
 
 constexpr const char* kLate = "no answer in time";

@@ -79,7 +79,7 @@ class Comparison {
   std::optional<std::string> text_;
 };
 
-// RequestHandler as the store did.
+// Answers as the store did.
 class RecordedAnswers final : public ReplicaStore {
  public:
   explicit RecordedAnswers(Comparison& comparison) : comparison_(comparison) {}

@@ -195,7 +195,7 @@ class ScenarioLines {
     return "";
   }
 
-  // NonVoterNetwork come in order: one that is missing would shift all that follow.
+  // Lines come in order: one that is missing would shift all that follow.
   std::string take_trail(const std::string& key, const std::string& value) {
     const std::string expected = std::string(kTrail) + std::to_string(trail_lines_);
     if (key != expected) {

@@ -74,7 +74,7 @@ tl::expected<File, std::string> parse(std::string_view text) {
   return file;
 }
 
-// NonVoterNetwork common to both stay, in the longest common order.
+// Lines common to both stay, in the longest common order.
 std::string diff_of(const NonVoterNetwork& expected, const NonVoterNetwork& actual) {
   const std::size_t rows = expected.size();
   const std::size_t columns = actual.size();

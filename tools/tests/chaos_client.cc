@@ -57,7 +57,7 @@ struct Arguments : CommonArguments {
   unsigned member = 1;
 };
 
-// NonVoterNetwork of TIME NODE WHAT WORD...
+// Lines of TIME NODE WHAT WORD...
 class Notes {
  public:
   explicit Notes(std::FILE* out) : out_(out) {}

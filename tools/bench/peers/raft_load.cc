@@ -66,7 +66,7 @@ class Line {
   const std::string frame_;
   Counted& counted_;
   Socket socket_;
-  // RequestHandler come in the order of the entries.
+  // Answers come in the order of the entries.
   std::deque<std::int64_t> began_;
 };
 

@@ -29,7 +29,7 @@ struct Question {
   const Calls& calls;
   const Model& model;
   Shape shape;
-  // RequestHandler after this instant are not known yet.
+  // Answers after this instant are not known yet.
   Instant until = Instant::never();
   // This call may have any output except those.
   const Call* open = nullptr;
