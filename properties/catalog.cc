@@ -31,8 +31,8 @@ namespace holdfast::properties {
 namespace {
 
 template <typename J>
-std::unique_ptr<Judge> make(const Bench& bench) {
-  return std::make_unique<J>(bench);
+std::unique_ptr<Judge> make(const JudgeContext& context) {
+  return std::make_unique<J>(context);
 }
 
 constexpr auto kCatalog = std::to_array<CatalogEntry>({
@@ -68,10 +68,10 @@ std::span<const CatalogEntry> catalog() {
   return kCatalog;
 }
 
-std::vector<std::unique_ptr<Judge>> make_judges(const Bench& bench, Profile profile) {
+std::vector<std::unique_ptr<Judge>> make_judges(const JudgeContext& context, Profile profile) {
   std::vector<std::unique_ptr<Judge>> judges;
   for (const CatalogEntry& entry : kCatalog)
-    if (sits(*entry.info, profile)) judges.push_back(entry.make(bench));
+    if (is_active(*entry.info, profile)) judges.push_back(entry.make(context));
   return judges;
 }
 

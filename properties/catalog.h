@@ -13,7 +13,7 @@ namespace holdfast::properties {
 
 struct CatalogEntry {
   const PropertyInfo* info = nullptr;
-  std::unique_ptr<Judge> (*make)(const Bench& bench) = nullptr;
+  std::unique_ptr<Judge> (*make)(const JudgeContext& context) = nullptr;
 };
 
 // Returns all properties, in the order in which their judges are called.
@@ -26,10 +26,10 @@ enum class Profile : std::uint8_t {
 };
 
 // Returns true if the judge of this property is active in runs with `profile`.
-constexpr bool sits(const PropertyInfo& info, Profile profile) {
+constexpr bool is_active(const PropertyInfo& info, Profile profile) {
   return profile == Profile::kBudget || info.beyond == Beyond::kHolds;
 }
 
-std::vector<std::unique_ptr<Judge>> make_judges(const Bench& bench, Profile profile);
+std::vector<std::unique_ptr<Judge>> make_judges(const JudgeContext& context, Profile profile);
 
 }  // namespace holdfast::properties

@@ -9,10 +9,10 @@ namespace holdfast::properties {
 
 JudgeSet::JudgeSet(Members members, Profile profile) : facts_(std::move(members)) {
   for (auto& judge : make_judges({.facts = facts_, .verdict = verdict_}, profile))
-    seat(std::move(judge));
+    add_judge(std::move(judge));
 }
 
-void JudgeSet::seat(std::unique_ptr<Judge> judge) {
+void JudgeSet::add_judge(std::unique_ptr<Judge> judge) {
   for (std::size_t kind = 0; kind < by_kind_.size(); ++kind)
     if (judge->kinds().contains(kind)) by_kind_[kind].push_back(judge.get());
   if (&judge->info() == &kProgress) progress_ = static_cast<Progress*>(judge.get());
@@ -89,7 +89,7 @@ void JudgeSet::finish() {
     judge->finish();
 }
 
-std::vector<const PropertyInfo*> JudgeSet::sitting() const {
+std::vector<const PropertyInfo*> JudgeSet::active_properties() const {
   std::vector<const PropertyInfo*> infos;
   infos.reserve(judges_.size());
   for (const auto& judge : judges_)

@@ -75,13 +75,13 @@ class JudgeSet {
   // Never returns null, because this judge is active in every profile.
   Conflict* conflict() { return conflict_; }
 
-  // Adds a judge that was constructed with bench().  Call this before the first event.
-  void seat(std::unique_ptr<Judge> judge);
+  // Adds a judge that was constructed with context().  Call this before the first event.
+  void add_judge(std::unique_ptr<Judge> judge);
 
-  Bench bench() { return {.facts = facts_, .verdict = verdict_}; }
+  JudgeContext context() { return {.facts = facts_, .verdict = verdict_}; }
 
   // Returns the properties of the active judges.
-  std::vector<const PropertyInfo*> sitting() const;
+  std::vector<const PropertyInfo*> active_properties() const;
 
  private:
   // State about truncated positions is discarded once per this many kBegin events.

@@ -156,7 +156,7 @@ std::optional<ReadError> Log::Reader::learn_to(Position to, Instant deadline, Un
   while (image.first_missing(Position{}) <= to) {
     // What is known to be chosen this replica asks for anyway (CatchUp::follow).
     const ChosenUpto& chosen = w_.peers.chosen();
-    followed = (chosen.ballot != Ballot{} && to <= chosen.upto) || !w_.replica.has_seat();
+    followed = (chosen.ballot != Ballot{} && to <= chosen.upto) || !w_.replica.has_membership();
     if (!followed && catchup_.complete(to, CatchUp::Means::kFetch, {deadline, nullptr})) break;
     if (w_.scheduler.now() >= deadline) {
       return ReadError{ReadError::Kind::kNotCaughtUp, image.first_missing(Position{})};
@@ -203,7 +203,7 @@ ReadResult<std::optional<Position>> Log::Reader::do_barrier(Duration patience) {
   const Position begin = image.first_missing(Position{});
   const Instant deadline = w_.scheduler.now() + patience;
   if (image.metadata().status != Status::kVoting) {
-    if (!w_.replica.has_seat()) return barrier_by_member(deadline);
+    if (!w_.replica.has_membership()) return barrier_by_member(deadline);
     return tl::unexpected(ReadError{ReadError::Kind::kNotVoting, begin});
   }
   // What the bounds are, later waits say.

@@ -199,10 +199,10 @@ void Node::dispatch(Envelope& envelope) {
       ports_.tracer.reach(Point::kStaleAnswer);
       return;
     }
-    const Speaker speaker{.node = envelope.sender,
-                          .boot = envelope.boot,
-                          .incarnation = envelope.incarnation,
-                          .knows_voting = envelope.known.voted(options_.self)};
+    const ReplySender speaker{.node = envelope.sender,
+                              .boot = envelope.boot,
+                              .incarnation = envelope.incarnation,
+                              .knows_voting = envelope.known.voted(options_.self)};
     requests_.on_reply(speaker, envelope.request, envelope.body);
   };
   std::visit(Overloaded{
@@ -255,11 +255,11 @@ void Node::dispatch(ConnectionId line, LineMessage& message) {
   std::visit(Overloaded{
                  [&](FeedRequest& request) { feeds_.on_request(line, message.version, request); },
                  [&](FeedReply& reply) { listener_.on_reply(line, reply); },
-                 [&](StandingRequest& request) { say_standing(line, request); },
+                 [&](StandingRequest& request) { reply_with_status(line, request); },
                  [&](StandingReply& reply) {
                    changer_.newcomers().on_reply(line, message.version, reply);
                  },
-                 [&](BarrierRequest&) { say_end(line); },
+                 [&](BarrierRequest&) { reply_to_barrier(line); },
                  [&](BarrierReply& reply) { member_barrier_.on_reply(line, reply); },
              },
              message.body);
@@ -267,9 +267,9 @@ void Node::dispatch(ConnectionId line, LineMessage& message) {
 
 // An answer says that this machine is at the version that it names, so that no older list can make
 // it vote: it leaves when the disk has that.
-void Node::say_standing(ConnectionId line, const StandingRequest& request) {
+void Node::reply_with_status(ConnectionId line, const StandingRequest& request) {
   const Metadata& metadata = replica_.image().metadata();
-  const bool never_voted = metadata.status == Status::kEmpty && !replica_.has_seat();
+  const bool never_voted = metadata.status == Status::kEmpty && !replica_.has_membership();
   if (never_voted && request.id != NodeId{} && request.id != options_.self) {
     invitation_ = request.id;
   }
@@ -292,7 +292,7 @@ void Node::say_standing(ConnectionId line, const StandingRequest& request) {
   });
 }
 
-void Node::say_end(ConnectionId line) {
+void Node::reply_to_barrier(ConnectionId line) {
   // More would take the fibers of this member's own clients.
   constexpr std::size_t kMax = 16;
   const bool votes = replica_.image().metadata().status == Status::kVoting;
@@ -379,7 +379,7 @@ void Node::report_invitation() {
 }
 
 // A member that lost its disk, and with it its id, finds itself in the list by its address.
-void Node::look_for_seat() {
+void Node::find_own_id() {
   if (options_.self != NodeId{} || !members_.list()) return;
   for (const ListedMember& member : members_.list()->members)
     if (member.address == options_.address) invitation_ = member.id;
@@ -420,7 +420,7 @@ void Node::on_members_changed() {
   changer_.on_news();
   changer_.newcomers().tell();
   listener_.on_news();
-  look_for_seat();
+  find_own_id();
   catchup_.on_chosen_rose();
   members_reported_ = false;
 }

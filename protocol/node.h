@@ -240,9 +240,9 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   void dispatch(Envelope& envelope);
   void hear_chosen(const ChosenUpto& chosen);
   void dispatch(ConnectionId line, LineMessage& message);
-  void say_standing(ConnectionId line, const StandingRequest& request);
-  void say_end(ConnectionId line);
-  void look_for_seat();
+  void reply_with_status(ConnectionId line, const StandingRequest& request);
+  void reply_to_barrier(ConnectionId line);
+  void find_own_id();
   bool is_fenced(const Envelope& envelope);
   bool is_by_coordinator(const Envelope& envelope) const;
   void stop(const StoreError& error);

@@ -138,8 +138,8 @@ bool Coordinator::deaf_to(RequestId request, const WriteReply& reply) const {
 
 void Elector::add_state(StateHash& hash) const {
   if (!on()) return;
-  hash.add(believed_.node);
-  hash.add(believed_.ballot);
+  hash.add(known_coordinator_.node);
+  hash.add(known_coordinator_.ballot);
   hash.add(silent_);
   hash.add(favourite_);
   hash.add(favoured_for_);
@@ -151,13 +151,13 @@ void Elector::add_state(StateHash& hash) const {
   hash.add(disk_silent_);
   hash.add(staged_ - std::min(staged_, durable_));
   hash.add(beats_);
-  hash.add(beaten_);
+  hash.add(heartbeat_ballot_);
   hash.add(std::uint64_t{handed_over_});
   hash.add(staged_ - std::min(staged_, w_.replica.durable()));
   for (const NodeId id : configuration().members) {
-    hash.add(hearings_[id.value].missed);
-    hash.add(hearings_[id.value].ready);
-    hash.add(std::uint64_t{hearings_[id.value].answered});
+    hash.add(heartbeat_states_[id.value].missed);
+    hash.add(heartbeat_states_[id.value].ready);
+    hash.add(std::uint64_t{heartbeat_states_[id.value].answered});
   }
 }
 

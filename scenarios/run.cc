@@ -8,8 +8,8 @@
 #include "sim/plan/keyed_random.h"
 
 #include "properties/facts/progress_report.h"
-#include "scenarios/cluster/guest.h"
 #include "scenarios/cluster/rollout.h"
+#include "scenarios/cluster/state_machines.h"
 #include "scenarios/log_subject.h"
 
 namespace holdfast::scenarios {
@@ -42,12 +42,13 @@ class Run {
   Run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks, const ClusterExtras& extras)
       : plan_(plan),
         hooks_(hooks),
-        guests_(extras.state_machines),
+        state_machines_(extras.state_machines),
         rollout_(extras.earlier ? std::make_unique<Rollout>(*extras.earlier, plan) : nullptr),
-        cluster_(plan.world, plan.cluster, stacks, hooks.watcher, {guests_, rollout_.get()}),
+        cluster_(
+            plan.world, plan.cluster, stacks, hooks.watcher, {state_machines_, rollout_.get()}),
         world_(cluster_.world()) {
     world_.set_event_sink(hooks.events);
-    if (guests_) guests_->begin(cluster_);
+    if (state_machines_) state_machines_->begin(cluster_);
     if (plan.cluster.judges_conflicts != 0 && can_notice_conflicts(plan)) {
       cluster_.judge_set().conflict()->watch();
     }
@@ -58,10 +59,10 @@ class Run {
     world_.schedule(plan_.faults);
     cluster_.schedule(plan_.operations);
     if (suffer() && plan_.world.profile == sim::Profile::kDefault && recover()) {
-      guests_ ? make_last_calls() : settle();
+      state_machines_ ? make_last_calls() : settle();
     }
     if (!is_beyond()) {
-      if (guests_) guests_->finish();
+      if (state_machines_) state_machines_->finish();
       cluster_.judge_set().finish();
     }
     if (hooks_.at_end) hooks_.at_end(cluster_);
@@ -77,8 +78,8 @@ class Run {
   }
 
   void make_last_calls() {
-    guests_->begin_last_calls(core_);
-    const auto over = [&] { return guests_->last_calls_are_over(); };
+    state_machines_->begin_last_calls(core_);
+    const auto over = [&] { return state_machines_->last_calls_are_over(); };
     if (!run_until(over, plan_.events_max))
       undecided("the run reached the limit on events during its final calls");
   }
@@ -91,7 +92,7 @@ class Run {
     const std::uint64_t every = plan_.world.nodes > kNodesAtOnce ? kEventsPerRound : 1;
     std::uint64_t asked = 0;
     const auto done = [&] {
-      if (guests_) guests_->after_event();
+      if (state_machines_) state_machines_->after_event();
       return violated() || (asked++ % every == 0 && reached());
     };
     while (!violated() && !reached()) {
@@ -210,7 +211,7 @@ class Run {
     const auto by = automatic ? std::nullopt : std::optional(ids[pick]);
     properties::Progress& progress = *cluster_.judge_set().progress();
     // The log of a guest takes no entry of ours; its last calls append.
-    appended_ = guests_ != nullptr;
+    appended_ = state_machines_ != nullptr;
     if (!appended_) {
       progress.require({.goal = properties::Goal::kAppend,
                         .by = by,
@@ -384,12 +385,12 @@ class Run {
     result.simulated = world_.now() - Instant();
     result.counters = world_.counters();
     result.points = cluster_.points();
-    result.operations = guests_ ? guests_->calls() : cluster_.operations();
+    result.operations = state_machines_ ? state_machines_->calls() : cluster_.operations();
     result.violations = verdict.violations();
     result.exit_code = verdict.exit_code();
     if (!verdict.clean()) {
       result.outcome = RunOutcome::kViolated;
-      if (guests_) result.story = guests_->story();
+      if (state_machines_) result.story = state_machines_->story();
     } else if (undecided_) {
       result.outcome = RunOutcome::kUndecided;
       result.note = *undecided_;
@@ -402,7 +403,7 @@ class Run {
 
   const RunPlan& plan_;
   const RunHooks& hooks_;
-  Guests* const guests_;
+  StateMachines* const state_machines_;
   const std::unique_ptr<Rollout> rollout_;
   Cluster cluster_;
   sim::World& world_;

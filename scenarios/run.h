@@ -76,11 +76,11 @@ struct RunHooks {
 RunResult run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks = {});
 
 class EarlierRelease;
-class Guests;
+class StateMachines;
 
 // What runs on the members besides today's log.  Both may be null, and must outlive the run.
 struct ClusterExtras {
-  Guests* state_machines = nullptr;
+  StateMachines* state_machines = nullptr;
   const EarlierRelease* earlier = nullptr;
 };
 

@@ -65,10 +65,10 @@ std::optional<DiskOperation> disk_operation_of(FaultKind kind) {
   return std::nullopt;
 }
 
-std::optional<Trouble> trouble_of(FaultKind kind) {
-  if (kind == FaultKind::kLoss) return Trouble::kLoss;
-  if (kind == FaultKind::kDuplicate) return Trouble::kDuplicate;
-  if (kind == FaultKind::kCorrupt) return Trouble::kCorrupt;
+std::optional<FrameFault> trouble_of(FaultKind kind) {
+  if (kind == FaultKind::kLoss) return FrameFault::kLoss;
+  if (kind == FaultKind::kDuplicate) return FrameFault::kDuplicate;
+  if (kind == FaultKind::kCorrupt) return FrameFault::kCorrupt;
   return std::nullopt;
 }
 

@@ -4,8 +4,8 @@
 
 namespace holdfast::properties {
 
-ExactlyOnce::ExactlyOnce(const Bench& bench)
-    : Judge(kExactlyOnce, {EventKind::kAppendCalled, EventKind::kAppendReturned}, bench) {}
+ExactlyOnce::ExactlyOnce(const JudgeContext& context)
+    : Judge(kExactlyOnce, {EventKind::kAppendCalled, EventKind::kAppendReturned}, context) {}
 
 void ExactlyOnce::on_event(const Event& e) {
   if (e.kind == EventKind::kAppendCalled) {

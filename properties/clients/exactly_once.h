@@ -28,7 +28,7 @@ inline constexpr PropertyInfo kExactlyOnce{
 // judge once_per_key checks that such calls produce only one entry.
 class ExactlyOnce : public Judge {
  public:
-  explicit ExactlyOnce(const Bench& bench);
+  explicit ExactlyOnce(const JudgeContext& context);
 
   void on_event(const Event& e) override;
   void on_chosen(const Event& e, const Decision& decision) override;

@@ -18,7 +18,7 @@ std::string see_event(std::uint64_t seq) {
 
 }  // namespace
 
-History::History(const Bench& bench)
+History::History(const JudgeContext& context)
     : Judge(kHistory,
             {EventKind::kAppendCalled,
              EventKind::kAppendReturned,
@@ -31,7 +31,7 @@ History::History(const Bench& bench)
              EventKind::kReadReturned,
              EventKind::kBarrierCalled,
              EventKind::kBarrierReturned},
-            bench) {}
+            context) {}
 
 void History::on_event(const Event& e) {
   if (e.kind == EventKind::kAppendCalled) {

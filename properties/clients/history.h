@@ -31,7 +31,7 @@ inline constexpr PropertyInfo kHistory{
 // positions within one read.
 class History : public Judge {
  public:
-  explicit History(const Bench& bench);
+  explicit History(const JudgeContext& context);
 
   void on_event(const Event& e) override;
   void on_crash(NodeId node) override;

@@ -8,8 +8,8 @@
 
 namespace holdfast::properties {
 
-OncePerKey::OncePerKey(const Bench& bench)
-    : Judge(kOncePerKey, {EventKind::kAppendCalled, EventKind::kAppendReturned}, bench) {}
+OncePerKey::OncePerKey(const JudgeContext& context)
+    : Judge(kOncePerKey, {EventKind::kAppendCalled, EventKind::kAppendReturned}, context) {}
 
 void OncePerKey::on_event(const Event& e) {
   if (e.kind == EventKind::kAppendCalled) {

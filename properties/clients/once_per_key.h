@@ -25,7 +25,7 @@ inline constexpr PropertyInfo kOncePerKey{
 // them, so it cannot check how a client derives a key from bytes.
 class OncePerKey : public Judge {
  public:
-  explicit OncePerKey(const Bench& bench);
+  explicit OncePerKey(const JudgeContext& context);
 
   void on_event(const Event& e) override;
   void on_chosen(const Event& e, const Decision& decision) override;

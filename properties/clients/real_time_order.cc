@@ -4,13 +4,13 @@
 
 namespace holdfast::properties {
 
-RealTimeOrder::RealTimeOrder(const Bench& bench)
+RealTimeOrder::RealTimeOrder(const JudgeContext& context)
     : Judge(kRealTimeOrder,
             {EventKind::kAppendCalled,
              EventKind::kAppendReturned,
              EventKind::kTruncateCalled,
              EventKind::kTruncateReturned},
-            bench) {}
+            context) {}
 
 void RealTimeOrder::on_event(const Event& e) {
   if (e.kind == EventKind::kAppendCalled || e.kind == EventKind::kTruncateCalled) {

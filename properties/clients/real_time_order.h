@@ -28,7 +28,7 @@ inline constexpr PropertyInfo kRealTimeOrder{
 // appended.
 class RealTimeOrder : public Judge {
  public:
-  explicit RealTimeOrder(const Bench& bench);
+  explicit RealTimeOrder(const JudgeContext& context);
 
   void on_event(const Event& e) override;
   void on_chosen(const Event& e, const Decision& decision) override;

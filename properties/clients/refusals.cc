@@ -10,7 +10,7 @@ namespace holdfast::properties {
 
 using Kind = ReadError::Kind;
 
-Refusals::Refusals(const Bench& bench)
+Refusals::Refusals(const JudgeContext& context)
     : Judge(kRefusals,
             {EventKind::kReadCalled,
              EventKind::kReadReturned,
@@ -24,7 +24,7 @@ Refusals::Refusals(const Bench& bench)
              EventKind::kLearned,
              EventKind::kRestored,
              EventKind::kStatus},
-            bench) {}
+            context) {}
 
 void Refusals::on_event(const Event& e) {
   if (said_.size() <= e.node.value) said_.resize(e.node.value + 1U);

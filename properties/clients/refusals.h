@@ -24,7 +24,7 @@ inline constexpr PropertyInfo kRefusals{
 // succeeded.
 class Refusals : public Judge {
  public:
-  explicit Refusals(const Bench& bench);
+  explicit Refusals(const JudgeContext& context);
 
   void on_event(const Event& e) override;
   void forget_below(Position p) override;

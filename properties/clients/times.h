@@ -33,10 +33,10 @@ class Times : public Judge {
   // The largest error allowed in the timestamp of an entry.
   static constexpr std::int64_t kErrorMaxNs = 1'000'000'000;
 
-  explicit Times(const Bench& bench)
+  explicit Times(const JudgeContext& context)
       : Judge(kTimes,
               {EventKind::kAppendCalled, EventKind::kAppendReturned, EventKind::kBegin},
-              bench) {}
+              context) {}
 
   // Activates the judge.
   void watch() { watches_ = true; }

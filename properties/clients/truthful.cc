@@ -11,8 +11,8 @@ void Truthful::look(std::int64_t now_ns, const Turn& turn) {
 }
 
 void Truthful::compare(std::string_view view,
-                       std::optional<Untruth>& untruth,
-                       const Untruth& now,
+                       std::optional<WrongStreak>& untruth,
+                       const WrongStreak& now,
                        bool acknowledged) {
   if (now.says_yes == acknowledged) return untruth.reset();
   if (!untruth || untruth->says_yes != now.says_yes) untruth = now;

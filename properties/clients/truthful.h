@@ -39,7 +39,7 @@ class Truthful : public Judge {
     bool coordinator_is_ready = false;
   };
 
-  explicit Truthful(const Bench& bench) : Judge(kTruthful, {}, bench) {}
+  explicit Truthful(const JudgeContext& context) : Judge(kTruthful, {}, context) {}
 
   void allow(std::int64_t bound_ns) { bound_ns_ = bound_ns; }
 
@@ -54,19 +54,19 @@ class Truthful : public Judge {
  private:
   // A series of consecutive rounds in which the status, or the readiness, gave the same wrong
   // answer.
-  struct Untruth {
+  struct WrongStreak {
     bool says_yes = false;
     std::int64_t since_ns = 0;
   };
 
   void compare(std::string_view view,
-               std::optional<Untruth>& untruth,
-               const Untruth& now,
+               std::optional<WrongStreak>& untruth,
+               const WrongStreak& now,
                bool acknowledged);
 
   std::int64_t bound_ns_ = 0;
-  std::optional<Untruth> status_;
-  std::optional<Untruth> readiness_;
+  std::optional<WrongStreak> status_;
+  std::optional<WrongStreak> readiness_;
 };
 
 }  // namespace holdfast::properties

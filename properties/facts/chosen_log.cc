@@ -39,7 +39,7 @@ void add_life(std::vector<Voter>& lives, const ByteSet& first_lives, const Voter
   }
   // Said again: what was known when it was said first is less, and may have been counted.
   const bool again =
-      std::ranges::any_of(lives, [&](const Voter& before) { return before.is_life_of(voter); });
+      std::ranges::any_of(lives, [&](const Voter& before) { return before.same_disk_as(voter); });
   if (!again) lives.push_back(voter);
 }
 

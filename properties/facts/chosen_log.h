@@ -39,7 +39,7 @@ struct Voter {
   }
 
   // Returns true if `other` is the same member with the same disk.  `known` is not compared.
-  bool is_life_of(const Voter& other) const {
+  bool same_disk_as(const Voter& other) const {
     return index == other.index && incarnation == other.incarnation &&
            disks_lost == other.disks_lost;
   }

@@ -39,9 +39,9 @@ std::optional<Decision> open_call(const Event& e, ReplicaView& view) {
 
 Facts::Facts(Members members) : members_(std::move(members)), chosen_(founders_of(members_)) {
   const auto& ids = members_.ids;
-  HOLDFAST_REQUIRE(!ids.empty() && ids.size() <= kStranger, ids.size());
+  HOLDFAST_REQUIRE(!ids.empty() && ids.size() <= kNotMember, ids.size());
   HOLDFAST_REQUIRE(members_.quorum <= ids.size(), members_.quorum, ids.size());
-  index_.fill(kStranger);
+  index_.fill(kNotMember);
   for (std::size_t i = 0; i < ids.size(); ++i) {
     HOLDFAST_REQUIRE(i == 0 || ids[i - 1] < ids[i], ids[i]);
     index_[ids[i].value] = static_cast<std::uint8_t>(i);
@@ -50,7 +50,7 @@ Facts::Facts(Members members) : members_(std::move(members)), chosen_(founders_o
 
 std::optional<std::size_t> Facts::member(NodeId node) const {
   const std::uint8_t index = index_[node.value];
-  if (index == kStranger) return std::nullopt;
+  if (index == kNotMember) return std::nullopt;
   return index;
 }
 
@@ -184,7 +184,7 @@ void Facts::apply_list(const Event& e, ReplicaView& view) {
   for (std::size_t id = 1; id < index_.size(); ++id) {
     if ((e.word(2 + id / 64) >> id % 64 & 1) == 0) continue;
     ++count;
-    if (index_[id] != kStranger) list.members = list.members | ByteSet::of(index_[id]);
+    if (index_[id] != kNotMember) list.members = list.members | ByteSet::of(index_[id]);
   }
   list.quorum = count / 2 + 1;
   view.version = e.word(0);
@@ -193,7 +193,7 @@ void Facts::apply_list(const Event& e, ReplicaView& view) {
 
 Voter Facts::voter(NodeId node) const {
   const std::uint8_t index = index_[node.value];
-  HOLDFAST_REQUIRE(index != kStranger, node);
+  HOLDFAST_REQUIRE(index != kNotMember, node);
   const ReplicaView& view = views_[node.value];
   return {.index = index,
           .incarnation = view.incarnation,
@@ -204,7 +204,7 @@ Voter Facts::voter(NodeId node) const {
 
 std::optional<Decision> Facts::apply_vote(const Vote& vote, NodeId node) {
   const std::uint8_t index = index_[node.value];
-  if (index == kStranger || vote.position < chosen_.forgotten()) return std::nullopt;
+  if (index == kNotMember || vote.position < chosen_.forgotten()) return std::nullopt;
   auto decision = chosen_.vote(vote, voter(node));
   if (decision && vote.value.type() == ValueType::kTruncate) {
     if (const Position* to = truncates_.find(vote.value.digest)) chosen_.truncated_to(*to);

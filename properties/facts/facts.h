@@ -86,7 +86,7 @@ class Facts {
     Position from;
   };
 
-  static constexpr std::uint8_t kStranger = 255;
+  static constexpr std::uint8_t kNotMember = 255;
 
   std::optional<Decision> apply_replica(const Event& e, ReplicaView& view);
   void apply_restored(const Event& e, ReplicaView& view);

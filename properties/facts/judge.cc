@@ -34,24 +34,24 @@ void Judge::forget_below(Position) {}
 void Judge::finish() {}
 
 void Judge::violated(const Event& e, std::string text, CheckSite where) {
-  bench_.verdict.add({.property = info_.name,
-                      .failure = info_.failure,
-                      .seq = e.seq,
-                      .event_kind = event_name(e.kind),
-                      .time_ns = e.time_ns,
-                      .node = e.node,
-                      .text = with_stake(std::move(text), info_),
-                      .where = where});
+  context_.verdict.add({.property = info_.name,
+                        .failure = info_.failure,
+                        .seq = e.seq,
+                        .event_kind = event_name(e.kind),
+                        .time_ns = e.time_ns,
+                        .node = e.node,
+                        .text = with_stake(std::move(text), info_),
+                        .where = where});
 }
 
 void Judge::violated(NodeId node, std::string text, CheckSite where) {
-  bench_.verdict.add({.property = info_.name,
-                      .failure = info_.failure,
-                      .seq = facts().seq(),
-                      .time_ns = facts().time_ns(),
-                      .node = node,
-                      .text = with_stake(std::move(text), info_),
-                      .where = where});
+  context_.verdict.add({.property = info_.name,
+                        .failure = info_.failure,
+                        .seq = facts().seq(),
+                        .time_ns = facts().time_ns(),
+                        .node = node,
+                        .text = with_stake(std::move(text), info_),
+                        .where = where});
 }
 
 std::string show(ValueName value) {

@@ -54,7 +54,7 @@ struct PropertyInfo {
 
 // The shared facts that a judge reads, and the verdict to which it adds violations.  Both must
 // outlive the judge.
-struct Bench {
+struct JudgeContext {
   const Facts& facts;
   Verdict& verdict;
 };
@@ -63,10 +63,10 @@ struct Bench {
 // the shared facts have been updated with the event.  Judges do not know about each other.
 class Judge {
  public:
-  Judge(const PropertyInfo& info, KindSet kinds, const Bench& bench)
+  Judge(const PropertyInfo& info, KindSet kinds, const JudgeContext& context)
       : info_(info),
         kinds_(kinds),
-        bench_(bench) {}
+        context_(context) {}
 
   virtual ~Judge() = default;
 
@@ -109,7 +109,7 @@ class Judge {
   }
 
  protected:
-  const Facts& facts() const { return bench_.facts; }
+  const Facts& facts() const { return context_.facts; }
 
   void violated(const Event& e, std::string text, CheckSite where = CheckSite::current());
 
@@ -120,7 +120,7 @@ class Judge {
  private:
   const PropertyInfo& info_;
   KindSet kinds_;
-  Bench bench_;
+  JudgeContext context_;
 };
 
 // Format a value or a ballot for the message of a violation.

@@ -30,7 +30,8 @@ inline constexpr PropertyInfo kAvailable{
 // - while the client cannot reach the coordinator, because members do not forward appends.
 class Available : public Judge {
  public:
-  explicit Available(const Bench& bench) : Judge(kAvailable, {EventKind::kAppendReturned}, bench) {}
+  explicit Available(const JudgeContext& context)
+      : Judge(kAvailable, {EventKind::kAppendReturned}, context) {}
 
   void allow(std::int64_t bound_ns) { bound_ns_ = bound_ns; }
 

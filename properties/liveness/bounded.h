@@ -29,7 +29,7 @@ inline constexpr PropertyInfo kBounded{
 // The only memory that is measured is data waiting to be written (CommitQueue::waiting_bytes()).
 class Bounded : public Judge {
  public:
-  explicit Bounded(const Bench& bench) : Judge(kBounded, {}, bench) {}
+  explicit Bounded(const JudgeContext& context) : Judge(kBounded, {}, context) {}
 
   void on_event(const Event&) override {}
 };

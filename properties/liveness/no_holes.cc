@@ -9,7 +9,7 @@
 
 namespace holdfast::properties {
 
-NoHoles::NoHoles(const Bench& bench)
+NoHoles::NoHoles(const JudgeContext& context)
     : Judge(kNoHoles,
             {EventKind::kReadCalled,
              EventKind::kReadEntry,
@@ -19,7 +19,7 @@ NoHoles::NoHoles(const Bench& bench)
              EventKind::kAwaitReturned,
              EventKind::kBegin,
              EventKind::kRestored},
-            bench) {}
+            context) {}
 
 void NoHoles::on_event(const Event& e) {
   if (e.kind == EventKind::kReadCalled) {

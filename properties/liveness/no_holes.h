@@ -28,7 +28,7 @@ inline constexpr PropertyInfo kNoHoles{
 // call.
 class NoHoles : public Judge {
  public:
-  explicit NoHoles(const Bench& bench);
+  explicit NoHoles(const JudgeContext& context);
 
   void on_event(const Event& e) override;
   void on_chosen(const Event& e, const Decision& decision) override;

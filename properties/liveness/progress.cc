@@ -39,7 +39,7 @@ std::string_view name_of(Goal goal) {
   HOLDFAST_UNREACHABLE("goal");
 }
 
-Progress::Progress(const Bench& bench)
+Progress::Progress(const JudgeContext& context)
     : Judge(kProgress,
             {EventKind::kElectCalled,
              EventKind::kElectReturned,
@@ -53,7 +53,7 @@ Progress::Progress(const Bench& bench)
              EventKind::kCatchupReturned,
              EventKind::kStatus,
              EventKind::kRestored},
-            bench) {}
+            context) {}
 
 void Progress::on_heal(std::span<const NodeId> core) {
   healed_ = true;

@@ -58,7 +58,7 @@ struct Requirement {
 // the healed members vote to form a quorum, the cluster cannot recover, and that is not a failure.
 class Progress : public Judge {
  public:
-  explicit Progress(const Bench& bench);
+  explicit Progress(const JudgeContext& context);
 
   // Requires: on_heal() was called.
   void require(Requirement requirement);

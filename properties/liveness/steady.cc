@@ -4,8 +4,8 @@
 
 namespace holdfast::properties {
 
-Steady::Steady(const Bench& bench)
-    : Judge(kSteady, {EventKind::kElected, EventKind::kSteppedDown}, bench) {}
+Steady::Steady(const JudgeContext& context)
+    : Judge(kSteady, {EventKind::kElected, EventKind::kSteppedDown}, context) {}
 
 void Steady::on_event(const Event& e) {
   if (healed_) return;

@@ -37,7 +37,7 @@ struct SteadyLimits {
 // counts as a coordinator until it finds out that it was deposed.
 class Steady : public Judge {
  public:
-  explicit Steady(const Bench& bench);
+  explicit Steady(const JudgeContext& context);
 
   void allow(const SteadyLimits& limits) { limits_ = limits; }
 

@@ -4,8 +4,8 @@
 
 namespace holdfast::properties {
 
-Agreement::Agreement(const Bench& bench)
-    : Judge(kAgreement, {EventKind::kLearned, EventKind::kChosen}, bench) {}
+Agreement::Agreement(const JudgeContext& context)
+    : Judge(kAgreement, {EventKind::kLearned, EventKind::kChosen}, context) {}
 
 void Agreement::on_event(const Event& e) {
   if (e.kind == EventKind::kChosen) {

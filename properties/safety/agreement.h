@@ -27,7 +27,7 @@ inline constexpr PropertyInfo kAgreement{
 // validity checks that a client requested the value.
 class Agreement : public Judge {
  public:
-  explicit Agreement(const Bench& bench);
+  explicit Agreement(const JudgeContext& context);
 
   void on_event(const Event& e) override;
   void on_chosen(const Event& e, const Decision& decision) override;

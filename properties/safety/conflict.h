@@ -28,8 +28,8 @@ inline constexpr PropertyInfo kConflict{
 // coordinator.  The scenario must therefore keep the member running and connected at that time.
 class Conflict : public Judge {
  public:
-  explicit Conflict(const Bench& bench)
-      : Judge(kConflict, {EventKind::kLearned, EventKind::kStopped}, bench) {}
+  explicit Conflict(const JudgeContext& context)
+      : Judge(kConflict, {EventKind::kLearned, EventKind::kStopped}, context) {}
 
   void watch() { watches_ = true; }
 

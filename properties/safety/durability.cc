@@ -8,7 +8,7 @@
 
 namespace holdfast::properties {
 
-Durability::Durability(const Bench& bench)
+Durability::Durability(const JudgeContext& context)
     : Judge(kDurability,
             {EventKind::kAppendCalled,
              EventKind::kAppendReturned,
@@ -16,7 +16,7 @@ Durability::Durability(const Bench& bench)
              EventKind::kTruncateReturned,
              EventKind::kLearned,
              EventKind::kChosen},
-            bench) {}
+            context) {}
 
 void Durability::on_event(const Event& e) {
   if (e.kind == EventKind::kLearned) {

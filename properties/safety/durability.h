@@ -26,7 +26,7 @@ inline constexpr PropertyInfo kDurability{
 // can be read.
 class Durability : public Judge {
  public:
-  explicit Durability(const Bench& bench);
+  explicit Durability(const JudgeContext& context);
 
   void on_event(const Event& e) override;
   void on_chosen(const Event& e, const Decision& decision) override;

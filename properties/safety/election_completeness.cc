@@ -6,14 +6,14 @@
 
 namespace holdfast::properties {
 
-ElectionCompleteness::ElectionCompleteness(const Bench& bench)
+ElectionCompleteness::ElectionCompleteness(const JudgeContext& context)
     : Judge(kElectionCompleteness,
             {EventKind::kElecting,
              EventKind::kElected,
              EventKind::kProposed,
              EventKind::kAppendReturned,
              EventKind::kTruncateReturned},
-            bench) {}
+            context) {}
 
 void ElectionCompleteness::on_event(const Event& e) {
   if (e.kind == EventKind::kProposed) {

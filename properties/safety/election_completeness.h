@@ -28,7 +28,7 @@ inline constexpr PropertyInfo kElectionCompleteness{
 // agreement covers that.
 class ElectionCompleteness : public Judge {
  public:
-  explicit ElectionCompleteness(const Bench& bench);
+  explicit ElectionCompleteness(const JudgeContext& context);
 
   void on_event(const Event& e) override;
   void on_crash(NodeId node) override;

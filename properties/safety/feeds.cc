@@ -6,8 +6,8 @@
 
 namespace holdfast::properties {
 
-Feeds::Feeds(const Bench& bench)
-    : Judge(kFeeds, {EventKind::kLearned, EventKind::kListening, EventKind::kFeeding}, bench) {}
+Feeds::Feeds(const JudgeContext& context)
+    : Judge(kFeeds, {EventKind::kLearned, EventKind::kListening, EventKind::kFeeding}, context) {}
 
 void Feeds::on_event(const Event& e) {
   if (e.kind == EventKind::kLearned) {

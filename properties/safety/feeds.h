@@ -29,7 +29,7 @@ inline constexpr PropertyInfo kFeeds{
 // This judge cannot detect a listener whose upstream node stopped serving it long ago.
 class Feeds : public Judge {
  public:
-  explicit Feeds(const Bench& bench);
+  explicit Feeds(const JudgeContext& context);
 
   // Sets how long listeners may follow each other in a cycle after faults have stopped; 0 means no
   // limit.

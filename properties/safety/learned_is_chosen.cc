@@ -26,10 +26,10 @@ bool is_founded_again(const Facts& facts) {
 
 }  // namespace
 
-LearnedIsChosen::LearnedIsChosen(const Bench& bench)
+LearnedIsChosen::LearnedIsChosen(const JudgeContext& context)
     : Judge(kLearnedIsChosen,
             {EventKind::kLearned, EventKind::kChosen, EventKind::kRestoredLearned},
-            bench) {}
+            context) {}
 
 void LearnedIsChosen::on_event(const Event& e) {
   if (e.kind == EventKind::kLearned) {

@@ -25,7 +25,7 @@ inline constexpr PropertyInfo kLearnedIsChosen{
 // checks that when the node next starts.
 class LearnedIsChosen : public Judge {
  public:
-  explicit LearnedIsChosen(const Bench& bench);
+  explicit LearnedIsChosen(const JudgeContext& context);
 
   void on_event(const Event& e) override;
 

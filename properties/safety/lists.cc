@@ -9,13 +9,13 @@
 
 namespace holdfast::properties {
 
-Lists::Lists(const Bench& bench)
+Lists::Lists(const JudgeContext& context)
     : Judge(kLists,
             {EventKind::kMembersChanged,
              EventKind::kSettled,
              EventKind::kProposed,
              EventKind::kAccepted},
-            bench) {}
+            context) {}
 
 void Lists::on_event(const Event& e) {
   if (e.kind == EventKind::kAccepted) {
@@ -57,7 +57,7 @@ void Lists::add(Ballot ballot, Position upto, NodeId node) {
   }
   // Said again: what it knew when it said so first may have been counted.
   const bool again = std::ranges::any_of(
-      to->voters, [&](const Voter& before) { return before.is_life_of(voter); });
+      to->voters, [&](const Voter& before) { return before.same_disk_as(voter); });
   if (!again) to->voters.push_back(voter);
 }
 

@@ -29,7 +29,7 @@ inline constexpr PropertyInfo kLists{
 // that preceded the write, not the contents of the list.
 class Lists : public Judge {
  public:
-  explicit Lists(const Bench& bench);
+  explicit Lists(const JudgeContext& context);
 
   void on_event(const Event& e) override;
 

@@ -19,7 +19,7 @@ Incarnations::Entry known_of(const Event& e) {
 
 }  // namespace
 
-Monotonic::Monotonic(const Bench& bench)
+Monotonic::Monotonic(const JudgeContext& context)
     : Judge(kMonotonic,
             {EventKind::kRestored,
              EventKind::kRestoredLearned,
@@ -35,7 +35,7 @@ Monotonic::Monotonic(const Bench& bench)
              EventKind::kElected,
              EventKind::kProposed,
              EventKind::kOlderCopy},
-            bench) {}
+            context) {}
 
 std::string Monotonic::lost_text(const Record& record, Ballot performed) {
   if (performed < record.performed) {

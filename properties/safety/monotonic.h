@@ -39,7 +39,7 @@ inline constexpr PropertyInfo kMonotonic{
 // not forget a learned position that it has once restored from disk.
 class Monotonic : public Judge {
  public:
-  explicit Monotonic(const Bench& bench);
+  explicit Monotonic(const JudgeContext& context);
 
   void on_event(const Event& e) override;
   void on_crash(NodeId node) override;

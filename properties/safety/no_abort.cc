@@ -4,7 +4,7 @@
 
 namespace holdfast::properties {
 
-NoAbort::NoAbort(const Bench& bench) : Judge(kNoAbort, {EventKind::kStopped}, bench) {}
+NoAbort::NoAbort(const JudgeContext& context) : Judge(kNoAbort, {EventKind::kStopped}, context) {}
 
 void NoAbort::on_event(const Event& e) {
   if (excused_.test(e.node.value)) return;

@@ -21,7 +21,7 @@ inline constexpr PropertyInfo kNoAbort{
 // restarts.  It therefore cannot detect an unjustified stop of such a node.
 class NoAbort : public Judge {
  public:
-  explicit NoAbort(const Bench& bench);
+  explicit NoAbort(const JudgeContext& context);
 
   void on_event(const Event& e) override;
   void on_storage_fault(NodeId node) override;

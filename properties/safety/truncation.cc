@@ -10,10 +10,10 @@
 
 namespace holdfast::properties {
 
-Truncation::Truncation(const Bench& bench)
+Truncation::Truncation(const JudgeContext& context)
     : Judge(kTruncation,
             {EventKind::kRestored, EventKind::kBegin, EventKind::kLearned, EventKind::kAccepted},
-            bench) {}
+            context) {}
 
 void Truncation::on_event(const Event& e) {
   if (e.kind == EventKind::kLearned) {

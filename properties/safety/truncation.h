@@ -24,7 +24,7 @@ inline constexpr PropertyInfo kTruncation{
 // accepts the events of one step of a node in any order.
 class Truncation : public Judge {
  public:
-  explicit Truncation(const Bench& bench);
+  explicit Truncation(const JudgeContext& context);
 
   void on_event(const Event& e) override;
   void on_chosen(const Event& e, const Decision& decision) override;

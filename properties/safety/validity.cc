@@ -6,14 +6,14 @@
 
 namespace holdfast::properties {
 
-Validity::Validity(const Bench& bench)
+Validity::Validity(const JudgeContext& context)
     : Judge(kValidity,
             {EventKind::kAppendCalled,
              EventKind::kTruncateCalled,
              EventKind::kProposed,
              EventKind::kChosen,
              EventKind::kLearned},
-            bench) {}
+            context) {}
 
 void Validity::on_event(const Event& e) {
   if (e.kind == EventKind::kAppendCalled) {

@@ -22,7 +22,7 @@ inline constexpr PropertyInfo kValidity{
 // the same digest.  It does not check positions that were in a data directory before the run.
 class Validity : public Judge {
  public:
-  explicit Validity(const Bench& bench);
+  explicit Validity(const JudgeContext& context);
 
   void on_event(const Event& e) override;
   void on_chosen(const Event& e, const Decision& decision) override;

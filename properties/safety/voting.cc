@@ -19,12 +19,12 @@ bool holds_vote_of(const Tally& tally, const Voter& life) {
   // Where lives are not listed all are first ones.
   if (tally.lives.empty()) return life.incarnation == Incarnation{} && life.disks_lost == 0;
   return std::ranges::any_of(tally.lives,
-                             [&](const Voter& voter) { return voter.is_life_of(life); });
+                             [&](const Voter& voter) { return voter.same_disk_as(life); });
 }
 
 }  // namespace
 
-Voting::Voting(const Bench& bench)
+Voting::Voting(const JudgeContext& context)
     : Judge(kVoting,
             {EventKind::kPromised,
              EventKind::kAccepted,
@@ -33,8 +33,8 @@ Voting::Voting(const Bench& bench)
              EventKind::kStatus,
              EventKind::kVouched,
              EventKind::kSettled},
-            bench),
-      acceptors_(bench.facts.members().ids.size()) {}
+            context),
+      acceptors_(context.facts.members().ids.size()) {}
 
 void Voting::on_event(const Event& e) {
   const auto member = facts().member(e.node);
@@ -226,14 +226,14 @@ bool Voting::can_be_chosen_under(std::uint64_t version,
       votes != nullptr ? *votes : Tally{.ballot = ballot, .value = {}, .version = version};
   for (std::size_t i = 0; i < acceptors_.size(); ++i) {
     const bool may = replica(i).version <= version && can_vote(i, p, slot, ballot);
-    if (may) possible.add(present_life(i));
+    if (may) possible.add(present_voter(i));
   }
   return facts().chosen().decides(possible);
 }
 
 bool Voting::can_vote(std::size_t member, Position p, const ChosenSlot& slot, Ballot ballot) const {
   if (replica(member).status != Status::kVoting || promised(member, p) > ballot) return false;
-  const Voter life = present_life(member);
+  const Voter life = present_voter(member);
   bool voted = false;
   for_each_tally(slot, [&](const Tally& tally) {
     voted = voted || (tally.ballot == ballot && holds_vote_of(tally, life));
@@ -242,7 +242,7 @@ bool Voting::can_vote(std::size_t member, Position p, const ChosenSlot& slot, Ba
 }
 
 // As it would vote if it began anew: what it knows is what its disk holds.
-Voter Voting::present_life(std::size_t member) const {
+Voter Voting::present_voter(std::size_t member) const {
   const ReplicaView& view = replica(member);
   const std::vector<Incarnation>& known = acceptors_[member].known;
   return {

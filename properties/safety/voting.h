@@ -36,7 +36,7 @@ inline constexpr PropertyInfo kVoting{
 // detect a wrong rule as long as the resulting votes happen to be safe.
 class Voting : public Judge {
  public:
-  explicit Voting(const Bench& bench);
+  explicit Voting(const JudgeContext& context);
 
   void on_event(const Event& e) override;
   void on_wipe(NodeId node) override;
@@ -95,7 +95,7 @@ class Voting : public Judge {
                            Ballot ballot,
                            const Tally* votes) const;
   bool can_vote(std::size_t member, Position p, const ChosenSlot& slot, Ballot ballot) const;
-  Voter present_life(std::size_t member) const;
+  Voter present_voter(std::size_t member) const;
 
   const ReplicaView& replica(std::size_t member) const {
     return facts().replica(facts().members().ids[member]);

@@ -6,13 +6,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
 
 TEST(Agreement, OneValueLearnedByAllIsClean) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.append(2, 1);
@@ -22,7 +22,7 @@ TEST(Agreement, OneValueLearnedByAllIsClean) {
 }
 
 TEST(Agreement, TwoValuesLearnedAtOnePosition) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.append_called(2, 2, entry(2));
@@ -32,7 +32,7 @@ TEST(Agreement, TwoValuesLearnedAtOnePosition) {
 }
 
 TEST(Agreement, NopAgainstAppend) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.learned(2, 0, Value::nop());
@@ -40,7 +40,7 @@ TEST(Agreement, NopAgainstAppend) {
 }
 
 TEST(Agreement, TwoQuorumsForTwoValuesAreSeenBeforeAnybodyLearns) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.append_called(2, 2, entry(2));
@@ -54,7 +54,7 @@ TEST(Agreement, TwoQuorumsForTwoValuesAreSeenBeforeAnybodyLearns) {
 }
 
 TEST(Agreement, AMinorityValueReplacedByAnotherIsNoDisagreement) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.accepted(1, 0, ballot(5), entry(1));
@@ -67,7 +67,7 @@ TEST(Agreement, AMinorityValueReplacedByAnotherIsNoDisagreement) {
 }
 
 TEST(Agreement, ATombstoneBelowATruncateStandsForAnyValue) {
-  Story run;
+  EventScript run;
   run.boot_all();
   for (std::uint64_t p = 0; p < 4; ++p)
     run.append(p + 1, p);
@@ -82,7 +82,7 @@ TEST(Agreement, ATombstoneBelowATruncateStandsForAnyValue) {
 }
 
 TEST(Agreement, ATombstoneAtTheFirstKeptPositionIsNot) {
-  Story run;
+  EventScript run;
   run.boot_all();
   for (std::uint64_t p = 0; p < 4; ++p)
     run.append(p + 1, p);
@@ -97,7 +97,7 @@ TEST(Agreement, AtHighPositions) {
                                     (std::uint64_t{1} << 32) - 2,
                                     std::uint64_t{9'999'999'998},
                                     ~std::uint64_t{0} - 300}) {
-    Story run;
+    EventScript run;
     run.boot_all({.begin = start});
     for (std::uint64_t i = 0; i < 5; ++i)
       run.append(i + 1, start + i);

@@ -7,13 +7,15 @@
 
 #include "protocol/model/read_error.h"
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
 
 // Whether the first violation of the property has the words, and no further digit after them.
-testing::AssertionResult says(Story& run, std::string_view property, const std::string& words) {
+testing::AssertionResult says(EventScript& run,
+                              std::string_view property,
+                              const std::string& words) {
   for (const Violation& violation : run.judge_set().verdict().violations()) {
     if (violation.property != property) continue;
     const std::string text = violation.text + ".";
@@ -26,21 +28,21 @@ testing::AssertionResult says(Story& run, std::string_view property, const std::
                                      << run.describe();
 }
 
-Story booted() {
-  Story run;
+EventScript booted() {
+  EventScript run;
   run.boot_all();
   return run;
 }
 
 TEST(Claim, APromiseAndAVoteThatAreNotOnTheDisk) {
-  Story run = booted();
+  EventScript run = booted();
   run.promises_are_told();
   run.promised(2, ballot(3, 2));
   const std::string promise = run.last();
   run.accepted(2, 0, ballot(2), entry(1));
   EXPECT_TRUE(says(run, "monotonic", "below the promise 3.0.2 made" + promise));
 
-  Story lost = booted();
+  EventScript lost = booted();
   lost.accepted(2, 0, ballot(1), entry(1));
   lost.accepted(2, 0, ballot(3, 2), entry(1));
   const std::string vote = lost.last();
@@ -51,7 +53,7 @@ TEST(Claim, APromiseAndAVoteThatAreNotOnTheDisk) {
 }
 
 TEST(Claim, TwoValuesAtOnePosition) {
-  Story run = booted();
+  EventScript run = booted();
   run.accepted(1, 0, ballot(5), entry(1));
   const std::string first_vote = run.last().substr(4);
   run.accepted(2, 0, ballot(5), entry(1));
@@ -65,7 +67,7 @@ TEST(Claim, TwoValuesAtOnePosition) {
 }
 
 TEST(Claim, AnAcknowledgementThatIsOverlooked) {
-  Story run = booted();
+  EventScript run = booted();
   run.append(1, 0);
   run.append(2, 1);
   const std::string acknowledged = "acknowledged" + run.last();
@@ -80,7 +82,7 @@ TEST(Claim, AnAcknowledgementThatIsOverlooked) {
 }
 
 TEST(Claim, AnAppendThatFailedOrIsThereAlready) {
-  Story run = booted();
+  EventScript run = booted();
   run.append_called(1, 1, entry(1));
   run.append_returned(1, 1, Outcome::kFailed);
   const std::string failed = run.last();
@@ -93,7 +95,7 @@ TEST(Claim, AnAppendThatFailedOrIsThereAlready) {
 }
 
 TEST(Claim, WhatAReplicaHasLearnedOrTruncated) {
-  Story run = booted();
+  EventScript run = booted();
   run.append(1, 0);
   run.choose(1, entry(2));
   run.learned(1, 1, entry(2));
@@ -103,7 +105,7 @@ TEST(Claim, WhatAReplicaHasLearnedOrTruncated) {
       1, EventKind::kReadRefused, {50, static_cast<std::uint64_t>(ReadError::Kind::kMissing), 1});
   EXPECT_TRUE(says(run, "refusals", "it was learned" + learned));
 
-  Story back = booted();
+  EventScript back = booted();
   back.append(1, 0);
   back.truncate_called(1, 2, 1);
   back.choose(1, Value::truncate({1}));
@@ -115,7 +117,7 @@ TEST(Claim, WhatAReplicaHasLearnedOrTruncated) {
 }
 
 TEST(Claim, TwoListsOfOneVersion) {
-  Story run = booted();
+  EventScript run = booted();
   run.event(1, EventKind::kMembersChanged, {1, 77, 0b0110, 0, 0, 0});
   const std::string first = run.last();
   run.event(2, EventKind::kMembersChanged, {1, 78, 0b1100, 0, 0, 0});
@@ -127,13 +129,13 @@ TEST(Claim, AJudgeFromElsewhereSaysItsOwnStake) {
       .name = "own", .statement = "", .reference = "", .impact = "money"};
 
   struct Own : Judge {
-    explicit Own(const Bench& bench) : Judge(kOwn, {EventKind::kBooted}, bench) {}
+    explicit Own(const JudgeContext& context) : Judge(kOwn, {EventKind::kBooted}, context) {}
 
     void on_event(const Event& e) override { violated(e, "it boots"); }
   };
 
-  Story run;
-  run.judge_set().seat(std::make_unique<Own>(run.judge_set().bench()));
+  EventScript run;
+  run.judge_set().add_judge(std::make_unique<Own>(run.judge_set().context()));
   run.boot(1);
   EXPECT_TRUE(says(run, "own", "it boots; impact: money"));
 }

@@ -5,7 +5,7 @@
 
 #include "protocol/model/replica_store.h"
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
@@ -15,7 +15,7 @@ using testing::HasSubstr;
 constexpr std::int64_t kBound = 1'000'000'000;
 
 TEST(Available, ObjectsOnlyAfterTheBoundWithoutAnExcuse) {
-  Story run;
+  EventScript run;
   Available& judge = *run.judge_set().available();
   judge.allow(kBound);
   judge.look(kBound);
@@ -29,7 +29,7 @@ TEST(Available, ObjectsOnlyAfterTheBoundWithoutAnExcuse) {
 
 TEST(Available, OnlyAnAcknowledgementCounts) {
   for (const Outcome outcome : {Outcome::kOk, Outcome::kFailed, Outcome::kUnknown}) {
-    Story run;
+    EventScript run;
     run.judge_set().available()->allow(kBound);
     run.wait(kBound);
     run.event(1, EventKind::kAppendCalled, {1, 2, 0, 0});
@@ -40,7 +40,7 @@ TEST(Available, OnlyAnAcknowledgementCounts) {
 }
 
 TEST(Truthful, EachViewMayBeWrongForAWhile) {
-  Story run;
+  EventScript run;
   Truthful& judge = *run.judge_set().truthful();
   judge.allow(kBound);
   judge.look(0, {.status_says_yes = true});
@@ -56,7 +56,7 @@ TEST(Truthful, EachViewMayBeWrongForAWhile) {
 }
 
 TEST(Truthful, AFalseAlarmIsWrongAsWell) {
-  Story run;
+  EventScript run;
   run.judge_set().truthful()->allow(kBound);
   for (const std::int64_t now : {kBound, 3 * kBound})
     run.judge_set().truthful()->look(now, {.acknowledged = true, .coordinator_is_ready = true});
@@ -64,7 +64,7 @@ TEST(Truthful, AFalseAlarmIsWrongAsWell) {
 }
 
 std::size_t conflicts(std::uint64_t second_digest, std::optional<StoreError::Kind> stop) {
-  Story run({{1}, {2}, {3}}, 2, Profile::kBeyond);
+  EventScript run({{1}, {2}, {3}}, 2, Profile::kBeyond);
   run.judge_set().conflict()->watch();
   run.boot_all();
   const std::uint64_t flags = event_flags(Value::nop(), true);

@@ -3,13 +3,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
 
 TEST(Durability, AcknowledgedBeforeAQuorum) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.accepted(1, 0, ballot(5), entry(1));
@@ -18,7 +18,7 @@ TEST(Durability, AcknowledgedBeforeAQuorum) {
 }
 
 TEST(Durability, AcknowledgedAtAnothersPosition) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.append_called(1, 2, entry(2));
@@ -27,7 +27,7 @@ TEST(Durability, AcknowledgedAtAnothersPosition) {
 }
 
 TEST(Durability, AnAcknowledgedValueIsReplaced) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.accepted(2, 0, ballot(9, 3), Value::nop());
@@ -37,7 +37,7 @@ TEST(Durability, AnAcknowledgedValueIsReplaced) {
 }
 
 TEST(Durability, ATombstoneReplacesOnlyWhatIsTruncated) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.append(2, 1);
@@ -49,7 +49,7 @@ TEST(Durability, ATombstoneReplacesOnlyWhatIsTruncated) {
 }
 
 TEST(Durability, AnUnknownOutcomeMayAppearLaterOrNever) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.append_called(1, 2, entry(2));
@@ -64,7 +64,7 @@ TEST(Durability, AnUnknownOutcomeMayAppearLaterOrNever) {
 }
 
 TEST(Durability, TheOneCopyLeftIsEnough) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.choose(0, entry(1));
@@ -75,7 +75,7 @@ TEST(Durability, TheOneCopyLeftIsEnough) {
 }
 
 TEST(Durability, NoCopyIsLeftAtTheEnd) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.choose(0, entry(1));
@@ -87,7 +87,7 @@ TEST(Durability, NoCopyIsLeftAtTheEnd) {
 }
 
 TEST(Durability, AnAcknowledgedTruncateIsHeldToo) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.truncate_called(1, 2, 1);
@@ -96,7 +96,7 @@ TEST(Durability, AnAcknowledgedTruncateIsHeldToo) {
 }
 
 TEST(Durability, AcknowledgedWithoutACall) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_returned(1, 1, Outcome::kOk, 0);
   EXPECT_EQ(run.count("durability"), 1u);

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
@@ -11,7 +11,7 @@ namespace {
 using testing::HasSubstr;
 
 TEST(ElectionCompleteness, ElectedWithEverything) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.append(2, 1);
@@ -21,7 +21,7 @@ TEST(ElectionCompleteness, ElectedWithEverything) {
 }
 
 TEST(ElectionCompleteness, AnEmptyLogHasNoEnd) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.electing(2, ballot(8, 2));
   run.elected(2, ballot(8, 2), kNoPosition);
@@ -29,7 +29,7 @@ TEST(ElectionCompleteness, AnEmptyLogHasNoEnd) {
 }
 
 TEST(ElectionCompleteness, TheEndIsBelowAnAcknowledgedPosition) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.append(2, 1);
@@ -40,7 +40,7 @@ TEST(ElectionCompleteness, TheEndIsBelowAnAcknowledgedPosition) {
 }
 
 TEST(ElectionCompleteness, NoEndAtAll) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.electing(2, ballot(8, 2));
@@ -50,7 +50,7 @@ TEST(ElectionCompleteness, NoEndAtAll) {
 
 // Comparing with what is acknowledged when the election ends is wrong.
 TEST(ElectionCompleteness, WhatIsAcknowledgedDuringTheElectionDoesNotCount) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.electing(2, ballot(8, 2));
@@ -62,7 +62,7 @@ TEST(ElectionCompleteness, WhatIsAcknowledgedDuringTheElectionDoesNotCount) {
 }
 
 TEST(ElectionCompleteness, TheReplicaBesideHasAHole) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.append_called(1, 2, entry(2));
@@ -77,7 +77,7 @@ TEST(ElectionCompleteness, TheReplicaBesideHasAHole) {
 }
 
 TEST(ElectionCompleteness, WhatWasLearnedInMemoryIsGoneAfterACrash) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.crash(3);
@@ -88,7 +88,7 @@ TEST(ElectionCompleteness, WhatWasLearnedInMemoryIsGoneAfterACrash) {
 }
 
 TEST(ElectionCompleteness, ATruncatedPrefixCountsAsLearned) {
-  Story run;
+  EventScript run;
   run.boot_all();
   for (std::uint64_t p = 0; p < 4; ++p)
     run.append(p + 1, p);
@@ -102,7 +102,7 @@ TEST(ElectionCompleteness, ATruncatedPrefixCountsAsLearned) {
 }
 
 TEST(ElectionCompleteness, ElectedAtABallotNobodyAnnounced) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.electing(2, ballot(8, 2));
   run.elected(2, ballot(9, 2), kNoPosition);
@@ -110,7 +110,7 @@ TEST(ElectionCompleteness, ElectedAtABallotNobodyAnnounced) {
 }
 
 TEST(ElectionCompleteness, AnElectionDiesWithItsNode) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.electing(2, ballot(8, 2));
   run.crash(2);
@@ -120,7 +120,7 @@ TEST(ElectionCompleteness, AnElectionDiesWithItsNode) {
 }
 
 TEST(ElectionCompleteness, TheCoordinatorWritesInsideItsFill) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.append_called(2, 2, entry(2));

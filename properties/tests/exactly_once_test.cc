@@ -3,13 +3,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
 
 TEST(ExactlyOnce, OneCallAtTwoPositions) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.choose(0, entry(1));
@@ -19,7 +19,7 @@ TEST(ExactlyOnce, OneCallAtTwoPositions) {
 }
 
 TEST(ExactlyOnce, TheClientRetriedItself) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.choose(0, entry(1));
@@ -32,7 +32,7 @@ TEST(ExactlyOnce, TheClientRetriedItself) {
 }
 
 TEST(ExactlyOnce, MoreVotesForTheSamePositionAreOneDecision) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.choose(0, entry(1));
@@ -43,7 +43,7 @@ TEST(ExactlyOnce, MoreVotesForTheSamePositionAreOneDecision) {
 }
 
 TEST(ExactlyOnce, AFailedAppendWasChosenAlready) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.choose(0, entry(1));
@@ -52,7 +52,7 @@ TEST(ExactlyOnce, AFailedAppendWasChosenAlready) {
 }
 
 TEST(ExactlyOnce, AFailedAppendIsChosenLater) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.append_returned(1, 1, Outcome::kFailed);

@@ -5,7 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
@@ -39,7 +39,7 @@ class FeedsTest : public ::testing::Test {
 
   std::size_t objections() { return run_.count("feeds"); }
 
-  Story run_;
+  EventScript run_;
 };
 
 TEST_F(FeedsTest, positions_come_one_after_the_other) {
@@ -54,7 +54,7 @@ TEST_F(FeedsTest, positions_come_one_after_the_other) {
 
 // Members tell it what they learn as soon as a list names it, which it may not have heard of.
 TEST(Feeds, a_machine_that_joins_hears_of_it_in_any_order) {
-  Story run({{1}, {2}, {3}, {4}}, 2, Profile::kBudget, 1 << 16, 3);
+  EventScript run({{1}, {2}, {3}, {4}}, 2, Profile::kBudget, 1 << 16, 3);
   for (std::uint8_t node = 1; node <= 3; ++node)
     run.boot(node);
   run.boot(4, {.status = Status::kEmpty});

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
@@ -11,7 +11,7 @@ namespace {
 using testing::HasSubstr;
 
 // Only what a client sees: the other judges have nothing to go by and are not asked.
-class Clients : public Story {
+class Clients : public EventScript {
  public:
   void ack(std::uint64_t op, std::uint64_t number, std::uint64_t p) {
     append_called(1, op, entry(number));

@@ -9,7 +9,7 @@
 
 #include "properties/catalog.h"
 #include "properties/impacts.h"
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
@@ -35,9 +35,9 @@ TEST(Catalog, EveryJudgeIsItsRow) {
 }
 
 TEST(Catalog, BeyondTheBudgetOnlyWhatHoldsIsJudged) {
-  Story run({{1}, {2}, {3}}, 2, Profile::kBeyond);
+  EventScript run({{1}, {2}, {3}}, 2, Profile::kBeyond);
   std::set<std::string_view> names;
-  for (const PropertyInfo* info : run.judge_set().sitting())
+  for (const PropertyInfo* info : run.judge_set().active_properties())
     names.insert(info->name);
   EXPECT_EQ(
       names,
@@ -46,7 +46,7 @@ TEST(Catalog, BeyondTheBudgetOnlyWhatHoldsIsJudged) {
 }
 
 TEST(NoAbort, AStopWithoutAStorageFault) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.event(2, EventKind::kStopped, {0}, "sync failed");
   EXPECT_EQ(run.count("no_abort"), 1u);
@@ -55,7 +55,7 @@ TEST(NoAbort, AStopWithoutAStorageFault) {
 }
 
 TEST(NoAbort, AStorageFaultExcusesItsNodeOnly) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.judge_set().on_storage_fault({2});
   run.event(2, EventKind::kStopped, {0}, "sync failed");
@@ -65,7 +65,7 @@ TEST(NoAbort, AStorageFaultExcusesItsNodeOnly) {
 }
 
 TEST(NoAbort, ADeadProcessIsACrash) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.judge_set().on_abort({2}, "check failed");
   EXPECT_EQ(run.count("no_abort"), 1u);
@@ -95,7 +95,7 @@ TEST(Verdict, AFloodIsCountedNotKept) {
 }
 
 TEST(Verdict, AViolationSaysWhereItsCheckIs) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.learned(2, 0, Value::nop());
@@ -113,12 +113,12 @@ TEST(Verdict, AViolationSaysWhereItsCheckIs) {
 using JudgeSetDeathTest = testing::Test;
 
 TEST(JudgeSetDeathTest, AnEventWithAWordMissingIsRefused) {
-  Story run;
+  EventScript run;
   EXPECT_DEATH(run.event(1, EventKind::kAccepted, {1, 2, 3}), "words");
 }
 
 TEST(JudgeSetDeathTest, AnUnknownKindIsRefused) {
-  Story run;
+  EventScript run;
   EXPECT_DEATH(run.event(1, static_cast<EventKind>(63), {}), "words");
 }
 

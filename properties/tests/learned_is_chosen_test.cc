@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
@@ -11,7 +11,7 @@ namespace {
 using testing::HasSubstr;
 
 TEST(LearnedIsChosen, LearnedOnTheFirstAck) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.accepted(1, 0, ballot(5), entry(1));
@@ -21,7 +21,7 @@ TEST(LearnedIsChosen, LearnedOnTheFirstAck) {
 }
 
 TEST(LearnedIsChosen, OneMemberVotingTwiceIsNoQuorum) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.accepted(1, 0, ballot(5), entry(1));
@@ -31,7 +31,7 @@ TEST(LearnedIsChosen, OneMemberVotingTwiceIsNoQuorum) {
 }
 
 TEST(LearnedIsChosen, VotesAtTwoBallotsDoNotAddUp) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.accepted(1, 0, ballot(5), entry(1));
@@ -41,7 +41,7 @@ TEST(LearnedIsChosen, VotesAtTwoBallotsDoNotAddUp) {
 }
 
 TEST(LearnedIsChosen, AStrangersVoteDoesNotCount) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.accepted(1, 0, ballot(5), entry(1));
@@ -51,7 +51,7 @@ TEST(LearnedIsChosen, AStrangersVoteDoesNotCount) {
 }
 
 TEST(LearnedIsChosen, ALifeKilledBeforeItSaidItsNumberVotesUnderIt) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.event(1, EventKind::kKnown, {2, 1, 0});
@@ -65,7 +65,7 @@ TEST(LearnedIsChosen, ALifeKilledBeforeItSaidItsNumberVotesUnderIt) {
 }
 
 TEST(LearnedIsChosen, TheVoteOfALaterWipedNodeHappened) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.accepted(1, 0, ballot(5), entry(1));
@@ -79,7 +79,7 @@ TEST(LearnedIsChosen, TheVoteOfALaterWipedNodeHappened) {
 }
 
 TEST(LearnedIsChosen, SaidChosenBelowAQuorumAtThatBallot) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.choose(0, entry(1), ballot(5));
@@ -91,7 +91,7 @@ TEST(LearnedIsChosen, SaidChosenBelowAQuorumAtThatBallot) {
 }
 
 TEST(LearnedIsChosen, AFillMayChooseTheSameValueAgain) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.choose(0, entry(1), ballot(5));
@@ -104,7 +104,7 @@ TEST(LearnedIsChosen, AFillMayChooseTheSameValueAgain) {
 }
 
 TEST(LearnedIsChosen, ATombstoneBeforeAnyTruncateIsChosen) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.append(2, 1);
@@ -115,7 +115,7 @@ TEST(LearnedIsChosen, ATombstoneBeforeAnyTruncateIsChosen) {
 }
 
 TEST(LearnedIsChosen, ALearnedMarkFoundOnDiskNeedsAQuorum) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.append_called(1, 2, entry(2));
@@ -129,7 +129,7 @@ TEST(LearnedIsChosen, ALearnedMarkFoundOnDiskNeedsAQuorum) {
 // How often the judge objects to a value without votes, after so many members have lost their disks
 // and vote again with this number.
 std::size_t objections_after_wipes(std::uint8_t wiped, Incarnation number) {
-  Story run({{1}, {2}, {3}}, 2, Profile::kBeyond);
+  EventScript run({{1}, {2}, {3}}, 2, Profile::kBeyond);
   run.boot_all();
   for (std::uint8_t n = 1; n <= wiped; ++n) {
     run.wipe(n);
@@ -148,7 +148,7 @@ TEST(LearnedIsChosen, DoesNotApplyToALogThatWasFoundedAgain) {
 }
 
 TEST(LearnedIsChosen, ADirectoryFromBeforeTheRunIsTakenForGranted) {
-  Story run;
+  EventScript run;
   run.boot_all({.begin = 100, .learned = {{100, 120}}});
   run.learned(2, 110, entry(1));
   run.append(2, 121);
@@ -159,7 +159,7 @@ TEST(LearnedIsChosen, ADirectoryFromBeforeTheRunIsTakenForGranted) {
 }
 
 TEST(LearnedIsChosen, VotesFoundBeforeTheRunMakeAQuorumWithThoseOfIt) {
-  Story run;
+  EventScript run;
   run.boot(
       1,
       {.records = {

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
@@ -13,15 +13,15 @@ using testing::HasSubstr;
 // Bit n is member n.
 constexpr std::uint64_t kAll = 0b1110;
 
-void changed(Story& run, std::uint8_t node, std::uint64_t version, std::uint64_t ids) {
+void changed(EventScript& run, std::uint8_t node, std::uint64_t version, std::uint64_t ids) {
   run.event(node, EventKind::kMembersChanged, {version, version * 100 + ids, ids, 0, 0, 0});
 }
 
-void confirmed(Story& run, std::uint8_t node, std::uint64_t upto) {
+void confirmed(EventScript& run, std::uint8_t node, std::uint64_t upto) {
   run.event(node, EventKind::kSettled, {ballot(5).value, upto, 1});
 }
 
-void written(Story& run, std::uint64_t position) {
+void written(EventScript& run, std::uint64_t position) {
   constexpr std::uint64_t kList = 4 | static_cast<std::uint64_t>(ValueType::kNop) << 8;
   run.event(1, EventKind::kProposed, {position, ballot(5).value, kList, 99});
 }
@@ -35,7 +35,7 @@ class ListsTest : public ::testing::Test {
     run_.elected(1, ballot(5), 0);
   }
 
-  Story run_;
+  EventScript run_;
 };
 
 TEST_F(ListsTest, a_quorum_confirms_first) {

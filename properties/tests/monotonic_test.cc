@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
@@ -12,8 +12,8 @@ using testing::HasSubstr;
 using Record = Directory::Record;
 
 // Node 2 voted for entry 1 at position 0, ballot 5, and then crashed.
-Story voted_and_crashed() {
-  Story run;
+EventScript voted_and_crashed() {
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.promised(2, ballot(5));
@@ -27,7 +27,7 @@ Record record(std::uint64_t p, Ballot promised, Ballot performed, std::optional<
 }
 
 TEST(Monotonic, EverythingSaidIsThere) {
-  Story run = voted_and_crashed();
+  EventScript run = voted_and_crashed();
   run.boot(2, {.promised = ballot(5), .records = {record(0, ballot(5), ballot(5), entry(1))}});
   run.promised(2, ballot(6));
   run.finish();
@@ -35,7 +35,7 @@ TEST(Monotonic, EverythingSaidIsThere) {
 }
 
 TEST(Monotonic, MoreThanWasSaidMayBeThere) {
-  Story run = voted_and_crashed();
+  EventScript run = voted_and_crashed();
   run.append_called(1, 2, entry(2));
   run.boot(
       2,
@@ -46,7 +46,7 @@ TEST(Monotonic, MoreThanWasSaidMayBeThere) {
 }
 
 TEST(Monotonic, TheVoteMayBeLearnedByThen) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.crash(2);
@@ -56,8 +56,8 @@ TEST(Monotonic, TheVoteMayBeLearnedByThen) {
 }
 
 // Node 2 said that it knows member 3 as incarnation 2, of which 1 was about to vote.
-Story vouched_and_crashed() {
-  Story run;
+EventScript vouched_and_crashed() {
+  EventScript run;
   run.boot_all();
   run.event(2, EventKind::kKnown, {3, 2, 1});
   run.event(2, EventKind::kVouched, {3, 2, 1});
@@ -68,7 +68,7 @@ Story vouched_and_crashed() {
 
 TEST(Monotonic, TheNumbersThatWereSaidOrHigherOnesAreThere) {
   for (const std::uint64_t voted : {1, 2}) {
-    Story run = vouched_and_crashed();
+    EventScript run = vouched_and_crashed();
     run.event(2, EventKind::kKnown, {3, 2, voted});
     run.finish();
     EXPECT_CLEAN(run);
@@ -76,7 +76,7 @@ TEST(Monotonic, TheNumbersThatWereSaidOrHigherOnesAreThere) {
 }
 
 TEST(Monotonic, ANumberThatIsRegisteredIsLost) {
-  Story run = vouched_and_crashed();
+  EventScript run = vouched_and_crashed();
   run.event(2, EventKind::kKnown, {3, 1, 1});
   run.finish();
   EXPECT_THAT(run.describe(),
@@ -84,20 +84,20 @@ TEST(Monotonic, ANumberThatIsRegisteredIsLost) {
 }
 
 TEST(Monotonic, ANumberThatWasAboutToVoteIsLost) {
-  Story run = vouched_and_crashed();
+  EventScript run = vouched_and_crashed();
   run.event(2, EventKind::kKnown, {3, 2, 0});
   run.finish();
   EXPECT_THAT(run.describe(), HasSubstr("incarnation 0 of member 3 was about to vote, but 1"));
 }
 
 TEST(Monotonic, TheImplicitPromiseIsLost) {
-  Story run = voted_and_crashed();
+  EventScript run = voted_and_crashed();
   run.boot(2, {.promised = ballot(4), .records = {record(0, ballot(5), ballot(5), entry(1))}});
   EXPECT_EQ(run.count("monotonic"), 1u);
 }
 
 TEST(Monotonic, TheVoteIsLost) {
-  Story run = voted_and_crashed();
+  EventScript run = voted_and_crashed();
   run.boot(2, {.promised = ballot(5)});
   EXPECT_EQ(run.count("monotonic"), 0u);  // The directory may have more to say.
   run.promised(2, ballot(6));
@@ -107,7 +107,7 @@ TEST(Monotonic, TheVoteIsLost) {
 
 TEST(Monotonic, TheVoteIsLostAndTheNodeSaysNothingMore) {
   for (const bool crash : {true, false}) {
-    Story run = voted_and_crashed();
+    EventScript run = voted_and_crashed();
     run.boot(2, {.promised = ballot(5)});
     if (crash) run.crash(2);
     if (!crash) run.finish();
@@ -116,25 +116,25 @@ TEST(Monotonic, TheVoteIsLostAndTheNodeSaysNothingMore) {
 }
 
 TEST(Monotonic, TheVoteIsAnotherValue) {
-  Story run = voted_and_crashed();
+  EventScript run = voted_and_crashed();
   run.boot(2, {.promised = ballot(5), .records = {record(0, ballot(5), ballot(5), entry(2))}});
   EXPECT_EQ(run.count("monotonic"), 1u);
 }
 
 TEST(Monotonic, TheVoteIsAnOlderOne) {
-  Story run = voted_and_crashed();
+  EventScript run = voted_and_crashed();
   run.boot(2, {.promised = ballot(5), .records = {record(0, ballot(5), ballot(3), entry(1))}});
   EXPECT_EQ(run.count("monotonic"), 1u);
 }
 
 TEST(Monotonic, TheVoteDidNotRaiseThePositionsPromise) {
-  Story run = voted_and_crashed();
+  EventScript run = voted_and_crashed();
   run.boot(2, {.promised = ballot(5), .records = {record(0, ballot(3), ballot(5), entry(1))}});
   EXPECT_EQ(run.count("monotonic"), 1u);
 }
 
 TEST(Monotonic, AnExplicitPromiseIsLost) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.promised(2, 7, ballot(5));
   run.crash(2);
@@ -143,7 +143,7 @@ TEST(Monotonic, AnExplicitPromiseIsLost) {
 }
 
 TEST(Monotonic, AWipedDiskOwesNothing) {
-  Story run = voted_and_crashed();
+  EventScript run = voted_and_crashed();
   run.wipe(2);
   run.boot(2, {.status = Status::kEmpty, .rounds = 0});
   run.finish();
@@ -151,7 +151,7 @@ TEST(Monotonic, AWipedDiskOwesNothing) {
 }
 
 TEST(Monotonic, WhatIsTruncatedNeedsNoRecord) {
-  Story run;
+  EventScript run;
   run.boot_all();
   for (std::uint64_t p = 0; p < 3; ++p)
     run.append(p + 1, p);
@@ -163,7 +163,7 @@ TEST(Monotonic, WhatIsTruncatedNeedsNoRecord) {
 }
 
 TEST(Monotonic, ALearnedMarkInMemoryOnlyMayBeLost) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.choose(0, entry(1));
@@ -181,7 +181,7 @@ TEST(Monotonic, ALearnedMarkInMemoryOnlyMayBeLost) {
 }
 
 TEST(Monotonic, ALearnedMarkThatWasOnDiskMayNot) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.crash(3);
@@ -193,8 +193,8 @@ TEST(Monotonic, ALearnedMarkThatWasOnDiskMayNot) {
 }
 
 // Node 2 lost its disk, and had to learn the positions 3 to 5 before it voted again.
-Story recovered_and_crashed() {
-  Story run;
+EventScript recovered_and_crashed() {
+  EventScript run;
   run.boot_all();
   run.crash(2);
   run.wipe(2);
@@ -205,14 +205,14 @@ Story recovered_and_crashed() {
 }
 
 TEST(Monotonic, WhoVotesAgainHasWhatItMissed) {
-  Story run = recovered_and_crashed();
+  EventScript run = recovered_and_crashed();
   run.boot(2, {.begin = 4, .begin_at = 9, .incarnation = {1}, .learned = {{4, 5}}});
   run.finish();
   EXPECT_EQ(run.count("monotonic"), 0u) << run.describe();
 }
 
 TEST(Monotonic, WhoVotesAgainLacksWhatItMissed) {
-  Story run = recovered_and_crashed();
+  EventScript run = recovered_and_crashed();
   run.boot(2, {.incarnation = {1}, .learned = {{3, 4}}});
   run.finish();
   EXPECT_EQ(run.count("monotonic"), 1u);
@@ -220,14 +220,14 @@ TEST(Monotonic, WhoVotesAgainLacksWhatItMissed) {
 }
 
 TEST(Monotonic, WhoStillRecoversMayLackIt) {
-  Story run = recovered_and_crashed();
+  EventScript run = recovered_and_crashed();
   run.boot(2, {.status = Status::kRecovering, .incarnation = {1}});
   run.finish();
   EXPECT_EQ(run.count("monotonic"), 0u) << run.describe();
 }
 
 TEST(Monotonic, TheReservedRoundsAreLost) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.proposed(2, 0, ballot(50, 2), Value::nop());
   run.crash(2);
@@ -236,7 +236,7 @@ TEST(Monotonic, TheReservedRoundsAreLost) {
 }
 
 TEST(Monotonic, TheStatusGoesBack) {
-  Story run = voted_and_crashed();
+  EventScript run = voted_and_crashed();
   run.boot(2,
            {.status = Status::kEmpty,
             .promised = ballot(5),
@@ -245,7 +245,7 @@ TEST(Monotonic, TheStatusGoesBack) {
 }
 
 TEST(Monotonic, AVoteBelowAnExplicitPromise) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.promised(2, 0, ballot(7, 3));
   run.accepted(2, 0, ballot(5), Value::nop());
@@ -253,7 +253,7 @@ TEST(Monotonic, AVoteBelowAnExplicitPromise) {
 }
 
 TEST(Monotonic, AVoteBelowAnEarlierVote) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.accepted(2, 0, ballot(7, 3), Value::nop());
   run.accepted(2, 0, ballot(5), Value::nop());
@@ -261,7 +261,7 @@ TEST(Monotonic, AVoteBelowAnEarlierVote) {
 }
 
 TEST(Monotonic, AVoteBelowTheImplicitPromise) {
-  Story run;
+  EventScript run;
   run.promises_are_told();
   run.boot_all();
   run.promised(2, ballot(7, 3));
@@ -270,7 +270,7 @@ TEST(Monotonic, AVoteBelowTheImplicitPromise) {
 }
 
 TEST(Monotonic, AnImplicitPromiseDoesNotCoverAPositionWithARecord) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.accepted(2, 0, ballot(5), Value::nop());
   run.promised(2, ballot(7, 3));
@@ -279,7 +279,7 @@ TEST(Monotonic, AnImplicitPromiseDoesNotCoverAPositionWithARecord) {
 }
 
 TEST(Monotonic, TwoSayingsOfOneStepHaveNoOrder) {
-  Story run;
+  EventScript run;
   run.promises_are_told();
   run.boot_all();
   for (const std::uint8_t n : {1, 3})
@@ -291,7 +291,7 @@ TEST(Monotonic, TwoSayingsOfOneStepHaveNoOrder) {
 }
 
 TEST(Monotonic, ImplicitPromisesGoDown) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.promised(2, ballot(7));
   run.promised(2, ballot(7));
@@ -301,7 +301,7 @@ TEST(Monotonic, ImplicitPromisesGoDown) {
 }
 
 TEST(Monotonic, ExplicitPromisesGoDown) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.promised(2, 3, ballot(7));
   run.promised(2, 3, ballot(7));
@@ -311,7 +311,7 @@ TEST(Monotonic, ExplicitPromisesGoDown) {
 }
 
 TEST(Monotonic, AnExplicitPromiseBelowTheImplicitOne) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.promised(2, ballot(7));
   run.promised(2, 3, ballot(6));
@@ -319,7 +319,7 @@ TEST(Monotonic, AnExplicitPromiseBelowTheImplicitOne) {
 }
 
 TEST(Monotonic, TwoValuesAtOneBallot) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.proposed(1, 0, ballot(5), entry(1));
@@ -332,7 +332,7 @@ TEST(Monotonic, TwoValuesAtOneBallot) {
 }
 
 TEST(Monotonic, TwoProposersAtOneBallot) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.proposed(1, 0, ballot(5), Value::nop());
   run.proposed(2, 0, ballot(5), Value::nop());
@@ -340,7 +340,7 @@ TEST(Monotonic, TwoProposersAtOneBallot) {
 }
 
 TEST(Monotonic, OneReplicaVotesForTwoValuesAtOneBallot) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.accepted(2, 0, ballot(5), entry(1));
@@ -351,7 +351,7 @@ TEST(Monotonic, OneReplicaVotesForTwoValuesAtOneBallot) {
 }
 
 TEST(Monotonic, AnElectionBallotIsUsedAgainAfterACrash) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.electing(2, ballot(5, 2));
   run.crash(2);

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
@@ -11,8 +11,8 @@ namespace {
 using testing::HasSubstr;
 
 // Entries 1, 2 at positions 0, 1; a NOP at 2; entry 3 at 3.
-Story filled() {
-  Story run;
+EventScript filled() {
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.append(2, 1);
@@ -23,7 +23,7 @@ Story filled() {
 }
 
 TEST(NoHoles, WholeAndPartialReadsAreClean) {
-  Story run = filled();
+  EventScript run = filled();
   run.read(1, 10, {{0}, {3}}, {{0, 1}, {1, 2}, {3, 3}});
   run.read(2, 11, {{1}, {2}}, {{1, 2}});
   run.read(3, 12, {{2}, {2}}, {});
@@ -32,38 +32,38 @@ TEST(NoHoles, WholeAndPartialReadsAreClean) {
 }
 
 TEST(NoHoles, AnEntryIsMissingInTheMiddle) {
-  Story run = filled();
+  EventScript run = filled();
   run.read(1, 10, {{0}, {3}}, {{0, 1}, {3, 3}});
   EXPECT_EQ(run.count("no_holes"), 1u);
   EXPECT_THAT(run.describe(), HasSubstr("without position 1"));
 }
 
 TEST(NoHoles, AnEntryIsMissingAtTheTail) {
-  Story run = filled();
+  EventScript run = filled();
   run.read(1, 10, {{0}, {3}}, {{0, 1}, {1, 2}});
   EXPECT_EQ(run.count("no_holes"), 1u);
 }
 
 TEST(NoHoles, AReadPastTheLog) {
-  Story run = filled();
+  EventScript run = filled();
   run.read(1, 10, {{0}, {5}}, {{0, 1}, {1, 2}, {3, 3}});
   EXPECT_EQ(run.count("no_holes"), 2u);  // Not learned, and not chosen.
 }
 
 TEST(NoHoles, AnotherValue) {
-  Story run = filled();
+  EventScript run = filled();
   run.read(1, 10, {{0}, {1}}, {{0, 1}, {1, 3}});
   EXPECT_EQ(run.count("no_holes"), 1u);
 }
 
 TEST(NoHoles, AnEntryWhereANopIs) {
-  Story run = filled();
+  EventScript run = filled();
   run.read(1, 10, {{1}, {2}}, {{1, 2}, {2, 3}});
   EXPECT_EQ(run.count("no_holes"), 1u);
 }
 
 TEST(NoHoles, OutOfOrderTwiceAndOutOfRange) {
-  Story run = filled();
+  EventScript run = filled();
   run.read(1, 10, {{0}, {1}}, {{1, 2}, {0, 1}});
   EXPECT_EQ(run.count("no_holes"), 2u);  // Position 0 is missing before 1, then out of order.
   run.read(1, 11, {{0}, {1}}, {{0, 1}, {0, 1}, {1, 2}});
@@ -73,7 +73,7 @@ TEST(NoHoles, OutOfOrderTwiceAndOutOfRange) {
 }
 
 TEST(NoHoles, AFailedReadPromisesNothing) {
-  Story run = filled();
+  EventScript run = filled();
   run.read(1, 10, {{0}, {3}}, {{0, 1}}, Outcome::kFailed);
   EXPECT_EQ(run.count("no_holes"), 0u) << run.describe();
 }
@@ -82,7 +82,7 @@ TEST(NoHoles, WhatSaysHowFarAReadMayGoHasLearnedItAll) {
   for (const auto& [called, returned] :
        {std::pair(EventKind::kCatchupCalled, EventKind::kCatchupReturned),
         std::pair(EventKind::kBarrierCalled, EventKind::kBarrierReturned)}) {
-    Story run = filled();
+    EventScript run = filled();
     run.append_called(1, 4, entry(4));
     run.choose(4, entry(4));
     run.learned(1, 4, entry(4));
@@ -95,7 +95,7 @@ TEST(NoHoles, WhatSaysHowFarAReadMayGoHasLearnedItAll) {
 }
 
 TEST(NoHoles, AReadOfAnUnlearnedPosition) {
-  Story run = filled();
+  EventScript run = filled();
   run.append_called(1, 4, entry(4));
   run.choose(4, entry(4));
   run.learned(1, 4, entry(4));
@@ -106,7 +106,7 @@ TEST(NoHoles, AReadOfAnUnlearnedPosition) {
 }
 
 TEST(NoHoles, AReadFromATruncatedPosition) {
-  Story run = filled();
+  EventScript run = filled();
   run.truncate(9, 2, 4);
   run.read(1, 10, {{2}, {4}}, {{3, 3}});
   EXPECT_CLEAN(run);
@@ -115,7 +115,7 @@ TEST(NoHoles, AReadFromATruncatedPosition) {
 }
 
 TEST(NoHoles, TruncatedWhileAReadThatIsCompleteGoesOn) {
-  Story run = filled();
+  EventScript run = filled();
   run.event(2, EventKind::kReadCalled, {10, 0, 1});
   run.event(2, EventKind::kReadEntry, {10, 0, entry(1).digest()});
   run.truncate(9, 2, 4);
@@ -126,7 +126,7 @@ TEST(NoHoles, TruncatedWhileAReadThatIsCompleteGoesOn) {
 }
 
 TEST(NoHoles, TruncatedWhileAReadLosesEntries) {
-  Story run = filled();
+  EventScript run = filled();
   run.event(2, EventKind::kReadCalled, {10, 0, 3});
   run.truncate(9, 2, 4);
   run.event(2, EventKind::kReadEntry, {10, 3, entry(3).digest()});
@@ -135,14 +135,14 @@ TEST(NoHoles, TruncatedWhileAReadLosesEntries) {
 }
 
 TEST(NoHoles, AnotherRangeThanAskedFor) {
-  Story run = filled();
+  EventScript run = filled();
   run.event(2, EventKind::kReadCalled, {10, 0, 3});
   run.event(2, EventKind::kReadReturned, {10, 0, 2, 2});
   EXPECT_EQ(run.count("no_holes"), 1u);
 }
 
 TEST(NoHoles, AReadDiesWithItsNode) {
-  Story run = filled();
+  EventScript run = filled();
   run.event(2, EventKind::kReadCalled, {10, 0, 3});
   run.crash(2);
   run.event(2, EventKind::kReadReturned, {10, 0, 0, 3});
@@ -150,7 +150,7 @@ TEST(NoHoles, AReadDiesWithItsNode) {
 }
 
 TEST(NoHoles, TwoReadsAtOnce) {
-  Story run = filled();
+  EventScript run = filled();
   run.event(2, EventKind::kReadCalled, {10, 0, 0});
   run.event(3, EventKind::kReadCalled, {11, 1, 1});
   run.event(3, EventKind::kReadEntry, {11, 1, entry(2).digest()});

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
@@ -11,14 +11,14 @@ namespace {
 using testing::HasSubstr;
 
 // Keys are remembered for eight positions.
-Story remembering() {
-  Story run({{1}, {2}, {3}}, 2, Profile::kBudget, 8);
+EventScript remembering() {
+  EventScript run({{1}, {2}, {3}}, 2, Profile::kBudget, 8);
   run.boot_all();
   return run;
 }
 
 TEST(OncePerKey, ARetryIsToldWhereTheFirstOneIs) {
-  Story run = remembering();
+  EventScript run = remembering();
   run.append_called(1, 1, entry(1));
   run.choose(0, entry(1));
   run.append_returned(1, 1, Outcome::kUnknown);
@@ -32,7 +32,7 @@ TEST(OncePerKey, ARetryIsToldWhereTheFirstOneIs) {
 }
 
 TEST(OncePerKey, TheRetryIsChosenAgain) {
-  Story run = remembering();
+  EventScript run = remembering();
   run.append_called(1, 1, entry(1));
   run.choose(0, entry(1));
   run.append_returned(1, 1, Outcome::kUnknown);
@@ -43,7 +43,7 @@ TEST(OncePerKey, TheRetryIsChosenAgain) {
 }
 
 TEST(OncePerKey, TheFirstOneIsChosenAfterTheRetry) {
-  Story run = remembering();
+  EventScript run = remembering();
   run.append_called(1, 1, entry(1));
   run.append_returned(1, 1, Outcome::kUnknown);
   run.append_called(1, 2, entry(1));
@@ -54,7 +54,7 @@ TEST(OncePerKey, TheFirstOneIsChosenAfterTheRetry) {
 }
 
 TEST(OncePerKey, OtherBytesUnderTheSameKeyAreTheSameAppend) {
-  Story run = remembering();
+  EventScript run = remembering();
   const Value other = Value::append(std::make_shared<const std::string>("other"), entry(1).key);
   run.append_called(1, 1, entry(1));
   run.choose(0, entry(1));
@@ -64,7 +64,7 @@ TEST(OncePerKey, OtherBytesUnderTheSameKeyAreTheSameAppend) {
 }
 
 TEST(OncePerKey, AnAnswerNamesAnotherPosition) {
-  Story run = remembering();
+  EventScript run = remembering();
   run.append(1, 0);
   run.append(2, 1);
   run.append_called(2, 3, entry(1));
@@ -73,7 +73,7 @@ TEST(OncePerKey, AnAnswerNamesAnotherPosition) {
 }
 
 TEST(OncePerKey, ATruncatedKeyIsForgotten) {
-  Story run = remembering();
+  EventScript run = remembering();
   run.append(1, 0);
   run.truncate(2, 1, 1);
   run.append_called(1, 3, entry(1));
@@ -85,7 +85,7 @@ TEST(OncePerKey, ATruncatedKeyIsForgotten) {
 
 TEST(OncePerKey, AKeyFarBelowIsForgottenButNotBefore) {
   for (const std::uint64_t later : {8u, 9u}) {
-    Story run = remembering();
+    EventScript run = remembering();
     run.append(1, 0);
     for (std::uint64_t p = 1; p < later; ++p)
       run.append(p + 1, p);
@@ -96,7 +96,7 @@ TEST(OncePerKey, AKeyFarBelowIsForgottenButNotBefore) {
 }
 
 TEST(OncePerKey, WithoutAKeyEqualBytesAreTwoEntries) {
-  Story run = remembering();
+  EventScript run = remembering();
   const Value bare = Value::append(std::make_shared<const std::string>("x"), {});
   run.append_called(1, 1, bare);
   run.choose(0, bare);

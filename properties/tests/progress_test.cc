@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "properties/facts/progress_report.h"
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
@@ -13,8 +13,8 @@ using testing::HasSubstr;
 
 const std::vector<NodeId> kCore{{1}, {2}};
 
-Story healed() {
-  Story run;
+EventScript healed() {
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.judge_set().on_heal(kCore);
@@ -22,7 +22,7 @@ Story healed() {
 }
 
 TEST(Progress, NothingRequiredNothingJudged) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.finish();
   EXPECT_CLEAN(run);
@@ -30,7 +30,7 @@ TEST(Progress, NothingRequiredNothingJudged) {
 }
 
 TEST(Progress, CompletedInTime) {
-  Story run = healed();
+  EventScript run = healed();
   run.judge_set().progress()->require({.goal = Goal::kAppend, .by = {}, .within_events = 100});
   EXPECT_FALSE(run.judge_set().progress()->done());
   run.append(2, 1);
@@ -40,7 +40,7 @@ TEST(Progress, CompletedInTime) {
 }
 
 TEST(Progress, CompletedTooLate) {
-  Story run = healed();
+  EventScript run = healed();
   run.judge_set().progress()->require({.goal = Goal::kAppend, .by = {}, .within_events = 3});
   run.append(2, 1);
   EXPECT_EQ(run.count("progress"), 1u);
@@ -48,7 +48,7 @@ TEST(Progress, CompletedTooLate) {
 }
 
 TEST(Progress, NeverCompleted) {
-  Story run = healed();
+  EventScript run = healed();
   run.judge_set().progress()->require({.goal = Goal::kElect, .by = NodeId{2}, .within_events = 5});
   run.event(2, EventKind::kElectCalled, {50});
   run.electing(2, ballot(9, 2));
@@ -61,7 +61,7 @@ TEST(Progress, NeverCompleted) {
 }
 
 TEST(Progress, FailedAttemptsAndStrangersDoNotCount) {
-  Story run = healed();
+  EventScript run = healed();
   run.judge_set().progress()->require({.goal = Goal::kElect, .by = {}, .within_events = 100});
   run.event(1, EventKind::kElectCalled, {50});
   run.event(1, EventKind::kElectReturned, {50, 1, 0});
@@ -75,7 +75,7 @@ TEST(Progress, FailedAttemptsAndStrangersDoNotCount) {
 }
 
 TEST(Progress, WhatWasCalledBeforeDoesNotCount) {
-  Story run = healed();
+  EventScript run = healed();
   run.event(1, EventKind::kElectCalled, {50});
   run.judge_set().progress()->require({.goal = Goal::kElect, .by = {}, .within_events = 100});
   run.event(1, EventKind::kElectReturned, {50, 0, 0});
@@ -85,7 +85,7 @@ TEST(Progress, WhatWasCalledBeforeDoesNotCount) {
 TEST(Progress, AMemberThatIsToVoteMaySayItOrComeBackVoting) {
   constexpr auto kVotes = static_cast<std::uint64_t>(Status::kVoting);
   for (const bool restarts : {false, true}) {
-    Story run;
+    EventScript run;
     run.boot_all();
     run.wipe(2);
     run.boot(2, {.status = Status::kEmpty, .rounds = 0});
@@ -105,7 +105,7 @@ TEST(Progress, AMemberThatIsToVoteMaySayItOrComeBackVoting) {
 }
 
 TEST(Progress, ACoreWithTooFewVotersIsNoFailure) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.wipe(2);
@@ -119,7 +119,7 @@ TEST(Progress, ACoreWithTooFewVotersIsNoFailure) {
 }
 
 TEST(ProgressReport, NamesStateLastEventAndWhatIsWaitedFor) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.append_called(1, 2, entry(2));

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
@@ -11,7 +11,7 @@ namespace {
 using testing::HasSubstr;
 
 TEST(RealTimeOrder, ALaterAppendLandsBelow) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.choose(0, Value::nop());
   run.append(1, 1);
@@ -21,7 +21,7 @@ TEST(RealTimeOrder, ALaterAppendLandsBelow) {
 }
 
 TEST(RealTimeOrder, AnUnacknowledgedAppendIsChosenBelow) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.choose(1, entry(1));
@@ -34,7 +34,7 @@ TEST(RealTimeOrder, AnUnacknowledgedAppendIsChosenBelow) {
 }
 
 TEST(RealTimeOrder, AnAppendThatBeganBeforeMayLandBelow) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.append_called(2, 2, entry(2));
@@ -47,7 +47,7 @@ TEST(RealTimeOrder, AnAppendThatBeganBeforeMayLandBelow) {
 }
 
 TEST(RealTimeOrder, AcknowledgedAboveAGap) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.append_called(1, 2, entry(2));
@@ -59,7 +59,7 @@ TEST(RealTimeOrder, AcknowledgedAboveAGap) {
 }
 
 TEST(RealTimeOrder, ChosenOutOfOrderInAWindowIsFine) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.append_called(1, 2, entry(2));
@@ -72,7 +72,7 @@ TEST(RealTimeOrder, ChosenOutOfOrderInAWindowIsFine) {
 }
 
 TEST(RealTimeOrder, ANodesAppendsSwapPlaces) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.append_called(1, 2, entry(2));
@@ -85,7 +85,7 @@ TEST(RealTimeOrder, ANodesAppendsSwapPlaces) {
 }
 
 TEST(RealTimeOrder, ARetryOfAnUnknownOutcomeMayBeFoundAtTheFirstPlace) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.accepted(1, 0, ballot(5), entry(1));

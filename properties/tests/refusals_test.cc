@@ -5,7 +5,7 @@
 
 #include "protocol/model/read_error.h"
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
@@ -14,8 +14,8 @@ using testing::HasSubstr;
 using Kind = ReadError::Kind;
 
 // Entries at 0 to 3, truncated to 2 by position 4; position 5 is not learned by node 3.
-Story after_a_truncation() {
-  Story run;
+EventScript after_a_truncation() {
+  EventScript run;
   run.boot_all();
   for (std::uint64_t p = 0; p < 4; ++p)
     run.append(p + 1, p);
@@ -27,7 +27,8 @@ Story after_a_truncation() {
   return run;
 }
 
-void read_refused(Story& run, std::uint8_t node, Interval range, Kind kind, std::uint64_t at) {
+void read_refused(
+    EventScript& run, std::uint8_t node, Interval range, Kind kind, std::uint64_t at) {
   run.event(node, EventKind::kReadCalled, {50, range.first.value, range.last.value});
   run.event(node, EventKind::kReadRefused, {50, static_cast<std::uint64_t>(kind), at});
   run.event(node, EventKind::kReadReturned, {50, 1, range.first.value, range.last.value});
@@ -46,7 +47,7 @@ TEST(Refusals, EveryReasonThatHoldsIsAccepted) {
                            Case{Kind::kPastEnd, {{3}, {9}}, 9},
                            Case{Kind::kPending, {{3}, {5}}, 5},
                            Case{Kind::kMissing, {{3}, {5}}, 5}}) {
-    Story run = after_a_truncation();
+    EventScript run = after_a_truncation();
     read_refused(run, each.node, each.range, each.kind, each.at);
     run.finish();
     EXPECT_CLEAN(run) << static_cast<int>(each.kind);
@@ -64,14 +65,14 @@ TEST(Refusals, AReasonThatDoesNotHoldIsNone) {
                            Case{Kind::kNoQuorum, {{2}, {5}}, 5},
                            Case{Kind::kNotVoting, {{2}, {5}}, 5},
                            Case{static_cast<Kind>(99), {{2}, {5}}, 5}}) {
-    Story run = after_a_truncation();
+    EventScript run = after_a_truncation();
     read_refused(run, each.node, each.range, each.kind, each.at);
     EXPECT_EQ(run.count("refusals"), 1u) << static_cast<int>(each.kind) << run.describe();
   }
 }
 
 TEST(Refusals, AReadFailsWithoutAReason) {
-  Story run = after_a_truncation();
+  EventScript run = after_a_truncation();
   run.read(3, 50, {{2}, {4}}, {}, Outcome::kFailed);
   EXPECT_EQ(run.count("refusals"), 1u);
   EXPECT_THAT(run.describe(), HasSubstr("without a reason"));
@@ -83,7 +84,7 @@ TEST(Refusals, WhatAsksOthersHasReasonsOfItsOwn) {
   constexpr auto kMissing = static_cast<std::uint64_t>(Kind::kMissing);
   for (const auto& [reason, objections] :
        {std::pair(kNoQuorum, 0u), {kNotVoting, 1u}, {kMissing, 1u}}) {
-    Story run = after_a_truncation();
+    EventScript run = after_a_truncation();
     run.event(3, EventKind::kBarrierCalled, {50});
     run.event(3, EventKind::kReadRefused, {50, reason, 5});
     run.event(3, EventKind::kBarrierReturned, {50, 1, kNoPosition});
@@ -92,7 +93,7 @@ TEST(Refusals, WhatAsksOthersHasReasonsOfItsOwn) {
 }
 
 TEST(Refusals, AMemberThatDoesNotVoteMaySaySo) {
-  Story run;
+  EventScript run;
   run.boot_all({.status = Status::kEmpty});
   run.event(3, EventKind::kCatchupCalled, {50});
   run.event(3, EventKind::kReadRefused, {50, static_cast<std::uint64_t>(Kind::kNotVoting), 0});
@@ -101,7 +102,7 @@ TEST(Refusals, AMemberThatDoesNotVoteMaySaySo) {
 }
 
 TEST(Refusals, ACatchUpOfAnEmptyLogHasNoEndAndNoReason) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.event(3, EventKind::kCatchupCalled, {50});
   run.event(3, EventKind::kCatchupReturned, {50, 1, 0});

@@ -3,30 +3,30 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
 
 using testing::HasSubstr;
 
-void elected(Story& run, std::uint8_t node, std::uint64_t round) {
+void elected(EventScript& run, std::uint8_t node, std::uint64_t round) {
   run.event(node, EventKind::kElecting, {ballot(round, node).value});
   run.event(node, EventKind::kElected, {ballot(round, node).value, 0});
 }
 
-void stepped_down(Story& run, std::uint8_t node, std::uint64_t round) {
+void stepped_down(EventScript& run, std::uint8_t node, std::uint64_t round) {
   run.event(node, EventKind::kSteppedDown, {ballot(round, node).value, 1});
 }
 
 // Nothing of these events concerns elections.
-void pass_time(Story& run, int events) {
+void pass_time(EventScript& run, int events) {
   for (int i = 0; i < events; ++i)
     run.event(3, EventKind::kCanvassing, {0});
 }
 
 TEST(Steady, OneElectionMoreThanAllowed) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.judge_set().steady()->allow({.elections_max = 2});
   elected(run, 1, 5);
@@ -41,7 +41,7 @@ TEST(Steady, OneElectionMoreThanAllowed) {
 }
 
 TEST(Steady, WithoutLimitsNothingIsChurn) {
-  Story run;
+  EventScript run;
   run.boot_all();
   for (std::uint64_t round = 5; round < 50; ++round) {
     elected(run, 1, round);
@@ -54,7 +54,7 @@ TEST(Steady, WithoutLimitsNothingIsChurn) {
 
 // Every event takes a microsecond.
 TEST(Steady, NobodyCoordinatesForTooLong) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.judge_set().steady()->allow({.leaderless_ns_max = 50'000});
   elected(run, 1, 5);
@@ -71,7 +71,7 @@ TEST(Steady, NobodyCoordinatesForTooLong) {
 }
 
 TEST(Steady, ADeposedCoordinatorThatDoesNotKnowYetIsNoGap) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.judge_set().steady()->allow({.leaderless_ns_max = 10'000});
   elected(run, 1, 5);
@@ -85,7 +85,7 @@ TEST(Steady, ADeposedCoordinatorThatDoesNotKnowYetIsNoGap) {
 }
 
 TEST(Steady, AfterTheCoreIsHealedNothingCounts) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.judge_set().steady()->allow({.elections_max = 1});
   elected(run, 1, 5);

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
@@ -30,7 +30,7 @@ class TimesTest : public testing::Test {
     judge.read(NodeId{1}, {Position{position}, {9, position}, time_ns}, 0);
   }
 
-  Story run;
+  EventScript run;
   Times& judge = *run.judge_set().times();
 };
 

@@ -3,14 +3,14 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
 
 // Entries 1 to 4 at positions 0 to 3; TRUNCATE to 2 at 4, applied by all.
-Story truncated() {
-  Story run;
+EventScript truncated() {
+  EventScript run;
   run.boot_all();
   for (std::uint64_t p = 0; p < 4; ++p)
     run.append(p + 1, p);
@@ -19,7 +19,7 @@ Story truncated() {
 }
 
 TEST(Truncation, AppliedAndRestoredIsClean) {
-  Story run = truncated();
+  EventScript run = truncated();
   run.crash(2);
   run.boot(2, {.begin = 2, .begin_at = 4, .learned = {{2, 4}}});
   run.finish();
@@ -27,20 +27,20 @@ TEST(Truncation, AppliedAndRestoredIsClean) {
 }
 
 TEST(Truncation, BeginMovesBack) {
-  Story run = truncated();
+  EventScript run = truncated();
   run.begin(2, 1, 4);
   EXPECT_EQ(run.count("truncation"), 1u);
 }
 
 TEST(Truncation, BeginIsLostInACrash) {
-  Story run = truncated();
+  EventScript run = truncated();
   run.crash(2);
   run.boot(2, {.begin = 0, .learned = {{0, 4}}});
   EXPECT_EQ(run.count("truncation"), 1u);
 }
 
 TEST(Truncation, OnlyAWipeExcusesThat) {
-  Story run = truncated();
+  EventScript run = truncated();
   run.wipe(2);
   run.boot(2, {.status = Status::kEmpty, .begin = 0, .rounds = 0});
   run.finish();
@@ -48,7 +48,7 @@ TEST(Truncation, OnlyAWipeExcusesThat) {
 }
 
 TEST(Truncation, ABeginThatWasNotSaidMayBeFoundLater) {
-  Story run;
+  EventScript run;
   run.boot_all();
   for (std::uint64_t p = 0; p < 4; ++p)
     run.append(p + 1, p);
@@ -62,20 +62,20 @@ TEST(Truncation, ABeginThatWasNotSaidMayBeFoundLater) {
 }
 
 TEST(Truncation, BeginIsBeyondEveryChosenTruncate) {
-  Story run = truncated();
+  EventScript run = truncated();
   run.begin(2, 3);
   EXPECT_EQ(run.count("truncation"), 1u);
 }
 
 TEST(Truncation, BeginIsFoundBeyondEveryChosenTruncate) {
-  Story run = truncated();
+  EventScript run = truncated();
   run.crash(2);
   run.boot(2, {.begin = 3, .learned = {{3, 4}}});
   EXPECT_EQ(run.count("truncation"), 1u);
 }
 
 TEST(Truncation, BeginIsSaidToBeMadeByAnAppend) {
-  Story run;
+  EventScript run;
   run.boot_all();
   for (std::uint64_t p = 0; p < 4; ++p)
     run.append(p + 1, p);
@@ -86,19 +86,19 @@ TEST(Truncation, BeginIsSaidToBeMadeByAnAppend) {
 }
 
 TEST(Truncation, ATruncatedPositionIsLearnedAgain) {
-  Story run = truncated();
+  EventScript run = truncated();
   run.learned(2, 1, entry(2));
   EXPECT_EQ(run.count("truncation"), 1u);
 }
 
 TEST(Truncation, ATruncatedPositionIsVotedOnAgain) {
-  Story run = truncated();
+  EventScript run = truncated();
   run.accepted(2, 1, ballot(9, 3), entry(2));
   EXPECT_EQ(run.count("truncation"), 1u);
 }
 
 TEST(Truncation, ANodeThatHasNotTruncatedMayStillLearn) {
-  Story run;
+  EventScript run;
   run.boot_all();
   for (std::uint64_t p = 0; p < 4; ++p) {
     run.append_called(1, p + 1, entry(p + 1));
@@ -115,7 +115,7 @@ TEST(Truncation, ANodeThatHasNotTruncatedMayStillLearn) {
 }
 
 TEST(Truncation, WithinAStepTheOrderIsFree) {
-  Story run;
+  EventScript run;
   run.boot_all();
   for (std::uint64_t p = 0; p < 4; ++p)
     run.append(p + 1, p);
@@ -129,7 +129,7 @@ TEST(Truncation, WithinAStepTheOrderIsFree) {
 }
 
 TEST(Truncation, TheTombstoneThatCarriesBeginIsNotBelowIt) {
-  Story run;
+  EventScript run;
   run.boot_all();
   for (std::uint64_t p = 0; p < 4; ++p)
     run.append(p + 1, p);
@@ -141,7 +141,7 @@ TEST(Truncation, TheTombstoneThatCarriesBeginIsNotBelowIt) {
 }
 
 TEST(Truncation, ATruncateReachesBeyondWhatIsChosen) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.truncate_called(1, 9, 2);
@@ -150,7 +150,7 @@ TEST(Truncation, ATruncateReachesBeyondWhatIsChosen) {
 }
 
 TEST(Truncation, ATruncateReachesBeyondItself) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.truncate_called(1, 9, 2);
@@ -160,7 +160,7 @@ TEST(Truncation, ATruncateReachesBeyondItself) {
 
 TEST(Truncation, ALogThatStartsHigh) {
   const std::uint64_t start = 9'999'999'990;
-  Story run;
+  EventScript run;
   run.boot_all({.begin = start, .begin_at = start - 1});
   run.append(1, start);
   run.append(2, start + 1);
@@ -172,7 +172,7 @@ TEST(Truncation, ALogThatStartsHigh) {
 }
 
 TEST(Truncation, LongHistoriesAreForgottenWithoutFalseAlarms) {
-  Story run;
+  EventScript run;
   run.boot_all();
   std::uint64_t p = 0;
   std::uint64_t op = 0;

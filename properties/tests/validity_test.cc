@@ -3,27 +3,27 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
 
 TEST(Validity, AProposalNobodyAskedFor) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.proposed(1, 0, ballot(5), entry(1));
   EXPECT_EQ(run.count("validity"), 1u);
 }
 
 TEST(Validity, ALearnedValueNobodyAskedFor) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.learned(1, 0, entry(1));
   EXPECT_EQ(run.count("validity"), 1u);
 }
 
 TEST(Validity, AChosenValueNobodyAskedFor) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.accepted(1, 0, ballot(5), entry(1));
   run.accepted(2, 0, ballot(5), entry(1));
@@ -31,7 +31,7 @@ TEST(Validity, AChosenValueNobodyAskedFor) {
 }
 
 TEST(Validity, AskedForAfterItWasProposed) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.proposed(1, 0, ballot(5), entry(1));
   run.append_called(1, 1, entry(1));
@@ -39,7 +39,7 @@ TEST(Validity, AskedForAfterItWasProposed) {
 }
 
 TEST(Validity, ANopNeedsNoClient) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.choose(0, Value::nop());
   run.learn_all(0, Value::nop());
@@ -47,7 +47,7 @@ TEST(Validity, ANopNeedsNoClient) {
 }
 
 TEST(Validity, ATruncateToWhereNobodyAsked) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.truncate_called(1, 2, 1);
@@ -56,7 +56,7 @@ TEST(Validity, ATruncateToWhereNobodyAsked) {
 }
 
 TEST(Validity, ATruncateLearnedWithAnotherTarget) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.truncate_called(1, 2, 1);
@@ -67,7 +67,7 @@ TEST(Validity, ATruncateLearnedWithAnotherTarget) {
 }
 
 TEST(Validity, ATombstoneIsNeverVotedOn) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append(1, 0);
   run.append(2, 1);
@@ -77,7 +77,7 @@ TEST(Validity, ATombstoneIsNeverVotedOn) {
 }
 
 TEST(Validity, AnAppendLabelledAsATruncate) {
-  Story run;
+  EventScript run;
   run.boot_all();
   run.append_called(1, 1, entry(1));
   run.event(1,

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "properties/tests/story_for_test.h"
+#include "properties/tests/event_script_for_test.h"
 
 namespace holdfast::properties {
 namespace {
@@ -11,30 +11,33 @@ namespace {
 using testing::HasSubstr;
 
 // Every promise is told by the test.
-Story told(std::vector<NodeId> ids, std::size_t quorum) {
-  Story run(std::move(ids), quorum);
+EventScript told(std::vector<NodeId> ids, std::size_t quorum) {
+  EventScript run(std::move(ids), quorum);
   run.promises_are_told();
   run.boot_all();
   return run;
 }
 
-Story told() {
+EventScript told() {
   return told({{1}, {2}, {3}}, 2);
 }
 
-void vouches(Story& run, std::uint8_t node, std::uint8_t of, std::uint64_t incarnation) {
+void vouches(EventScript& run, std::uint8_t node, std::uint8_t of, std::uint64_t incarnation) {
   run.event(node, EventKind::kKnown, {of, incarnation, 0});
   run.event(node, EventKind::kVouched, {of, incarnation, 0});
 }
 
-void becomes_voting(Story& run, std::uint8_t node, std::uint64_t incarnation, Ballot promised) {
+void becomes_voting(EventScript& run,
+                    std::uint8_t node,
+                    std::uint64_t incarnation,
+                    Ballot promised) {
   run.event(node,
             EventKind::kStatus,
             {static_cast<std::uint64_t>(Status::kVoting), incarnation, promised.value});
 }
 
 TEST(Voting, AVoteAtABallotThatOneMemberPromised) {
-  Story run = told();
+  EventScript run = told();
   run.promised(1, ballot(5));
   run.accepted(1, 0, ballot(5), entry(1));
   EXPECT_EQ(run.count("voting"), 1u);
@@ -42,7 +45,7 @@ TEST(Voting, AVoteAtABallotThatOneMemberPromised) {
 }
 
 TEST(Voting, AVoteAtABallotThatAQuorumPromised) {
-  Story run = told();
+  EventScript run = told();
   run.promised(1, ballot(5));
   run.promised(2, ballot(5));
   run.accepted(1, 0, ballot(5), entry(1));
@@ -52,7 +55,7 @@ TEST(Voting, AVoteAtABallotThatAQuorumPromised) {
 
 // Nobody has accepted the lower value but one, and it is not chosen: it could still be.
 TEST(Voting, ALowerVoteThatAnotherMemberCanStillJoin) {
-  Story run = told();
+  EventScript run = told();
   run.promised(1, ballot(5));
   run.promised(2, ballot(5));
   run.accepted(1, 0, ballot(5), entry(1));
@@ -64,7 +67,7 @@ TEST(Voting, ALowerVoteThatAnotherMemberCanStillJoin) {
 }
 
 TEST(Voting, ALowerVoteThatNobodyCanJoinAnyMore) {
-  Story run = told();
+  EventScript run = told();
   run.promised(1, ballot(5));
   run.promised(2, ballot(5));
   run.accepted(1, 0, ballot(5), entry(1));
@@ -75,7 +78,7 @@ TEST(Voting, ALowerVoteThatNobodyCanJoinAnyMore) {
 }
 
 TEST(Voting, AnotherValueThanTheChosenOneAboveItsBallot) {
-  Story run = told();
+  EventScript run = told();
   run.promised(1, ballot(5));
   run.promised(2, ballot(5));
   run.choose(0, entry(1), ballot(5));
@@ -89,7 +92,7 @@ TEST(Voting, AnotherValueThanTheChosenOneAboveItsBallot) {
 
 // An implicit promise is not one of positions that have a record already.
 TEST(Voting, APromiseOfEverythingLeavesWhatWasPromisedOfAPosition) {
-  Story run = told();
+  EventScript run = told();
   run.promised(2, 0, ballot(3));
   run.promised(3, 0, ballot(3));
   run.accepted(3, 0, ballot(3), entry(1));
@@ -100,7 +103,7 @@ TEST(Voting, APromiseOfEverythingLeavesWhatWasPromisedOfAPosition) {
 }
 
 TEST(Voting, WhatADirectoryHoldsIsPromisedWithoutBeingSaid) {
-  Story run;
+  EventScript run;
   run.promises_are_told();
   run.boot(1, {.promised = ballot(9)});
   run.boot(2, {.promised = ballot(9)});
@@ -112,7 +115,7 @@ TEST(Voting, WhatADirectoryHoldsIsPromisedWithoutBeingSaid) {
 // Gap G2(a) of Mesos: whoever promised with a disk that is lost could vote at lower ballots again.
 TEST(Voting, ANewDiskThatForgotAPromise) {
   for (const bool adopts : {false, true}) {
-    Story run = told();
+    EventScript run = told();
     run.promised(1, ballot(5));
     run.promised(3, ballot(5));
     run.accepted(1, 0, ballot(5), entry(1));
@@ -129,7 +132,7 @@ TEST(Voting, ANewDiskThatForgotAPromise) {
 // Gap G2(b): the lost vote goes on being counted by those who do not know of the new disk.
 TEST(Voting, ALostVoteThatIsStillCounted) {
   for (const bool known : {false, true}) {
-    Story run = told({{1}, {2}, {3}, {4}, {5}}, 3);
+    EventScript run = told({{1}, {2}, {3}, {4}, {5}}, 3);
     for (const std::uint8_t n : {1, 2, 5})
       run.promised(n, ballot(5));
     run.accepted(1, 0, ballot(5), entry(1));
@@ -151,7 +154,7 @@ TEST(Voting, ALostVoteThatIsStillCounted) {
 // 3, which then lost its disk as well.
 TEST(Voting, ANewDiskThatKnowsOfOthers) {
   for (const bool adopts : {false, true}) {
-    Story run = told({{1}, {2}, {3}, {4}, {5}}, 3);
+    EventScript run = told({{1}, {2}, {3}, {4}, {5}}, 3);
     for (const std::uint8_t n : {2, 3, 5})
       run.promised(n, ballot(5, 2));
     run.accepted(2, 0, ballot(5, 2), entry(1));

@@ -112,7 +112,7 @@ void AppendQueue::take(const Response& response, Instant now) {
 void AppendQueue::refused(std::uint64_t id, const Failed& failed, Instant now) {
   if (failed.kind == ErrorKind::kOverloaded) return hold_back(id, failed, now);
   // A member that refuses one append for now will refuse the others too.
-  if (is_passing(failed.kind) || failed.kind == ErrorKind::kUnknown) {
+  if (is_temporary_error(failed.kind) || failed.kind == ErrorKind::kUnknown) {
     // This one is refused for certain.
     if (failed.kind == ErrorKind::kNotCoordinator) pending_.at(id).sent = false;
     return disconnect(failed, now);
@@ -164,7 +164,7 @@ void AppendQueue::expire(Instant now) {
 }
 
 // What it was asked may have arrived: with the same keys it is in the log once all the same.
-void AppendQueue::leave_silent(Instant now) {
+void AppendQueue::abandon_if_unresponsive(Instant now) {
   if (pending_.empty() || !silent_since_) return;
   if (now < *silent_since_ + route_.options().silence) return;
   disconnect(

@@ -67,7 +67,7 @@ class AppendQueue {
   // Abandons the connection if the member has not replied for ClientOptions::silence while a reply
   // was due.  First pass all frames that have arrived to on_frame(), because the driver itself may
   // have been busy for that long.
-  void leave_silent(Instant now);
+  void abandon_if_unresponsive(Instant now);
 
   // Returns the time at which the queue next has work to do even if no frame arrives.
   Instant wake_at(Instant now) const;

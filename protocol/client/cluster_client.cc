@@ -251,8 +251,8 @@ ClientResult<Response> ClusterClient::ask(const Address& at,
   if (!response && response.error().kind == ErrorKind::kBroken) channels_.erase(at.text());
   // The channel may lead to a machine that the list has left behind.
   const auto* const failed = response ? std::get_if<Failed>(&response->body) : nullptr;
-  if (failed != nullptr && is_passing(failed->kind) && failed->kind != ErrorKind::kOverloaded &&
-      fallback_of(options(), member_at(at)) != nullptr) {
+  if (failed != nullptr && is_temporary_error(failed->kind) &&
+      failed->kind != ErrorKind::kOverloaded && fallback_of(options(), member_at(at)) != nullptr) {
     channels_.erase(at.text());
   }
   return response;

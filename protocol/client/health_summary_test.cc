@@ -152,9 +152,9 @@ TEST_F(NoticesTest, VersionsThatDiffer) {
 }
 
 TEST_F(NoticesTest, TheClockThatIsOffIsNamedUnlessASlowAnswerExplainsIt) {
-  found_.rows[0].clock = {.offset_ms = 5000 - 7000, .doubt_ms = 1};
+  found_.rows[0].clock = {.offset_ms = 5000 - 7000, .uncertainty_ms = 1};
   EXPECT_EQ(said(), "The clock of member 1 is 7 s behind that of member 2.");
-  found_.rows[0].clock->doubt_ms = 6000;
+  found_.rows[0].clock->uncertainty_ms = 6000;
   EXPECT_EQ(said(), "");
 }
 

@@ -137,7 +137,7 @@ std::string trouble_of(const Survey& found, const Survey::Listener& listener) {
 
 std::string difference_of(const ClockReading& one, const ClockReading& other) {
   const std::int64_t ahead_ms = one.offset_ms - other.offset_ms;
-  if (std::abs(ahead_ms) - one.doubt_ms - other.doubt_ms < kClocksApartMs) return "";
+  if (std::abs(ahead_ms) - one.uncertainty_ms - other.uncertainty_ms < kClocksApartMs) return "";
   return seconds_text(std::abs(ahead_ms) / 1000) + (ahead_ms > 0 ? " ahead of" : " behind");
 }
 

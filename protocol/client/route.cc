@@ -7,7 +7,7 @@
 
 namespace holdfast::protocol_client {
 
-bool is_passing(ErrorKind kind) {
+bool is_temporary_error(ErrorKind kind) {
   switch (kind) {
     case ErrorKind::kNotCoordinator:
     case ErrorKind::kLostElection:

@@ -14,7 +14,7 @@ namespace holdfast::protocol_client {
 
 // Returns true if the error is temporary: nothing was written, and the same write may succeed
 // within seconds if it is sent again to this member or another.
-bool is_passing(ErrorKind kind);
+bool is_temporary_error(ErrorKind kind);
 
 // Returns the index in `options.members` of the member to try after the one at index `target`
 // failed with `why`.  This is the same member if it is overloaded, else the coordinator that the

@@ -53,7 +53,7 @@ Survey::Row ask(ClusterClient& client, const ClientOptions::Member& member, Dura
   // Far beyond any date, and far from an overflow.
   const auto shown =
       static_cast<std::int64_t>(std::min(row.status->clock_ms, std::uint64_t{1} << 56));
-  row.clock = {.offset_ms = shown - asked.ns() / kNsPerMs - half_ms, .doubt_ms = half_ms + 1};
+  row.clock = {.offset_ms = shown - asked.ns() / kNsPerMs - half_ms, .uncertainty_ms = half_ms + 1};
   return row;
 }
 

@@ -22,7 +22,7 @@ struct ClockReading {
   // The time on the machine's clock minus the time on the client's clock (Dialer::now()).
   std::int64_t offset_ms = 0;
   // The maximum error of `offset_ms` in either direction.
-  std::int64_t doubt_ms = 0;
+  std::int64_t uncertainty_ms = 0;
 };
 
 struct Survey {

@@ -32,7 +32,7 @@ ClientResult<Instant> WriteCall::on_failure(Failed failed, Instant now, Random& 
   if (failed.kind == ErrorKind::kBroken) failed.kind = ErrorKind::kUnknown;
   if (failed.kind == ErrorKind::kUnknown) unknown_ = failed;
   const bool again =
-      is_passing(failed.kind) || (is_repeatable && failed.kind == ErrorKind::kUnknown);
+      is_temporary_error(failed.kind) || (is_repeatable && failed.kind == ErrorKind::kUnknown);
   // A later refusal says nothing about what was sent before it.
   if (!again) return tl::unexpected(unknown_.value_or(failed));
   // That the last attempt had too little time left explains less than what was said before.

@@ -76,7 +76,7 @@ std::optional<Hello> decode_hello(std::string_view bytes) {
   hello.version_max = static_cast<std::uint16_t>(take_number(bytes, 2));
   const std::uint64_t party = take_number(bytes, 1);
   if (party < static_cast<std::uint64_t>(Party::kMember) ||
-      party > static_cast<std::uint64_t>(Party::kGuest)) {
+      party > static_cast<std::uint64_t>(Party::kNonVoter)) {
     return std::nullopt;
   }
   hello.party = static_cast<Party>(party);
@@ -141,7 +141,7 @@ std::optional<std::uint16_t> common_version(const Hello& a, const Hello& b) {
 
 Verdict judge(const Hello& hello, const Hello& own) {
   if (!common_version(hello, own)) return Verdict::kVersion;
-  const bool is_guest = hello.party == Party::kGuest && own.party == Party::kMember;
+  const bool is_guest = hello.party == Party::kNonVoter && own.party == Party::kMember;
   if (hello.party != own.party && !is_guest) return Verdict::kParty;
   if (hello.cluster != own.cluster) return Verdict::kCluster;
   if (hello.log != own.log) return Verdict::kLog;

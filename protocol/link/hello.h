@@ -43,7 +43,7 @@ inline constexpr std::size_t kHelloBytesMax = 64;
 enum class Party : std::uint8_t {
   kMember = 1,
   kClient = 2,
-  kGuest = 3,  // on the members' port: a listener (non-voting machine), or a member calling one
+  kNonVoter = 3,  // on the members' port: a listener (non-voting machine), or a member calling one
 };
 
 // The first frame of a connection.  It does not contain the member's incarnation, because a member

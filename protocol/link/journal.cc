@@ -31,8 +31,8 @@ bool OncePerMinute::allows(const std::string& key, Instant now, std::uint64_t& h
   return true;
 }
 
-std::vector<OncePerMinute::Owed> OncePerMinute::take_owed(Instant now) {
-  std::vector<Owed> owed;
+std::vector<OncePerMinute::Unreported> OncePerMinute::take_unreported(Instant now) {
+  std::vector<Unreported> owed;
   for (auto at = seen_.begin(); at != seen_.end();) {
     if (now - at->second.said < minute_) {
       ++at;
@@ -44,7 +44,7 @@ std::vector<OncePerMinute::Owed> OncePerMinute::take_owed(Instant now) {
   return owed;
 }
 
-bool OncePerMinute::owes() const {
+bool OncePerMinute::has_unreported() const {
   return std::ranges::any_of(seen_, [](const auto& entry) { return entry.second.held_back != 0; });
 }
 

@@ -55,19 +55,19 @@ class OncePerMinute {
   bool allows(const std::string& key, Instant now, std::uint64_t& held_back);
 
   // The number of suppressed lines of one key that no later line has reported yet.
-  struct Owed {
+  struct Unreported {
     std::string key;
     std::uint64_t held_back = 0;
 
-    bool operator==(const Owed&) const = default;
+    bool operator==(const Unreported&) const = default;
   };
 
   // Forgets all keys whose minute has ended, and returns their unreported counts.  This lets the
   // caller report suppressed lines even if the key never occurs again.
-  std::vector<Owed> take_owed(Instant now);
+  std::vector<Unreported> take_unreported(Instant now);
 
   // Returns true if any suppressed line has not been reported yet.
-  bool owes() const;
+  bool has_unreported() const;
 
  private:
   struct Seen {

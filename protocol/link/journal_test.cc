@@ -30,8 +30,8 @@ TEST(OncePerMinute, RemembersABoundedNumber) {
   }
   EXPECT_EQ(said, 1025);
   const Instant later = Instant::at(5'000) + Duration::seconds(60);
-  EXPECT_EQ(quiet.take_owed(later),
-            (std::vector<OncePerMinute::Owed>{{OncePerMinute::kOthers, 5'000 - 1025}}));
+  EXPECT_EQ(quiet.take_unreported(later),
+            (std::vector<OncePerMinute::Unreported>{{OncePerMinute::kOthers, 5'000 - 1025}}));
   EXPECT_TRUE(quiet.allows("later", later, held_back));
   EXPECT_EQ(held_back, 0u);
 }
@@ -57,15 +57,15 @@ TEST(OncePerMinute, WhoeverStopsIsToldOfAllTheSame) {
   std::uint64_t held_back = 0;
   const Instant now = Instant::at(5);
   EXPECT_TRUE(quiet.allows("once", now, held_back));
-  EXPECT_FALSE(quiet.owes());
+  EXPECT_FALSE(quiet.has_unreported());
   for (int i = 0; i < 8; ++i)
     quiet.allows("often", now, held_back);
-  EXPECT_TRUE(quiet.owes());
-  EXPECT_TRUE(quiet.take_owed(now + Duration::seconds(59)).empty());
-  EXPECT_EQ(quiet.take_owed(now + Duration::seconds(60)),
-            (std::vector<OncePerMinute::Owed>{{"often", 7}}));
-  EXPECT_FALSE(quiet.owes());
-  EXPECT_TRUE(quiet.take_owed(now + Duration::seconds(120)).empty());
+  EXPECT_TRUE(quiet.has_unreported());
+  EXPECT_TRUE(quiet.take_unreported(now + Duration::seconds(59)).empty());
+  EXPECT_EQ(quiet.take_unreported(now + Duration::seconds(60)),
+            (std::vector<OncePerMinute::Unreported>{{"often", 7}}));
+  EXPECT_FALSE(quiet.has_unreported());
+  EXPECT_TRUE(quiet.take_unreported(now + Duration::seconds(120)).empty());
 }
 
 }  // namespace

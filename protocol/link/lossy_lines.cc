@@ -2,12 +2,12 @@
 
 namespace holdfast::protocol_link {
 
-void LossyLines::write(LogOutput& out, std::string_view line, const Note& note) {
+void LossyLogWriter::write(LogOutput& out, std::string_view line, const Note& note) {
   if (lost_ > 0 && try_write(out, note(lost_))) lost_ = 0;
   if (lost_ > 0 || !try_write(out, line)) ++lost_;
 }
 
-bool LossyLines::try_write(LogOutput& out, std::string_view line) {
+bool LossyLogWriter::try_write(LogOutput& out, std::string_view line) {
   std::string rest(is_cut_ ? "\n" : "");
   rest.append(line);
   for (std::size_t at = 0; at < rest.size(); at += LogOutput::kPartBytes) {

@@ -27,7 +27,7 @@ class LogOutput {
   virtual void write(std::string_view part) = 0;
 };
 
-class LossyLines {
+class LossyLogWriter {
  public:
   // Formats the log line that reports how many lines were dropped.
   using Note = std::function<std::string(std::uint64_t lost)>;

@@ -254,7 +254,7 @@ class Mesh::Caller {
   }
 
   // What it says from now on comes on that line.
-  void welcome_guest(ConnectionId line, std::uint16_t version) {
+  void welcome_non_voter(ConnectionId line, std::uint16_t version) {
     line_ = line;
     deadline_.cancel();
     connection_->set_limits(mesh_.options_.limits);
@@ -371,7 +371,7 @@ Mesh::Mesh(Host host, NetworkOptions options, Callbacks callbacks)
       options_(std::move(options)),
       callbacks_(std::move(callbacks)),
       refusals_(loop_, journal_, "members"),
-      lingering_connections_(options_.strangers_max),
+      lingering_connections_(options_.pending_max),
       lines_(loop_, dial_, options_, callbacks_.lines) {}
 
 Mesh::~Mesh() = default;
@@ -461,7 +461,7 @@ void Mesh::accept(ConnectionPtr connection) {
 
 // Members say their hello at once, so the caller silent for longest is the least likely one.
 void Mesh::make_room_for_stranger() {
-  while (strangers_.size() >= options_.strangers_max) {
+  while (strangers_.size() >= options_.pending_max) {
     Caller& oldest = *callers_.at(*strangers_.begin());
     note_refusal(oldest, "crowd", "too many connections without a hello: the oldest was closed");
     drop(oldest);
@@ -472,7 +472,7 @@ void Mesh::admit(Caller& caller, const Hello& hello) {
   const Verdict verdict = judge_hello(hello);
   if (verdict != Verdict::kWelcome) return refuse(caller, verdict);
   const std::uint16_t version = *common_version(hello, options_.hello);
-  if (hello.party == Party::kGuest) return admit_guest(caller, version);
+  if (hello.party == Party::kNonVoter) return admit_non_voter(caller, version);
   for (const auto& [number, other] : callers_) {
     if (other->member() == hello.sender && other->holds_out_against(caller)) {
       return refuse(caller, Verdict::kNoMember);
@@ -481,11 +481,11 @@ void Mesh::admit(Caller& caller, const Hello& hello) {
   caller.admit(hello.sender, version);
 }
 
-void Mesh::admit_guest(Caller& caller, std::uint16_t version) {
+void Mesh::admit_non_voter(Caller& caller, std::uint16_t version) {
   const auto line = lines_.take(caller.connection());
   if (!line) return refuse(caller, Verdict::kFull);
   strangers_.erase(caller.number());
-  caller.welcome_guest(*line, version);
+  caller.welcome_non_voter(*line, version);
 }
 
 // A member calls again when its old connection is dead, whether or not this end knows it yet.  What
@@ -506,7 +506,7 @@ void Mesh::let_in(Caller& caller, NodeId member) {
 Verdict Mesh::judge_hello(const Hello& hello) const {
   const Verdict verdict = judge(hello, options_.hello);
   if (verdict != Verdict::kWelcome) return verdict;
-  if (hello.party == Party::kGuest) return verdict;
+  if (hello.party == Party::kNonVoter) return verdict;
   return members_.contains(hello.sender) ? verdict : Verdict::kNoMember;
 }
 

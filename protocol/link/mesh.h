@@ -57,10 +57,10 @@ struct NetworkOptions {
   // would wait for minutes when packets are lost.
   Duration call_deadline = Duration::seconds(5);
 
-  // An incoming connection must send its hello within `hello_deadline`.  At most `strangers_max`
+  // An incoming connection must send its hello within `hello_deadline`.  At most `pending_max`
   // connections may wait for their hello; one more closes the oldest.
   Duration hello_deadline = Duration::seconds(5);
-  std::size_t strangers_max = 64;
+  std::size_t pending_max = 64;
 
   // Returns the kind of a frame, for NetworkCounters::by_kind.  If unset, frames are not counted by
   // kind.
@@ -119,8 +119,8 @@ class Mesh : public Network {
 
   // The limits that a connection must have when it is passed to accept(): enough for the handshake
   // only.
-  static constexpr Connection::Limits kStrangerLimits{.frame_bytes_max = kHelloBytesMax,
-                                                      .queue_bytes_max = kHelloBytesMax};
+  static constexpr Connection::Limits kHandshakeLimits{.frame_bytes_max = kHelloBytesMax,
+                                                       .queue_bytes_max = kHelloBytesMax};
 
   Mesh(Host host, NetworkOptions options, Callbacks callbacks);
   ~Mesh() override;
@@ -132,7 +132,7 @@ class Mesh : public Network {
   void accept(ConnectionPtr connection);
 
   // Logs that the listening socket cannot accept connections, with the reason `why`.
-  void note_deaf(const std::string& why) { refusals_.note_deaf(why); }
+  void note_accept_failure(const std::string& why) { refusals_.note_accept_failure(why); }
 
   // Closes all connections.  Afterwards no frames are delivered, and send() drops its frames.
   void end();
@@ -164,7 +164,7 @@ class Mesh : public Network {
   class Caller;
 
   void admit(Caller& caller, const Hello& hello);
-  void admit_guest(Caller& caller, std::uint16_t version);
+  void admit_non_voter(Caller& caller, std::uint16_t version);
   void let_in(Caller& caller, NodeId member);
   Verdict judge_hello(const Hello& hello) const;
   void refuse(Caller& caller, Verdict verdict);

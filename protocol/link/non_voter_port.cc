@@ -54,7 +54,7 @@ class NonVoterPort::Call {
  private:
   void greet() {
     Hello hello = port_.options_.hello;
-    hello.party = Party::kGuest;
+    hello.party = Party::kNonVoter;
     hello.version_min = kListsVersion;
     connection_->send(std::make_shared<const std::string>(encode(hello)));
   }

@@ -15,7 +15,7 @@ RefusalLog::RefusalLog(Loop& loop, Journal& journal, std::string port, Duration 
       port_(std::move(port)),
       minute_(minute),
       quiet_(minute),
-      again_(loop, [this] { tell_owed(); }) {}
+      again_(loop, [this] { log_unreported(); }) {}
 
 void RefusalLog::note(const Connection& connection, const std::string& sort, std::string_view why) {
   count_refusal(connection.remote_host(), connection.remote(), sort, why);
@@ -43,7 +43,7 @@ void RefusalLog::count_refusal(const std::string& host,
                 {"held_back", std::to_string(held_back)}});
 }
 
-void RefusalLog::note_deaf(const std::string& why) {
+void RefusalLog::note_accept_failure(const std::string& why) {
   std::uint64_t held_back = 0;
   if (!quiet_.allows(std::string(kDeaf), loop_.now(), held_back)) return;
   journal_.say(
@@ -54,8 +54,8 @@ void RefusalLog::note_deaf(const std::string& why) {
        {"next", "raise the limit of open files (LimitNOFILE=, ulimit -n), or free memory"}});
 }
 
-void RefusalLog::tell_owed() {
-  for (const OncePerMinute::Owed& owed : quiet_.take_owed(loop_.now())) {
+void RefusalLog::log_unreported() {
+  for (const OncePerMinute::Unreported& owed : quiet_.take_unreported(loop_.now())) {
     if (owed.key == kDeaf) continue;
     const std::size_t space = owed.key.find(' ');
     const bool others = space == std::string::npos;
@@ -66,7 +66,7 @@ void RefusalLog::tell_owed() {
                   {"why", others ? "any" : owed.key.substr(space + 1)},
                   {"held_back", std::to_string(owed.held_back)}});
   }
-  if (quiet_.owes()) again_.set(loop_.now() + minute_);
+  if (quiet_.has_unreported()) again_.set(loop_.now() + minute_);
 }
 
 }  // namespace holdfast::protocol_link

@@ -34,7 +34,7 @@ class RefusalLog {
   void note(const Address& from, const std::string& sort, std::string_view why);
 
   // Logs that the port cannot accept any connection, with the reason `why`.
-  void note_deaf(const std::string& why);
+  void note_accept_failure(const std::string& why);
 
   // Returns the number of refusals so far, including those whose line was suppressed.
   std::uint64_t count() const { return count_; }
@@ -44,7 +44,7 @@ class RefusalLog {
                      const std::string& remote,
                      const std::string& sort,
                      std::string_view why);
-  void tell_owed();
+  void log_unreported();
 
   Loop& loop_;
   Journal& journal_;

@@ -136,13 +136,13 @@ ChangeResult Changer::begin(MemberList& list, Duration patience) {
     hash.add(deadline);
   });
   while (true) {
-    const std::vector<Standing> standing = look(list, deadline);
+    const std::vector<MachineStatus> standing = look(list, deadline);
     MemberStep step = next_step(list, standing, w_.options.self);
     if (std::string why = missing_newcomer(list, standing); !why.empty()) {
       step = {.kind = MemberStep::Kind::kWait, .next = {}, .why = std::move(why)};
     }
     waits_for_ = step.why;
-    if (std::ranges::any_of(standing, &Standing::hopeless)) {
+    if (std::ranges::any_of(standing, &MachineStatus::hopeless)) {
       return {.failure = Failure::kBadMembers, .why = std::move(step.why)};
     }
     if (step.kind != MemberStep::Kind::kWait) return take(std::move(step), list);
@@ -168,7 +168,7 @@ void Changer::drive() {
     {
       const Stepping stepping(*this);
       MemberList list = w_.members.describe();
-      const std::vector<Standing> standing = look(list, Instant::never());
+      const std::vector<MachineStatus> standing = look(list, Instant::never());
       MemberStep step = next_step(list, standing, w_.options.self);
       waits_for_ = step.why;
       if (step.kind != MemberStep::Kind::kWait) {
@@ -184,18 +184,18 @@ void Changer::drive() {
 }
 
 // Asks the newcomers and the members who they are, each for an election timeout at most.
-std::vector<Standing> Changer::look(MemberList& list, Instant deadline) {
+std::vector<MachineStatus> Changer::look(MemberList& list, Instant deadline) {
   const Duration timeout = w_.options.election_timeout;
   const Duration patience = std::min(timeout, std::max(deadline - w_.scheduler.now(), Duration()));
-  const std::vector<Standing> newcomers = newcomers_.look(list, patience);
-  std::vector<Standing> all;
+  const std::vector<MachineStatus> newcomers = newcomers_.look(list, patience);
+  std::vector<MachineStatus> all;
   for (const ListedMember& member : list.members)
     all.push_back({.id = member.id, .directory = member.directory});
   Gather<RecoverReply> gather(w_.scheduler);
   bool ended = false;
   const OpenRequest request(
       w_.requests,
-      [&](const Speaker& from, Message& message) {
+      [&](const ReplySender& from, Message& message) {
         if (auto* reply = std::get_if<RecoverReply>(&message)) {
           maybe(gather.offer(from.node, std::move(*reply)));
         }
@@ -206,7 +206,7 @@ std::vector<Standing> Changer::look(MemberList& list, Instant deadline) {
         gather.wake();
       });
   const auto is_dead = [&](NodeId id) { return elector_.silence(id) >= timeout * kSilentTimeouts; };
-  const auto open = [&](const Standing& each) {
+  const auto open = [&](const MachineStatus& each) {
     return each.id != w_.options.self && !gather.answered(each.id) && !is_dead(each.id);
   };
   const auto over = [&](const auto&) { return ended || std::ranges::none_of(all, open); };
@@ -217,18 +217,18 @@ std::vector<Standing> Changer::look(MemberList& list, Instant deadline) {
     hash.add(request.id());
     hash.add(end);
     hash.add(resend);
-    for (const Standing& newcomer : newcomers)
+    for (const MachineStatus& newcomer : newcomers)
       hash.add(std::uint64_t{newcomer.ready} << 1 | std::uint64_t{newcomer.silent});
     add_answers(hash, gather.replies());
   });
   while (!over(gather.replies()) && w_.scheduler.now() < end) {
-    for (const Standing& each : all)
+    for (const MachineStatus& each : all)
       if (open(each)) w_.peers.ask(each.id, request.id(), RecoverRequest{});
     const NotedWait wait(w_.scheduler, "for answers");
     maybe(gather.wait_until(std::min(end, w_.scheduler.now() + resend), over));
     resend = std::min(resend * 2, w_.options.resend_max);
   }
-  for (Standing& each : all) {
+  for (MachineStatus& each : all) {
     const auto answer =
         std::ranges::find(gather.replies(), each.id, [](const auto& entry) { return entry.first; });
     if (each.id == w_.options.self) {

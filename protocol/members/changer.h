@@ -83,7 +83,7 @@ class Changer {
   class Stepping;
 
   ChangeResult begin(MemberList& list, Duration patience);
-  std::vector<Standing> look(MemberList& list, Instant deadline);
+  std::vector<MachineStatus> look(MemberList& list, Instant deadline);
   ChangeResult take(MemberStep step, const MemberList& list);
   ChangeResult hand_over(const MemberList& next);
 

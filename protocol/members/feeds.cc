@@ -144,8 +144,8 @@ void Feeds::answer(ConnectionId line, std::uint64_t version, Position from) {
       line,
       FeedReply{
           .refusal = FeedRefusal::kNone, .learned = std::move(reply), .path = path(), .age = age()},
-      w_.members.version() > version ? NonVoterChannel::Telling::kMembers
-                                     : NonVoterChannel::Telling::kNothing);
+      w_.members.version() > version ? NonVoterChannel::Attachment::kMembers
+                                     : NonVoterChannel::Attachment::kNothing);
 }
 
 void Feeds::add_state(StateHash& hash) const {

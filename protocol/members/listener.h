@@ -51,7 +51,7 @@ class Listener {
   std::optional<std::string> upstream() const;
 
   // Returns true if this machine has no vote, and therefore receives the log as a listener.
-  bool listens() const { return !w_.replica.has_seat(); }
+  bool listens() const { return !w_.replica.has_membership(); }
 
   // Returns true if the listener is connected to an upstream that has accepted it.
   bool is_fed() const { return listens() && line_ != ConnectionId{} && is_fed_; }

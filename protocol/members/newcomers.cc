@@ -26,7 +26,7 @@ void meet(const MemberList& list, ListedMember& newcomer, const StandingReply& r
   newcomer.http_address = reply.http_address;
   newcomer.grpc_address = reply.grpc_address;
   // It keeps an id that it names, which its configuration may demand.  It names none that a member
-  // had before if it can take another (Node::say_standing).
+  // had before if it can take another (Node::reply_with_status).
   const bool is_taken =
       list.find(reply.id) != nullptr ||
       std::ranges::find(list.goal, reply.id, &ListedMember::id) != list.goal.end();
@@ -35,7 +35,7 @@ void meet(const MemberList& list, ListedMember& newcomer, const StandingReply& r
 
 }  // namespace
 
-std::vector<Standing> Newcomers::look(MemberList& list, Duration patience) {
+std::vector<MachineStatus> Newcomers::look(MemberList& list, Duration patience) {
   std::vector<ListedMember*> wanted;
   for (ListedMember& member : list.goal) {
     const bool is_member = std::ranges::any_of(
@@ -63,7 +63,7 @@ std::vector<Standing> Newcomers::look(MemberList& list, Duration patience) {
   };
   while (std::ranges::any_of(wanted, is_open) && w_.scheduler.now() < deadline) {
     for (const ListedMember* member : wanted) {
-      Visit& visit = visits_[member->address];
+      NewcomerState& visit = visits_[member->address];
       visit.id = member->directory == DirectoryId{} ? NodeId{} : member->id;
       if (is_open(member)) ask(member->address, visit);
     }
@@ -71,18 +71,18 @@ std::vector<Standing> Newcomers::look(MemberList& list, Duration patience) {
     maybe(heard_.await_until(std::min(deadline, w_.scheduler.now() + w_.options.resend_min),
                              [&] { return std::ranges::none_of(wanted, is_open); }));
   }
-  std::vector<Standing> all;
+  std::vector<MachineStatus> all;
   for (ListedMember* member : wanted) {
-    const Visit& visit = visits_[member->address];
+    const NewcomerState& visit = visits_[member->address];
     if (visit.reply && member->directory == DirectoryId{} && never_voted(*visit.reply)) {
       meet(list, *member, *visit.reply);
     }
-    all.push_back(standing_of(*member, visit, needed));
+    all.push_back(status_of_machine(*member, visit, needed));
   }
   return all;
 }
 
-void Newcomers::ask(const std::string& address, Visit& visit) {
+void Newcomers::ask(const std::string& address, NewcomerState& visit) {
   // That a line has ended may never be heard.
   constexpr int kUnansweredMax = 8;
   if (visit.unanswered++ >= kUnansweredMax) {
@@ -93,13 +93,14 @@ void Newcomers::ask(const std::string& address, Visit& visit) {
     visit.line = non_voter_channel_.call(address);
     visit.unanswered = 1;
   }
-  non_voter_channel_.say(visit.line, StandingRequest{visit.id}, NonVoterChannel::Telling::kMembers);
+  non_voter_channel_.say(
+      visit.line, StandingRequest{visit.id}, NonVoterChannel::Attachment::kMembers);
 }
 
-Standing Newcomers::standing_of(const ListedMember& newcomer,
-                                const Visit& visit,
-                                Position needed) const {
-  Standing standing{.id = newcomer.id, .directory = newcomer.directory};
+MachineStatus Newcomers::status_of_machine(const ListedMember& newcomer,
+                                           const NewcomerState& visit,
+                                           Position needed) const {
+  MachineStatus standing{.id = newcomer.id, .directory = newcomer.directory};
   if (!visit.reply) {
     standing.silent = true;
     standing.why = visit.ended.empty() ? "does not answer" : "cannot be reached: " + visit.ended;
@@ -135,7 +136,7 @@ void Newcomers::dismiss() {
   visits_.clear();
 }
 
-Newcomers::Visit* Newcomers::visit_on(ConnectionId line) {
+Newcomers::NewcomerState* Newcomers::visit_on(ConnectionId line) {
   const auto found = std::ranges::find_if(
       visits_, [line](const auto& entry) { return entry.second.line == line; });
   return found == visits_.end() ? nullptr : &found->second;
@@ -143,7 +144,7 @@ Newcomers::Visit* Newcomers::visit_on(ConnectionId line) {
 
 // An answer under another list says nothing of what it will do under this one.
 void Newcomers::on_reply(ConnectionId line, std::uint64_t version, const StandingReply& reply) {
-  Visit* const visit = visit_on(line);
+  NewcomerState* const visit = visit_on(line);
   if (visit == nullptr || version != w_.members.version()) return;
   visit->reply = reply;
   visit->unanswered = 0;
@@ -151,7 +152,7 @@ void Newcomers::on_reply(ConnectionId line, std::uint64_t version, const Standin
 }
 
 void Newcomers::on_line_end(ConnectionId line, std::string_view why) {
-  Visit* const visit = visit_on(line);
+  NewcomerState* const visit = visit_on(line);
   if (visit == nullptr) return;
   visit->line = {};
   visit->ended = why;

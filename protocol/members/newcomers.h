@@ -29,7 +29,7 @@ class Newcomers {
   // either learned all that this member has now or is found unable to join, and at the latest after
   // the timeout `patience`.  If the goal has no directory id for a newcomer yet, the id from the
   // newcomer's reply is filled in.  Call only from a fiber.
-  std::vector<Standing> look(MemberList& list, Duration patience);
+  std::vector<MachineStatus> look(MemberList& list, Duration patience);
 
   // Sends the current member list to the newcomers.  Call when the members have changed, so that a
   // newcomer that has just joined starts to vote immediately.
@@ -46,7 +46,7 @@ class Newcomers {
   void add_state(StateHash& hash) const;
 
  private:
-  struct Visit {
+  struct NewcomerState {
     NodeId id;
     ConnectionId line;
     // The newcomer's latest reply, if it was given under the current member list.
@@ -57,14 +57,16 @@ class Newcomers {
     int unanswered = 0;
   };
 
-  void ask(const std::string& address, Visit& visit);
-  Standing standing_of(const ListedMember& newcomer, const Visit& visit, Position needed) const;
-  Visit* visit_on(ConnectionId line);
+  void ask(const std::string& address, NewcomerState& visit);
+  MachineStatus status_of_machine(const ListedMember& newcomer,
+                                  const NewcomerState& visit,
+                                  Position needed) const;
+  NewcomerState* visit_on(ConnectionId line);
 
   Proposer::Wiring w_;
   NonVoterChannel& non_voter_channel_;
   // The state of each newcomer, by its address.
-  std::map<std::string, Visit> visits_;
+  std::map<std::string, NewcomerState> visits_;
   Event heard_;
 };
 

@@ -28,17 +28,18 @@ void NonVoterChannel::hang_up(ConnectionId line) {
   if (ports_.lines != nullptr && line != ConnectionId{}) ports_.lines->hang_up(line);
 }
 
-void NonVoterChannel::say(ConnectionId line, LineBody body, Telling telling) {
+void NonVoterChannel::say(ConnectionId line, LineBody body, Attachment telling) {
   if (ports_.lines == nullptr) return;
-  ports_.lines->send(line,
-                     codec_.encode(LineMessage{
-                         .cluster = options_.cluster,
-                         .log = options_.log,
-                         .founders = members_.founders(),
-                         .chosen = peers_.chosen(),
-                         .version = members_.version(),
-                         .list = telling == Telling::kMembers ? members_.list() : MemberListPtr(),
-                         .body = std::move(body)}));
+  ports_.lines->send(
+      line,
+      codec_.encode(
+          LineMessage{.cluster = options_.cluster,
+                      .log = options_.log,
+                      .founders = members_.founders(),
+                      .chosen = peers_.chosen(),
+                      .version = members_.version(),
+                      .list = telling == Attachment::kMembers ? members_.list() : MemberListPtr(),
+                      .body = std::move(body)}));
 }
 
 std::optional<LineMessage> NonVoterChannel::accept(const Frame& frame) {

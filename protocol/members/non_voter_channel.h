@@ -40,8 +40,8 @@ class NonVoterChannel {
   void hang_up(ConnectionId line);
 
   // Says whether say() attaches the current member list to the message.
-  enum class Telling : std::uint8_t { kNothing, kMembers };
-  void say(ConnectionId line, LineBody body, Telling telling = Telling::kNothing);
+  enum class Attachment : std::uint8_t { kNothing, kMembers };
+  void say(ConnectionId line, LineBody body, Attachment telling = Attachment::kNothing);
 
   // Decodes `frame`.  If the frame is damaged or belongs to another log, records a coverage point
   // and returns nullopt.

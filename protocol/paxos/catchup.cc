@@ -75,14 +75,14 @@ CatchUp::CatchUp(Proposer::Wiring wiring, Proposer& proposer)
       answer_time_(wiring.options.resend_min),
       chosen_rose_(wiring.scheduler) {}
 
-bool CatchUp::complete(Position to, Means means, const Patience& patience) {
+bool CatchUp::complete(Position to, Means means, const RetryLimit& patience) {
   const Turn turn(*this);
   const bool complete = learn_up_to(to, means, patience);
   w_.replica.end_catch_up();
   return complete;
 }
 
-bool CatchUp::learn_up_to(Position to, Means means, const Patience& patience) {
+bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) {
   const Instant deadline = patience.deadline;
   const LogImage& image = w_.replica.image();
   const Position from = image.first_missing(Position{});
@@ -261,7 +261,7 @@ bool CatchUp::take(const FetchRequest& request, FetchReply& reply) {
   return learned;
 }
 
-void CatchUp::fill_round(Position to, const Patience& patience, std::size_t fills_max) {
+void CatchUp::fill_round(Position to, const RetryLimit& patience, std::size_t fills_max) {
   HOLDFAST_REQUIRE(fills_max > 0);
   const StackNote note(w_.scheduler, "fill round", [](StateHash&) {});
   Scope scope(w_.scheduler);
@@ -278,7 +278,7 @@ void CatchUp::fill_round(Position to, const Patience& patience, std::size_t fill
 
 // D8 switched back.  Mesos begins a position anew when it takes too long, since it sends nothing
 // twice; here messages are sent again, and this only keeps its pace.
-void CatchUp::fill_lowest(Position position, const Patience& patience) {
+void CatchUp::fill_lowest(Position position, const RetryLimit& patience) {
   constexpr Duration kMesosTimeout = Duration::seconds(10);
   const Instant deadline = std::min(patience.deadline, w_.scheduler.now() + kMesosTimeout);
   const StackNote note(w_.scheduler, "fill lowest", [](StateHash&) {});
@@ -291,7 +291,8 @@ void CatchUp::follow() {
   while (true) {
     const ChosenUpto& chosen = w_.peers.chosen();
     const bool behind = chosen.ballot != Ballot{} && image.metadata().status != Status::kEmpty &&
-                        w_.replica.has_seat() && image.first_missing(Position{}) <= chosen.upto;
+                        w_.replica.has_membership() &&
+                        image.first_missing(Position{}) <= chosen.upto;
     if (!behind || turns_ > 0) {
       w_.scheduler.rest(behind ? "another catches up" : "caught up");
       chosen_rose_.wait();
@@ -301,7 +302,7 @@ void CatchUp::follow() {
     w_.scheduler.rest("behind");
     w_.scheduler.sleep_for(w_.options.fetch_delay);
     const Instant deadline = w_.scheduler.now() + w_.options.election_deadline;
-    const Patience patience{deadline, [this] { return turns_ > 0; }};
+    const RetryLimit patience{deadline, [this] { return turns_ > 0; }};
     const bool complete = learn_up_to(w_.peers.chosen().upto, Means::kFetch, patience);
     w_.replica.end_catch_up();
     if (complete) continue;

@@ -28,7 +28,7 @@ class CatchUp {
   // Requires: kFetchFill may go beyond the positions known to be chosen only during an election of
   // this member, or during a recovery that finds no coordinator to decide those positions.  No
   // other caller may run ballots there.
-  bool complete(Position to, Means means, const Patience& patience);
+  bool complete(Position to, Means means, const RetryLimit& patience);
 
   // Learns the contents of `reply`, which answers `request`.  Returns false if the reply contained
   // nothing new.
@@ -57,13 +57,13 @@ class CatchUp {
   // positions.
   class Turn;
 
-  bool learn_up_to(Position to, Means means, const Patience& patience);
+  bool learn_up_to(Position to, Means means, const RetryLimit& patience);
   // Sends one round of parallel fetch requests for `gaps`, and waits for the results.
   Fetched fetch_round(const std::vector<Interval>& gaps, Means means);
   Fetched fetch_range(Interval range, Means means);
   void note_answer_time(std::optional<Duration> last_answer);
-  void fill_round(Position to, const Patience& patience, std::size_t fills_max);
-  void fill_lowest(Position position, const Patience& patience);
+  void fill_round(Position to, const RetryLimit& patience, std::size_t fills_max);
+  void fill_lowest(Position position, const RetryLimit& patience);
 
   Proposer::Wiring w_;
   Proposer& proposer_;

@@ -175,7 +175,7 @@ Failure Coordinator::campaign(Ballot ballot, Position& end) {
   // the way of the rival's.
   const auto lost = [this] { return superseded_ || abandoned_ != Failure::kNone; };
   const bool complete =
-      catchup_.complete(end, CatchUp::Means::kFetchFill, Patience{deadline_, lost});
+      catchup_.complete(end, CatchUp::Means::kFetchFill, RetryLimit{deadline_, lost});
   if (superseded_) return Failure::kHigherPromise;
   if (abandoned_ != Failure::kNone) return abandoned_;
   if (!complete) {
@@ -262,7 +262,7 @@ WriteResult Coordinator::not_elected(std::uint64_t term) const {
 void Coordinator::open_request() {
   HOLDFAST_REQUIRE(elected(), state_);
   request_ = w_.requests.open(
-      [this](const Speaker& from, Message& reply) {
+      [this](const ReplySender& from, Message& reply) {
         if (auto* written = std::get_if<WriteReply>(&reply)) on_write_reply(from.node, *written);
       },
       [this](NodeId member) { forget_votes(member); },
@@ -296,7 +296,7 @@ void Coordinator::put(std::shared_ptr<Pending> pending) {
   slot.pending = std::move(pending);
   const Instant now = w_.scheduler.now();
   // The nap under way is counted as a whole when it ends.
-  slot.deadline = waited_ + nap() + w_.options.write_deadline;
+  slot.deadline = waited_ + poll_interval() + w_.options.write_deadline;
   slot.resend = w_.options.resend_min;
   slot.resend_at = now + slot.resend;
   Value& value = slot.pending->value;
@@ -472,7 +472,7 @@ void Coordinator::go_on_with(const MemberListPtr& list) {
   // Its replica may hold no vote to learn it by.
   w_.replica.take_over(list);
   decided_list_ = false;
-  if (!w_.replica.has_seat()) {
+  if (!w_.replica.has_membership()) {
     // Nobody else may know yet that the list is chosen.
     w_.peers.broadcast(RequestId{}, ChosenNotice{});
     step_down(Failure::kRemoved);
@@ -695,8 +695,8 @@ void Coordinator::drive() {
       last_broadcast_ = now;
     }
     w_.scheduler.rest("coordinator");
-    w_.scheduler.sleep_for(nap());
-    waited_ = waited_ + nap();
+    w_.scheduler.sleep_for(poll_interval());
+    waited_ = waited_ + poll_interval();
   }
 }
 

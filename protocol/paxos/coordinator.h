@@ -171,7 +171,7 @@ class Coordinator {
 
   // Call when another component has just broadcast a message.  Every message says which positions
   // are chosen, so the next ChosenNotice can wait.
-  void spoke() { last_broadcast_ = w_.scheduler.now(); }
+  void note_broadcast() { last_broadcast_ = w_.scheduler.now(); }
 
   // Returns the last acknowledged position, which initially is the end of the log that the election
   // found.  Requires: elected().
@@ -259,7 +259,9 @@ class Coordinator {
   void go_on_with(const MemberListPtr& list);
 
   // Returns how long drive() sleeps between two checks.
-  Duration nap() const { return std::min(w_.options.resend_min, w_.options.chosen_interval); }
+  Duration poll_interval() const {
+    return std::min(w_.options.resend_min, w_.options.chosen_interval);
+  }
 
   void resend_overdue(Instant now);
   void step_down(Failure reason);
@@ -299,8 +301,8 @@ class Coordinator {
   // The writes in the window and in the queue that have an idempotency key.
   std::map<IdempotencyKey, std::shared_ptr<Pending>> keyed_;
   Instant last_broadcast_;
-  // The total time that drive() has slept, counted in multiples of nap() instead of read from the
-  // clock.  This way a clock jump or a paused process does not make writes time out.
+  // The total time that drive() has slept, counted in multiples of poll_interval() instead of read
+  // from the clock.  This way a clock jump or a paused process does not make writes time out.
   Duration waited_;
   bool retiring_ = false;
   // True while a new member list is being prepared or written.  No other write may enter the window

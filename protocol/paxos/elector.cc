@@ -33,14 +33,15 @@ Elector::Elector(Proposer::Wiring wiring, Coordinator& coordinator)
       coordinator_(coordinator),
       patience_(static_cast<std::uint64_t>(wiring.options.election_timeout.ns() /
                                            wiring.options.heartbeat_interval.ns())),
-      stirred_(wiring.scheduler) {
+      state_changed_(wiring.scheduler) {
   HOLDFAST_REQUIRE(patience_ >= 3, patience_);
 }
 
 std::optional<NodeId> Elector::coordinator() const {
   if (coordinator_.elected()) return w_.options.self;
-  if (believed_.node == NodeId{} || believed_.node == w_.options.self) return std::nullopt;
-  return believed_.node;
+  if (known_coordinator_.node == NodeId{} || known_coordinator_.node == w_.options.self)
+    return std::nullopt;
+  return known_coordinator_.node;
 }
 
 // --- what is heard
@@ -62,17 +63,17 @@ bool Elector::supports_only(NodeId candidate) {
   return favourite_ == candidate;
 }
 
-void Elector::heard(const Belief& belief) {
+void Elector::heard(const KnownCoordinator& belief) {
   // Deposed: this replica has promised a higher ballot since.
-  if (belief.ballot < promised() || belief.ballot < believed_.ballot) return;
+  if (belief.ballot < promised() || belief.ballot < known_coordinator_.ballot) return;
   // Sent before the hand-over, and overtaken by it.
   if (belief.ballot <= over_) return;
-  believed_ = belief;
+  known_coordinator_ = belief;
   silent_ = 0;
   disconnected_ = false;
   // Where the application decides, an election is its own affair.
   if (on()) coordinator_.forgo();
-  stirred_.notify_all();
+  state_changed_.notify_all();
 }
 
 void Elector::on_coordinator_frame(NodeId from, Ballot ballot) {
@@ -100,12 +101,12 @@ void Elector::on_implicit_promise(Ballot ballot) {
 // connection ended and the process did not costs a few questions: whoever hears the coordinator
 // still does not support an election.
 void Elector::on_disconnect(NodeId member) {
-  if (!on() || believed_.node != member || coordinator_.claims()) return;
+  if (!on() || known_coordinator_.node != member || coordinator_.claims()) return;
   w_.ports.tracer.reach(Point::kDisconnected);
-  believed_.node = NodeId{};
+  known_coordinator_.node = NodeId{};
   silent_ = std::max(silent_, patience_);
   disconnected_ = true;
-  stirred_.notify_all();
+  state_changed_.notify_all();
 }
 
 // The envelope that asks has said what is chosen.
@@ -118,12 +119,12 @@ bool Elector::ready() const {
 void Elector::on_canvass(const Asker& asker) {
   if (!on()) return;
   const auto known = coordinator();
-  w_.peers.answer(
-      asker,
-      CanvassReply{.supports = supports_only(asker.node),
-                   .promised = promised(),
-                   .coordinator = known.value_or(NodeId{}),
-                   .ballot = coordinator_.elected() ? coordinator_.ballot() : believed_.ballot});
+  w_.peers.answer(asker,
+                  CanvassReply{.supports = supports_only(asker.node),
+                               .promised = promised(),
+                               .coordinator = known.value_or(NodeId{}),
+                               .ballot = coordinator_.elected() ? coordinator_.ballot()
+                                                                : known_coordinator_.ballot});
 }
 
 void Elector::on_hand_over(const HandOver& message) {
@@ -131,7 +132,7 @@ void Elector::on_hand_over(const HandOver& message) {
   told_by_ = message.ballot;
   over_ = std::max(over_, message.ballot);
   w_.ballots.observe(message.ballot);
-  stirred_.notify_all();
+  state_changed_.notify_all();
 }
 
 // --- heartbeats
@@ -166,20 +167,20 @@ void Elector::listen() {
   heartbeat_.reset();
   if (favoured_for_ > 0) --favoured_for_;
   if (++silent_ < patience_) return;
-  if (silent_ == patience_) believed_.node = NodeId{};
-  stirred_.notify_all();
+  if (silent_ == patience_) known_coordinator_.node = NodeId{};
+  state_changed_.notify_all();
 }
 
 void Elector::beat() {
   HOLDFAST_REQUIRE(coordinator_.claims());
   const Ballot ballot = coordinator_.ballot();
-  if (!heartbeat_ || beaten_ != ballot) {
-    beaten_ = ballot;
+  if (!heartbeat_ || heartbeat_ballot_ != ballot) {
+    heartbeat_ballot_ = ballot;
     beats_ = 0;
-    hearings_.fill({});
+    heartbeat_states_.fill({});
     heartbeat_.emplace(
         w_.requests,
-        [this](const Speaker& from, Message& message) {
+        [this](const ReplySender& from, Message& message) {
           if (const auto* reply = std::get_if<HeartbeatReply>(&message)) {
             on_heartbeat_reply(from.node, *reply);
           }
@@ -190,11 +191,11 @@ void Elector::beat() {
   // A member whose disk lags for a moment says that it is not ready, like one without space.  It
   // gets as long to be ready again as at the start of a term.
   beats_ = fittest_other() ? 0 : std::min(beats_ + 1, kBeatsToAnswer);
-  believed_ = {w_.options.self, ballot};
+  known_coordinator_ = {w_.options.self, ballot};
   silent_ = 0;
   disconnected_ = false;
   for (const NodeId id : configuration().members) {
-    Hearing& hearing = hearings_[id.value];
+    HeartbeatState& hearing = heartbeat_states_[id.value];
     if (++hearing.missed > patience_) hearing.ready = 0;
   }
   if (!reachable()) {
@@ -203,22 +204,22 @@ void Elector::beat() {
     return;
   }
   w_.peers.broadcast(heartbeat_->id(), Heartbeat{ballot, coordinator_.elected()});
-  coordinator_.spoke();
+  coordinator_.note_broadcast();
   consider_hand_over();
 }
 
 // One request for the whole term: an answer that takes longer than an interval still says that its
 // sender is there.
 void Elector::on_heartbeat_reply(NodeId from, const HeartbeatReply& reply) {
-  if (!coordinator_.claims() || coordinator_.ballot() != beaten_) return;
-  if (reply.promised > beaten_) {
+  if (!coordinator_.claims() || coordinator_.ballot() != heartbeat_ballot_) return;
+  if (reply.promised > heartbeat_ballot_) {
     w_.ports.tracer.reach(Point::kHeartbeatRefused);
     w_.ballots.observe(reply.promised);
     coordinator_.abandon(Failure::kRejected);
     return;
   }
   HOLDFAST_REQUIRE(configuration().contains(from), from);
-  Hearing& hearing = hearings_[from.value];
+  HeartbeatState& hearing = heartbeat_states_[from.value];
   if (!reply.ready) {
     hearing.ready = 0;
   } else if (hearing.missed > 0) {
@@ -231,7 +232,7 @@ void Elector::on_heartbeat_reply(NodeId from, const HeartbeatReply& reply) {
 bool Elector::reachable() const {
   std::size_t heard = 0;
   for (const NodeId id : configuration().members) {
-    if (id == w_.options.self || hearings_[id.value].missed <= patience_) ++heard;
+    if (id == w_.options.self || heartbeat_states_[id.value].missed <= patience_) ++heard;
   }
   return configuration().quorum().reached(heard);
 }
@@ -273,7 +274,7 @@ void Elector::consider_hand_over() {
                                << std::min(handed_over_, kHealthyDoublingsMax);
   for (const NodeId id : w_.options.preference) {
     if (id == w_.options.self) return;
-    const Hearing& hearing = hearings_[id.value];
+    const HeartbeatState& hearing = heartbeat_states_[id.value];
     if (hearing.ready < wanted || hearing.missed > 1) continue;
     hand_over_soon(id);
     return;
@@ -349,14 +350,14 @@ Duration Elector::draw_pause() {
 bool Elector::wait_for_turn() {
   while (!supports()) {
     const NotedWait wait(w_.scheduler, "for silence");
-    stirred_.wait();
+    state_changed_.wait();
     if (told_by_) return false;
   }
   const Instant turn = w_.scheduler.now() + draw_pause();
   const StackNote note(w_.scheduler, "turn", [&](StateHash& hash) { hash.add(turn); });
   while (w_.scheduler.now() < turn) {
     const NotedWait wait(w_.scheduler, "for its turn");
-    const bool stirred = stirred_.wait_until(turn);
+    const bool stirred = state_changed_.wait_until(turn);
     if (told_by_ || (stirred && !supports())) return false;
   }
   return supports_only(w_.options.self);
@@ -366,12 +367,12 @@ bool Elector::canvass() {
   HOLDFAST_REQUIRE(supports(), silent_);
   w_.ports.tracer.record(EventKind::kCanvassing, {promised().value});
   // What others said in the canvass before may be over.
-  believed_.node = NodeId{};
+  known_coordinator_.node = NodeId{};
   Gather<CanvassReply> gather(w_.scheduler);
   bool ended = false;
   OpenRequest request(
       w_.requests,
-      [&](const Speaker& from, Message& message) {
+      [&](const ReplySender& from, Message& message) {
         auto* reply = std::get_if<CanvassReply>(&message);
         if (reply == nullptr) return;
         observe(*reply);
@@ -409,7 +410,7 @@ bool Elector::canvass() {
   w_.ports.tracer.record(EventKind::kCanvassed, {supporters, won ? 1u : 0u});
   // Others follow one that is alive: only this member's connection has ended, and to ask again at
   // once would be noise.
-  if (!won && believed_.node != NodeId{}) disconnected_ = false;
+  if (!won && known_coordinator_.node != NodeId{}) disconnected_ = false;
   return won;
 }
 
@@ -426,10 +427,10 @@ Quorum::Verdict Elector::count(const std::vector<std::pair<NodeId, CanvassReply>
 void Elector::observe(const CanvassReply& reply) {
   w_.ballots.observe(reply.promised);
   if (reply.coordinator == NodeId{} || reply.coordinator == w_.options.self ||
-      reply.ballot < promised() || reply.ballot < believed_.ballot) {
+      reply.ballot < promised() || reply.ballot < known_coordinator_.ballot) {
     return;
   }
-  believed_ = {reply.coordinator, reply.ballot};
+  known_coordinator_ = {reply.coordinator, reply.ballot};
 }
 
 }  // namespace holdfast

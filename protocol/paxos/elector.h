@@ -50,20 +50,22 @@ class Elector {
   // Returns true if `other` could take over immediately.  Meaningful only while this member is the
   // coordinator.
   bool is_ready(NodeId other) const {
-    return hearings_[other.value].ready > 0 && hearings_[other.value].missed <= 1;
+    return heartbeat_states_[other.value].ready > 0 && heartbeat_states_[other.value].missed <= 1;
   }
 
   // hears() returns true if `other` has answered this coordinator's heartbeats recently.
   // successor() returns the best such member to hand over to.
   bool hears(NodeId other) const {
-    return hearings_[other.value].answered && hearings_[other.value].missed < kBeatsToAnswer;
+    return heartbeat_states_[other.value].answered &&
+           heartbeat_states_[other.value].missed < kBeatsToAnswer;
   }
 
   std::optional<NodeId> successor() const;
 
   // Returns for how long `other` has not answered this coordinator's heartbeats.
   Duration silence(NodeId other) const {
-    return w_.options.heartbeat_interval * static_cast<std::int64_t>(hearings_[other.value].missed);
+    return w_.options.heartbeat_interval *
+           static_cast<std::int64_t>(heartbeat_states_[other.value].missed);
   }
 
   // Tells the elector whether this member's disk is nearly full, in which case another member
@@ -93,7 +95,7 @@ class Elector {
 
  private:
   // What the coordinator knows about another member from its replies to heartbeats.
-  struct Hearing {
+  struct HeartbeatState {
     // `missed` counts the heartbeats since the member's last reply.  `ready` counts the consecutive
     // heartbeats to which it replied that it is ready to take over.
     std::uint64_t missed = 0;
@@ -103,7 +105,7 @@ class Elector {
   };
 
   // The coordinator that this member last heard of, and its ballot.
-  struct Belief {
+  struct KnownCoordinator {
     // 0 if no coordinator is known, or if the ballot belongs to a candidate that may still lose.
     NodeId node;
     Ballot ballot;
@@ -130,7 +132,7 @@ class Elector {
   bool supports() const;
   bool supports_only(NodeId candidate);
   bool ready() const;
-  void heard(const Belief& belief);
+  void heard(const KnownCoordinator& belief);
   void listen();
   void beat();
   void on_heartbeat_reply(NodeId from, const HeartbeatReply& reply);
@@ -150,7 +152,7 @@ class Elector {
   // The number of heartbeat intervals in an election timeout.
   const std::uint64_t patience_;
 
-  Belief believed_;
+  KnownCoordinator known_coordinator_;
   // The number of intervals since the last sign of a live coordinator.
   std::uint64_t silent_ = 0;
   // True if the connection to the coordinator has ended since that sign.
@@ -161,7 +163,7 @@ class Elector {
   std::uint64_t favoured_for_ = 0;
   // Notified when the election timeout has expired, when a coordinator or candidate was heard from,
   // and when a HandOver has arrived.
-  Event stirred_;
+  Event state_changed_;
   // The ballot of the coordinator that has stepped down in favour of this member.
   std::optional<Ballot> told_by_;
   // Coordinators with ballots up to this one have stepped down, so their late messages are not
@@ -178,12 +180,12 @@ class Elector {
   bool short_of_space_ = false;
 
   // The ballot for which this member is sending heartbeats.
-  Ballot beaten_;
+  Ballot heartbeat_ballot_;
   // The number of heartbeats since another member was last ready to take over, or since the term
   // began.  It stops at kBeatsToAnswer.
   std::uint64_t beats_ = 0;
   std::optional<OpenRequest> heartbeat_;
-  std::array<Hearing, 256> hearings_{};
+  std::array<HeartbeatState, 256> heartbeat_states_{};
   bool handing_over_ = false;
   unsigned handed_over_ = 0;
 };

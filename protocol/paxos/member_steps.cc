@@ -22,7 +22,7 @@ std::string name_of(const ListedMember& member) {
 
 class Steps {
  public:
-  Steps(const MemberList& now, const std::vector<Standing>& standing, NodeId self)
+  Steps(const MemberList& now, const std::vector<MachineStatus>& standing, NodeId self)
       : now_(now),
         standing_(standing),
         self_(self) {}
@@ -31,7 +31,7 @@ class Steps {
     HOLDFAST_REQUIRE(!now_.members.empty(), now_.version);
     if (now_.goal.empty()) return {};
     for (const ListedMember& member : now_.members)
-      if (!contains(now_.goal, member) && standing_of(member).silent) return without(member);
+      if (!contains(now_.goal, member) && status_of_machine(member).silent) return without(member);
     for (const ListedMember& member : now_.goal)
       if (!contains(now_.members, member)) return with(member);
     for (const ListedMember& member : now_.members)
@@ -48,18 +48,19 @@ class Steps {
 
   std::string missing_newcomer() const {
     for (const ListedMember& member : now_.goal)
-      if (!contains(now_.members, member) && !standing_of(member).ready) return why_not(member);
+      if (!contains(now_.members, member) && !status_of_machine(member).ready)
+        return why_not(member);
     return "";
   }
 
  private:
   std::string why_not(const ListedMember& newcomer) const {
-    const Standing standing = standing_of(newcomer);
+    const MachineStatus standing = status_of_machine(newcomer);
     return name_of(newcomer) + " " + (standing.why.empty() ? "is not ready" : standing.why);
   }
 
-  Standing standing_of(const ListedMember& member) const {
-    for (const Standing& each : standing_) {
+  MachineStatus status_of_machine(const ListedMember& member) const {
+    for (const MachineStatus& each : standing_) {
       if (member.directory.value != 0 ? each.directory == member.directory
                                       : each.id == member.id && each.directory.value == 0) {
         return each;
@@ -80,7 +81,7 @@ class Steps {
   }
 
   MemberStep with(const ListedMember& newcomer) const {
-    if (!standing_of(newcomer).ready) return wait(why_not(newcomer));
+    if (!status_of_machine(newcomer).ready) return wait(why_not(newcomer));
     MemberList next = now_;
     HOLDFAST_REQUIRE(newcomer.id != NodeId{}, now_.version);
     if (next.known.of(newcomer.id).value >= std::numeric_limits<std::uint16_t>::max() - 1) {
@@ -102,7 +103,7 @@ class Steps {
     std::size_t ready = 0;
     std::string missing;
     for (const ListedMember& member : next.members) {
-      if (standing_of(member).ready) {
+      if (status_of_machine(member).ready) {
         ++ready;
       } else {
         missing += (missing.empty() ? "" : ", ") + name_of(member);
@@ -131,7 +132,7 @@ class Steps {
   }
 
   const MemberList& now_;
-  const std::vector<Standing>& standing_;
+  const std::vector<MachineStatus>& standing_;
   const NodeId self_;
 };
 
@@ -160,11 +161,13 @@ bool is_same(const ListedMember& a, const ListedMember& b) {
   return a.directory != DirectoryId{} || a.id == b.id;
 }
 
-std::string missing_newcomer(const MemberList& now, const std::vector<Standing>& standing) {
+std::string missing_newcomer(const MemberList& now, const std::vector<MachineStatus>& standing) {
   return Steps(now, standing, NodeId{}).missing_newcomer();
 }
 
-MemberStep next_step(const MemberList& now, const std::vector<Standing>& standing, NodeId self) {
+MemberStep next_step(const MemberList& now,
+                     const std::vector<MachineStatus>& standing,
+                     NodeId self) {
   return Steps(now, standing, self).next();
 }
 

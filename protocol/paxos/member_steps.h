@@ -20,7 +20,7 @@ namespace holdfast {
 bool is_same(const ListedMember& a, const ListedMember& b);
 
 // The status of a member or newcomer, as the coordinator sees it during a change.
-struct Standing {
+struct MachineStatus {
   NodeId id;
   DirectoryId directory;
   // True for a member that votes, and for a newcomer that has never voted, has caught up with the
@@ -59,11 +59,13 @@ bool give_ids(MemberList& list);
 // members that must leave are removed first, then newcomers are added, then the other leaving
 // members are removed, with `self` last.  No step leads to a list in which fewer than a quorum are
 // ready.
-MemberStep next_step(const MemberList& now, const std::vector<Standing>& standing, NodeId self);
+MemberStep next_step(const MemberList& now,
+                     const std::vector<MachineStatus>& standing,
+                     NodeId self);
 
 // Returns a message about the first newcomer in the goal that is not ready, or an empty string if
 // all are ready.
-std::string missing_newcomer(const MemberList& now, const std::vector<Standing>& standing);
+std::string missing_newcomer(const MemberList& now, const std::vector<MachineStatus>& standing);
 
 // Sets the incarnation numbers (which distinguish the data directories used under one id) in the
 // list `next` before it is written.  A joining member gets its first incarnation, and the number of

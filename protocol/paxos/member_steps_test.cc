@@ -22,8 +22,8 @@ MemberList list(std::vector<ListedMember> members, std::vector<ListedMember> goa
   return {.version = 4, .members = std::move(members), .goal = std::move(goal)};
 }
 
-std::vector<Standing> all_ready(const MemberList& list) {
-  std::vector<Standing> standing;
+std::vector<MachineStatus> all_ready(const MemberList& list) {
+  std::vector<MachineStatus> standing;
   for (const auto* members : {&list.members, &list.goal}) {
     for (const ListedMember& each : *members)
       standing.push_back({.id = each.id, .directory = each.directory, .ready = true});
@@ -80,7 +80,7 @@ TEST(MemberSteps, no_step_leads_to_a_list_without_a_quorum_that_votes) {
 
 TEST(MemberSteps, newcomers_are_waited_for) {
   const MemberList now = list({member(1)}, {member(1), member(2, 8)});
-  const std::vector<Standing> standing{
+  const std::vector<MachineStatus> standing{
       {.id = {1}, .directory = {}, .ready = true},
       {.id = {2}, .directory = {8}, .silent = true, .why = "does not answer"}};
   EXPECT_EQ(missing_newcomer(now, standing), "member 2 does not answer");

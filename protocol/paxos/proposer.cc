@@ -121,7 +121,7 @@ bool Proposer::call(const Message& message,
   bool ended = false;
   OpenRequest request(
       w_.requests,
-      [&](const Speaker& from, Message& reply) {
+      [&](const ReplySender& from, Message& reply) {
         auto* expected = std::get_if<Reply>(&reply);
         if (expected == nullptr) return;
         if (!gather.offer(from.node, std::move(*expected))) {
@@ -235,7 +235,7 @@ void Proposer::skip_truncated(Position position, const Begin& begin) {
   w_.replica.on_truncated(one_by_one ? Begin{position.next(), std::nullopt} : begin);
 }
 
-bool Proposer::fill(Position position, const Patience& patience) {
+bool Proposer::fill(Position position, const RetryLimit& patience) {
   // Rivals for one position get in each other's way until one of them finishes between two attempts
   // of the others.  How long that takes depends on how many there are, so the pauses grow.
   constexpr std::int64_t kBackoffGrowthMax = 64;
@@ -272,7 +272,7 @@ bool Proposer::is_void(Position position, const Action& vote) const {
 }
 
 // One attempt under a ballot of its own.
-bool Proposer::fill_once(Position position, const Patience& patience) {
+bool Proposer::fill_once(Position position, const RetryLimit& patience) {
   Tracer& tracer = w_.ports.tracer;
   const Ballot ballot = w_.ballots.next();
   // The disk may have taken longer than anybody waits for the outcome: then the ballot would only
@@ -336,7 +336,7 @@ bool Proposer::fill_once(Position position, const Patience& patience) {
   HOLDFAST_UNREACHABLE("phase");
 }
 
-void add_to(StateHash& hash, const Proposer::Testimony& testimony) {
+void add_to(StateHash& hash, const Proposer::PeerStatus& testimony) {
   hash.add(testimony.member);
   hash.add(testimony.boot);
   hash.add(testimony.incarnation);
@@ -344,33 +344,33 @@ void add_to(StateHash& hash, const Proposer::Testimony& testimony) {
   add_to(hash, Message(testimony.reply));
 }
 
-std::vector<Proposer::Testimony> Proposer::interview(const RecoverRequest& request,
-                                                     Instant deadline,
-                                                     const Until& enough,
-                                                     Witnesses witnesses) {
-  std::vector<Testimony> heard;
+std::vector<Proposer::PeerStatus> Proposer::collect_statuses(const RecoverRequest& request,
+                                                             Instant deadline,
+                                                             const Until& enough,
+                                                             Witnesses witnesses) {
+  std::vector<PeerStatus> heard;
   while (true) {
     const std::uint64_t version = w_.members.version();
-    interview_once(request, deadline, enough, witnesses, heard);
+    collect_statuses_once(request, deadline, enough, witnesses, heard);
     const bool over = w_.scheduler.now() >= deadline || enough(heard);
     if (over || version == w_.members.version()) return heard;
   }
 }
 
 // Until the members change: then `heard` is empty.
-void Proposer::interview_once(const RecoverRequest& request,
-                              Instant deadline,
-                              const Until& enough,
-                              Witnesses witnesses,
-                              std::vector<Testimony>& heard) {
+void Proposer::collect_statuses_once(const RecoverRequest& request,
+                                     Instant deadline,
+                                     const Until& enough,
+                                     Witnesses witnesses,
+                                     std::vector<PeerStatus>& heard) {
   Event answered(w_.scheduler);
   bool ended = false;
   const auto known = [&](NodeId id) {
-    return std::ranges::find(heard, id, &Testimony::member) != heard.end();
+    return std::ranges::find(heard, id, &PeerStatus::member) != heard.end();
   };
   OpenRequest open(
       w_.requests,
-      [&](const Speaker& from, Message& message) {
+      [&](const ReplySender& from, Message& message) {
         auto* reply = std::get_if<RecoverReply>(&message);
         if (reply == nullptr) return;
         const bool counts = w_.peers.counts(from.node, from.incarnation, message);
@@ -381,13 +381,13 @@ void Proposer::interview_once(const RecoverRequest& request,
         }
         // By member, so that nothing depends on who was faster.
         const auto after =
-            std::ranges::find_if(heard, [&](const Testimony& t) { return from.node < t.member; });
+            std::ranges::find_if(heard, [&](const PeerStatus& t) { return from.node < t.member; });
         heard.insert(after, {from.node, from.boot, from.incarnation, from.knows_voting, *reply});
         answered.notify_all();
       },
       [&](NodeId member) {
         if (witnesses == Witnesses::kAny) return;
-        std::erase_if(heard, [member](const Testimony& t) { return t.member == member; });
+        std::erase_if(heard, [member](const PeerStatus& t) { return t.member == member; });
       },
       [&] {
         ended = true;
@@ -405,7 +405,7 @@ void Proposer::interview_once(const RecoverRequest& request,
       hash.add(deadline);
       hash.add(resend);
       hash.add(heard.size());
-      for (const Testimony& testimony : heard)
+      for (const PeerStatus& testimony : heard)
         add_to(hash, testimony);
     });
     const NotedWait wait(w_.scheduler, "for testimonies");
@@ -417,16 +417,16 @@ void Proposer::interview_once(const RecoverRequest& request,
 }
 
 std::optional<Proposer::Bounds> Proposer::recover_bounds(Instant deadline) {
-  const auto enough = [&](const std::vector<Testimony>& heard) {
+  const auto enough = [&](const std::vector<PeerStatus>& heard) {
     const auto voting = std::ranges::count(
-        heard, Status::kVoting, [](const Testimony& t) { return t.reply.status; });
+        heard, Status::kVoting, [](const PeerStatus& t) { return t.reply.status; });
     return w_.members.quorum().reached(static_cast<std::size_t>(voting));
   };
   const StackNote note(w_.scheduler, "bounds", [](StateHash&) {});
-  const std::vector<Testimony> heard = interview({}, deadline, enough);
+  const std::vector<PeerStatus> heard = collect_statuses({}, deadline, enough);
   if (!enough(heard)) return std::nullopt;
   std::optional<Bounds> bounds;
-  for (const Testimony& t : heard) {
+  for (const PeerStatus& t : heard) {
     if (t.reply.status != Status::kVoting) continue;
     if (!bounds) bounds = Bounds{t.reply.begin, t.reply.end};
     bounds->begin = std::min(bounds->begin, t.reply.begin);
@@ -449,7 +449,7 @@ void Proposer::fetch(const FetchRequest& request,
   Event answered(w_.scheduler);
   std::vector<NodeId> heard;
   bool enough = false;
-  const auto take = [&](const Speaker& from, Message& message) {
+  const auto take = [&](const ReplySender& from, Message& message) {
     auto* reply = std::get_if<FetchReply>(&message);
     if (reply == nullptr) return;
     if (std::find(heard.begin(), heard.end(), from.node) != heard.end()) {

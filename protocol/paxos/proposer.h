@@ -59,7 +59,7 @@ struct WriteOutcome {
 };
 
 // Says how long an operation may keep retrying: until a deadline, or until the caller gives up.
-struct Patience {
+struct RetryLimit {
   Instant deadline;
   // Called between attempts, and returns true if the caller no longer wants the result.  May be
   // empty.
@@ -105,10 +105,10 @@ class Proposer {
 
   // Runs Paxos at `position` until this replica has learned the position or has truncated it.
   // Returns false if `patience` runs out first.  Call only from a fiber.
-  bool fill(Position position, const Patience& patience);
+  bool fill(Position position, const RetryLimit& patience);
 
   // One member's reply to a status request, together with the identity of that member.
-  struct Testimony {
+  struct PeerStatus {
     NodeId member;
     BootNonce boot;
     Incarnation incarnation;
@@ -118,9 +118,9 @@ class Proposer {
     RecoverReply reply;
   };
 
-  using Until = std::function<bool(const std::vector<Testimony>&)>;
+  using Until = std::function<bool(const std::vector<PeerStatus>&)>;
 
-  // Selects which replies interview() accepts.
+  // Selects which replies collect_statuses() accepts.
   enum class Witnesses : std::uint8_t {
     kCounted,  // Apply the rule for votes, which ignores an outdated incarnation of a member.
     kAny,      // Also accept replies from members for which a higher incarnation is known.
@@ -130,10 +130,10 @@ class Proposer {
   // not answer.  Returns the replies received when `enough` returns true or at the deadline.  If
   // the member list changes, discards the replies, calls `enough` with an empty list, and asks all
   // members again.  Call only from a fiber.
-  std::vector<Testimony> interview(const RecoverRequest& request,
-                                   Instant deadline,
-                                   const Until& enough,
-                                   Witnesses witnesses = Witnesses::kCounted);
+  std::vector<PeerStatus> collect_statuses(const RecoverRequest& request,
+                                           Instant deadline,
+                                           const Until& enough,
+                                           Witnesses witnesses = Witnesses::kCounted);
 
   // recover_bounds() asks the members for the range of their logs, and combines the replies of at
   // least a quorum of VOTING members, which may include this one.  It returns nullopt if no such
@@ -165,12 +165,12 @@ class Proposer {
   PromiseOutcome promise(const PromiseRequest& request,
                          Instant deadline,
                          const Suffice& suffice = nullptr);
-  void interview_once(const RecoverRequest& request,
-                      Instant deadline,
-                      const Until& enough,
-                      Witnesses witnesses,
-                      std::vector<Testimony>& heard);
-  bool fill_once(Position position, const Patience& patience);
+  void collect_statuses_once(const RecoverRequest& request,
+                             Instant deadline,
+                             const Until& enough,
+                             Witnesses witnesses,
+                             std::vector<PeerStatus>& heard);
+  bool fill_once(Position position, const RetryLimit& patience);
   bool is_void(Position position, const Action& vote) const;
   void learn_everywhere(Action action);
   void skip_truncated(Position position, const Begin& begin);
@@ -178,6 +178,6 @@ class Proposer {
   Wiring w_;
 };
 
-void add_to(StateHash& hash, const Proposer::Testimony& testimony);
+void add_to(StateHash& hash, const Proposer::PeerStatus& testimony);
 
 }  // namespace holdfast

@@ -6,7 +6,7 @@
 
 namespace holdfast {
 
-void Requests::on_reply(const Speaker& from, RequestId id, Message& reply) {
+void Requests::on_reply(const ReplySender& from, RequestId id, Message& reply) {
   const auto it = open_.find(id);
   if (it == open_.end()) {
     tracer_.reach(Point::kStaleAnswer);

@@ -21,7 +21,7 @@ namespace holdfast {
 // The sender of a reply: its member id, its boot and its incarnation.  `knows_voting` is the
 // highest incarnation of the *requesting* member that the sender knows to have announced that it
 // will vote.
-struct Speaker {
+struct ReplySender {
   NodeId node;
   BootNonce boot;
   Incarnation incarnation{};
@@ -32,7 +32,7 @@ struct Speaker {
 // own request or is dropped.  It is never counted for another request (docs/operate/mesos.md, D6).
 class Requests {
  public:
-  using Sink = std::function<void(const Speaker& from, Message& reply)>;
+  using Sink = std::function<void(const ReplySender& from, Message& reply)>;
   // Called when `member` has a new incarnation.  The replies of its earlier incarnations must no
   // longer be counted.
   using Forget = std::function<void(NodeId member)>;
@@ -57,7 +57,7 @@ class Requests {
   // Ids are never reused, so a closed request never becomes open again.
   bool is_open(RequestId id) const { return open_.contains(id); }
 
-  void on_reply(const Speaker& from, RequestId id, Message& reply);
+  void on_reply(const ReplySender& from, RequestId id, Message& reply);
   void on_succession(NodeId member);
   void on_members_changed();
 

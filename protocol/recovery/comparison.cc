@@ -32,7 +32,7 @@ void Comparison::run() {
     const Position begin = image.begin().position;
     const Position missing = image.first_missing(Position{});
     const bool is_over = chosen.ballot == compared_ || missing == begin || chosen.upto < begin;
-    if (is_over || !w_.replica.has_seat()) {
+    if (is_over || !w_.replica.has_membership()) {
       w_.scheduler.rest("compared");
       chosen_rose_.wait();
       continue;
@@ -47,8 +47,8 @@ void Comparison::run() {
         w_.scheduler.sleep_for(w_.options.resend_max);
         break;
       case Result::kDiffers:
-        HOLDFAST_CHECK(parted_ <= last, parted_, last);
-        w_.replica.give_up(parted_);
+        HOLDFAST_CHECK(diverged_at_ <= last, diverged_at_, last);
+        w_.replica.give_up(diverged_at_);
         return;
     }
   }
@@ -95,7 +95,7 @@ Comparison::Result Comparison::judge(const std::vector<Action>& own,
       if (theirs != reply.actions.end()) ++(same(mine, *theirs) ? agree : differ);
     }
     if (differ == 0 || quorum.reached(agree)) continue;
-    parted_ = mine.position;
+    diverged_at_ = mine.position;
     return Result::kDiffers;
   }
   return Result::kSame;

@@ -47,7 +47,7 @@ class Comparison {
   // The ballot of the coordinator under which the last comparison succeeded.
   Ballot compared_;
   // The first position at which the logs differed.
-  Position parted_;
+  Position diverged_at_;
   Event chosen_rose_;
 };
 

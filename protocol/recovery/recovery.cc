@@ -12,20 +12,20 @@
 namespace holdfast {
 namespace {
 
-std::size_t count(const std::vector<Proposer::Testimony>& heard, Status status) {
+std::size_t count(const std::vector<Proposer::PeerStatus>& heard, Status status) {
   return static_cast<std::size_t>(std::ranges::count(
-      heard, status, [](const Proposer::Testimony& t) { return t.reply.status; }));
+      heard, status, [](const Proposer::PeerStatus& t) { return t.reply.status; }));
 }
 
 // Two answers of one boot of a member, in two rounds of which one was asked after the other was
 // over: in between, the member was what it said.
-bool in_same_boot(const std::vector<Proposer::Testimony>& first, const Proposer::Testimony& t) {
-  const auto before = std::ranges::find(first, t.member, &Proposer::Testimony::member);
+bool in_same_boot(const std::vector<Proposer::PeerStatus>& first, const Proposer::PeerStatus& t) {
+  const auto before = std::ranges::find(first, t.member, &Proposer::PeerStatus::member);
   return before != first.end() && before->boot == t.boot;
 }
 
-void add_testimonies(StateHash& hash, const std::vector<Proposer::Testimony>& heard) {
-  for (const Proposer::Testimony& testimony : heard)
+void add_testimonies(StateHash& hash, const std::vector<Proposer::PeerStatus>& heard) {
+  for (const Proposer::PeerStatus& testimony : heard)
     add_to(hash, testimony);
 }
 
@@ -78,7 +78,7 @@ void Recovery::run() {
     version_ = w_.members.version();
     report_.incarnation = w_.replica.image().metadata().incarnation;
     report_.voters_needed = members().quorum();
-    if (!w_.replica.has_seat()) {
+    if (!w_.replica.has_membership()) {
       report_.wait = RecoveryReport::Wait::kMembership;
       w_.scheduler.rest("no member");
       outnumbered_.wait();
@@ -139,9 +139,9 @@ void Recovery::announce() {
   const Incarnation mine = w_.replica.image().metadata().incarnation;
   if (mine == Incarnation{} || w_.options.mesos_compat.d2) return;
   if (!members().quorum().survives_a_loss()) return;
-  const auto confirmed = [&](const Testimonies& heard) {
+  const auto confirmed = [&](const PeerStatuses& heard) {
     return members().quorum().reached(
-        count_others(heard, [this](const Testimony& t) { return votes(t); }));
+        count_others(heard, [this](const PeerStatus& t) { return votes(t); }));
   };
   Duration pause = w_.options.recovery_pause;
   const StackNote note(w_.scheduler, "announce", [&](StateHash& hash) {
@@ -149,12 +149,12 @@ void Recovery::announce() {
     hash.add(pause);
   });
   while (!announced_ && !outnumbered() && !is_over()) {
-    announced_ =
-        confirmed(proposer_.interview({.registering = mine, .about_to_vote = true},
-                                      w_.scheduler.now() + w_.options.recovery_deadline,
-                                      [&](const Testimonies& so_far) {
-                                        return outnumbered() || is_over() || confirmed(so_far);
-                                      }));
+    announced_ = confirmed(
+        proposer_.collect_statuses({.registering = mine, .about_to_vote = true},
+                                   w_.scheduler.now() + w_.options.recovery_deadline,
+                                   [&](const PeerStatuses& so_far) {
+                                     return outnumbered() || is_over() || confirmed(so_far);
+                                   }));
     if (announced_ || outnumbered() || is_over()) return;
     const Duration drawn = w_.ports.random.between(RandomStream::kRecovery, pause, pause * 2);
     const NotedWait wait(w_.scheduler, "to announce again");
@@ -165,13 +165,13 @@ void Recovery::announce() {
 
 // Of this member's own answer too much would be made: it knows no number but its own.
 template <typename Which>
-std::size_t Recovery::count_others(const Testimonies& heard, Which which) const {
+std::size_t Recovery::count_others(const PeerStatuses& heard, Which which) const {
   return static_cast<std::size_t>(std::ranges::count_if(
-      heard, [&](const Testimony& t) { return t.member != w_.options.self && which(t); }));
+      heard, [&](const PeerStatus& t) { return t.member != w_.options.self && which(t); }));
 }
 
 // It may be known under a higher number itself: that of a life that was lost before it voted.
-bool Recovery::votes(const Testimony& t) const {
+bool Recovery::votes(const PeerStatus& t) const {
   return t.reply.status == Status::kVoting && t.incarnation >= w_.peers.seen().voted(t.member);
 }
 
@@ -180,19 +180,19 @@ bool Recovery::votes(const Testimony& t) const {
 // lost on its way to vote may have told its number to anybody.
 Recovery::Current Recovery::ask_whether_current() {
   const Incarnation mine = w_.replica.image().metadata().incarnation;
-  const auto vouches = [&](const Testimony& t) { return votes(t) && t.knows_voting <= mine; };
-  const auto doubts = [mine](const Testimony& t) { return t.knows_voting > mine; };
+  const auto vouches = [&](const PeerStatus& t) { return votes(t) && t.knows_voting <= mine; };
+  const auto doubts = [mine](const PeerStatus& t) { return t.knows_voting > mine; };
   const std::size_t to_vouch = members().quorum().witnesses();
   const std::size_t to_doubt = members().members.size() - to_vouch;
-  const auto verdict = [&](const Testimonies& heard) {
+  const auto verdict = [&](const PeerStatuses& heard) {
     if (count_others(heard, vouches) >= to_vouch) return Current::kYes;
     return count_others(heard, doubts) >= to_doubt ? Current::kNo : Current::kUnknown;
   };
   const StackNote note(w_.scheduler, "whether current", [&](StateHash& hash) { hash.add(mine); });
-  return verdict(proposer_.interview(
+  return verdict(proposer_.collect_statuses(
       {},
       w_.scheduler.now() + w_.options.recovery_deadline,
-      [&](const Testimonies& so_far) { return is_over() || verdict(so_far) != Current::kUnknown; },
+      [&](const PeerStatuses& so_far) { return is_over() || verdict(so_far) != Current::kUnknown; },
       Proposer::Witnesses::kAny));
 }
 
@@ -222,25 +222,27 @@ void Recovery::renumber() {
 bool Recovery::register_twice(Incarnation number) {
   HOLDFAST_REQUIRE(number > w_.replica.image().metadata().incarnation, number);
   const RecoverRequest request{.registering = number};
-  std::optional<Testimonies> first;
+  std::optional<PeerStatuses> first;
   const StackNote note(w_.scheduler, "register twice", [&](StateHash& hash) {
     hash.add(std::uint64_t{first.has_value()});
     if (first) add_testimonies(hash, *first);
   });
   const auto round = [&](auto which) {
-    const auto enough = [&](const Testimonies& heard) {
+    const auto enough = [&](const PeerStatuses& heard) {
       return members().quorum().reached(count_others(heard, which) + 1);
     };
-    const auto until = [&](const Testimonies& heard) { return is_over() || enough(heard); };
-    Testimonies heard = proposer_.interview(request,
-                                            w_.scheduler.now() + w_.options.recovery_deadline,
-                                            until,
-                                            Proposer::Witnesses::kAny);
+    const auto until = [&](const PeerStatuses& heard) { return is_over() || enough(heard); };
+    PeerStatuses heard =
+        proposer_.collect_statuses(request,
+                                   w_.scheduler.now() + w_.options.recovery_deadline,
+                                   until,
+                                   Proposer::Witnesses::kAny);
     return !is_over() && enough(heard) ? std::optional(std::move(heard)) : std::nullopt;
   };
-  first = round([this](const Testimony& t) { return votes(t); });
+  first = round([this](const PeerStatus& t) { return votes(t); });
   if (!first) return false;
-  return round([&](const Testimony& t) { return votes(t) && in_same_boot(*first, t); }).has_value();
+  return round([&](const PeerStatus& t) { return votes(t) && in_same_boot(*first, t); })
+      .has_value();
 }
 
 // The directory is an old copy of one that was lost since.  What it still has is as true as ever,
@@ -300,7 +302,7 @@ void Recovery::attend_first_start() {
   const bool starting = status() == Status::kStarting;
   const StackNote note(
       w_.scheduler, "first start", [&](StateHash& hash) { hash.add(std::uint64_t{starting}); });
-  const Testimonies heard = ask({});
+  const PeerStatuses heard = ask({});
   if (is_over()) return;
   const std::size_t voting = count(heard, Status::kVoting);
   const bool all = heard.size() == members().members.size();
@@ -343,17 +345,17 @@ void Recovery::attend_first_start() {
 // One round of answers is not enough: while it lasts, members may lose their disks and come back in
 // turn, each seen at the moment it was EMPTY.  Two rounds in which every member is EMPTY or
 // STARTING in the same boot have a moment between them at which all were, together.
-bool Recovery::confirm_all_empty(const Testimonies& first) {
-  const auto unborn = [](const Testimony& t) {
+bool Recovery::confirm_all_empty(const PeerStatuses& first) {
+  const auto unborn = [](const PeerStatus& t) {
     return t.reply.status == Status::kEmpty || t.reply.status == Status::kStarting;
   };
   if (!std::ranges::all_of(first, unborn)) return false;
   const StackNote note(
       w_.scheduler, "all empty", [&](StateHash& hash) { add_testimonies(hash, first); });
-  const Testimonies second = ask({});
+  const PeerStatuses second = ask({});
   if (is_over() || second.size() != first.size() || !std::ranges::all_of(second, unborn))
     return false;
-  if (!std::ranges::all_of(second, [&](const Testimony& t) { return in_same_boot(first, t); })) {
+  if (!std::ranges::all_of(second, [&](const PeerStatus& t) { return in_same_boot(first, t); })) {
     w_.ports.tracer.reach(Point::kStartingRaced);
     return false;
   }
@@ -381,7 +383,7 @@ void Recovery::recover() {
     hash.add(end);
     hash.add(floor);
   });
-  const Testimonies heard = ask(request);
+  const PeerStatuses heard = ask(request);
   if (is_over()) return;
   if (!members().quorum().reached(count(heard, Status::kVoting))) {
     const bool may_return = members().quorum().survives_a_loss();
@@ -396,7 +398,7 @@ void Recovery::recover() {
   }
   if (outnumbered()) return;
   Begin begin;
-  for (const Testimony& t : heard) {
+  for (const PeerStatus& t : heard) {
     if (t.reply.status != Status::kVoting) continue;
     begin = std::max(begin, t.reply.begin);
     end = std::max(end, t.reply.end);
@@ -443,7 +445,7 @@ bool Recovery::learn_up_to(Position end) {
     const bool alone = quiet_since + w_.options.close_deadline <= now;
     if (alone && !settled) w_.ports.tracer.reach(Point::kRecoveryBallots);
     const auto means = settled || alone ? CatchUp::Means::kFetchFill : CatchUp::Means::kFetch;
-    const Patience patience{now + span, [this] { return outnumbered() || is_over(); }};
+    const RetryLimit patience{now + span, [this] { return outnumbered() || is_over(); }};
     if (catchup_.complete(end, means, patience)) return !outnumbered() && !is_over();
     if (means == CatchUp::Means::kFetchFill) {
       // Ballots that are given up before they can be answered only keep the disks busy.
@@ -476,21 +478,21 @@ bool Recovery::confirm() {
 
 // --- asking
 
-Recovery::Testimonies Recovery::ask(const RecoverRequest& request) {
+Recovery::PeerStatuses Recovery::ask(const RecoverRequest& request) {
   const std::size_t all = members().members.size();
   const bool any = status() == Status::kStarting && !outnumbered();
   const std::size_t voters = any ? 1 : members().quorum().size();
-  const auto enough = [&](const Testimonies& heard) {
+  const auto enough = [&](const PeerStatuses& heard) {
     return is_over() || heard.size() == all || count(heard, Status::kVoting) >= voters;
   };
   const StackNote asking(w_.scheduler, "ask", [&](StateHash& hash) { hash.add(voters); });
-  Testimonies heard =
-      proposer_.interview(request, w_.scheduler.now() + w_.options.recovery_deadline, enough);
+  PeerStatuses heard = proposer_.collect_statuses(
+      request, w_.scheduler.now() + w_.options.recovery_deadline, enough);
   note(heard);
   return heard;
 }
 
-void Recovery::note(const Testimonies& heard) {
+void Recovery::note(const PeerStatuses& heard) {
   report_.voting = count(heard, Status::kVoting);
   report_.recovering = count(heard, Status::kRecovering);
   report_.starting = count(heard, Status::kStarting);

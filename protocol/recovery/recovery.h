@@ -99,8 +99,8 @@ class Recovery {
   void add_state(StateHash& hash) const;
 
  private:
-  using Testimony = Proposer::Testimony;
-  using Testimonies = std::vector<Testimony>;
+  using PeerStatus = Proposer::PeerStatus;
+  using PeerStatuses = std::vector<PeerStatus>;
 
   // Whether the data directory belongs to the latest incarnation of this member that may have
   // voted, as opposed to being an old copy.  No later incarnation can arise while this process
@@ -116,12 +116,12 @@ class Recovery {
   void vote_until_outnumbered();
   void announce();
   template <typename Which>
-  std::size_t count_others(const Testimonies& heard, Which which) const;
-  bool votes(const Testimony& t) const;
+  std::size_t count_others(const PeerStatuses& heard, Which which) const;
+  bool votes(const PeerStatus& t) const;
   Current ask_whether_current();
   bool register_twice(Incarnation number);
   void attend_first_start();
-  bool confirm_all_empty(const Testimonies& first);
+  bool confirm_all_empty(const PeerStatuses& first);
   void renumber();
   void start_over();
   void take_number();
@@ -131,8 +131,8 @@ class Recovery {
   void recover();
   bool learn_up_to(Position end);
   bool confirm();
-  Testimonies ask(const RecoverRequest& request);
-  void note(const Testimonies& heard);
+  PeerStatuses ask(const RecoverRequest& request);
+  void note(const PeerStatuses& heard);
   void pause();
 
   Status status() const { return w_.replica.image().metadata().status; }

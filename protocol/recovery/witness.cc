@@ -19,7 +19,7 @@ constexpr RequestId kInReturn{1};
 bool Witness::begin() {
   const Metadata& metadata = w_.replica.image().metadata();
   remembered_ = metadata.watermarks;
-  if (!is_on() || metadata.status == Status::kEmpty || !w_.replica.has_seat()) return false;
+  if (!is_on() || metadata.status == Status::kEmpty || !w_.replica.has_membership()) return false;
   for (const NodeId id : w_.members.now().members)
     if (id != w_.options.self) awaited_.insert(id);
   return !awaited_.empty();

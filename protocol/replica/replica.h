@@ -129,7 +129,7 @@ class Replica {
 
   // True if this data directory votes under its member id, or may do so after a recovery.  False if
   // the member was removed, or has not joined yet.
-  bool has_seat() const { return membership_.has_seat(); }
+  bool has_membership() const { return membership_.has_membership(); }
 
   // Calls `then` when all changes staged so far are durable.  If the member list changes first,
   // `then` is never called.

@@ -19,7 +19,7 @@ DirectoryId ReplicaMembers::draw_directory() {
   return {ports_.random.draw(RandomStream::kBootNonce) | 1};
 }
 
-bool ReplicaMembers::has_seat() const {
+bool ReplicaMembers::has_membership() const {
   // A newcomer may have got the id of a founder that left.
   if (!members_.list()) return !options_.newcomer && members_.contains(options_.self);
   const ListedMember* const seat = members_.list()->find(options_.self);
@@ -48,7 +48,7 @@ bool ReplicaMembers::take_over(const MemberListPtr& list) {
   const MemberList before = members_.describe();
   members_.take_over(list);
   record_list();
-  take_seat(*list, before);
+  apply_to_directory(*list, before);
   commits_.stage(metadata);
   commits_.when_durable([this, version = list->version, is_news] {
     ports_.tracer.record(EventKind::kMembersStored, {version});
@@ -60,7 +60,7 @@ bool ReplicaMembers::take_over(const MemberListPtr& list) {
 
 // The directory that the list names begins to vote; one that voted, and is not in the list or
 // belongs to a former holder of its id, never does so again.
-void ReplicaMembers::take_seat(const MemberList& list, const MemberList& before) {
+void ReplicaMembers::apply_to_directory(const MemberList& list, const MemberList& before) {
   Metadata& metadata = image_.metadata();
   const ListedMember* const seat = list.find(options_.self);
   const ListedMember* const had = before.find(options_.self);
@@ -70,7 +70,7 @@ void ReplicaMembers::take_seat(const MemberList& list, const MemberList& before)
   } else if (is_empty && seat == nullptr && metadata.directory == DirectoryId{}) {
     // It may join again, as a newcomer.
     metadata.directory = draw_directory();
-  } else if (!is_empty && !has_seat() && metadata.status != Status::kRecovering) {
+  } else if (!is_empty && !has_membership() && metadata.status != Status::kRecovering) {
     ports_.tracer.reach(Point::kRetired);
     metadata.status = Status::kRecovering;
     // Names it among those that learn from others.

@@ -30,7 +30,7 @@ class ReplicaMembers {
   explicit ReplicaMembers(const Wiring& wiring);
 
   // These two are described at the functions of Replica with the same names.
-  bool has_seat() const;
+  bool has_membership() const;
   void hear_founders(std::uint64_t digest);
 
   // Puts a chosen list into effect, and stages it for the disk.  Returns false, and does nothing,
@@ -53,7 +53,7 @@ class ReplicaMembers {
   void record_known();
 
  private:
-  void take_seat(const MemberList& list, const MemberList& before);
+  void apply_to_directory(const MemberList& list, const MemberList& before);
 
   const NodeOptions& options_;
   Ports ports_;

@@ -1,7 +1,7 @@
 # What a member does for its clients, in production and in the simulator.
 holdfast_layer(service
   HEADERS address_guard.h admission.h append_batcher.h ballast_keeper.h client_connection.h client_connections.h
-    clock_readings.h disk_gauge.h dispatcher.h follow_members.h forwarder.h gathering.h leadership.h
+    clock_readings.h disk_gauge.h dispatcher.h follow_members.h forwarder.h batch_policy.h leadership.h
     quorum_clock.h request_handler.h retention_keeper.h server.h shutdown.h stamp_search.h waiting_reads.h
     wanted_members.h wanted_retention.h
   SOURCES address_guard.cc admission.cc append_batcher.cc ballast_keeper.cc client_connection.cc client_connections.cc

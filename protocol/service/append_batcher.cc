@@ -16,7 +16,7 @@ void AppendBatcher::add(PendingRequest append) {
 std::vector<PendingRequest> AppendBatcher::take_batch() {
   if (batch_.empty()) return {};
   policy_.note(batch_.size() + in_progress_);
-  const Instant due = oldest_arrival_ + policy_.patience();
+  const Instant due = oldest_arrival_ + policy_.wait_max();
   if (policy_.is_enough(batch_.size()) || due <= loop_.now()) {
     policy_.begin();
     in_progress_ += batch_.size();

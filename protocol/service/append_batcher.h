@@ -1,14 +1,14 @@
 #pragma once
 
 // Holds appends back for a moment, so that several of them share one frame and one disk sync.
-// Gathering (gathering.h) decides how long the appends wait.
+// Gathering (batch_policy.h) decides how long the appends wait.
 
 #include <cstddef>
 #include <functional>
 #include <vector>
 
 #include "protocol/link/loop.h"
-#include "protocol/service/gathering.h"
+#include "protocol/service/batch_policy.h"
 #include "protocol/service/request_handler.h"
 
 namespace holdfast::protocol_service {
@@ -34,7 +34,7 @@ class AppendBatcher {
 
  private:
   Loop& loop_;
-  Gathering policy_;
+  BatchPolicy policy_;
   std::vector<PendingRequest> batch_;
   // When the oldest append in `batch_` arrived.
   Instant oldest_arrival_;

@@ -127,7 +127,7 @@ ClientConnections::ClientConnections(Loop& loop,
       options_(std::move(options)),
       handle_(std::move(handle)),
       refusals_(loop, journal, "clients"),
-      lingering_connections_(options_.strangers_max),
+      lingering_connections_(options_.pending_max),
       owner_(std::make_shared<Owner>(Owner{this})) {}
 
 ClientConnections::~ClientConnections() {
@@ -156,7 +156,7 @@ void ClientConnections::accept(ConnectionPtr connection) {
 // Clients say their hello at once, so the caller that was silent for longest is the least likely
 // one.
 void ClientConnections::make_room_for_pending() {
-  while (pending_.size() >= options_.strangers_max)
+  while (pending_.size() >= options_.pending_max)
     callers_.at(*pending_.begin())
         ->send_away("crowd", "too many connections without a hello: the oldest was closed");
 }

@@ -26,10 +26,10 @@ struct ClientConnectionsOptions {
   Hello hello;
   Connection::Limits limits{.frame_bytes_max = 2 << 20, .queue_bytes_max = 16 << 20};
   // A new connection is pending until it sends its hello, and is closed if that takes longer than
-  // `hello_deadline`.  At most `strangers_max` connections may be pending; one more closes the
+  // `hello_deadline`.  At most `pending_max` connections may be pending; one more closes the
   // oldest.
   Duration hello_deadline = Duration::seconds(5);
-  std::size_t strangers_max = 64;
+  std::size_t pending_max = 64;
   // The maximum number of established connections.  Clients that only read never get the last
   // eighth of them, because any member may become the coordinator, and writers must be able to
   // reach it then.

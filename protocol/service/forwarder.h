@@ -43,7 +43,7 @@ class Forwarder {
   // The coordinator grants a listener the rights of a member.  So a listener that does not check
   // the roles of its clients must not write on their behalf.  While `checks_roles` returns false, a
   // listener redirects such clients to the coordinator instead.
-  void require_of_listener(std::function<bool()> checks_roles) {
+  void set_role_check(std::function<bool()> checks_roles) {
     checks_roles_ = std::move(checks_roles);
   }
 

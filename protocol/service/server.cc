@@ -33,8 +33,7 @@ Server::Server(Node& node, Host host, Settings settings)
                 {.handle = std::bind_front(&Server::handle, this),
                  .wind_down = host_.wind_down,
                  .waiting = host_.requests_waiting}) {
-  forwarder_.require_of_listener(
-      [this, has_tls = settings.has_tls] { return !has_tls || has_roles(); });
+  forwarder_.set_role_check([this, has_tls = settings.has_tls] { return !has_tls || has_roles(); });
   // Opening a large directory takes long even on a healthy disk.
   disk_.watch_silence([this] { return node_.is_ready() ? host_.commit_waits() : Duration(); },
                       settings.disk_silence);

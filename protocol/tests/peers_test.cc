@@ -269,11 +269,11 @@ TEST(Requests, AnAnswerReachesItsOwnRequestOnly) {
   Requests requests(one.tracer());
   std::vector<std::string> heard;
   const RequestId a =
-      requests.open([&](const Speaker& from,
+      requests.open([&](const ReplySender& from,
                         Message&) { heard.push_back("a" + std::to_string(from.node.value)); },
                     [](NodeId) {});
   const RequestId b =
-      requests.open([&](const Speaker&, Message&) { heard.push_back("b"); }, [](NodeId) {});
+      requests.open([&](const ReplySender&, Message&) { heard.push_back("b"); }, [](NodeId) {});
   ASSERT_NE(a, b);
   Message reply = RecoverReply{};
   requests.on_reply({NodeId{2}, {}}, a, reply);
@@ -289,7 +289,7 @@ TEST(Requests, AClosedRequestHearsNothing) {
   RequestId id;
   {
     OpenRequest open(
-        requests, [&](const Speaker&, Message&) { heard.push_back(1); }, [](NodeId) {});
+        requests, [&](const ReplySender&, Message&) { heard.push_back(1); }, [](NodeId) {});
     id = open.id();
   }
   requests.on_reply({NodeId{2}, {}}, id, reply);
@@ -304,7 +304,7 @@ TEST(Requests, ASinkMayCloseItsRequest) {
   RequestId id;
   // Longer than any string kept inside a closure's own memory.
   id = requests.open(
-      [&, word = std::string(64, 'x')](const Speaker&, Message&) {
+      [&, word = std::string(64, 'x')](const ReplySender&, Message&) {
         requests.close(id);
         heard.push_back(word);
       },

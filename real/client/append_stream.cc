@@ -58,7 +58,7 @@ void AppendStream::progress() {
   queue_.expire(monotonic_now());
   if (queue_.is_due_to_connect(monotonic_now())) connect();
   if (socket_ != nullptr) transfer();
-  queue_.leave_silent(monotonic_now());
+  queue_.abandon_if_unresponsive(monotonic_now());
   follow_queue();
 }
 

@@ -217,8 +217,8 @@ TEST_F(ClientTest, TheLastAttemptHidesNoReasonByItsDeadline) {
   verdict_ = Verdict::kCluster;
   // The system takes calls for it; nobody answers them.
   EventLoop idle;
-  const auto mute =
-      Listener::open(idle, {"127.0.0.1", 0}, {.frame_bytes_max = 1, .queue_bytes_max = 1}, nullptr);
+  const auto mute = TcpListener::open(
+      idle, {"127.0.0.1", 0}, {.frame_bytes_max = 1, .queue_bytes_max = 1}, nullptr);
   ASSERT_TRUE(mute.has_value());
   options_.members.resize(2);
   options_.members[1].address.port = (*mute)->port();

@@ -36,10 +36,11 @@ class TestMembers : public ::testing::Test {
 
   TestMembers() {
     for (std::uint8_t id = 1; id <= 3; ++id) {
-      auto listener = Listener::open(loop_,
-                                     {"127.0.0.1", 0},
-                                     {.frame_bytes_max = 10'000, .queue_bytes_max = 1 << 20},
-                                     [this, id](const ConnectionPtr& c) { accept(NodeId{id}, c); });
+      auto listener =
+          TcpListener::open(loop_,
+                            {"127.0.0.1", 0},
+                            {.frame_bytes_max = 10'000, .queue_bytes_max = 1 << 20},
+                            [this, id](const ConnectionPtr& c) { accept(NodeId{id}, c); });
       EXPECT_TRUE(listener.has_value());
       options_.members.push_back({NodeId{id}, {"127.0.0.1", (*listener)->port()}});
       listeners_.push_back(std::move(*listener));
@@ -124,7 +125,7 @@ class TestMembers : public ::testing::Test {
   std::vector<Answer> answers_;
   std::vector<int> asked_;
   EventLoop loop_;
-  std::vector<std::unique_ptr<Listener>> listeners_;
+  std::vector<std::unique_ptr<TcpListener>> listeners_;
   std::vector<ConnectionPtr> connections_;
   std::atomic<bool> ended_ = false;
   std::thread thread_;

@@ -55,7 +55,7 @@ class TextJournal final : public Journal {
   std::FILE* out_;
   bool json_;
   std::mutex mutex_;
-  LossyLines lines_;
+  LossyLogWriter lines_;
   std::atomic<Level> lowest_;
 };
 

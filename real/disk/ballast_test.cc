@@ -25,7 +25,7 @@ class BallastTest : public ::testing::Test {
 
   TestFolder folder_{"ballast"};
   std::string path_ = folder_.path("ballast");
-  KeptJournal journal_;
+  CapturingJournal journal_;
 };
 
 TEST_F(BallastTest, IsThereWhileThereIsSpaceAndGivesItBackWhenThereIsNone) {

@@ -9,7 +9,7 @@ namespace {
 
 TEST(DiskWatch, IsLowBelowTheReserveAndWellAgainWithAMargin) {
   EventLoop loop;
-  KeptJournal journal;
+  CapturingJournal journal;
   std::uint64_t free = 1000;
   DiskWatch watch(loop, journal, 100, [&] { return std::optional(free); });
   const auto look = [&](std::uint64_t now) {
@@ -32,7 +32,7 @@ TEST(DiskWatch, IsLowBelowTheReserveAndWellAgainWithAMargin) {
 
 TEST(DiskWatch, WithoutAReserveOrAnAnswerItIsNeverLow) {
   EventLoop loop;
-  KeptJournal journal;
+  CapturingJournal journal;
   DiskWatch none(loop, journal, 0, [] { return std::optional<std::uint64_t>(0); });
   DiskWatch unknown(loop, journal, 100, [] { return std::optional<std::uint64_t>(); });
   none.begin();

@@ -24,7 +24,7 @@ ConnectionPtr dial(EventLoop& loop,
                    const TlsPtr& tls = nullptr);
 
 // A listening socket that accepts incoming connections.
-class Listener {
+class TcpListener {
  public:
   using Accepted = std::function<void(ConnectionPtr)>;
   using Failed = std::function<void(const std::string& why)>;
@@ -33,13 +33,14 @@ class Listener {
   // not started yet.  If `tls` is set, the TLS handshake begins when the connection is started, and
   // in mode kRequire a peer without TLS is disconnected.  The error names the address and says what
   // to do.
-  static tl::expected<std::unique_ptr<Listener>, std::string> open(EventLoop& loop,
-                                                                   const Address& at,
-                                                                   const Connection::Limits& limits,
-                                                                   Accepted accepted,
-                                                                   TlsPtr tls = nullptr);
+  static tl::expected<std::unique_ptr<TcpListener>, std::string> open(
+      EventLoop& loop,
+      const Address& at,
+      const Connection::Limits& limits,
+      Accepted accepted,
+      TlsPtr tls = nullptr);
 
-  virtual ~Listener() = default;
+  virtual ~TcpListener() = default;
 
   // Returns the port that the socket listens on, which the kernel chose if port 0 was requested.
   virtual std::uint16_t port() const = 0;

@@ -197,7 +197,7 @@ TEST_F(HttpPortTest, WhenThereAreNoDescriptorsThatIsTold) {
   port_->tell_failures([&](const std::string& why) { told = why; });
   CallsWithoutDescriptors calls(port_->port());
   EXPECT_TRUE(run_until(loop_, [&] { return !told.empty(); }));
-  calls.relent();
+  calls.restore_limit();
   EXPECT_EQ(told, "Too many open files");
   EXPECT_THAT(ask("GET /there HTTP/1.0\r\n\r\n"), HasSubstr("it is"));
 }

@@ -60,15 +60,15 @@ tl::expected<void, std::string> MemberNetwork::open() {
   const NodeId self = options().hello.sender;
   const auto own = std::ranges::find(options().members, self, &MemberAddress::id);
   HOLDFAST_REQUIRE(own != options().members.end(), self);
-  auto listener = Listener::open(
+  auto listener = TcpListener::open(
       event_loop_,
       options().listen.value_or(own->address),
-      kStrangerLimits,
+      kHandshakeLimits,
       [this](ConnectionPtr connection) { accept(std::move(connection)); },
       options().tls);
   if (!listener) return tl::unexpected(listener.error());
   listener_ = std::move(*listener);
-  listener_->tell_failures([this](const std::string& why) { note_deaf(why); });
+  listener_->tell_failures([this](const std::string& why) { note_accept_failure(why); });
   if (!options().listen) warn_of_loopback(own->address, options(), warnings_);
   begin();
   return {};

@@ -30,7 +30,7 @@ class MemberNetwork final : public Mesh {
  private:
   EventLoop& event_loop_;
   Journal& warnings_;
-  std::unique_ptr<Listener> listener_;
+  std::unique_ptr<TcpListener> listener_;
 };
 
 }  // namespace holdfast::real

@@ -115,7 +115,7 @@ class MemberNetworkTest : public ::testing::Test {
   std::vector<std::string> recorded(std::uint8_t id, const std::string& last) {
     std::vector<std::string> said;
     ConnectionPtr caller;
-    const auto listener = Listener::open(
+    const auto listener = TcpListener::open(
         loop_,
         members_[0].address,
         {.frame_bytes_max = 1024, .queue_bytes_max = 1024},
@@ -162,7 +162,7 @@ class MemberNetworkTest : public ::testing::Test {
 
   EventLoop loop_;
   OsRandom random_;
-  KeptJournal journal_;
+  CapturingJournal journal_;
   std::vector<MemberAddress> members_;
 };
 
@@ -284,7 +284,7 @@ TEST_F(MemberNetworkTest, AnAddressThatSaysNothingGivesWayToTheNext) {
 
 TEST_F(MemberNetworkTest, WhoeverTakesACallAndSaysNothingIsCalledAgain) {
   std::vector<ConnectionPtr> taken;
-  auto listener = Listener::open(loop_, members_[1].address, {}, [&](ConnectionPtr connection) {
+  auto listener = TcpListener::open(loop_, members_[1].address, {}, [&](ConnectionPtr connection) {
     taken.push_back(std::move(connection));
   });
   ASSERT_TRUE(listener.has_value());
@@ -376,7 +376,7 @@ TEST_F(MemberNetworkTest, ASecondProcessWithAMembersIdIsRefused) {
 TEST_F(MemberNetworkTest, ALinkThatComesAndGoesSaysSoALimitedNumberOfTimes) {
   int calls = 0;
   std::vector<ConnectionPtr> taken;
-  const auto listener = Listener::open(
+  const auto listener = TcpListener::open(
       loop_,
       members_[1].address,
       {.frame_bytes_max = 1024, .queue_bytes_max = 1024},
@@ -471,7 +471,7 @@ TEST_F(MemberNetworkTest, WhoSaysNothingIsSentAway) {
 
 TEST_F(MemberNetworkTest, SilentStrangersAreBoundedAndGiveWay) {
   NetworkOptions options = network_options(NodeId{1}, members_);
-  options.strangers_max = 4;
+  options.pending_max = 4;
   options.hello_deadline = Duration::seconds(60);
   const auto one = open(std::move(options));
   std::vector<ConnectionPtr> silent;
@@ -492,7 +492,7 @@ TEST_F(MemberNetworkTest, WhenThereAreNoDescriptorsThatIsTold) {
   const auto one = open(1);
   CallsWithoutDescriptors calls(members_[0].address.port);
   EXPECT_TRUE(run_until(loop_, [&] { return journal_.count("cannot_accept") > 0; }));
-  calls.relent();
+  calls.restore_limit();
   EXPECT_EQ(journal_.count("cannot_accept port=members why=Too many open files"), 1u);
   const auto two = open(2);
   EXPECT_TRUE(run_until(loop_, [&] { return two->network->connected() == 1; }));

@@ -76,7 +76,7 @@ class LoopbackHarness final : public PortsHarness {
 
   real::ClockRate rate_;
   real::EventLoop loop_;
-  real::KeptJournal journal_;
+  real::CapturingJournal journal_;
   real::TestFolder test_folder_{"ports"};
   std::string root_ = test_folder_.path();
   // The processes go first.

@@ -67,7 +67,7 @@ TEST(Machine, TracesHaveTheMachinesTime) {
   };
 
   EventLoop loop;
-  KeptJournal journal;
+  CapturingJournal journal;
   MachineOptions options;
   options.network = network_options(NodeId{1}, loopback_members(loop, 1));
   options.clock_rate = {.permille = 10'000};

@@ -9,12 +9,13 @@ namespace {
 
 TEST(RefusalLog, TellsOfWhoeverHasStoppedCalling) {
   EventLoop loop;
-  KeptJournal journal;
+  CapturingJournal journal;
   RefusalLog refusals(loop, journal, "members", Duration::milliseconds(100));
   ConnectionPtr called;
-  const auto listener = Listener::open(loop, {"127.0.0.1", 0}, {}, [&](ConnectionPtr connection) {
-    called = std::move(connection);
-  });
+  const auto listener =
+      TcpListener::open(loop, {"127.0.0.1", 0}, {}, [&](ConnectionPtr connection) {
+        called = std::move(connection);
+      });
   ASSERT_TRUE(listener.has_value());
   const ConnectionPtr caller = dial(loop, {"127.0.0.1", (*listener)->port()}, {}, {});
   ASSERT_TRUE(run_until(loop, [&] { return called != nullptr; }));

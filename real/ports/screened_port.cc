@@ -105,7 +105,7 @@ class Port final : public ScreenedPort {
     error_code error;
     socket.set_option(tcp::no_delay(true), error);
     socket.non_blocking(true, error);
-    notice_silence(socket.native_handle());
+    enable_keepalive(socket.native_handle());
     const int descriptor = socket.release(error);
     if (!error) {
       handed_over_.push_back({descriptor, HandedOver::inode_of(descriptor)});

@@ -175,7 +175,7 @@ TEST_F(ScreenedPortTest, WhenThereAreNoDescriptorsThatIsTold) {
   open();
   CallsWithoutDescriptors calls(port_->port());
   EXPECT_TRUE(run_until(loop_, [&] { return !failed_.empty(); }));
-  calls.relent();
+  calls.restore_limit();
   EXPECT_EQ(failed_, "Too many open files");
   EXPECT_EQ(call({"HELLO"}), "welcome");
 }

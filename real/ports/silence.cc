@@ -8,7 +8,7 @@
 
 namespace holdfast::real {
 
-void notice_silence(int socket) {
+void enable_keepalive(int socket) {
   const auto set = [socket](int level, int name, int value) {
     maybe(::setsockopt(socket, level, name, &value, sizeof(value)) == 0);
   };

@@ -9,6 +9,6 @@ inline constexpr int kSilenceSeconds = 10;
 // Makes the kernel close the connection of `socket` about kSilenceSeconds after its peer has
 // vanished without closing it.  Errors are ignored, because they only delay the detection of a lost
 // connection.
-void notice_silence(int socket);
+void enable_keepalive(int socket);
 
 }  // namespace holdfast::real

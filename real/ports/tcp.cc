@@ -49,7 +49,7 @@ void tune(tcp::socket& socket) {
   error_code ignored;
   socket.set_option(tcp::no_delay(true), ignored);
   socket.non_blocking(true, ignored);
-  notice_silence(socket.native_handle());
+  enable_keepalive(socket.native_handle());
 }
 
 std::vector<asio::const_buffer> after(std::vector<asio::const_buffer> buffers, std::size_t bytes) {
@@ -485,9 +485,9 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
   std::string sealed_;
 };
 
-class TcpListener final : public Listener {
+class AsioListener final : public TcpListener {
  public:
-  explicit TcpListener(std::unique_ptr<TcpAcceptor> acceptor) : acceptor_(std::move(acceptor)) {}
+  explicit AsioListener(std::unique_ptr<TcpAcceptor> acceptor) : acceptor_(std::move(acceptor)) {}
 
   std::uint16_t port() const override { return acceptor_->port(); }
 
@@ -509,7 +509,7 @@ ConnectionPtr dial(EventLoop& loop,
   return connection;
 }
 
-tl::expected<std::unique_ptr<Listener>, std::string> Listener::open(
+tl::expected<std::unique_ptr<TcpListener>, std::string> TcpListener::open(
     EventLoop& loop,
     const Address& at,
     const Connection::Limits& limits,
@@ -522,7 +522,7 @@ tl::expected<std::unique_ptr<Listener>, std::string> Listener::open(
         accepted(std::make_shared<TcpConnection>(loop, std::move(socket), limits, tls));
       });
   if (!acceptor) return tl::unexpected(std::move(acceptor.error()));
-  return std::make_unique<TcpListener>(std::move(*acceptor));
+  return std::make_unique<AsioListener>(std::move(*acceptor));
 }
 
 }  // namespace holdfast::real

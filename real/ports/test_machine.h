@@ -21,7 +21,7 @@
 namespace holdfast::real {
 
 // A Journal that keeps its lines in memory.
-class KeptJournal final : public Journal {
+class CapturingJournal final : public Journal {
  public:
   void say(Level, std::string_view event, const Fields& fields) override {
     std::string line(event);
@@ -46,13 +46,13 @@ class KeptJournal final : public Journal {
 // other tests.
 inline std::vector<MemberAddress> loopback_members(EventLoop& loop, std::uint8_t count) {
   OsRandom random;
-  std::vector<std::unique_ptr<Listener>> held;
+  std::vector<std::unique_ptr<TcpListener>> held;
   std::vector<MemberAddress> members;
   for (int attempt = 0; members.size() < count; ++attempt) {
     HOLDFAST_CHECK(attempt < 1000);
     const auto port =
         static_cast<std::uint16_t>(10'000 + random.draw(RandomStream::kWorkload) % 22'000);
-    auto listener = Listener::open(loop, {"127.0.0.1", port}, {}, [](const ConnectionPtr&) {});
+    auto listener = TcpListener::open(loop, {"127.0.0.1", port}, {}, [](const ConnectionPtr&) {});
     if (!listener) continue;
     members.push_back({NodeId{static_cast<std::uint8_t>(members.size() + 1)}, {"127.0.0.1", port}});
     held.push_back(std::move(*listener));
@@ -95,7 +95,7 @@ class CallsWithoutDescriptors {
   }
 
   ~CallsWithoutDescriptors() {
-    relent();
+    restore_limit();
     for (const int caller : callers_)
       ::close(caller);
   }
@@ -104,7 +104,7 @@ class CallsWithoutDescriptors {
   CallsWithoutDescriptors& operator=(const CallsWithoutDescriptors&) = delete;
 
   // Restores the original descriptor limit.
-  void relent() { HOLDFAST_CHECK(::setrlimit(RLIMIT_NOFILE, &before_) == 0); }
+  void restore_limit() { HOLDFAST_CHECK(::setrlimit(RLIMIT_NOFILE, &before_) == 0); }
 
  private:
   std::array<int, 8> callers_{};

@@ -42,7 +42,7 @@ class TlsTest : public ::testing::Test {
     // In clear text as much as a hello, so that the beginning of TLS passes for no frame.
     const Connection::Limits limits{.frame_bytes_max = called ? std::size_t{10} << 20 : 64,
                                     .queue_bytes_max = 20 << 20};
-    auto listener = Listener::open(
+    auto listener = TcpListener::open(
         loop_,
         {"127.0.0.1", 0},
         limits,

@@ -42,7 +42,7 @@ std::uint64_t seconds_now() {
 
 void on_crash(int number, siginfo_t* info, void*) {
   if (crashing != nullptr) {
-    crashing->mark({.kind = LifeEnd::Kind::kAborted,
+    crashing->mark({.kind = ProcessEnd::Kind::kAborted,
                     .number = static_cast<std::uint32_t>(number),
                     .at = seconds_now()});
     crashing->save(crashing->ring());
@@ -80,7 +80,7 @@ class FlightRecord::Saver {
 
   TraceFile& file() { return *file_; }
 
-  void mark(const LifeEnd& end) {
+  void mark(const ProcessEnd& end) {
     const std::lock_guard lock(mutex_);
     file_->mark(end);
   }
@@ -129,14 +129,14 @@ FlightRecord::FlightRecord(const std::string& folder) : path_(folder + "/flight"
   // None, or not even its head was written.
   if (!former) return;
   former_ = (*former)->end();
-  if (former_->kind != LifeEnd::Kind::kAborted) return;
+  if (former_->kind != ProcessEnd::Kind::kAborted) return;
   const std::uint64_t started = (*former)->head().started;
   const bool brief = former_->at >= started && former_->at - started < kLoopSeconds;
   crashes_ = brief ? (*former)->head().crashes + 1 : 1;
 }
 
 void FlightRecord::begin(TraceHead head, Journal& journal) {
-  if (former_ && former_->kind != LifeEnd::Kind::kEnded) keep_former(journal);
+  if (former_ && former_->kind != ProcessEnd::Kind::kEnded) keep_former(journal);
   head.crashes = crashes_;
   auto file = TraceFile::create(path_, head, kSize);
   if (file) {
@@ -167,7 +167,7 @@ std::string FlightRecord::keep_crashed(std::error_code& error) const {
 }
 
 void FlightRecord::keep_former(Journal& journal) const {
-  const bool aborted = former_->kind == LifeEnd::Kind::kAborted;
+  const bool aborted = former_->kind == ProcessEnd::Kind::kAborted;
   std::error_code error;
   std::string record = path_ + ".killed";
   if (aborted) {
@@ -194,7 +194,7 @@ void FlightRecord::end(int exit_code) {
   if (saver_ == nullptr) return;
   // What crashes from here on is no part of this life.
   if (crashing == &saver_->file()) crashing = nullptr;
-  saver_->mark({.kind = LifeEnd::Kind::kEnded,
+  saver_->mark({.kind = ProcessEnd::Kind::kEnded,
                 .number = static_cast<std::uint32_t>(exit_code),
                 .at = seconds_now()});
   saver_.reset();

@@ -51,7 +51,7 @@ class FlightRecord {
 
   std::string path_;
   // How the previous process ended; empty if there was none.
-  std::optional<LifeEnd> former_;
+  std::optional<ProcessEnd> former_;
   std::uint64_t crashes_ = 0;
   std::unique_ptr<Saver> saver_;
 };

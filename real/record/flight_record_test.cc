@@ -27,7 +27,7 @@ class FlightRecordTest : public ::testing::Test {
   int live_and(const std::function<void(FlightRecord&)>& end, std::uint64_t word = 42) {
     const pid_t child = ::fork();
     if (child == 0) {
-      KeptJournal journal;
+      CapturingJournal journal;
       FlightRecord record(folder_);
       TraceHead head = kHead;
       head.started = static_cast<std::uint64_t>(::time(nullptr));
@@ -61,7 +61,7 @@ class FlightRecordTest : public ::testing::Test {
   static constexpr TraceHead kHead{.cluster = 7, .log = 1, .member = NodeId{2}};
   TestFolder test_folder_{"flight"};
   std::string folder_ = test_folder_.path();
-  KeptJournal journal_;
+  CapturingJournal journal_;
 };
 
 void abort_now(FlightRecord&) {
@@ -150,7 +150,7 @@ TEST_F(FlightRecordTest, ALongLifeEndsARow) {
     fs::remove(folder_ + "/flight");
     {
       const auto file = TraceFile::create(folder_ + "/flight", head);
-      (*file)->mark({.kind = LifeEnd::Kind::kAborted,
+      (*file)->mark({.kind = ProcessEnd::Kind::kAborted,
                      .number = SIGABRT,
                      .at = head.started + static_cast<std::uint64_t>(lived)});
     }

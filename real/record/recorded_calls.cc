@@ -147,18 +147,20 @@ std::uint64_t digest_of_send(NodeId to, const Frame& frame) {
   return std::uint64_t{to.value} << kReceiverShift | low_bits(hash_bytes(*frame), kReceiverShift);
 }
 
-std::uint64_t digest_of_line(LineDeed deed, ConnectionId line, std::string_view bytes) {
+std::uint64_t digest_of_connection_action(ConnectionAction deed,
+                                          ConnectionId line,
+                                          std::string_view bytes) {
   return static_cast<std::uint64_t>(deed) << kReceiverShift |
          low_bits(mix(line.value, hash_bytes(bytes)), kReceiverShift);
 }
 
-std::string_view deed_on_line(std::uint64_t digest) {
-  switch (static_cast<LineDeed>(digest >> kReceiverShift)) {
-    case LineDeed::kCalled:
+std::string_view connection_action_of(std::uint64_t digest) {
+  switch (static_cast<ConnectionAction>(digest >> kReceiverShift)) {
+    case ConnectionAction::kCalled:
       return "a call";
-    case LineDeed::kSaid:
+    case ConnectionAction::kSaid:
       return "a frame";
-    case LineDeed::kHungUp:
+    case ConnectionAction::kHungUp:
       return "a hang-up";
   }
   return "something unknown";

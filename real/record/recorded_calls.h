@@ -47,9 +47,11 @@ std::uint64_t digest_of_event(EventKind kind,
                               std::string_view bytes);
 EventKind kind_of_event(std::uint64_t digest);
 std::uint64_t digest_of_send(NodeId to, const Frame& frame);
-enum class LineDeed : std::uint8_t { kCalled, kSaid, kHungUp };
-std::uint64_t digest_of_line(LineDeed deed, ConnectionId line, std::string_view bytes);
-std::string_view deed_on_line(std::uint64_t digest);
+enum class ConnectionAction : std::uint8_t { kCalled, kSaid, kHungUp };
+std::uint64_t digest_of_connection_action(ConnectionAction deed,
+                                          ConnectionId line,
+                                          std::string_view bytes);
+std::string_view connection_action_of(std::uint64_t digest);
 NodeId receiver_of_send(std::uint64_t digest);
 // Returns the digest of a response.  It leaves out the fields that do not come from the node, such
 // as the number of connected members and the state of the disk.

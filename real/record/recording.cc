@@ -138,17 +138,18 @@ struct Recording::Impl final : public Clock,
   }
 
   void call(ConnectionId line, const std::string& address) override {
-    if (writer) came.add_lines(digest_of_line(LineDeed::kCalled, line, address));
+    if (writer)
+      came.add_lines(digest_of_connection_action(ConnectionAction::kCalled, line, address));
     ports->lines->call(line, address);
   }
 
   void send(ConnectionId line, Frame frame) override {
-    if (writer) came.add_lines(digest_of_line(LineDeed::kSaid, line, *frame));
+    if (writer) came.add_lines(digest_of_connection_action(ConnectionAction::kSaid, line, *frame));
     ports->lines->send(line, std::move(frame));
   }
 
   void hang_up(ConnectionId line) override {
-    if (writer) came.add_lines(digest_of_line(LineDeed::kHungUp, line, ""));
+    if (writer) came.add_lines(digest_of_connection_action(ConnectionAction::kHungUp, line, ""));
     ports->lines->hang_up(line);
   }
 

@@ -209,7 +209,7 @@ class RecordedWorld final : public Clock,
       return fmt::format("to {}", receiver_of_send(digest).value);
     });
     comparison_.lists("action on a connection", step.lines(), lines_, [](std::uint64_t digest) {
-      return std::string(deed_on_line(digest));
+      return std::string(connection_action_of(digest));
     });
     comparison_.lists("job", step.submitted(), submitted_, [](std::uint64_t lane) {
       return fmt::format("in lane {}", lane);
@@ -251,15 +251,15 @@ class RecordedWorld final : public Clock,
   void send(NodeId to, Frame frame) override { sent_.push_back(digest_of_send(to, frame)); }
 
   void call(ConnectionId line, const std::string& address) override {
-    lines_.push_back(digest_of_line(LineDeed::kCalled, line, address));
+    lines_.push_back(digest_of_connection_action(ConnectionAction::kCalled, line, address));
   }
 
   void send(ConnectionId line, Frame frame) override {
-    lines_.push_back(digest_of_line(LineDeed::kSaid, line, *frame));
+    lines_.push_back(digest_of_connection_action(ConnectionAction::kSaid, line, *frame));
   }
 
   void hang_up(ConnectionId line) override {
-    lines_.push_back(digest_of_line(LineDeed::kHungUp, line, ""));
+    lines_.push_back(digest_of_connection_action(ConnectionAction::kHungUp, line, ""));
   }
 
   void submit(Lane lane, Job job, Done done) override {

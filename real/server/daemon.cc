@@ -218,7 +218,7 @@ class Daemon {
     options.limits.frame_bytes_max = config_.client_frame_bytes_max();
     const ConnectionLimits connection_limits = connection_limits_for(descriptor_limit());
     options.connections_max = connection_limits.clients;
-    options.strangers_max = connection_limits.strangers;
+    options.pending_max = connection_limits.strangers;
     options.tls = member_.security().clients;
     return options;
   }
@@ -232,7 +232,8 @@ class Daemon {
                                [this](std::string_view path) { return pages_.answer(path); });
     if (!port) return tl::unexpected(port.error());
     http_port_ = std::move(*port);
-    http_port_->tell_failures([this](const std::string& why) { http_refusals_.note_deaf(why); });
+    http_port_->tell_failures(
+        [this](const std::string& why) { http_refusals_.note_accept_failure(why); });
     http_port_->tell_refusals([this](const Address& from, const std::string& why) {
       http_refusals_.note(from, why, why);
     });
@@ -259,7 +260,7 @@ class Daemon {
     };
   }
 
-  MetricsMoment moment() const {
+  MetricsSnapshot moment() const {
     const MemberListPtr& list = member_.node().members().list();
     const auto expiry = certificates_.expiry();
     return {.status = server_.dispatcher().status(),

@@ -75,7 +75,7 @@ constexpr std::array<Status, 4> kStatuses{
 
 void add_network_counters(prometheus::Registry& moment,
                           const prometheus::Labels& labels,
-                          const MetricsMoment& now) {
+                          const MetricsSnapshot& now) {
   auto& frames =
       prometheus::BuildCounter()
           .Name("holdfast_frames_total")
@@ -116,7 +116,7 @@ void add_network_counters(prometheus::Registry& moment,
 
 using AddGauge = std::function<void(const char* name, const char* help, double value)>;
 
-void add_members(const AddGauge& gauge, const MetricsMoment& now) {
+void add_members(const AddGauge& gauge, const MetricsSnapshot& now) {
   gauge("holdfast_members", "Members of the cluster", static_cast<double>(now.members));
   gauge("holdfast_members_version",
         "Version of the list of members that this member knows; 0: the members never changed",
@@ -136,7 +136,7 @@ void add_members(const AddGauge& gauge, const MetricsMoment& now) {
         now.branch.depth == 0 ? 0 : static_cast<double>(now.branch.age.ns()) / 1e9);
 }
 
-void add_disk(const AddGauge& gauge, const MetricsMoment& now) {
+void add_disk(const AddGauge& gauge, const MetricsSnapshot& now) {
   const MemberStatus& status = now.status;
   gauge("holdfast_disk_free_bytes",
         "Free bytes on the file system of the data directory",
@@ -158,7 +158,7 @@ void add_disk(const AddGauge& gauge, const MetricsMoment& now) {
 void add_retention(prometheus::Registry& moment,
                    const prometheus::Labels& labels,
                    const AddGauge& gauge,
-                   const MetricsMoment& now) {
+                   const MetricsSnapshot& now) {
   const auto counter = [&](const char* name, const char* help, std::uint64_t value) {
     prometheus::BuildCounter()
         .Name(name)
@@ -247,7 +247,7 @@ std::uint64_t lag_of(const MemberStatus& status) {
 
 void add_certificates(prometheus::Registry& moment,
                       const prometheus::Labels& labels,
-                      const MetricsMoment& now) {
+                      const MetricsSnapshot& now) {
   if (!now.certificate_expires) return;
   const auto add = [&](const char* name, const char* help, const prometheus::Labels& more) {
     prometheus::BuildGauge().Name(name).Help(help).Labels(labels).Register(moment).Add(more).Set(
@@ -263,7 +263,7 @@ void add_certificates(prometheus::Registry& moment,
 
 }  // namespace
 
-MetricsMoment::RefusedFrames refused_frames_of(const TraceRing& tracer) {
+MetricsSnapshot::RefusedFrames refused_frames_of(const TraceRing& tracer) {
   return {.corrupt = tracer.reached(Point::kFrameCorrupt),
           .foreign = tracer.reached(Point::kFrameForeign),
           .stale = tracer.reached(Point::kStaleAnswer),
@@ -401,7 +401,7 @@ void Metrics::on_event(const TracedEvent& event) {
   }
 }
 
-std::string Metrics::text(const MetricsMoment& now) const {
+std::string Metrics::text(const MetricsSnapshot& now) const {
   // Nothing of a moment outlives it.
   prometheus::Registry moment;
   const auto gauge = [&](const char* name, const char* help, double value) {

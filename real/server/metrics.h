@@ -21,7 +21,7 @@
 namespace holdfast::real {
 
 // A snapshot of the member's state at the time of a scrape.
-struct MetricsMoment {
+struct MetricsSnapshot {
   // The numbers of frames from other members that were discarded, by reason.
   struct RefusedFrames {
     std::uint64_t corrupt = 0;             // undecodable, which includes frames of a later version
@@ -60,7 +60,7 @@ struct MetricsMoment {
 };
 
 // Reads the counts of discarded frames from the member's tracer.
-MetricsMoment::RefusedFrames refused_frames_of(const TraceRing& tracer);
+MetricsSnapshot::RefusedFrames refused_frames_of(const TraceRing& tracer);
 
 // Use it only on the event loop's thread.
 class Metrics {
@@ -81,7 +81,7 @@ class Metrics {
   void on_event(const TracedEvent& event);
 
   // Returns all metrics in the text format of Prometheus, version 0.0.4.
-  std::string text(const MetricsMoment& now) const;
+  std::string text(const MetricsSnapshot& now) const;
 
  private:
   struct Impl;

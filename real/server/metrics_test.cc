@@ -14,8 +14,8 @@ using ::testing::Not;
 
 constexpr std::size_t kAppend = 0;
 
-MetricsMoment moment() {
-  MetricsMoment now;
+MetricsSnapshot moment() {
+  MetricsSnapshot now;
   now.status.member = NodeId{2};
   now.status.status = Status::kVoting;
   return now;
@@ -23,7 +23,7 @@ MetricsMoment moment() {
 
 TEST(Metrics, OfAMomentAreWhatItSays) {
   const Metrics metrics("orders", NodeId{2});
-  MetricsMoment now = moment();
+  MetricsSnapshot now = moment();
   now.status.role = MemberRole::kCoordinator;
   now.status.begin = Position{10};
   now.status.end = Position{20};
@@ -88,13 +88,13 @@ TEST(Metrics, RefusedFramesAreWhatTheTracerWasTold) {
 
 TEST(Metrics, TheLagIsWhatIsHeardOfAndNotLearned) {
   const Metrics metrics("orders", NodeId{2});
-  const auto lag = [&](const MetricsMoment& now) {
+  const auto lag = [&](const MetricsSnapshot& now) {
     const std::string text = metrics.text(now);
     const std::string name = "\nholdfast_lag{cluster=\"orders\",member=\"2\"} ";
     const auto at = text.find(name);
     return at == std::string::npos ? -1 : std::stoi(text.substr(at + name.size()));
   };
-  MetricsMoment now = moment();
+  MetricsSnapshot now = moment();
   EXPECT_EQ(lag(now), 0);
   now.status.begin = Position{10};
   now.status.end = Position{20};
@@ -111,7 +111,7 @@ TEST(Metrics, TheLagIsWhatIsHeardOfAndNotLearned) {
 
 TEST(Metrics, ABuildAndACertificateAreNamed) {
   const Metrics metrics("orders", NodeId{2}, {.version = "1.2.3", .core = "abcd"});
-  MetricsMoment now = moment();
+  MetricsSnapshot now = moment();
   const std::string plain = metrics.text(now);
   EXPECT_THAT(plain, HasSubstr("core=\"abcd\",version=\"1.2.3\"} 1\n"));
   EXPECT_THAT(plain, Not(HasSubstr("holdfast_certificate_expiry_seconds")));

@@ -32,7 +32,7 @@ Said look_at_certificates(const Config& config) {
   if (security->members == nullptr) return "no certificates";
   const CertificatesPtr certificates = security->members->certificates();
   const std::int64_t now = ::time(nullptr);
-  if (auto why = certificates->untimely(now); !why.empty())
+  if (auto why = certificates->why_dates_invalid(now); !why.empty())
     return obstacle(ExitCode::kUsage, std::move(why));
   if (const std::string why = why_members_refuse(*security->members); !why.empty()) {
     return obstacle(ExitCode::kUsage,
@@ -127,7 +127,7 @@ Said look_at_directory(const Config& config) {
 
 }  // namespace
 
-Said look_before_start(const Config& config) {
+Said check_before_start(const Config& config) {
   const Said certificates = look_at_certificates(config);
   if (!certificates) return certificates;
   const Said directory = look_at_directory(config);

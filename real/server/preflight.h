@@ -23,7 +23,7 @@ struct Obstacle {
 // problem.  It is not a problem if the member is running in the directory, so a new configuration
 // can be checked before a restart.  The member's data is not changed.  Requires: config.self is
 // set.
-tl::expected<std::string, Obstacle> look_before_start(const Config& config);
+tl::expected<std::string, Obstacle> check_before_start(const Config& config);
 
 // Returns the warnings that the member would log at its start, about its configuration and its
 // certificates.

@@ -30,7 +30,7 @@ class PreflightTest : public ::testing::Test {
 
   // What is in the way; kDone: nothing.
   Obstacle obstacle() const {
-    const auto looked = look_before_start(config_);
+    const auto looked = check_before_start(config_);
     return looked ? Obstacle{ExitCode::kDone, *looked} : looked.error();
   }
 

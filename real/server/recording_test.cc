@@ -122,7 +122,7 @@ class RecordingTest : public ::testing::Test {
   std::string file_;
   Config config_;
   MemberExtras extras_;
-  KeptJournal journal_;
+  CapturingJournal journal_;
 };
 
 TEST_F(RecordingTest, HappensAgain) {
@@ -160,7 +160,7 @@ TEST_F(RecordingTest, ShowsWhichAppendsBeganTogether) {
       const Instant begun = member.loop().now();
       for (int i = 0; i < 3; ++i)
         append_in_one_turn(1, 1);
-      in_time = member.loop().now() - begun < Gathering::kPatienceEach * 16;
+      in_time = member.loop().now() - begun < BatchPolicy::kWaitPerAppend * 16;
       member.run_until([&] { return under_way == 0; });
     }
   });

@@ -10,7 +10,7 @@ ClientPort::ClientPort(EventLoop& loop, Journal& journal, ClientPortOptions opti
                         {.hello = options.hello,
                          .limits = options.limits,
                          .hello_deadline = options.hello_deadline,
-                         .strangers_max = options.strangers_max,
+                         .pending_max = options.pending_max,
                          .connections_max = options.connections_max,
                          .requests_max = options.requests_max},
                         std::move(handle)),
@@ -18,7 +18,7 @@ ClientPort::ClientPort(EventLoop& loop, Journal& journal, ClientPortOptions opti
       socket_options_(std::move(options)) {}
 
 tl::expected<void, std::string> ClientPort::open() {
-  auto listener = Listener::open(
+  auto listener = TcpListener::open(
       event_loop_,
       socket_options_.address,
       {.frame_bytes_max = kHelloBytesMax,
@@ -27,7 +27,7 @@ tl::expected<void, std::string> ClientPort::open() {
       socket_options_.tls);
   if (!listener) return tl::unexpected(listener.error());
   listener_ = std::move(*listener);
-  listener_->tell_failures([this](const std::string& why) { refusals().note_deaf(why); });
+  listener_->tell_failures([this](const std::string& why) { refusals().note_accept_failure(why); });
   return {};
 }
 

@@ -21,7 +21,7 @@ struct ClientPortOptions {
   // If set, clients connect with TLS.
   TlsPtr tls;
   Duration hello_deadline = ClientConnectionsOptions().hello_deadline;
-  std::size_t strangers_max = ClientConnectionsOptions().strangers_max;
+  std::size_t pending_max = ClientConnectionsOptions().pending_max;
   std::size_t connections_max = ClientConnectionsOptions().connections_max;
   std::size_t requests_max = ClientConnectionsOptions().requests_max;
 };
@@ -42,7 +42,7 @@ class ClientPort : public ClientConnections {
  private:
   EventLoop& event_loop_;
   const ClientPortOptions socket_options_;
-  std::unique_ptr<Listener> listener_;
+  std::unique_ptr<TcpListener> listener_;
 };
 
 }  // namespace holdfast::real

@@ -63,7 +63,7 @@ class ClientPortTest : public ::testing::Test {
   bool run(const std::function<bool()>& condition) { return run_until(loop_, condition); }
 
   EventLoop loop_;
-  KeptJournal journal_;
+  CapturingJournal journal_;
   ClientPortOptions options_;
   std::vector<std::pair<Request, ClientPort::Reply>> requests_;
   std::unique_ptr<ClientPort> port_;
@@ -196,7 +196,7 @@ TEST_F(ClientPortTest, ConnectionsAreBounded) {
 }
 
 TEST_F(ClientPortTest, SilentStrangersGiveWayToClients) {
-  options_.strangers_max = 3;
+  options_.pending_max = 3;
   options_.connections_max = 4;
   options_.hello_deadline = Duration::seconds(60);
   open();

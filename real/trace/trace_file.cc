@@ -191,7 +191,7 @@ bool TraceFile::record(const TracedEvent& event) {
   return true;
 }
 
-void TraceFile::mark(LifeEnd end) {
+void TraceFile::mark(ProcessEnd end) {
   head_->end_number = end.number;
   head_->end_at = end.at;
   head_->end = static_cast<std::uint32_t>(end.kind);
@@ -245,7 +245,7 @@ std::string TraceReader::take_head() {
   }
   if (head.window_bytes < 4096 || head.window_bytes % 4096 != 0 ||
       head.window_bytes > kWindowBytesMax || head.member > 255 ||
-      head.end > static_cast<std::uint32_t>(LifeEnd::Kind::kAborted)) {
+      head.end > static_cast<std::uint32_t>(ProcessEnd::Kind::kAborted)) {
     return "its header is damaged";
   }
   head_ = {.cluster = head.cluster,
@@ -253,8 +253,9 @@ std::string TraceReader::take_head() {
            .member = NodeId{static_cast<std::uint8_t>(head.member)},
            .started = head.started,
            .crashes = head.crashes};
-  end_ = {
-      .kind = static_cast<LifeEnd::Kind>(head.end), .number = head.end_number, .at = head.end_at};
+  end_ = {.kind = static_cast<ProcessEnd::Kind>(head.end),
+          .number = head.end_number,
+          .at = head.end_at};
   window_bytes_ = head.window_bytes;
   std::vector<std::pair<std::uint64_t, std::size_t>> numbered;
   for (std::size_t at = kHeadBytes; at + kWindowHeadBytes <= size_; at += window_bytes_) {

@@ -37,7 +37,7 @@ struct TraceHead {
 };
 
 // How the process that wrote a file ended.
-struct LifeEnd {
+struct ProcessEnd {
   enum class Kind : std::uint32_t {
     kNone = 0,  // the process is still running, was killed, or died with its machine
     kEnded = 1,
@@ -88,7 +88,7 @@ class TraceFile {
 
   // Records in the header how the process ended.  For a ring, this reaches the file with the next
   // save().  May be called from signal handlers.
-  void mark(LifeEnd end);
+  void mark(ProcessEnd end);
 
  private:
   friend class TraceReader;
@@ -131,7 +131,7 @@ class TraceReader {
 
   const TraceHead& head() const { return head_; }
 
-  LifeEnd end() const { return end_; }
+  ProcessEnd end() const { return end_; }
 
   // Reads the next event in the order of time.  Returns false at the end of the file or at a
   // damaged record, which damage() then describes.
@@ -150,7 +150,7 @@ class TraceReader {
   const char* bytes_;
   std::size_t size_;
   TraceHead head_;
-  LifeEnd end_;
+  ProcessEnd end_;
   std::size_t window_bytes_ = 0;
   // The file offsets of the unread windows, in reverse order, so the next window is at the back.
   std::vector<std::size_t> windows_;

@@ -117,14 +117,14 @@ TEST_F(TraceFileTest, OutlivesAProcessThatIsKilled) {
   ASSERT_TRUE(WIFSIGNALED(status));
   expect_events(0, 10);
   const auto reader = TraceReader::open(path_);
-  EXPECT_EQ((*reader)->end().kind, LifeEnd::Kind::kNone);
+  EXPECT_EQ((*reader)->end().kind, ProcessEnd::Kind::kNone);
 }
 
 TEST_F(TraceFileTest, SaysHowTheLifeEnded) {
   const auto file = TraceFile::create(path_, kHead);
-  (*file)->mark({.kind = LifeEnd::Kind::kAborted, .number = 6, .at = 1'700'000'009});
+  (*file)->mark({.kind = ProcessEnd::Kind::kAborted, .number = 6, .at = 1'700'000'009});
   const auto reader = TraceReader::open(path_);
-  EXPECT_EQ((*reader)->end().kind, LifeEnd::Kind::kAborted);
+  EXPECT_EQ((*reader)->end().kind, ProcessEnd::Kind::kAborted);
   EXPECT_EQ((*reader)->end().number, 6u);
   EXPECT_EQ((*reader)->end().at, 1'700'000'009u);
 }

@@ -194,7 +194,7 @@ tl::expected<CertificatesPtr, std::string> Certificates::read(Source source) {
 tl::expected<CertificatesPtr, std::string> Certificates::read_again(WithRoles roles) const {
   auto made = read({source_.files, source_.client_authority, roles});
   if (!made) return made;
-  if (const std::string why = (*made)->distrust(); !why.empty() && distrust().empty()) {
+  if (const std::string why = (*made)->why_untrusted(); !why.empty() && why_untrusted().empty()) {
     return tl::unexpected(source_.files.certificate + ": the authority in " +
                           source_.files.authority +
                           " did not sign this certificate for a member (" + why +
@@ -209,7 +209,7 @@ tl::expected<CertificatesPtr, std::string> Certificates::read_again(WithRoles ro
         " signed it, so those clients would pass all roles; have the members' authority sign it");
   }
   const std::int64_t now = std::time(nullptr);
-  if (auto why = (*made)->untimely(now); !why.empty() && untimely(now).empty())
+  if (auto why = (*made)->why_dates_invalid(now); !why.empty() && why_dates_invalid(now).empty())
     return tl::unexpected(std::move(why));
   return made;
 }
@@ -272,7 +272,7 @@ bool Certificates::members_vouch_for_clients() const {
 }
 
 // Members call and are called.
-std::string Certificates::distrust() const {
+std::string Certificates::why_untrusted() const {
   for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
     const auto chain = chain_to(members_.store.get(), own_[0].get(), pointers_to(own_), purpose);
     if (!chain) return chain.error();
@@ -302,7 +302,7 @@ Expiry Certificates::find_end() const {
   return std::ranges::min(dates, {}, &Expiry::at);
 }
 
-std::string Certificates::untimely(std::int64_t now) const {
+std::string Certificates::why_dates_invalid(std::int64_t now) const {
   if (end_.at < now) {
     return end_.text(now) + ", so new connections that need it fail; have a new one signed";
   }
@@ -322,7 +322,7 @@ Expiry Certificates::expiry(std::int64_t now) const {
 }
 
 std::vector<std::string> Certificates::warnings(std::int64_t now) const {
-  if (end_.at < now) return {untimely(now)};
+  if (end_.at < now) return {why_dates_invalid(now)};
   std::vector<std::string> all;
   if (end_.at < now + kRenewalSeconds) all.push_back(end_.text(now) + "; have a new one signed");
   for (const Authorities* const authorities : {&members_, &clients_}) {

@@ -85,11 +85,11 @@ class Certificates {
 
   // Returns why the members' authority does not validate our certificate as a member's, ignoring
   // dates.  Returns an empty string if it does.
-  std::string distrust() const;
+  std::string why_untrusted() const;
 
   // Returns a message that names the file if validity dates prevent all connections at the time
   // `now`.  Otherwise returns an empty string.
-  std::string untimely(std::int64_t now) const;
+  std::string why_dates_invalid(std::int64_t now) const;
 
   // Returns the date after which no client can connect.  That is when the first certificate in our
   // chain expires, including its authority, or when the last certificate in a file of authorities

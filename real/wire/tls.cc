@@ -237,7 +237,7 @@ std::string last_tls_error() {
 }
 
 std::string why_members_refuse(const Tls& tls) {
-  return tls.certificates()->distrust();
+  return tls.certificates()->why_untrusted();
 }
 
 void renew_key_if_due(ssl_st* session, std::uint64_t records_per_key) {

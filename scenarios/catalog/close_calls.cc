@@ -23,9 +23,9 @@ struct Period {
 };
 
 // A quiet world whose times are counted in hops: in one, a message arrives and is on the disk.
-class Stage {
+class PlanBuilder {
  public:
-  Stage(std::string_view name, std::uint64_t seed, sim::Profile profile)
+  PlanBuilder(std::string_view name, std::uint64_t seed, sim::Profile profile)
       : key_(sim::KeyedRandom(seed).at(name)) {
     plan_.scenario = std::string(name);
     sim::WorldOptions& world = plan_.world;
@@ -141,7 +141,7 @@ class Stage {
 
 // From `at` on its questions are lost.  It is started again, and only then hears the answers that
 // were on their way.
-void restart_before_answers(Stage& s, NodeId who, Duration at) {
+void restart_before_answers(PlanBuilder& s, NodeId who, Duration at) {
   const NodeSet others = s.all_but(who);
   s.links(FaultKind::kCut, {at, at + s.hops(12)}, who, others, Direction::kOut);
   s.links(FaultKind::kFreeze, {at, at + s.hops(4)}, who, others, Direction::kIn);
@@ -155,7 +155,7 @@ void restart_before_answers(Stage& s, NodeId who, Duration at) {
 // cut off from the writer, and hears the others: those that recover as well, twice, or from before
 // a restart.  In the end the victims and the rest elect one of themselves.
 RunPlan draw_last_witness(std::uint64_t seed, sim::Profile profile) {
-  Stage s("last_witness", seed, profile);
+  PlanBuilder s("last_witness", seed, profile);
   const bool restarts = s.sometimes("restarts", 40);
   if (restarts || s.sometimes("doubles", 40)) {
     s.plan().world.network.duplicate_ppm = s.number("duplicate", 600'000, 1'000'000);
@@ -197,7 +197,7 @@ RunPlan draw_last_witness(std::uint64_t seed, sim::Profile profile) {
 // up.  All of that quorum lose their disks but the writer, which is cut off when the others come.
 // Members that began a log without everybody now begin a second one.
 RunPlan draw_first_start_lost_disk(std::uint64_t seed, sim::Profile profile) {
-  Stage s("first_start_lost_disk", seed, profile);
+  PlanBuilder s("first_start_lost_disk", seed, profile);
   s.plan().cluster.auto_initialise = AutoInitialise::kOn;
   const NodeId writer = s.cast_one();
   const NodeSet late = s.cast(s.number("late", 1, s.quorum() - 1));
@@ -227,7 +227,7 @@ RunPlan draw_first_start_lost_disk(std::uint64_t seed, sim::Profile profile) {
 // positions.  The victim learns where the log begins, is cut off somewhere on its way to the
 // TRUNCATE, hears the filler at last, writes something, and loses power.
 RunPlan draw_late_fill(std::uint64_t seed, sim::Profile profile) {
-  Stage s("late_fill", seed, profile);
+  PlanBuilder s("late_fill", seed, profile);
   ClusterOptions& cluster = s.plan().cluster;
   cluster.fetch_positions_max = static_cast<std::size_t>(s.number("fetch", 1, 2));
   cluster.fetches_in_flight = 1;

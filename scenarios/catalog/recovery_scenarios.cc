@@ -41,9 +41,9 @@ RunPlan recovery_plan(std::string_view name, std::uint64_t seed, int members) {
 
 }  // namespace
 
-class RecoveryTeller {
+class RecoveryPlanBuilder {
  public:
-  RecoveryTeller(RunPlan& plan, const sim::KeyedRandom& key)
+  RecoveryPlanBuilder(RunPlan& plan, const sim::KeyedRandom& key)
       : plan_(plan),
         key_(key),
         from_(plan.world.length),
@@ -119,7 +119,7 @@ namespace {
 
 using sim::Direction;
 
-void tell_under_load(RecoveryTeller& t) {
+void tell_under_load(RecoveryPlanBuilder& t) {
   t.act(1, 1, OperationKind::kElect);
   t.appends(20, 2400, 1, 20);
   // Now and then somebody else takes the log.
@@ -130,7 +130,7 @@ void tell_under_load(RecoveryTeller& t) {
 
 // The K-th step of a recovery that asks for anything (a send, a job of the disk, an alarm) is cut
 // off, for every K; and then steps of the recoveries that follow.
-void tell_crash_steps(RecoveryTeller& t) {
+void tell_crash_steps(RecoveryPlanBuilder& t) {
   constexpr std::array kCrashes{
       FaultKind::kCrashLost, FaultKind::kCrashPrefix, FaultKind::kCrashTorn, FaultKind::kRestart};
   constexpr std::int64_t kSteps = 48;
@@ -145,7 +145,7 @@ void tell_crash_steps(RecoveryTeller& t) {
   t.ends(3000);
 }
 
-void tell_wiped_again(RecoveryTeller& t) {
+void tell_wiped_again(RecoveryPlanBuilder& t) {
   t.act(1, 1, OperationKind::kElect);
   t.appends(20, 2900, 1, 25);
   t.appends(450, 2900, 3, 500);
@@ -161,7 +161,7 @@ void tell_wiped_again(RecoveryTeller& t) {
 // The coordinator reaches one other member only, which votes and loses its disk.  Either the
 // coordinator has these votes and hears later that they are of a life that is over; or they are
 // held, and reach it when the member votes again.
-void tell_dead_votes(RecoveryTeller& t) {
+void tell_dead_votes(RecoveryPlanBuilder& t) {
   const int victim = t.members();
   t.act(1, 1, OperationKind::kElect);
   t.appends(20, 2900, 1, 15);
@@ -175,7 +175,7 @@ void tell_dead_votes(RecoveryTeller& t) {
 
 // A coordinator is deposed and does not know; its writes are held while another member forgets whom
 // it promised, and comes back.
-void tell_deposed_writer(RecoveryTeller& t) {
+void tell_deposed_writer(RecoveryPlanBuilder& t) {
   t.act(1, 1, OperationKind::kElect);
   t.appends(20, 380, 1, 20);
   t.links(390, 1900, FaultKind::kFreeze, 1, {t.parts(2, t.members()), Direction::kOut});
@@ -188,7 +188,7 @@ void tell_deposed_writer(RecoveryTeller& t) {
 }
 
 // The log is cut off at its beginning while a member learns it from there.
-void tell_truncation(RecoveryTeller& t) {
+void tell_truncation(RecoveryPlanBuilder& t) {
   t.act(1, 1, OperationKind::kElect);
   t.appends(20, 2400, 1, 10);
   t.wipe(600, 650, 2);
@@ -200,7 +200,7 @@ void tell_truncation(RecoveryTeller& t) {
 
 // A life of the member registers at n1 only and is lost; so is the next one, which n1 told of it.
 // The third hears nothing of n1, takes a lower number, and votes; then it meets n1.
-void tell_outnumbered(RecoveryTeller& t) {
+void tell_outnumbered(RecoveryPlanBuilder& t) {
   const int victim = t.members();
   const NodeSet others = t.parts(2, victim - 1);
   t.act(1, 1, OperationKind::kElect);
@@ -221,7 +221,7 @@ void tell_outnumbered(RecoveryTeller& t) {
 }
 
 // Machines are switched on one after the other, some twice, and messages get lost.
-void tell_first_start(RecoveryTeller& t) {
+void tell_first_start(RecoveryPlanBuilder& t) {
   t.plan().cluster.auto_initialise = AutoInitialise::kOn;
   t.plan().cluster.first_position = 0;
   for (int part = 1; part <= t.members(); ++part) {
@@ -296,7 +296,7 @@ RunPlan draw_recovery_chain(std::span<const RecoveryScenario* const> stories,
   const sim::KeyedRandom key = sim::KeyedRandom(seed).at("recovery");
   for (std::size_t i = 0; i < stories.size(); ++i) {
     HOLDFAST_REQUIRE(i == 0 || !stories[i]->from_nothing, stories[i]->name);
-    RecoveryTeller teller(plan, key.at(stories[i]->name).at(i));
+    RecoveryPlanBuilder teller(plan, key.at(stories[i]->name).at(i));
     stories[i]->tell(teller);
   }
   return plan;
@@ -306,7 +306,7 @@ RunPlan draw_recovery_all_disks(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = recovery_plan("recovery_all_disks", seed, 3);
   // No budget pays for that, whatever profile is asked for.
   plan.world.profile = profile == sim::Profile::kDefault ? sim::Profile::kBeyond : profile;
-  RecoveryTeller t(plan, sim::KeyedRandom(seed).at("recovery_all_disks"));
+  RecoveryPlanBuilder t(plan, sim::KeyedRandom(seed).at("recovery_all_disks"));
   t.act(1, 1, OperationKind::kElect);
   t.appends(20, 900, 1, 20);
   for (int part = 1; part <= 3; ++part) {
@@ -326,7 +326,7 @@ RunPlan draw_recovery_hour(std::uint64_t seed, sim::Profile profile) {
   plan.cluster.chosen_interval = Duration::seconds(2);
   plan.cluster.fetch_positions_max = 256;
   plan.cluster.fetches_in_flight = 3;
-  RecoveryTeller t(plan, sim::KeyedRandom(seed).at("wipe_hour"));
+  RecoveryPlanBuilder t(plan, sim::KeyedRandom(seed).at("wipe_hour"));
   constexpr std::int64_t kHour = 3'600'000;
   constexpr std::int64_t kMinute = 60'000;
   t.act(1, 1, OperationKind::kElect);

@@ -14,12 +14,12 @@
 namespace holdfast::scenarios {
 
 // Appends the faults and operations of a scenario to a plan, after those that it already has.
-class RecoveryTeller;
+class RecoveryPlanBuilder;
 
 struct RecoveryScenario {
   std::string_view name;
   std::string_view summary;
-  void (*tell)(RecoveryTeller& teller);
+  void (*tell)(RecoveryPlanBuilder& teller);
   // True if the scenario starts with empty data directories, which the members initialise
   // themselves.  Such a scenario can only be the first of a chain.
   bool from_nothing = false;

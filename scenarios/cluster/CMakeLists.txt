@@ -1,6 +1,6 @@
 # Members, listeners and clients in a simulated world.
 holdfast_layer(cluster
-  HEADERS application.h certificates.h client_events.h cluster.h conditions.h client_pool.h eager_disk.h sim_server.h guest.h
+  HEADERS application.h certificates.h client_events.h cluster.h conditions.h client_pool.h eager_disk.h sim_server.h state_machines.h
     cluster_clients.h member_dial.h membership_tracker.h
     older_copies.h rollout.h foreign_frames.h stream_dialer.h wanted_members.h
   SOURCES application.cc cluster.cc cluster_clients.cc conditions.cc client_pool.cc sim_server.cc member_dial.cc

@@ -93,7 +93,7 @@ void Application::perform(const Operation& operation) {
       spawn([this, excess = operation.arg] { append_oversize(excess); });
       return;
     case OperationKind::kStranger:
-      spawn([this, draw = operation.arg] { knock(draw); });
+      spawn([this, draw = operation.arg] { deliver_foreign_frame(draw); });
       return;
     case OperationKind::kChange:
       spawn([this, wanted = operation.members] { change_members(wanted); });
@@ -306,12 +306,12 @@ void Application::append_oversize(std::uint32_t excess) {
 }
 
 // The network does not say who sent a frame: what counts is what it says of itself.
-void Application::knock(std::uint32_t draw) {
+void Application::deliver_foreign_frame(std::uint32_t draw) {
   const NodeOptions& options = node_.options();
   const Position near = reader_.ending().value_or(Position{});
   for (const NodeId id : options.membership.founders().members) {
     if (id != options.self)
-      ports_.network.send(id, strange_frame(options, near, mix(draw, id.value)));
+      ports_.network.send(id, foreign_frame(options, near, mix(draw, id.value)));
   }
 }
 

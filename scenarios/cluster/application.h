@@ -126,7 +126,7 @@ class Application {
   void read_acknowledged();
   void copy();
   void append_oversize(std::uint32_t excess);
-  void knock(std::uint32_t draw);
+  void deliver_foreign_frame(std::uint32_t draw);
   void change_members(const sim::NodeSet& wanted);
   void note_outcome(const WriteResult& result);
   Payload make_entry(std::uint64_t op, std::uint64_t draw, std::size_t length) const;

@@ -95,7 +95,8 @@ void ClientPool::close() {
 }
 
 bool ClientPool::finds_name_of(NodeId member) const {
-  return !machine_.names_hang.contains(member) || machine_.names_hang.at(member) <= loop_.now();
+  return !machine_.unresolved_until.contains(member) ||
+         machine_.unresolved_until.at(member) <= loop_.now();
 }
 
 void ClientPool::spawn(std::uint32_t count, const std::function<void()>& body) {
@@ -124,7 +125,8 @@ void ClientPool::perform(const Operation& operation) {
   if (kind == K::kTailAt) spawn(arg, [=, this] { tail(node); });
   if (kind == K::kLeave) readers_gone_ = std::min(readers_gone_ + arg, readers_);
   if (kind == K::kStall) spawn(1, [=, this] { stall(node, arg); });
-  if (kind == K::kBlockName) machine_.names_hang[node] = loop_.now() + Duration::milliseconds(arg);
+  if (kind == K::kBlockName)
+    machine_.unresolved_until[node] = loop_.now() + Duration::milliseconds(arg);
   if (kind == K::kHandOver) {
     spawn(1, [=, this] {
       maybe(Client(*this, node, Certificate::kOperator)
@@ -278,7 +280,7 @@ void ClientPool::stream(NodeId first, std::uint32_t count) {
     while (const auto frame = queue.next_frame(loop_.now()))
       maybe(channel->send_frame(*frame, Instant::never()).empty());
     if (!channel->await_readable(queue.wake_at(loop_.now()))) {
-      queue.leave_silent(loop_.now());
+      queue.abandon_if_unresponsive(loop_.now());
     } else if (Frame frame; channel->receive_frame(frame, loop_.now()).empty()) {
       queue.on_frame(*frame, loop_.now());
     } else {

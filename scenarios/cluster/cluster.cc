@@ -9,9 +9,9 @@
 #include "storage/durable_store.h"
 
 #include "scenarios/cluster/eager_disk.h"
-#include "scenarios/cluster/guest.h"
 #include "scenarios/cluster/rollout.h"
 #include "scenarios/cluster/sim_server.h"
+#include "scenarios/cluster/state_machines.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -57,8 +57,9 @@ EarlierMember* earlier_member(const Rollout* rollout, NodeId id) {
 }
 
 // Of a member of either release, if one runs.
-EarlierMember::Standing standing_of(const Node* node, const EarlierMember* earlier) {
-  if (node == nullptr) return earlier == nullptr ? EarlierMember::Standing{} : earlier->standing();
+EarlierMember::NodeStatus standing_of(const Node* node, const EarlierMember* earlier) {
+  if (node == nullptr)
+    return earlier == nullptr ? EarlierMember::NodeStatus{} : earlier->standing();
   const auto is = [&](Status status) {
     return node->is_ready() && node->image().metadata().status == status;
   };
@@ -102,7 +103,9 @@ class Cluster::Member final : public Process {
         server_(server_ports_
                     ? cluster.clients_->make_server(*server_ports_, node_, cluster.life(id))
                     : nullptr),
-        host_(cluster.guests_ != nullptr ? cluster.guests_->move_in(id, node_, files) : nullptr) {
+        host_(cluster.state_machines_ != nullptr
+                  ? cluster.state_machines_->create_host(id, node_, files)
+                  : nullptr) {
     // As in holdfastd, so that runs show whether our own code fits.
     if (!host_) node_.scheduler().use_small_stacks();
     cluster_.machine(id_).member = this;
@@ -249,7 +252,7 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
       seed_(world_options.seed),
       stacks_(stacks),
       watcher_(watcher),
-      guests_(visitors.guests),
+      state_machines_(visitors.guests),
       rollout_(visitors.rollout),
       application_settings_{.entry_bytes_max = std::max<std::size_t>(options.entry_bytes_max, 24),
                             .patience = options.election_deadline,
@@ -491,7 +494,7 @@ NodeId Cluster::redirect(const Operation& operation) {
 }
 
 void Cluster::perform(const Operation& operation) {
-  if (guests_ != nullptr) return guests_->perform(operation);
+  if (state_machines_ != nullptr) return state_machines_->perform(operation);
   if (changes_release(operation)) return install(operation);
   if (clients_ && operation.kind >= OperationKind::kCall) return clients_->perform(operation);
   const NodeId id = redirect(operation);
@@ -539,7 +542,7 @@ void Cluster::on_event(const sim::TraceEvent& event) {
   } else if (watcher_ != nullptr) {
     watcher_->on_event(event);
   }
-  if (guests_ != nullptr) guests_->on_event(event);
+  if (state_machines_ != nullptr) state_machines_->on_event(event);
   if (!beyond_promise_.empty()) return;
   judge_set_.on_event({.seq = event.sequence,
                        .time_ns = event.at.ns(),
@@ -548,8 +551,8 @@ void Cluster::on_event(const sim::TraceEvent& event) {
                        .words = {event.words.begin(), event.words.end()},
                        .bytes = event.bytes});
   // Guests judge their own stops.
-  if (event.kind == EventKind::kStopped && guests_ == nullptr && judge_set_.verdict().clean() &&
-      world_->options().profile == sim::Profile::kDefault &&
+  if (event.kind == EventKind::kStopped && state_machines_ == nullptr &&
+      judge_set_.verdict().clean() && world_->options().profile == sim::Profile::kDefault &&
       is_corrupt_without_cause(event, world_->disk(event.node).faults())) {
     judge_set_.on_abort(
         event.node,
@@ -585,7 +588,7 @@ void Cluster::on_point(NodeId id, Point point) {
 
 void Cluster::on_life(const sim::LifeNote& note) {
   if (watcher_ != nullptr) watcher_->on_life(note);
-  if (guests_ != nullptr) guests_->on_life(note);
+  if (state_machines_ != nullptr) state_machines_->on_life(note);
   if (clients_) clients_->on_life(note);
   switch (note.moment) {
     case sim::LifeMoment::kBooted:
@@ -607,7 +610,7 @@ void Cluster::on_life(const sim::LifeNote& note) {
 
 void Cluster::on_fault(const sim::FaultNote& note) {
   if (watcher_ != nullptr) watcher_->on_fault(note);
-  if (guests_ != nullptr) guests_->on_fault(note);
+  if (state_machines_ != nullptr) state_machines_->on_fault(note);
   if (clients_) clients_->on_fault(note);
   if (note.fault.kind == sim::FaultKind::kDiskFull && options_.clients.on == 0) tell_of_space(note);
   if (note.fault.kind != sim::FaultKind::kPhase || note.moment != sim::FaultMoment::kBegan) return;
@@ -632,7 +635,7 @@ void Cluster::tell_of_space(const sim::FaultNote& note) {
 
 void Cluster::on_heal(Instant at, sim::NodeSet core) {
   if (watcher_ != nullptr) watcher_->on_heal(at, core);
-  if (guests_ != nullptr) guests_->on_heal(at, core);
+  if (state_machines_ != nullptr) state_machines_->on_heal(at, core);
   judge_set_.on_heal(ids_of(core));
 }
 

@@ -41,14 +41,14 @@ namespace holdfast::scenarios {
 // How often each coverage point was reached, indexed by Point.
 using PointCounts = std::array<std::uint64_t, static_cast<std::size_t>(Point::kCount)>;
 
-class Guests;
+class StateMachines;
 class Rollout;
 
 // Optional participants of a run, besides the members of this release and their applications.
 // Either pointer may be null.
 struct Visitors {
-  // A user's state machines, which run on the members (guest.h).
-  Guests* guests = nullptr;
+  // A user's state machines, which run on the members (state_machines.h).
+  StateMachines* guests = nullptr;
   // Members that run an earlier release (rollout.h).
   Rollout* rollout = nullptr;
 };
@@ -167,7 +167,7 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   const std::uint64_t seed_;
   StackPool& stacks_;
   sim::Observer* watcher_;
-  Guests* guests_;
+  StateMachines* state_machines_;
   Rollout* rollout_;
   Application::Settings application_settings_;
   Notebook notebook_;

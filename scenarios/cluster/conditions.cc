@@ -8,17 +8,17 @@ namespace {
 
 using K = sim::FaultKind;
 
-constexpr K kBlurs[] = {K::kClog,
-                        K::kLoss,
-                        K::kCorrupt,
-                        K::kSlow,
-                        K::kDrift,
-                        K::kDiskSlow,
-                        K::kOpenError,
-                        K::kReadError,
-                        K::kWriteError,
-                        K::kSyncError,
-                        K::kDirectoryError};
+constexpr K kDegradingFaults[] = {K::kClog,
+                                  K::kLoss,
+                                  K::kCorrupt,
+                                  K::kSlow,
+                                  K::kDrift,
+                                  K::kDiskSlow,
+                                  K::kOpenError,
+                                  K::kReadError,
+                                  K::kWriteError,
+                                  K::kSyncError,
+                                  K::kDirectoryError};
 
 }  // namespace
 
@@ -35,7 +35,7 @@ void Conditions::on_fault(const sim::FaultNote& note) {
   if (!began && note.moment != sim::FaultMoment::kEnded) return;
   disturb(note.at);
   const K kind = note.fault.kind;
-  if (std::ranges::count(kBlurs, kind) != 0) blurs_ += began ? 1 : -1;
+  if (std::ranges::count(kDegradingFaults, kind) != 0) degrading_faults_ += began ? 1 : -1;
   if (kind == K::kDiskFull || kind == K::kDiskStall) disk_faults_[note.node] += began ? 1 : -1;
 }
 
@@ -52,7 +52,7 @@ bool Conditions::is_reached(const sim::World& world, NodeId id) const {
   return world.linked(id, host_.clients) && host_.finds_name_of(id);
 }
 
-sim::NodeSet Conditions::well_members(const sim::World& world) const {
+sim::NodeSet Conditions::healthy_members(const sim::World& world) const {
   sim::NodeSet well;
   for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
     const Node* const node = host_.node(id);
@@ -78,9 +78,9 @@ bool Conditions::has_quorum(const sim::World& world, const sim::NodeSet& well) c
 }
 
 void Conditions::look(const sim::World& world) {
-  if (blurs_ > 0 || !runs(world, host_.clients)) return disturb(world.now());
-  const sim::NodeSet well = well_members(world);
-  if (std::exchange(well_, well) != well) disturb(world.now());
+  if (degrading_faults_ > 0 || !runs(world, host_.clients)) return disturb(world.now());
+  const sim::NodeSet well = healthy_members(world);
+  if (std::exchange(healthy_, well) != well) disturb(world.now());
   bool reaches_coordinator = true;
   for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
     if (!runs(world, id) || is_reached(world, id)) return;

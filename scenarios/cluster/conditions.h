@@ -48,18 +48,18 @@ class Conditions {
  private:
   bool runs(const sim::World& world, NodeId id) const;
   bool is_reached(const sim::World& world, NodeId id) const;
-  sim::NodeSet well_members(const sim::World& world) const;
+  sim::NodeSet healthy_members(const sim::World& world) const;
   bool has_quorum(const sim::World& world, const sim::NodeSet& well) const;
 
   properties::Available& available_;
   properties::Truthful& truthful_;
   Host host_;
   // The number of active faults that make something slow or unreliable, without cutting it off.
-  int blurs_ = 0;
+  int degrading_faults_ = 0;
   // For each node, the number of active faults that fill or stall its disk.
   std::map<NodeId, int> disk_faults_;
   // The members that were healthy and reachable at the last call of look().
-  sim::NodeSet well_;
+  sim::NodeSet healthy_;
 };
 
 }  // namespace holdfast::scenarios

@@ -43,7 +43,7 @@ Message harmful(Position near, std::uint64_t draw) {
 
 }  // namespace
 
-Frame strange_frame(const NodeOptions& options, Position near, std::uint64_t draw) {
+Frame foreign_frame(const NodeOptions& options, Position near, std::uint64_t draw) {
   Envelope envelope{.cluster = options.cluster,
                     .log = options.log,
                     .config = options.membership.digest(),

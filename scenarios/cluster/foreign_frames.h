@@ -17,6 +17,6 @@ namespace holdfast::scenarios {
 // field that makes it foreign.  The random number `draw` chooses that field and the message, which
 // is about a position close to `near`.  The message would do harm if it were believed: it promises
 // the highest ballot, announces a value that was never chosen, or truncates the whole log.
-Frame strange_frame(const NodeOptions& options, Position near, std::uint64_t draw);
+Frame foreign_frame(const NodeOptions& options, Position near, std::uint64_t draw);
 
 }  // namespace holdfast::scenarios

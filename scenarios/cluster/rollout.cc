@@ -45,7 +45,7 @@ void Rollout::install(const Operation& operation) {
       operation.kind == OperationKind::kDowngrade;
 }
 
-std::unique_ptr<Process> Rollout::boot(const EarlierRelease::Seat& seat,
+std::unique_ptr<Process> Rollout::boot(const EarlierRelease::MachineContext& seat,
                                        const Ports& ports,
                                        std::function<void()> stopped) {
   return std::make_unique<Life>(machines_[sim::index_of(seat.id)],

@@ -24,7 +24,7 @@ namespace holdfast::scenarios {
 // that release's test application.
 class EarlierMember : public Process {
  public:
-  struct Standing {
+  struct NodeStatus {
     bool ready = false;
     bool votes = false;
     bool coordinates = false;
@@ -34,7 +34,7 @@ class EarlierMember : public Process {
     std::optional<NodeId> coordinator;
   };
 
-  virtual Standing standing() const = 0;
+  virtual NodeStatus standing() const = 0;
 
   // Returns true if the member refused to open its data directory because of a known bug in its
   // release that the current code has fixed.  The judges are then told of a crash and the machine
@@ -55,7 +55,7 @@ class EarlierRelease {
  public:
   // Describes the simulated machine on which a member runs.  Everything that this struct refers to
   // outlives the member.
-  struct Seat {
+  struct MachineContext {
     const ClusterOptions& cluster;
     int members = 0;
     NodeId id;
@@ -78,10 +78,10 @@ class EarlierRelease {
   virtual bool has_member_lists() const = 0;
 
   // Initialises the member's data directory, as an operator does once before the first start.
-  virtual void initialise(const Seat& seat) const = 0;
+  virtual void initialise(const MachineContext& seat) const = 0;
 
   // Starts the member.  `stopped` is called in the step in which the member's storage fails.
-  virtual std::unique_ptr<EarlierMember> boot(const Seat& seat,
+  virtual std::unique_ptr<EarlierMember> boot(const MachineContext& seat,
                                               const Ports& ports,
                                               std::function<void()> stopped) const = 0;
 };
@@ -112,7 +112,7 @@ class Rollout {
 
   // Starts a process of the earlier release.  member() returns that process for as long as it
   // exists.
-  std::unique_ptr<Process> boot(const EarlierRelease::Seat& seat,
+  std::unique_ptr<Process> boot(const EarlierRelease::MachineContext& seat,
                                 const Ports& ports,
                                 std::function<void()> stopped);
 

@@ -184,13 +184,13 @@ protocol_service::ClientConnectionsOptions SimServer::connection_options() const
       .limits = {.frame_bytes_max = node.entry_bytes_max + protocol_client::kClientOverheadBytes,
                  .queue_bytes_max = static_cast<std::size_t>(settings_.queue_bytes_max)},
       .hello_deadline = settings_.bound / kDiskSilenceParts,
-      .strangers_max = kPendingMax,
+      .pending_max = kPendingMax,
       .connections_max = static_cast<std::size_t>(settings_.connections_max),
       .requests_max = kRequestsEach};
 }
 
 void SimServer::start() {
-  streams_.listen(protocol_link::Mesh::kStrangerLimits, std::bind_front(&SimServer::accept, this));
+  streams_.listen(protocol_link::Mesh::kHandshakeLimits, std::bind_front(&SimServer::accept, this));
   mesh_.begin();
   server_.watch_disk();
 }

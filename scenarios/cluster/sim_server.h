@@ -141,7 +141,7 @@ class SimServer final : private protocol_link::Journal, private protocol_link::L
   Node& node_;
   const ClientSettings& settings_;
   Host host_;
-  protocol_link::LossyLines log_lines_;
+  protocol_link::LossyLogWriter log_lines_;
   Instant log_blocked_until_;
   bool log_has_blocked_ = false;
   bool is_stopping_ = false;

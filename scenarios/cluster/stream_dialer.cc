@@ -20,19 +20,19 @@ protocol_link::Address client_address_of(NodeId member) {
 }
 
 StreamChannel::StreamChannel(ClientMachine& machine, NodeId to, Certificate certificate)
-    : stirred_(machine.scheduler),
+    : readable_(machine.scheduler),
       connection_(machine.streams.dial(to,
                                        kLimits,
                                        {.connected = nullptr,
                                         .frame =
                                             [this](const Frame& frame) {
                                               frames_.push_back(frame);
-                                              stirred_.notify_all();
+                                              readable_.notify_all();
                                             },
                                         .closed =
                                             [this](const std::string& why) {
                                               ended_ = why;
-                                              stirred_.notify_all();
+                                              readable_.notify_all();
                                             }},
                                        static_cast<std::uint8_t>(certificate))) {}
 
@@ -55,7 +55,7 @@ protocol_client::Channel::Error StreamChannel::send_frame(std::string_view body,
 }
 
 bool StreamChannel::await_readable(Instant deadline) {
-  return stirred_.await_until(deadline, [this] { return is_readable(); });
+  return readable_.await_until(deadline, [this] { return is_readable(); });
 }
 
 protocol_client::Channel::Error StreamChannel::receive_frame(Frame& frame, Instant deadline) {
@@ -69,7 +69,7 @@ protocol_client::Channel::Error StreamChannel::receive_frame(Frame& frame, Insta
 protocol_client::ClientResult<std::unique_ptr<StreamChannel>> StreamDialer::open_stream(
     const protocol_link::Address& to, const protocol_link::Hello& hello, Instant deadline) {
   const NodeId member{static_cast<std::uint8_t>(to.port)};
-  if (const Instant answers = machine_.names_hang[member]; answers > now()) {
+  if (const Instant answers = machine_.unresolved_until[member]; answers > now()) {
     sleep_until(std::min(answers, deadline));
     if (now() >= deadline) {
       return tl::unexpected(Failed{.kind = ErrorKind::kUnreachable, .text = kLate});

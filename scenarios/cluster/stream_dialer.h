@@ -28,7 +28,7 @@ struct ClientMachine {
   sim::Streams& streams;
   Random& random;
   // For each member, the time until which the name server does not resolve that member's name.
-  std::map<NodeId, Instant> names_hang = {};
+  std::map<NodeId, Instant> unresolved_until = {};
 };
 
 class StreamChannel final : public protocol_client::Channel {
@@ -56,7 +56,7 @@ class StreamChannel final : public protocol_client::Channel {
   void pause_reading() { connection_->pause_reading(); }
 
  private:
-  Event stirred_;
+  Event readable_;
   std::deque<Frame> frames_;
   // The reason why the connection ended; empty while it is open.
   std::string ended_;

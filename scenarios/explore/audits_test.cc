@@ -107,7 +107,9 @@ class Nobody final : public explore::Oracle {
  public:
   std::string start() const override { return {}; }
 
-  explore::Ruling judge(const std::string&, const explore::Observed&) const override { return {}; }
+  explore::OracleState judge(const std::string&, const explore::Observed&) const override {
+    return {};
+  }
 };
 
 explore::Result search_toys(Make make) {
@@ -117,7 +119,7 @@ explore::Result search_toys(Make make) {
   bounds.budget.operations[0] = 1;
   bounds.budget.operations[1] = 1;
   bounds.budget.alarms = 1;
-  explore::Terms terms;
+  explore::ExecutionOptions terms;
   terms.audit = true;
   explore::Members members(node_factory, terms);
   explore::ClusterSpace space(members, oracle, bounds, {});

@@ -35,7 +35,8 @@ struct ExploreOptions {
   // If walks.walks is greater than 0, random walks are taken instead of an exhaustive search.
   explore::WalkOptions walks;
   explore::Order order = explore::Order::kBreadthFirst;
-  explore::Terms terms{.disks = explore::Disks::kEager, .identity = explore::Identity::kState};
+  explore::ExecutionOptions terms{.disks = explore::Disks::kEager,
+                                  .identity = explore::Identity::kState};
   explore::Reductions reductions;
   // If true, the changes that the members' stores make are recorded in Explored::stores.
   bool trace_stores = false;

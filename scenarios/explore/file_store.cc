@@ -8,7 +8,7 @@ namespace holdfast::scenarios {
 FileStore::FileStore(const explore::Image& image, KeptFiles& kept)
     : kept_(kept),
       model_(image),
-      machine_(Machine::Terms{}) {
+      machine_(Machine::ExecutionOptions{}) {
   const auto found = kept_.files.find(image);
   if (found == kept_.files.end()) {
     machine_.prepare(image);

@@ -337,14 +337,15 @@ class Trial {
   }
 
   // Of a position of which it has said nothing it has promised what it promised of all.
-  Memory::Spot& spot(Memory::Position position) {
+  Memory::PositionState& spot(Memory::Position position) {
     Memory::Acceptor& mine = acceptor();
-    return mine.spots.try_emplace(position, Memory::Spot{.promised = mine.promised, .votes = {}})
+    return mine.spots
+        .try_emplace(position, Memory::PositionState{.promised = mine.promised, .votes = {}})
         .first->second;
   }
 
   std::string promised_at(Memory::Position position, Memory::Ballot ballot) {
-    Memory::Spot& mine = spot(position);
+    Memory::PositionState& mine = spot(position);
     const auto chosen = memory_.chosen.find(position);
     if (chosen != memory_.chosen.end()) {
       // Above the ballot in which something was chosen promises make no difference.
@@ -375,7 +376,7 @@ class Trial {
                               Memory::Ballot ballot,
                               Memory::Digest value) {
     const Memory::Chosen& chosen = memory_.chosen.at(position);
-    Memory::Spot& mine = spot(position);
+    Memory::PositionState& mine = spot(position);
     if (value != chosen.value && ballot > chosen.ballot) {
       return about(
           "voting",
@@ -402,8 +403,8 @@ class Trial {
                    fmt::format("votes under list {}, of which it is not a member", version));
     }
     if (memory_.chosen.contains(position)) return accepted_chosen(position, ballot, value);
-    Memory::Spot& mine = spot(position);
-    const Memory::Booth booth{.ballot = ballot, .version = version};
+    Memory::PositionState& mine = spot(position);
+    const Memory::VoteKey booth{.ballot = ballot, .version = version};
     const auto before = mine.votes.find(booth);
     if (before != mine.votes.end()) {
       if (before->second.value == value) return {};
@@ -495,7 +496,7 @@ class Trial {
 
   // By those who voted there, in any life, and those who can still vote: who has a newer list votes
   // under that only.
-  bool can_be_chosen(const Memory::Booth& booth, Memory::Position position) const {
+  bool can_be_chosen(const Memory::VoteKey& booth, Memory::Position position) const {
     std::vector<Voter> voters = voters_at(booth, position);
     std::vector<Memory::Vote> votes(memory_.members.size());
     for (std::uint32_t i = 0; i < memory_.members.size(); ++i) {
@@ -508,7 +509,7 @@ class Trial {
     return decide(std::move(voters), memory_.lists.at(booth.version));
   }
 
-  std::vector<Voter> voters_at(const Memory::Booth& booth, Memory::Position position) const {
+  std::vector<Voter> voters_at(const Memory::VoteKey& booth, Memory::Position position) const {
     std::vector<Voter> voters;
     for_each_vote(position, booth.ballot, [&](const Voter& voter, Memory::Version version) {
       if (version == booth.version) voters.push_back(voter);
@@ -526,7 +527,7 @@ class Trial {
   }
 
   // Under any list; null: none.
-  static const Memory::Vote* vote_at(const Memory::Spot& spot, Memory::Ballot ballot) {
+  static const Memory::Vote* vote_at(const Memory::PositionState& spot, Memory::Ballot ballot) {
     const auto vote = spot.votes.lower_bound({.ballot = ballot});
     const bool is_there = vote != spot.votes.end() && vote->first.ballot == ballot;
     return is_there ? &vote->second : nullptr;
@@ -534,7 +535,7 @@ class Trial {
 
   // Of so many members, each of whom counted the others' lives when it voted.
   bool has_quorum(Memory::Position position,
-                  const Memory::Booth& booth,
+                  const Memory::VoteKey& booth,
                   Memory::Digest value) const {
     std::vector<Voter> voters = voters_at(booth, position);
     std::erase_if(voters, [&](const Voter& voter) { return voter.vote->value != value; });
@@ -742,7 +743,7 @@ std::string LogOracle::start() const {
   return memory.bytes();
 }
 
-explore::Ruling LogOracle::judge(const std::string& memory, const Observed& observed) const {
+explore::OracleState LogOracle::judge(const std::string& memory, const Observed& observed) const {
   VotingMemory now = VotingMemory::of(memory);
   std::string problem;
   if (observed.what == Observed::What::kWipe) {

@@ -35,8 +35,8 @@ class LogOracle final : public explore::Oracle {
         founders_(members - newcomers) {}
 
   std::string start() const override;
-  explore::Ruling judge(const std::string& memory,
-                        const explore::Observed& observed) const override;
+  explore::OracleState judge(const std::string& memory,
+                             const explore::Observed& observed) const override;
 
  private:
   std::uint32_t members_;

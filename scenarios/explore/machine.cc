@@ -12,7 +12,7 @@ constexpr std::size_t kNoLimit = ~std::size_t{0};
 
 }  // namespace
 
-Machine::Machine(const Terms& terms)
+Machine::Machine(const ExecutionOptions& terms)
     : terms_(terms),
       files_(sim::DirectoryModel::kStrictPosix),
       port_(files_, 1, faults_) {

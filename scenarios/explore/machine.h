@@ -19,7 +19,7 @@ namespace holdfast::scenarios {
 
 class Machine {
  public:
-  struct Terms {
+  struct ExecutionOptions {
     // The number of zero bytes that are written ahead of the end of LevelDB's log files, as in
     // production.  0 turns this padding off.
     std::size_t log_padding = 4096;
@@ -29,7 +29,7 @@ class Machine {
   };
 
   // Creates a machine with an empty data directory.
-  explicit Machine(const Terms& terms);
+  explicit Machine(const ExecutionOptions& terms);
 
   ~Machine() { close(); }
 
@@ -59,7 +59,7 @@ class Machine {
  private:
   std::shared_ptr<ReplicaStore> make_store();
 
-  const Terms terms_;
+  const ExecutionOptions terms_;
   sim::DiskFaultCounts faults_;
   sim::FileSystem files_;
   sim::SimFiles port_;

@@ -64,7 +64,7 @@ class OracleTest : public testing::Test {
   }
 
   std::string tell(const Observed& observed) {
-    const explore::Ruling ruling = oracle_.judge(memory_, observed);
+    const explore::OracleState ruling = oracle_.judge(memory_, observed);
     memory_ = ruling.memory;
     return ruling.violation;
   }

@@ -88,8 +88,8 @@ class Check {
   // Up to the last change but this one.
   std::unique_ptr<Machine> machine_before(StoreTrace::Place place) const {
     auto machine = std::make_unique<Machine>(
-        Machine::Terms{.log_padding = options_.log_padding,
-                       .directories_unsynced = options_.directories_unsynced});
+        Machine::ExecutionOptions{.log_padding = options_.log_padding,
+                                  .directories_unsynced = options_.directories_unsynced});
     const std::vector<StoreTrace::Place> way = trace_.way_to(place);
     machine->prepare(trace_.step(way.front()).change.image);
     for (const StoreTrace::Place each : way)

@@ -41,7 +41,7 @@ class JudgedReplay {
   JudgedReplay(const LogNodeFactoryOptions& node_factory, properties::Profile profile)
       : judge_set_(members_of(node_factory), profile) {}
 
-  void hear(const explore::Happened& happened) {
+  void hear(const explore::PlayedEvent& happened) {
     const NodeId node = explore::id_of(happened.observed.node);
     const Kind kind = happened.event.kind;
     if (kind == Kind::kBoot) {
@@ -88,9 +88,9 @@ class JudgedReplay {
 
 }  // namespace
 
-Tried try_events(const Configuration& configuration,
-                 const ExploreOptions& options,
-                 const std::vector<explore::SystemEvent>& events) {
+ReplayVerdict try_events(const Configuration& configuration,
+                         const ExploreOptions& options,
+                         const std::vector<explore::SystemEvent>& events) {
   KeptFiles kept;
   LogNodeFactoryOptions node_factory_options = configuration.node_factory;
   node_factory_options.files = &kept;
@@ -100,7 +100,7 @@ Tried try_events(const Configuration& configuration,
   explore::System system(
       node_factory, oracle, configuration.bounds, options.terms, options.reductions);
   JudgedReplay judged_replay(node_factory_options, profile_of(configuration));
-  Tried tried;
+  ReplayVerdict tried;
   for (const explore::SystemEvent& event : events) {
     const auto happened = happen(system, event);
     if (!happened) break;
@@ -122,7 +122,7 @@ Tried try_events(const Configuration& configuration,
 std::vector<std::string> tried_properties() {
   std::vector<std::string> names;
   for (const properties::PropertyInfo* const info :
-       JudgedReplay({}, properties::Profile::kBudget).judge_set().sitting())
+       JudgedReplay({}, properties::Profile::kBudget).judge_set().active_properties())
     if (is_tried(info->name)) names.emplace_back(info->name);
   return names;
 }

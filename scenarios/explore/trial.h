@@ -16,7 +16,7 @@
 
 namespace holdfast::scenarios {
 
-struct Tried {
+struct ReplayVerdict {
   // The number of events that were played.  If the schedule has more, its next event was not
   // possible in the replay.
   std::size_t events = 0;
@@ -39,9 +39,9 @@ struct Tried {
 };
 
 // Replays `events` within the configuration's budget.  The configuration's script is not played.
-Tried try_events(const Configuration& configuration,
-                 const ExploreOptions& options,
-                 const std::vector<explore::SystemEvent>& events);
+ReplayVerdict try_events(const Configuration& configuration,
+                         const ExploreOptions& options,
+                         const std::vector<explore::SystemEvent>& events);
 
 // Returns the names of the properties that try_events() checks.  It omits `progress` and `steady`,
 // which apply only to a cluster without faults.

@@ -59,7 +59,7 @@ TEST_P(Walks, AreInOrder) {
   std::uint64_t reopened = 0;
   for (std::uint64_t seed = 1; seed <= kWalks; ++seed) {
     const std::vector<SystemEvent> events = walk(configuration, options, seed);
-    const Tried tried = try_events(configuration, options, events);
+    const ReplayVerdict tried = try_events(configuration, options, events);
     ASSERT_EQ(tried.problem, "") << seed;
     ASSERT_TRUE(tried.violations.empty()) << seed << ": " << tried.violations.front();
     ASSERT_EQ(tried.events, events.size()) << seed;
@@ -102,7 +102,7 @@ TEST(Trial, SeesAGap) {
   Configuration configuration = *found;
   configuration.bounds = explored.bounds;
   std::vector<SystemEvent> events = explore::events_of(explored.counterexample);
-  const Tried tried = try_events(configuration, options, events);
+  const ReplayVerdict tried = try_events(configuration, options, events);
   ASSERT_FALSE(tried.violations.empty());
   // Two values are proposed under one ballot.
   EXPECT_TRUE(tried.violations.front().starts_with("monotonic: ")) << tried.violations.front();

@@ -67,7 +67,7 @@ void write(Writer& out, const VotingMemory::Acceptor& acceptor) {
 VotingMemory::Acceptor read_acceptor(Reader& in) {
   VotingMemory::Acceptor acceptor{.promised = in.number(), .spots = {}};
   for (std::uint64_t n = in.number(); n > 0; --n) {
-    VotingMemory::Spot& spot = acceptor.spots[in.number()];
+    VotingMemory::PositionState& spot = acceptor.spots[in.number()];
     spot.promised = in.number();
     for (std::uint64_t votes = in.number(); votes > 0; --votes) {
       const VotingMemory::Ballot ballot = in.number();

@@ -31,27 +31,27 @@ struct VotingMemory {
   };
 
   // The ballot in which a vote was cast, and the version of the member list that was in force.
-  struct Booth {
+  struct VoteKey {
     Ballot ballot = 0;
     Version version = 0;
 
-    friend auto operator<=>(const Booth&, const Booth&) = default;
+    friend auto operator<=>(const VoteKey&, const VoteKey&) = default;
   };
 
   // The promise and the votes that an acceptor has reported for one position.
-  struct Spot {
+  struct PositionState {
     // The acceptor must not vote in a lower ballot than this.
     Ballot promised = 0;
-    std::map<Booth, Vote> votes;
+    std::map<VoteKey, Vote> votes;
 
-    bool operator==(const Spot&) const = default;
+    bool operator==(const PositionState&) const = default;
   };
 
   // The promises and votes of one incarnation of a member.
   struct Acceptor {
     // The promise that applies to all positions that have no entry in `spots`.
     Ballot promised = 0;
-    std::map<Position, Spot> spots;
+    std::map<Position, PositionState> spots;
 
     bool operator==(const Acceptor&) const = default;
   };

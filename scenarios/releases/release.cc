@@ -118,7 +118,7 @@ class PluggedNotebook final : public plug::Notebook {
   scenarios::Notebook& notebook_;
 };
 
-plug::Settings settings_of(const EarlierRelease::Seat& seat) {
+plug::Settings settings_of(const EarlierRelease::MachineContext& seat) {
   const NodeOptions options = member_options(seat.cluster, seat.members, seat.id);
   plug::Settings settings{.cluster = options.cluster,
                           .log = options.log,
@@ -152,7 +152,7 @@ plug::Settings settings_of(const EarlierRelease::Seat& seat) {
 class PluggedMember final : public EarlierMember {
  public:
   PluggedMember(const Release& release,
-                const EarlierRelease::Seat& seat,
+                const EarlierRelease::MachineContext& seat,
                 const Ports& ports,
                 std::function<void()> stopped)
       : release_(release),
@@ -182,7 +182,7 @@ class PluggedMember final : public EarlierMember {
 
   void on_disconnect(NodeId member) override { member_->on_disconnect(member.value); }
 
-  Standing standing() const override {
+  NodeStatus standing() const override {
     const NodeId coordinator{member_->coordinator()};
     return {.ready = member_->is_ready(),
             .votes = member_->votes(),
@@ -249,11 +249,11 @@ bool Release::has_member_lists() const {
   return wire_version_ >= protocol_link::kListsVersion;
 }
 
-void Release::initialise(const Seat& seat) const {
+void Release::initialise(const MachineContext& seat) const {
   core_->initialise(settings_of(seat), std::make_shared<PluggedFiles>(seat.files));
 }
 
-std::unique_ptr<EarlierMember> Release::boot(const Seat& seat,
+std::unique_ptr<EarlierMember> Release::boot(const MachineContext& seat,
                                              const Ports& ports,
                                              std::function<void()> stopped) const {
   return std::make_unique<PluggedMember>(*this, seat, ports, std::move(stopped));

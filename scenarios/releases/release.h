@@ -39,8 +39,8 @@ class Release final : public EarlierRelease {
   bool is_sent(const Frame& frame) const;
 
   bool has_member_lists() const override;
-  void initialise(const Seat& seat) const override;
-  std::unique_ptr<EarlierMember> boot(const Seat& seat,
+  void initialise(const MachineContext& seat) const override;
+  std::unique_ptr<EarlierMember> boot(const MachineContext& seat,
                                       const Ports& ports,
                                       std::function<void()> stopped) const override;
 

@@ -66,14 +66,14 @@ std::uint64_t Command::need_number(const std::string& name) const {
   return *value;
 }
 
-Stage& stage_of(ScriptContext& script_context) {
+ScriptCluster& cluster_of(ScriptContext& script_context) {
   if (script_context.stage == nullptr) {
     throw ScriptError("there is no cluster yet: start with a line such as `cluster nodes=3`");
   }
   return *script_context.stage;
 }
 
-NodeId node_of(const Stage& stage, std::string_view word) {
+NodeId node_of(const ScriptCluster& stage, std::string_view word) {
   const auto number =
       word.starts_with('n') ? sim::parse_integer(word.substr(1)) : std::optional<std::int64_t>();
   if (number && *number >= 1 && *number <= stage.nodes()) {
@@ -82,7 +82,7 @@ NodeId node_of(const Stage& stage, std::string_view word) {
   throw ScriptError(fmt::format("{} is not a member: use n1 to n{}", word, stage.nodes()));
 }
 
-NodeId live_node_of(Stage& stage, std::string_view word) {
+NodeId live_node_of(ScriptCluster& stage, std::string_view word) {
   const NodeId node = node_of(stage, word);
   if (stage.cluster().node(node) == nullptr || !stage.cluster().node(node)->is_ready()) {
     throw ScriptError(fmt::format("{} is down: restart it first", word));
@@ -90,7 +90,7 @@ NodeId live_node_of(Stage& stage, std::string_view word) {
   return node;
 }
 
-std::vector<NodeId> nodes_of(const Stage& stage, const Command& command) {
+std::vector<NodeId> nodes_of(const ScriptCluster& stage, const Command& command) {
   std::vector<NodeId> nodes;
   for (const std::string& word : command.words())
     nodes.push_back(node_of(stage, word));

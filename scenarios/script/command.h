@@ -60,23 +60,23 @@ class Command {
 // The state of a running script.  `stage` is null until the first `cluster` command, and each such
 // command replaces it with a new simulated cluster.
 struct ScriptContext {
-  std::unique_ptr<Stage> stage;
+  std::unique_ptr<ScriptCluster> stage;
   Trace::Shown shown = Trace::Shown::kNo;
   // The violations that the judges found in earlier clusters of this script.
   std::vector<std::string> violations;
 };
 
 // Returns the script's current cluster.  Throws ScriptError before the first `cluster` command.
-Stage& stage_of(ScriptContext& script_context);
+ScriptCluster& cluster_of(ScriptContext& script_context);
 
 // These parse a member's name, such as "n2", and throw ScriptError if there is no such member.
 // live_node_of() also throws if the member is down.
-NodeId node_of(const Stage& stage, std::string_view word);
-NodeId live_node_of(Stage& stage, std::string_view word);
+NodeId node_of(const ScriptCluster& stage, std::string_view word);
+NodeId live_node_of(ScriptCluster& stage, std::string_view word);
 
 // Parses all words of the command as names of members.  Throws ScriptError if there is no word, or
 // if one is not a member.
-std::vector<NodeId> nodes_of(const Stage& stage, const Command& command);
+std::vector<NodeId> nodes_of(const ScriptCluster& stage, const Command& command);
 
 // Describes one kind of command.
 struct CommandInfo {

@@ -9,7 +9,7 @@ namespace holdfast::scenarios::script {
 
 // The default time for which a command waits for a client operation.  It is long enough for any
 // operation whose messages are answered, and too short for any message to be resent.
-inline constexpr Duration kPatience = Duration::milliseconds(90);
+inline constexpr Duration kDefaultTimeout = Duration::milliseconds(90);
 
 // commands_stage.cc: creating and running the cluster, and choosing what is printed.
 void run_cluster(ScriptContext& script_context, const Command& command);

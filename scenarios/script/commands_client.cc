@@ -9,8 +9,8 @@
 namespace holdfast::scenarios::script {
 namespace {
 
-void settle(Stage& stage, const Command& command) {
-  stage.settle(command.time("for").value_or(kPatience));
+void settle(ScriptCluster& stage, const Command& command) {
+  stage.settle(command.time("for").value_or(kDefaultTimeout));
 }
 
 std::string told(const WriteResult& result) {
@@ -26,28 +26,28 @@ std::string told(const WriteResult& result) {
 }
 
 // Of every member named.
-std::vector<NodeId> live_nodes_of(Stage& stage, const Command& command) {
+std::vector<NodeId> live_nodes_of(ScriptCluster& stage, const Command& command) {
   std::vector<NodeId> nodes = nodes_of(stage, command);
   for (const std::string& each : command.words())
     live_node_of(stage, each);
   return nodes;
 }
 
-NodeId first_node_of(Stage& stage, const Command& command) {
+NodeId first_node_of(ScriptCluster& stage, const Command& command) {
   if (command.words().empty()) {
     throw ScriptError(fmt::format("{} needs a member, such as n1", command.name()));
   }
   return live_node_of(stage, command.words()[0]);
 }
 
-NodeId only_node_of(Stage& stage, const Command& command) {
+NodeId only_node_of(ScriptCluster& stage, const Command& command) {
   const NodeId node = first_node_of(stage, command);
   if (command.words().size() == 1) return node;
   throw ScriptError(
       fmt::format("{} takes one member only: {} is too much", command.name(), command.words()[1]));
 }
 
-std::string elect(const Stage::Call& call) {
+std::string elect(const ScriptCluster::Call& call) {
   call.tracer.record(EventKind::kElectCalled, {call.op});
   const ElectResult result = call.client.writer.start();
   const Outcome outcome = result.ok() ? Outcome::kOk : Outcome::kFailed;
@@ -59,7 +59,7 @@ std::string elect(const Stage::Call& call) {
 // Clients that choose a key themselves are one client: members have smaller ids.
 constexpr std::uint64_t kKeyedClient = 1000;
 
-std::string append(const Stage::Call& call,
+std::string append(const ScriptCluster::Call& call,
                    IdempotencyKey key,
                    const std::string& text,
                    Trace& trace) {
@@ -73,7 +73,7 @@ std::string append(const Stage::Call& call,
   return told(result);
 }
 
-std::string truncate(const Stage::Call& call, Position to, Trace& trace) {
+std::string truncate(const ScriptCluster::Call& call, Position to, Trace& trace) {
   trace.name(Value::truncate(to));
   call.tracer.record(EventKind::kTruncateCalled, {call.op, to.value});
   const WriteResult result = call.client.writer.truncate(to);
@@ -86,12 +86,12 @@ std::string told(const ReadError& error) {
   return "failed: " + error.text();
 }
 
-std::string refused(const Stage::Call& call, const ReadError& error) {
+std::string refused(const ScriptCluster::Call& call, const ReadError& error) {
   record_refusal(call.tracer, call.op, error);
   return told(error);
 }
 
-std::string read(const Stage::Call& call, Position from, Position to) {
+std::string read(const ScriptCluster::Call& call, Position from, Position to) {
   const auto entries = recorded_read(call.tracer, call.op, call.client.reader, from, to);
   if (!entries) return told(entries.error());
   if (entries->empty()) return "ok: no entries";
@@ -102,12 +102,13 @@ std::string read(const Stage::Call& call, Position from, Position to) {
 }
 
 // What a call that says how far a read may go was told.
-std::string end_text(const Stage::Call& call, const ReadResult<std::optional<Position>>& end) {
+std::string end_text(const ScriptCluster::Call& call,
+                     const ReadResult<std::optional<Position>>& end) {
   if (!end) return refused(call, end.error());
   return *end ? fmt::format("ok end={}", (*end)->value) : "ok: the log is empty";
 }
 
-std::string catch_up(const Stage::Call& call, Duration patience) {
+std::string catch_up(const ScriptCluster::Call& call, Duration patience) {
   call.tracer.record(EventKind::kCatchupCalled, {call.op});
   const auto end = call.client.reader.catchup(patience);
   const bool ok = end && *end;
@@ -117,7 +118,7 @@ std::string catch_up(const Stage::Call& call, Duration patience) {
   return text;
 }
 
-std::string barrier(const Stage::Call& call, Duration patience) {
+std::string barrier(const ScriptCluster::Call& call, Duration patience) {
   call.tracer.record(EventKind::kBarrierCalled, {call.op});
   const auto end = call.client.reader.barrier(patience);
   const std::string text = end_text(call, end);
@@ -128,7 +129,7 @@ std::string barrier(const Stage::Call& call, Duration patience) {
   return text;
 }
 
-std::string await(const Stage::Call& call, Position to, Duration patience) {
+std::string await(const ScriptCluster::Call& call, Position to, Duration patience) {
   call.tracer.record(EventKind::kAwaitCalled, {call.op, to.value});
   const auto waited = call.client.reader.await(to, patience);
   const std::string text = waited ? "ok" : refused(call, waited.error());
@@ -141,8 +142,8 @@ std::string await(const Stage::Call& call, Position to, Duration patience) {
 void run_with_patience(ScriptContext& script_context,
                        const Command& command,
                        const char* what,
-                       std::string (*run)(const Stage::Call&, Duration)) {
-  Stage& stage = stage_of(script_context);
+                       std::string (*run)(const ScriptCluster::Call&, Duration)) {
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({"patience", "for"});
   const NodeId node = only_node_of(stage, command);
   const Duration patience = command.time("patience").value_or(Duration::seconds(1));
@@ -156,7 +157,7 @@ void run_with_patience(ScriptContext& script_context,
 // outcome, for at most `for` (90ms).
 // Example: elect n1
 void run_elect(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({"for"});
   for (const NodeId node : live_nodes_of(stage, command))
     stage.begin(node, "elect", elect);
@@ -167,7 +168,7 @@ void run_elect(ScriptContext& script_context, const Command& command) {
 // Waits for the outcomes, for at most `for` (90ms).
 // Example: append n1 a b c for=0ms
 void run_append(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({"key", "for"});
   const NodeId node = first_node_of(stage, command);
   if (command.words().size() < 2) throw ScriptError("append needs entries: append n1 a b c");
@@ -190,7 +191,7 @@ void run_append(ScriptContext& script_context, const Command& command) {
 // A client of the member has every position below `to` forgotten.
 // Example: truncate n1 to=4
 void run_truncate(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({"to", "for"});
   const NodeId node = only_node_of(stage, command);
   const Position to{command.need_number("to")};
@@ -203,7 +204,7 @@ void run_truncate(ScriptContext& script_context, const Command& command) {
 // A client of the member reads what that member has learned.
 // Example: read n2 from=1 to=3
 void run_read(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({"from", "to", "for"});
   const NodeId node = only_node_of(stage, command);
   const Position from{command.need_number("from")};
@@ -231,7 +232,7 @@ void run_barrier(ScriptContext& script_context, const Command& command) {
 // after `patience` (1s).
 // Example: await n2 to=4
 void run_await(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({"to", "patience", "for"});
   const NodeId node = only_node_of(stage, command);
   const Position to{command.need_number("to")};

@@ -10,7 +10,7 @@ namespace {
 // A directory is opened in that time.
 constexpr Duration kBootTime = Duration::milliseconds(5);
 
-bool is_up(Stage& stage, NodeId node) {
+bool is_up(ScriptCluster& stage, NodeId node) {
   return stage.cluster().node(node) != nullptr;
 }
 
@@ -19,7 +19,7 @@ bool is_up(Stage& stage, NodeId node) {
 // The members lose power: what is not durable is gone, and their clients are told nothing.
 // Example: crash n1
 void run_crash(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({});
   for (const NodeId node : nodes_of(stage, command)) {
     if (!is_up(stage, node)) throw ScriptError(name_of(node) + " is down already");
@@ -30,7 +30,7 @@ void run_crash(ScriptContext& script_context, const Command& command) {
 // Members that are down start again.
 // Example: restart n1
 void run_restart(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({});
   for (const NodeId node : nodes_of(stage, command)) {
     if (is_up(stage, node)) throw ScriptError(name_of(node) + " is up: crash it first");
@@ -42,7 +42,7 @@ void run_restart(ScriptContext& script_context, const Command& command) {
 // The members lose power and everything on their disks, and start again.
 // Example: wipe n3
 void run_wipe(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({});
   for (const NodeId node : nodes_of(stage, command)) {
     if (!is_up(stage, node)) throw ScriptError(name_of(node) + " is down: restart it first");
@@ -67,7 +67,7 @@ void run_wipe(ScriptContext& script_context, const Command& command) {
 // The disks of the members take their work and do not finish it, until `resume`.
 // Example: stall n2
 void run_stall(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({});
   for (const NodeId node : nodes_of(stage, command))
     stage.world().disk(node).set_stalled();
@@ -76,7 +76,7 @@ void run_stall(ScriptContext& script_context, const Command& command) {
 // Stalled disks go on.
 // Example: resume n2
 void run_resume(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({});
   for (const NodeId node : nodes_of(stage, command))
     stage.world().disk(node).clear_stalled();

@@ -10,7 +10,7 @@
 namespace holdfast::scenarios::script {
 namespace {
 
-std::string change(const Stage::Call& call, const sim::NodeSet& wanted, Duration patience) {
+std::string change(const ScriptCluster::Call& call, const sim::NodeSet& wanted, Duration patience) {
   const MemberList now = call.node.members().describe();
   // A machine that is no newcomer after all is refused by the member.
   const auto anybody = [](NodeId) { return true; };
@@ -27,7 +27,7 @@ std::string change(const Stage::Call& call, const sim::NodeSet& wanted, Duration
 // `patience` (1s).  `cluster nodes=4 newcomers=1` has a machine, n4, that is no member at first.
 // Example: members n1 n1 n2 n4
 void run_members(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({"patience", "for"});
   const std::vector<NodeId> nodes = nodes_of(stage, command);
   if (nodes.size() < 2) {
@@ -44,7 +44,7 @@ void run_members(ScriptContext& script_context, const Command& command) {
   stage.begin(asked, "members" + names, [wanted, patience](const auto& call) {
     return change(call, wanted, patience);
   });
-  stage.settle(command.time("for").value_or(kPatience));
+  stage.settle(command.time("for").value_or(kDefaultTimeout));
 }
 
 }  // namespace holdfast::scenarios::script

@@ -11,12 +11,12 @@ namespace {
 // What was released is delivered, made durable and answered.
 constexpr Duration kDeliveryTime = Duration::milliseconds(5);
 
-NodeId end_of(const Stage& stage, const std::string& word) {
+NodeId end_of(const ScriptCluster& stage, const std::string& word) {
   return word == "*" ? NodeId{0} : node_of(stage, word);
 }
 
 // "n1 -> n3 write learned"; no words at all: every message of every link.
-Route route_of(const Stage& stage, const Command& command) {
+Route route_of(const ScriptCluster& stage, const Command& command) {
   const std::vector<std::string>& words = command.words();
   Route route{NodeId{0}, NodeId{0}, {}};
   if (words.empty()) return route;
@@ -36,7 +36,7 @@ Route route_of(const Stage& stage, const Command& command) {
   return route;
 }
 
-Route link_of(const Stage& stage, const Command& command) {
+Route link_of(const ScriptCluster& stage, const Command& command) {
   if (command.words().empty()) {
     throw ScriptError(fmt::format("{} needs a link: n1 -> n3, or n1 -> *", command.name()));
   }
@@ -49,7 +49,7 @@ Route link_of(const Stage& stage, const Command& command) {
 // `*` stands for every member.  Of several rules the newest counts.
 // Example: hold n1 -> n3 write learned
 void run_hold(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({});
   stage.mail().hold(link_of(stage, command));
 }
@@ -57,7 +57,7 @@ void run_hold(ScriptContext& script_context, const Command& command) {
 // What is sent on the link from now on is lost, until `heal`.
 // Example: drop n1 -> * chosen
 void run_drop(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({});
   stage.mail().drop(link_of(stage, command));
 }
@@ -66,7 +66,7 @@ void run_drop(ScriptContext& script_context, const Command& command) {
 // there so far, until `release` or `heal`.
 // Example: pass n1 -> n3 written
 void run_pass(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({});
   stage.mail().pass(link_of(stage, command));
 }
@@ -74,7 +74,7 @@ void run_pass(ScriptContext& script_context, const Command& command) {
 // What the member sends and what it is sent is lost, until `heal`.
 // Example: isolate n1
 void run_isolate(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({});
   for (const NodeId node : nodes_of(stage, command)) {
     stage.mail().drop({node, NodeId{0}, {}});
@@ -85,7 +85,7 @@ void run_isolate(ScriptContext& script_context, const Command& command) {
 // Ends every hold; the messages kept, of a link or kinds only if these are named, arrive.
 // Example: release n1 -> n3 write count=1
 void run_release(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({"count"});
   const Route route = route_of(stage, command);
   const std::size_t count =
@@ -97,7 +97,7 @@ void run_release(ScriptContext& script_context, const Command& command) {
 // Ends every hold; the messages kept are lost.
 // Example: discard
 void run_discard(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({});
   if (stage.mail().discard() == 0) throw ScriptError("discard: no message is held");
 }
@@ -105,7 +105,7 @@ void run_discard(ScriptContext& script_context, const Command& command) {
 // Ends every drop and isolation.
 // Example: heal
 void run_heal(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({});
   stage.mail().mend();
 }
@@ -113,7 +113,7 @@ void run_heal(ScriptContext& script_context, const Command& command) {
 // The last message of each kind on the link arrives once more, however old it is.
 // Example: duplicate n1 -> n3 write
 void run_duplicate(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({});
   if (stage.mail().repeat(link_of(stage, command)) == 0) {
     throw ScriptError("duplicate: no such message was ever sent");

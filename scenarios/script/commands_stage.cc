@@ -26,7 +26,7 @@ void retire(ScriptContext& script_context) {
   script_context.stage.reset();
 }
 
-std::string state_of(Stage& stage, NodeId id) {
+std::string state_of(ScriptCluster& stage, NodeId id) {
   Node* node = stage.cluster().node(id);
   if (node == nullptr) return "is down";
   const LogImage& image = node->image();
@@ -54,8 +54,8 @@ std::string state_of(Stage& stage, NodeId id) {
 // are settings of the members (`holdfast-sim list`; "log." may be left out) or of the world.
 // Example: cluster nodes=5 window=4 store=leveldb first=100 write_deadline=300ms
 void run_cluster(ScriptContext& script_context, const Command& command) {
-  sim::WorldOptions world = Stage::quiet_world();
-  ClusterOptions members = Stage::calm_members();
+  sim::WorldOptions world = ScriptCluster::quiet_world();
+  ClusterOptions members = ScriptCluster::calm_members();
   if (!command.words().empty()) {
     throw ScriptError("cluster takes options only, such as nodes=3");
   }
@@ -68,7 +68,7 @@ void run_cluster(ScriptContext& script_context, const Command& command) {
     if (!problem.empty()) throw ScriptError("cluster: " + problem);
   }
   retire(script_context);
-  script_context.stage = std::make_unique<Stage>(world, members, script_context.shown);
+  script_context.stage = std::make_unique<ScriptCluster>(world, members, script_context.shown);
 }
 
 // Whether messages and what members do are shown, or only what clients are told.
@@ -88,14 +88,14 @@ void run_run(ScriptContext& script_context, const Command& command) {
   const auto length =
       command.words().size() == 1 ? sim::parse_duration(command.words()[0]) : std::nullopt;
   if (!length || *length < Duration()) throw ScriptError("run needs one time, such as 500ms");
-  stage_of(script_context).run(*length);
+  cluster_of(script_context).run(*length);
 }
 
 // What members hold in memory: what they promised, learned, and voted for without knowing the
 // outcome.  All members if none is named.
 // Example: show n1 n2
 void run_show(ScriptContext& script_context, const Command& command) {
-  Stage& stage = stage_of(script_context);
+  ScriptCluster& stage = cluster_of(script_context);
   command.allow_options({});
   std::vector<NodeId> nodes;
   if (command.words().empty()) {

@@ -33,7 +33,7 @@ std::string_view MessageQueue::mark_of(NodeId to) const {
   return world_.up(to) ? "" : "nobody there";
 }
 
-MessageQueue::Letter MessageQueue::open(NodeId from, NodeId to, const Frame& frame) {
+MessageQueue::QueuedMessage MessageQueue::open(NodeId from, NodeId to, const Frame& frame) {
   if (const auto payload = sim::SimNonVoterNetwork::payload_of(*frame)) {
     auto said = codec_.decode_line(*payload);
     HOLDFAST_CHECK(said.has_value(), said ? std::string() : said.error().text);
@@ -44,13 +44,13 @@ MessageQueue::Letter MessageQueue::open(NodeId from, NodeId to, const Frame& fra
   return {from, to, std::string(kind_of(envelope->body)), std::move(*envelope), frame};
 }
 
-void MessageQueue::show(const Letter& letter, std::string_view mark) {
+void MessageQueue::show(const QueuedMessage& letter, std::string_view mark) {
   std::visit([&](const auto& message) { trace_.sent(letter.from, letter.to, message, mark); },
              letter.message);
 }
 
 std::optional<Duration> MessageQueue::take(NodeId from, NodeId to, const Frame& frame) {
-  Letter letter = open(from, to, frame);
+  QueuedMessage letter = open(from, to, frame);
   std::string kind = letter.kind;
   // The newest rule counts.
   const auto rule = std::find_if(rules_.rbegin(), rules_.rend(), [&](const Rule& each) {
@@ -70,7 +70,7 @@ std::optional<Duration> MessageQueue::take(NodeId from, NodeId to, const Frame& 
   return travel;
 }
 
-void MessageQueue::transmit(const Letter& letter, std::string_view mark) {
+void MessageQueue::transmit(const QueuedMessage& letter, std::string_view mark) {
   show(letter, world_.up(letter.to) ? mark : mark_of(letter.to));
   trace_.end_step();
   world_.transmit(letter.from, letter.to, letter.frame, travel_time(letter.to));
@@ -85,9 +85,9 @@ void MessageQueue::end(Fate fate) {
 
 std::size_t MessageQueue::release(const Route& route, std::size_t count) {
   end(Fate::kHeld);
-  std::vector<Letter> kept;
+  std::vector<QueuedMessage> kept;
   std::size_t released = 0;
-  for (Letter& letter : std::exchange(held_, {})) {
+  for (QueuedMessage& letter : std::exchange(held_, {})) {
     if (released < count && route.takes(letter.from, letter.to, letter.kind)) {
       transmit(letter, "released");
       ++released;

@@ -72,7 +72,7 @@ class MessageQueue {
     Fate fate;
   };
 
-  struct Letter {
+  struct QueuedMessage {
     NodeId from;
     NodeId to;
     std::string kind;
@@ -81,19 +81,19 @@ class MessageQueue {
   };
 
   void end(Fate fate);
-  Letter open(NodeId from, NodeId to, const Frame& frame);
-  void show(const Letter& letter, std::string_view mark);
+  QueuedMessage open(NodeId from, NodeId to, const Frame& frame);
+  void show(const QueuedMessage& letter, std::string_view mark);
   std::optional<Duration> take(NodeId from, NodeId to, const Frame& frame);
-  void transmit(const Letter& letter, std::string_view mark);
+  void transmit(const QueuedMessage& letter, std::string_view mark);
   std::string_view mark_of(NodeId to) const;
 
   sim::World& world_;
   Trace& trace_;
   Codec codec_;
   std::vector<Rule> rules_;
-  std::vector<Letter> held_;
+  std::vector<QueuedMessage> held_;
   // The most recent frame for each combination of sender, receiver and kind.
-  std::map<std::tuple<NodeId, NodeId, std::string>, Letter> last_;
+  std::map<std::tuple<NodeId, NodeId, std::string>, QueuedMessage> last_;
 };
 
 }  // namespace holdfast::scenarios::script

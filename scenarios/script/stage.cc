@@ -14,7 +14,7 @@ constexpr Duration kAftermath = Duration::milliseconds(5);
 
 }  // namespace
 
-sim::WorldOptions Stage::quiet_world() {
+sim::WorldOptions ScriptCluster::quiet_world() {
   sim::WorldOptions options;
   options.nodes = 3;
   options.network.delay_base = Duration::milliseconds(1);
@@ -31,7 +31,7 @@ sim::WorldOptions Stage::quiet_world() {
   return options;
 }
 
-ClusterOptions Stage::calm_members() {
+ClusterOptions ScriptCluster::calm_members() {
   ClusterOptions options;
   options.store = StoreKind::kMemory;
   options.resend_min = Duration::milliseconds(100);
@@ -44,7 +44,9 @@ ClusterOptions Stage::calm_members() {
   return options;
 }
 
-Stage::Stage(const sim::WorldOptions& world, const ClusterOptions& cluster, Trace::Shown shown)
+ScriptCluster::ScriptCluster(const sim::WorldOptions& world,
+                             const ClusterOptions& cluster,
+                             Trace::Shown shown)
     : cluster_(std::make_unique<Cluster>(world, cluster, stacks_, &trace_)),
       mail_(std::make_unique<MessageQueue>(cluster_->world(), trace_)),
       nodes_(static_cast<int>(world.nodes)) {
@@ -54,9 +56,9 @@ Stage::Stage(const sim::WorldOptions& world, const ClusterOptions& cluster, Trac
   run(Duration::milliseconds(10));
 }
 
-Stage::~Stage() = default;
+ScriptCluster::~ScriptCluster() = default;
 
-Client& Stage::client_on(NodeId node) {
+Client& ScriptCluster::client_on(NodeId node) {
   std::unique_ptr<Client>& client = clients_[life_of(node)];
   if (client == nullptr) {
     Log& log = cluster_->node(node)->log();
@@ -65,7 +67,9 @@ Client& Stage::client_on(NodeId node) {
   return *client;
 }
 
-void Stage::begin(NodeId node, std::string what, std::function<std::string(const Call&)> body) {
+void ScriptCluster::begin(NodeId node,
+                          std::string what,
+                          std::function<std::string(const Call&)> body) {
   HOLDFAST_REQUIRE(cluster_->node(node) != nullptr && cluster_->node(node)->is_ready(), node);
   const std::uint64_t op = ++operations_;
   Client& client = client_on(node);
@@ -82,7 +86,7 @@ void Stage::begin(NodeId node, std::string what, std::function<std::string(const
 }
 
 // The operations of a member that died are over: nobody is left to be told.
-bool Stage::over() {
+bool ScriptCluster::over() {
   std::erase_if(waiting_, [&](const auto& each) {
     const Life& life = each.second.life;
     return trace_.life(life.first) != life.second;
@@ -90,7 +94,7 @@ bool Stage::over() {
   return waiting_.empty();
 }
 
-void Stage::settle(Duration limit) {
+void ScriptCluster::settle(Duration limit) {
   const Instant end = world().now() + limit;
   while (!over() && world().now() < end)
     run(kSlice);
@@ -104,11 +108,11 @@ void Stage::settle(Duration limit) {
   }
 }
 
-void Stage::run(Duration length) {
+void ScriptCluster::run(Duration length) {
   world().run_until(world().now() + length);
 }
 
-std::vector<std::string> Stage::new_violations() {
+std::vector<std::string> ScriptCluster::new_violations() {
   const auto& all = cluster_->judge_set().verdict().violations();
   std::vector<std::string> fresh;
   for (std::size_t i = violations_told_; i < all.size(); ++i)

@@ -25,14 +25,14 @@ struct Client {
   Log::Reader reader;
 };
 
-class Stage {
+class ScriptCluster {
  public:
   // Requires: validate() reports no error for `world` or for `cluster`.
-  Stage(const sim::WorldOptions& world, const ClusterOptions& cluster, Trace::Shown shown);
-  ~Stage();
+  ScriptCluster(const sim::WorldOptions& world, const ClusterOptions& cluster, Trace::Shown shown);
+  ~ScriptCluster();
 
-  Stage(const Stage&) = delete;
-  Stage& operator=(const Stage&) = delete;
+  ScriptCluster(const ScriptCluster&) = delete;
+  ScriptCluster& operator=(const ScriptCluster&) = delete;
 
   // The default settings for scripts.  Delays are fixed, and timeouts are much longer than a round
   // trip, so that a trace clearly separates the two.

@@ -95,7 +95,7 @@ class Machine final : public Process {
   }
 
   void start() override {
-    streams_.listen(protocol_link::Mesh::kStrangerLimits,
+    streams_.listen(protocol_link::Mesh::kHandshakeLimits,
                     std::bind_front(&protocol_link::Mesh::accept, &mesh_));
     mesh_.begin();
     if (node_) node_->start();

@@ -51,7 +51,7 @@ Budget budget_of(Words words) {
   return budget;
 }
 
-Fingerprint name_of_down(Node node, const Past& past, const Image& image) {
+Fingerprint name_of_down(Node node, const BootHistory& past, const Image& image) {
   StateHash hash;
   hash.add(std::string_view("down"));
   hash.add(std::uint64_t{node});
@@ -61,7 +61,7 @@ Fingerprint name_of_down(Node node, const Past& past, const Image& image) {
   return hash.name();
 }
 
-Fingerprint name_of_up(Node node, const Past& past, const Fingerprint& state) {
+Fingerprint name_of_up(Node node, const BootHistory& past, const Fingerprint& state) {
   StateHash hash;
   hash.add(std::string_view("up"));
   hash.add(std::uint64_t{node});
@@ -79,7 +79,7 @@ Fingerprint worth_of_flying(const Fingerprint& name) {
   return in_place(0x100, name);
 }
 
-Fingerprint worth_of_ruling(const Ruling& ruling) {
+Fingerprint worth_of_ruling(const OracleState& ruling) {
   StateHash hash;
   hash.add(ruling.memory);
   hash.add(ruling.violation);

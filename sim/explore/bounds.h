@@ -125,13 +125,13 @@ struct Reductions {
 };
 
 // A node's history of boots and disk losses.
-struct Past {
+struct BootHistory {
   // The number of boots, including the current one if the node is running.
   std::uint32_t lives = 0;
   // The value of `lives` when the node's disk was last wiped, or 0 if it never was.
   std::uint32_t lost = 0;
 
-  friend bool operator==(const Past&, const Past&) = default;
+  friend bool operator==(const BootHistory&, const BootHistory&) = default;
 };
 
 // Returns what nodes may still lose before a frame in flight is delivered, given the remaining
@@ -147,14 +147,14 @@ constexpr Losses losses(const Bounds& bounds, const Budget& left, bool succeeded
 }
 
 // Return the fingerprint of the local state of a node that is down or up.
-Fingerprint name_of_down(Node node, const Past& past, const Image& image);
-Fingerprint name_of_up(Node node, const Past& past, const Fingerprint& state);
+Fingerprint name_of_down(Node node, const BootHistory& past, const Image& image);
+Fingerprint name_of_up(Node node, const BootHistory& past, const Fingerprint& state);
 
 // The fingerprint of a whole system is the sum of one term for each of its parts.  These functions
 // compute the terms, so that all engines give a state the same fingerprint.
 Fingerprint worth_of_local(Node node, const Fingerprint& name);
 Fingerprint worth_of_flying(const Fingerprint& name);
-Fingerprint worth_of_ruling(const Ruling& ruling);
+Fingerprint worth_of_ruling(const OracleState& ruling);
 Fingerprint worth_of_budget(const Budget& budget);
 
 }  // namespace holdfast::explore

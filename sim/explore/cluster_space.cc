@@ -170,11 +170,14 @@ void ClusterSpace::add_deliveries(Words state, const View& now, Transitions& out
     const Node node = members_.message(message).to;
     const LocalState local = now.locals[node];
     if (!members_.local(local).standing.hears) continue;
-    const Reaction& reaction = members_.react(local, {Happening::kDeliver, message});
+    const Reaction& reaction = members_.react(local, {LocalEventKind::kDeliver, message});
     if (leaves_out_idle() && members_.nothing(local, reaction)) continue;
     add(state, {Kind::kDeliver, node, message}, reaction, now.budget, out);
-    add_interrupted(
-        state, {Kind::kCrashAtDelivery, node, message}, {Happening::kDeliver, message}, now, out);
+    add_interrupted(state,
+                    {Kind::kCrashAtDelivery, node, message},
+                    {LocalEventKind::kDeliver, message},
+                    now,
+                    out);
     if (now.budget.duplicates == 0) continue;
     Budget left = now.budget;
     --left.duplicates;
@@ -209,19 +212,23 @@ void ClusterSpace::add_own(Words state, const View& now, Node node, Transitions&
   const Local local = members_.local(number);
   if (!local.up) {
     if (!looked_for(bounds_.where.boots, node)) return;
-    const LocalEvent boot{Happening::kBoot, 0};
+    const LocalEvent boot{LocalEventKind::kBoot, 0};
     add(state, {Kind::kBoot, node, 0}, members_.react(number, boot), now.budget, out);
     return;
   }
   for (std::uint32_t lane = 0; lane < local.standing.jobs.size(); ++lane) {
     if (!local.standing.jobs[lane]) continue;
-    const Reaction& reaction = members_.react(number, {Happening::kFinishJob, lane});
+    const Reaction& reaction = members_.react(number, {LocalEventKind::kFinishJob, lane});
     add(state, {Kind::kFinishJob, node, lane}, reaction, now.budget, out);
   }
   Budget left = now.budget;
   if (local.standing.alarm && left.alarms > 0 && looked_for(bounds_.where.alarms, node)) {
     --left.alarms;
-    add(state, {Kind::kRing, node, 0}, members_.react(number, {Happening::kRing, 0}), left, out);
+    add(state,
+        {Kind::kRing, node, 0},
+        members_.react(number, {LocalEventKind::kRing, 0}),
+        left,
+        out);
   }
   add_disk_errors(state, now, node, out);
   for (std::uint8_t kind = 0; kind < kOperationKinds; ++kind) {
@@ -244,7 +251,7 @@ void ClusterSpace::add_disk_errors(Words state, const View& now, Node node, Tran
   Budget left = now.budget;
   --left.disk_errors;
   for (const std::uint32_t done : {0u, 1u}) {
-    const Reaction& reaction = members_.react(now.locals[node], {Happening::kDiskError, done});
+    const Reaction& reaction = members_.react(now.locals[node], {LocalEventKind::kDiskError, done});
     add(state, {Kind::kDiskError, node, done}, reaction, left, out);
   }
 }
@@ -331,7 +338,7 @@ void ClusterSpace::drop_dead(const Budget& budget, const MayHaveDied& may_have_d
   const auto flying = next_.begin() + static_cast<std::ptrdiff_t>(first_flying_);
   const auto dead = [&](Message message) {
     if (!may_have_died(message)) return false;
-    const Past& past = members_.local(next_[members_.sender(message)]).past;
+    const BootHistory& past = members_.local(next_[members_.sender(message)]).past;
     const bool succeeded = past.lost > 0 && members_.life(message) <= past.lost;
     return members_.deaf(
         next_[members_.message(message).to], message, losses(bounds_, budget, succeeded));

@@ -148,7 +148,7 @@ class ClusterSpace : public StateSpace {
   Reductions reductions_;
   Node nodes_;
   std::size_t first_flying_;
-  Interned<Ruling> rulings_;
+  Interned<OracleState> rulings_;
   std::vector<Fingerprint> worths_of_rulings_;
   Budget last_budget_;
   std::optional<Fingerprint> worth_of_last_;

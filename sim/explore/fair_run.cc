@@ -68,12 +68,12 @@ bool FairRun::settle(Now& now) {
     for (Node node = 0; node < now.locals.size(); ++node) {
       const Local& local = members_.local(now.locals[node]);
       if (!local.up) {
-        any = happen(now, node, {Happening::kBoot, 0}) || any;
+        any = happen(now, node, {LocalEventKind::kBoot, 0}) || any;
         continue;
       }
-      const Standing standing = local.standing;
+      const EnabledEvents standing = local.standing;
       for (std::uint32_t lane = 0; lane < standing.jobs.size(); ++lane)
-        if (standing.jobs[lane]) any = happen(now, node, {Happening::kFinishJob, lane}) || any;
+        if (standing.jobs[lane]) any = happen(now, node, {LocalEventKind::kFinishJob, lane}) || any;
     }
     if (any) continue;
     if (now.flying.empty()) return true;
@@ -81,7 +81,7 @@ bool FairRun::settle(Now& now) {
     now.flying.erase(now.flying.begin());
     const Node to = members_.message(message).to;
     if (members_.local(now.locals[to]).standing.hears) {
-      happen(now, to, {Happening::kDeliver, message});
+      happen(now, to, {LocalEventKind::kDeliver, message});
     }
   }
   return false;
@@ -120,7 +120,8 @@ void FairRun::work(Now& now) {
 
 void FairRun::ring(Now& now) {
   for (Node node = 0; node < now.locals.size(); ++node)
-    if (members_.local(now.locals[node]).standing.alarm) happen(now, node, {Happening::kRing, 0});
+    if (members_.local(now.locals[node]).standing.alarm)
+      happen(now, node, {LocalEventKind::kRing, 0});
 }
 
 }  // namespace holdfast::explore

@@ -15,7 +15,11 @@ std::size_t index_of(Lane lane) {
 }  // namespace
 
 // All ports of a node in one object, so that they see one step.
-class Life::Ports final : public Clock, public Network, public Disk, public Random, public Tracer {
+class NodeProcess::Ports final : public Clock,
+                                 public Network,
+                                 public Disk,
+                                 public Random,
+                                 public Tracer {
  public:
   Ports(Node node, std::uint32_t life) : key_(mix(node + 1, life)) {}
 
@@ -89,7 +93,7 @@ class Life::Ports final : public Clock, public Network, public Disk, public Rand
   bool dead_ = false;
 };
 
-std::vector<Cut> cuts(const Standing& standing) {
+std::vector<Cut> cuts(const EnabledEvents& standing) {
   std::vector<Cut> all;
   for (const bool commit : {false, true}) {
     for (const bool bulk : {false, true}) {
@@ -99,8 +103,11 @@ std::vector<Cut> cuts(const Standing& standing) {
   return all;
 }
 
-Life::Life(
-    const NodeFactory& node_factory, Node node, std::uint32_t life, const Image& image, Terms terms)
+NodeProcess::NodeProcess(const NodeFactory& node_factory,
+                         Node node,
+                         std::uint32_t life,
+                         const Image& image,
+                         ExecutionOptions terms)
     : node_(node),
       terms_(terms),
       ports_(std::make_unique<Ports>(node, life)),
@@ -108,12 +115,12 @@ Life::Life(
   if (terms_.identity == Identity::kState) actor_->watch_states();
 }
 
-Life::~Life() {
+NodeProcess::~NodeProcess() {
   ports_->cut_off();
 }
 
 template <typename Step>
-Effects Life::step(const Fingerprint& input, Step step) {
+Effects NodeProcess::step(const Fingerprint& input, Step step) {
   if (terms_.identity == Identity::kState) actor_->begin_step(input);
   step();
   jobs_run_ = 0;
@@ -129,61 +136,61 @@ Effects Life::step(const Fingerprint& input, Step step) {
   return ports_->take_effects();
 }
 
-void Life::finish(Lane lane) {
+void NodeProcess::finish(Lane lane) {
   auto [job, done] = ports_->take_job(lane);
   job();
   done();
 }
 
-Effects Life::start() {
+Effects NodeProcess::start() {
   return step(name_of(Given::kBoot, 0), [&] { actor_->start(); });
 }
 
-Effects Life::deliver(const Frame& frame) {
+Effects NodeProcess::deliver(const Frame& frame) {
   return step(fingerprint_of_frame(node_, *frame), [&] { actor_->on_frame(frame); });
 }
 
-Effects Life::ring() {
+Effects NodeProcess::ring() {
   return step(name_of(Given::kRing, 0), [&] {
     ports_->pass_time();
     actor_->on_alarm();
   });
 }
 
-Effects Life::finish_job(Lane lane) {
+Effects NodeProcess::finish_job(Lane lane) {
   return step(name_of(Given::kFinishJob, static_cast<std::uint32_t>(index_of(lane))),
               [&] { finish(lane); });
 }
 
-Effects Life::perform(Operation operation) {
+Effects NodeProcess::perform(Operation operation) {
   const std::uint32_t argument = std::uint32_t{operation.kind} << 8 | operation.serial;
   return step(name_of(Given::kPerform, argument), [&] { actor_->perform(operation); });
 }
 
-Effects Life::break_disk(bool done) {
+Effects NodeProcess::break_disk(bool done) {
   return step(name_of(Given::kDiskError, done ? 1 : 0), [&] { actor_->break_disk(done); });
 }
 
-Standing Life::standing() const {
-  Standing standing{.hears = actor_->hears(),
-                    .alarm = ports_->alarm_is_set(),
-                    .asks = actor_->asks(),
-                    .jobs = {}};
+EnabledEvents NodeProcess::standing() const {
+  EnabledEvents standing{.hears = actor_->hears(),
+                         .alarm = ports_->alarm_is_set(),
+                         .asks = actor_->asks(),
+                         .jobs = {}};
   for (const Lane lane : kLanes)
     standing.jobs[index_of(lane)] = ports_->has_job(lane);
   return standing;
 }
 
-bool Life::deaf_to(const Frame& frame, Losses losses) const {
+bool NodeProcess::deaf_to(const Frame& frame, Losses losses) const {
   return actor_->deaf_to(frame, losses);
 }
 
-Fingerprint Life::state_name() const {
+Fingerprint NodeProcess::state_name() const {
   HOLDFAST_REQUIRE(terms_.identity == Identity::kState);
   return chained(ports_->draws_name(), actor_->state_name());
 }
 
-std::vector<Image> Life::crash(Cut cut) {
+std::vector<Image> NodeProcess::crash(Cut cut) {
   for (const Lane lane : kLanes) {
     if (cut.ran[index_of(lane)]) ports_->take_job(lane).first();
   }

@@ -44,14 +44,14 @@ struct Effects {
 };
 
 // Describes which events a running node can receive next.
-struct Standing {
+struct EnabledEvents {
   bool hears = false;
   bool alarm = false;
   Kinds asks = 0;
   // For each of the disk's two job queues (lanes), true if a job is waiting.
   std::array<bool, 2> jobs{};
 
-  friend bool operator==(const Standing&, const Standing&) = default;
+  friend bool operator==(const EnabledEvents&, const EnabledEvents&) = default;
 };
 
 inline constexpr std::array kLanes{Lane::kCommit, Lane::kBulk};
@@ -68,7 +68,7 @@ enum class Identity : std::uint8_t {
   kState,    // They differ if the node's own hash of its state differs (Actor::state_name()).
 };
 
-struct Terms {
+struct ExecutionOptions {
   Disks disks = Disks::kSlow;
   Identity identity = Identity::kState;
   // If true, verifies that different histories that were merged into one state really behave
@@ -82,17 +82,17 @@ struct Cut {
 };
 
 // Returns all values of Cut that are possible with the waiting jobs in `standing`.
-std::vector<Cut> cuts(const Standing& standing);
+std::vector<Cut> cuts(const EnabledEvents& standing);
 
-class Life {
+class NodeProcess {
  public:
   // `life` is the node's boot count, from 1.  `node_factory` must outlive this object.
-  Life(const NodeFactory& node_factory,
-       Node node,
-       std::uint32_t life,
-       const Image& image,
-       Terms terms);
-  ~Life();
+  NodeProcess(const NodeFactory& node_factory,
+              Node node,
+              std::uint32_t life,
+              const Image& image,
+              ExecutionOptions terms);
+  ~NodeProcess();
 
   // Each of these runs one step of the node, which lasts until the node has to wait.
   Effects start();
@@ -102,7 +102,7 @@ class Life {
   Effects perform(Operation operation);
   Effects break_disk(bool done);
 
-  Standing standing() const;
+  EnabledEvents standing() const;
 
   bool deaf_to(const Frame& frame, Losses losses) const;
 
@@ -135,7 +135,7 @@ class Life {
   void finish(Lane lane);
 
   Node node_;
-  Terms terms_;
+  ExecutionOptions terms_;
   std::optional<unsigned> jobs_left_;
   unsigned jobs_run_ = 0;
   std::unique_ptr<Ports> ports_;

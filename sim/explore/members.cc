@@ -39,14 +39,14 @@ LocalState Members::first(Node node) {
 }
 
 LocalState Members::wiped(LocalState local) {
-  const Past past = locals_[local].past;
+  const BootHistory past = locals_[local].past;
   const Node node = locals_[local].node;
   return down(node,
               {.lives = past.lives, .lost = past.lives},
               images_.number_of(node_factory_.image_after_wipe(node)));
 }
 
-LocalState Members::down(Node node, const Past& past, std::uint32_t image) {
+LocalState Members::down(Node node, const BootHistory& past, std::uint32_t image) {
   return intern({.node = node,
                  .up = false,
                  .past = past,
@@ -85,27 +85,27 @@ Message Members::number_of(Node from, std::uint32_t life, const Sent& sent) {
 
 Fingerprint Members::name_of(LocalEvent event) const {
   switch (event.what) {
-    case Happening::kBoot:
+    case LocalEventKind::kBoot:
       return explore::name_of(Given::kBoot, 0);
-    case Happening::kDeliver:
+    case LocalEventKind::kDeliver:
       return messages_[event.argument].name;
-    case Happening::kRing:
+    case LocalEventKind::kRing:
       return explore::name_of(Given::kRing, 0);
-    case Happening::kFinishJob:
+    case LocalEventKind::kFinishJob:
       return explore::name_of(Given::kFinishJob, event.argument);
-    case Happening::kPerform:
+    case LocalEventKind::kPerform:
       return explore::name_of(Given::kPerform, event.argument);
-    case Happening::kDiskError:
+    case LocalEventKind::kDiskError:
       return explore::name_of(Given::kDiskError, event.argument);
   }
   HOLDFAST_UNREACHABLE("happening");
 }
 
 // With the same disk a node is not the same in its next life.
-Fingerprint Members::name_of(const Life& life, LocalState before, LocalEvent event) const {
+Fingerprint Members::name_of(const NodeProcess& life, LocalState before, LocalEvent event) const {
   const Local& was = locals_[before];
-  Past past = was.past;
-  past.lives += event.what == Happening::kBoot ? 1 : 0;
+  BootHistory past = was.past;
+  past.lives += event.what == LocalEventKind::kBoot ? 1 : 0;
   if (life.ended()) return name_of_down(was.node, past, life.left_behind());
   if (terms_.identity == Identity::kHistory) return chained(was.name, name_of(event));
   return name_of_up(was.node, past, life.state_name());
@@ -117,12 +117,12 @@ const Reaction& Members::react(LocalState local, LocalEvent event) {
   if (!fresh) return reactions_[place->second];
 
   const Local before = locals_[local];
-  const bool boots = event.what == Happening::kBoot;
+  const bool boots = event.what == LocalEventKind::kBoot;
   HOLDFAST_REQUIRE(boots != before.up);
-  Past past = before.past;
+  BootHistory past = before.past;
   past.lives += boots ? 1 : 0;
-  std::unique_ptr<Life> life =
-      boots ? std::make_unique<Life>(
+  std::unique_ptr<NodeProcess> life =
+      boots ? std::make_unique<NodeProcess>(
                   node_factory_, before.node, past.lives, images_[before.image], terms_)
             : life_at(local);
   const Deaf deaf = deaf_to(*life, event);
@@ -172,7 +172,7 @@ void Members::audit_event(LocalState local, OtherWay way, LocalEvent event) {
   auto life =
       before.up
           ? live_again(way.before)
-          : std::make_unique<Life>(
+          : std::make_unique<NodeProcess>(
                 node_factory_, before.node, before.past.lives + 1, images_[before.image], terms_);
   apply(*life, before.node, way.event);
   const std::uint32_t index = index_of(local, event);
@@ -187,8 +187,8 @@ void Members::audit_event(LocalState local, OtherWay way, LocalEvent event) {
       before.node + 1);
 }
 
-Members::Deaf Members::deaf_to(const Life& life, LocalEvent event) const {
-  if (event.what != Happening::kDeliver) return {};
+Members::Deaf Members::deaf_to(const NodeProcess& life, LocalEvent event) const {
+  if (event.what != LocalEventKind::kDeliver) return {};
   const Frame& frame = messages_[event.argument].sent.frame;
   Deaf deaf{};
   for (const Losses losses : {Losses::kNone, Losses::kMemories, Losses::kDisks})
@@ -213,11 +213,11 @@ const std::vector<Reaction>& Members::interrupted(LocalState local, LocalEvent e
   const auto known = known_interruptions_.find(key);
   if (known != known_interruptions_.end()) return known->second;
   const Local now = locals_[local];
-  const std::unique_ptr<Life> whole = live_again(local);
+  const std::unique_ptr<NodeProcess> whole = live_again(local);
   apply(*whole, now.node, event);
   std::vector<Reaction> all;
   for (unsigned jobs = 0; jobs < whole->jobs_run(); ++jobs) {
-    const std::unique_ptr<Life> life = live_again(local);
+    const std::unique_ptr<NodeProcess> life = live_again(local);
     life->fail_after(jobs);
     const Effects effects = apply(*life, now.node, event);
     for (const Image& image : life->crash({})) {
@@ -246,16 +246,16 @@ std::uint32_t Members::index_of(LocalState local, LocalEvent event) const {
 
 // One that was kept may have come by another way; where histories of one state are compared with
 // each other, none are kept.
-std::unique_ptr<Life> Members::life_at(LocalState local) {
-  std::unique_ptr<Life> kept = spares_.take(local);
+std::unique_ptr<NodeProcess> Members::life_at(LocalState local) {
+  std::unique_ptr<NodeProcess> kept = spares_.take(local);
   return kept ? std::move(kept) : live_again(local);
 }
 
 // Effects are compared at each step; names, which cost nearly half of one, where it ends.
-std::unique_ptr<Life> Members::live_again(LocalState local) {
+std::unique_ptr<NodeProcess> Members::live_again(LocalState local) {
   const Local now = locals_[local];
-  auto life =
-      std::make_unique<Life>(node_factory_, now.node, now.past.lives, images_[now.image], terms_);
+  auto life = std::make_unique<NodeProcess>(
+      node_factory_, now.node, now.past.lives, images_[now.image], terms_);
   LocalState at = local;
   while (locals_[at].up)
     at = locals_[at].before;
@@ -275,21 +275,21 @@ std::unique_ptr<Life> Members::live_again(LocalState local) {
   return life;
 }
 
-Effects Members::apply(Life& life, Node node, LocalEvent event) {
+Effects Members::apply(NodeProcess& life, Node node, LocalEvent event) {
   ++steps_run_;
   doing_ = {.node = node, .event = event};
   switch (event.what) {
-    case Happening::kBoot:
+    case LocalEventKind::kBoot:
       return life.start();
-    case Happening::kDeliver:
+    case LocalEventKind::kDeliver:
       return life.deliver(messages_[event.argument].sent.frame);
-    case Happening::kRing:
+    case LocalEventKind::kRing:
       return life.ring();
-    case Happening::kFinishJob:
+    case LocalEventKind::kFinishJob:
       return life.finish_job(kLanes[event.argument]);
-    case Happening::kPerform:
+    case LocalEventKind::kPerform:
       return life.perform(event.operation());
-    case Happening::kDiskError:
+    case LocalEventKind::kDiskError:
       return life.break_disk(event.argument != 0);
   }
   HOLDFAST_UNREACHABLE("happening");
@@ -297,17 +297,17 @@ Effects Members::apply(Life& life, Node node, LocalEvent event) {
 
 std::string Members::text_of(LocalEvent event) const {
   switch (event.what) {
-    case Happening::kBoot:
+    case LocalEventKind::kBoot:
       return "at its boot";
-    case Happening::kDeliver:
+    case LocalEventKind::kDeliver:
       return fmt::format("at message {}", event.argument);
-    case Happening::kRing:
+    case LocalEventKind::kRing:
       return "at an alarm";
-    case Happening::kFinishJob:
+    case LocalEventKind::kFinishJob:
       return event.argument == 0 ? "at the end of a commit job" : "at the end of a bulk job";
-    case Happening::kPerform:
+    case LocalEventKind::kPerform:
       return "at " + node_factory_.name_of(event.operation().kind);
-    case Happening::kDiskError:
+    case LocalEventKind::kDiskError:
       return "when its disk becomes bad";
   }
   HOLDFAST_UNREACHABLE("happening");
@@ -315,7 +315,7 @@ std::string Members::text_of(LocalEvent event) const {
 
 bool Members::deaf(LocalState local, Message message, Losses losses) {
   if (!locals_[local].standing.hears) return false;
-  const LocalEvent delivery{Happening::kDeliver, message};
+  const LocalEvent delivery{LocalEventKind::kDeliver, message};
   react(local, delivery);
   return deaf_[index_of(local, delivery)][static_cast<std::size_t>(losses)];
 }

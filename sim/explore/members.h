@@ -4,9 +4,9 @@
 // each pair of local state and event.
 //
 // To try a new event in a known local state, a process in that state is needed.  Either one was
-// kept (spares.h), or a new one boots from the same disk image and replays the events that led to
-// the state.  Each replay is compared with the original.  This catches nodes that depend on hidden
-// state, such as a global variable or the order of addresses.
+// kept (process_cache.h), or a new one boots from the same disk image and replays the events that
+// led to the state.  Each replay is compared with the original.  This catches nodes that depend on
+// hidden state, such as a global variable or the order of addresses.
 
 #include <array>
 #include <cstdint>
@@ -22,22 +22,29 @@
 #include "sim/explore/hash_tables.h"
 #include "sim/explore/life.h"
 #include "sim/explore/oracle.h"
-#include "sim/explore/spares.h"
+#include "sim/explore/process_cache.h"
 #include "sim/explore/typed_behaviour.h"
 
 namespace holdfast::explore {
 
 // The kinds of events at a single node.
-enum class Happening : std::uint8_t { kBoot, kDeliver, kRing, kFinishJob, kPerform, kDiskError };
+enum class LocalEventKind : std::uint8_t {
+  kBoot,
+  kDeliver,
+  kRing,
+  kFinishJob,
+  kPerform,
+  kDiskError
+};
 
 struct LocalEvent {
-  Happening what = Happening::kBoot;
+  LocalEventKind what = LocalEventKind::kBoot;
   // Depends on `what`: the message, the index of the disk lane, the operation's kind and serial
   // number, or whether a failing write takes effect anyway.
   std::uint32_t argument = 0;
 
   static LocalEvent of(Operation operation) {
-    return {Happening::kPerform, std::uint32_t{operation.kind} << 8 | operation.serial};
+    return {LocalEventKind::kPerform, std::uint32_t{operation.kind} << 8 | operation.serial};
   }
 
   Operation operation() const {
@@ -51,14 +58,14 @@ struct LocalEvent {
 struct Local {
   Node node = 0;
   bool up = false;
-  Past past;
+  BootHistory past;
   // The number of the disk image from which the node booted or, if it is down, will boot.
   std::uint32_t image = 0;
   // For a running node: the previous local state, and the event that led from there to this one.
   // Before a boot, the previous state is one in which the node is down.
   LocalState before = 0;
   LocalEvent last;
-  Standing standing;
+  EnabledEvents standing;
   Fingerprint name;
   // This state's term in the fingerprint of the whole system.
   Fingerprint worth{};
@@ -67,7 +74,7 @@ struct Local {
 class Members {
  public:
   // `node_factory` must outlive this object.
-  Members(const NodeFactory& node_factory, Terms terms)
+  Members(const NodeFactory& node_factory, ExecutionOptions terms)
       : node_factory_(node_factory),
         terms_(terms) {}
 
@@ -78,7 +85,7 @@ class Members {
   LocalState wiped(LocalState local);
 
   // Returns the node's reaction to `event`.  The reference is valid as long as this object.
-  // Requires: the state's Standing allows the event.
+  // Requires: the state's EnabledEvents allows the event.
   const Reaction& react(LocalState local, LocalEvent event);
 
   // With Disks::kEager: returns the distinct outcomes of a power loss during `event`, before any
@@ -122,7 +129,7 @@ class Members {
 
   const NodeFactory& node_factory() const { return node_factory_; }
 
-  const Terms& terms() const { return terms_; }
+  const ExecutionOptions& terms() const { return terms_; }
 
   // Returns an error message if a node behaved differently in a replay, or after two histories that
   // it had reported as the same state.  Otherwise the string is empty.
@@ -149,7 +156,8 @@ class Members {
   // Describes the event for a human reader.
   std::string text_of(LocalEvent event) const;
 
-  // Returns how often an event was verified on a second history of the same state (Terms::audit).
+  // Returns how often an event was verified on a second history of the same state
+  // (ExecutionOptions::audit).
   std::uint64_t audits() const { return audits_; }
 
  private:
@@ -180,21 +188,21 @@ class Members {
 
   void audit_merge(LocalState local, OtherWay way);
   void audit_event(LocalState local, OtherWay way, LocalEvent event);
-  LocalState down(Node node, const Past& past, std::uint32_t image);
+  LocalState down(Node node, const BootHistory& past, std::uint32_t image);
   LocalState intern(const Local& local);
   Message number_of(Node from, std::uint32_t life, const Sent& sent);
   std::vector<LocalEvent> history(LocalState local) const;
-  std::unique_ptr<Life> life_at(LocalState local);
-  std::unique_ptr<Life> live_again(LocalState local);
-  Effects apply(Life& life, Node node, LocalEvent event);
-  Deaf deaf_to(const Life& life, LocalEvent event) const;
+  std::unique_ptr<NodeProcess> life_at(LocalState local);
+  std::unique_ptr<NodeProcess> live_again(LocalState local);
+  Effects apply(NodeProcess& life, Node node, LocalEvent event);
+  Deaf deaf_to(const NodeProcess& life, LocalEvent event) const;
   Reaction numbered(LocalState next, std::uint32_t life, const Effects& effects);
   Fingerprint name_of(LocalEvent event) const;
-  Fingerprint name_of(const Life& life, LocalState before, LocalEvent event) const;
+  Fingerprint name_of(const NodeProcess& life, LocalState before, LocalEvent event) const;
   std::uint32_t index_of(LocalState local, LocalEvent event) const;
 
   const NodeFactory& node_factory_;
-  Terms terms_;
+  ExecutionOptions terms_;
   std::vector<Local> locals_;
   HashMap<Fingerprint, LocalState, Names> known_locals_;
   std::vector<StoredMessage> messages_;
@@ -208,11 +216,11 @@ class Members {
   HashMap<std::uint64_t, std::uint32_t> known_reactions_;
   HashMap<LocalState, std::vector<LocalState>> known_crashes_;
   HashMap<std::uint64_t, std::vector<Reaction>> known_interruptions_;
-  // Used only with Terms::audit.  Both maps are indexed by local state.
+  // Used only with ExecutionOptions::audit.  Both maps are indexed by local state.
   HashMap<LocalState, std::vector<OtherWay>> other_ways_;
   HashMap<LocalState, std::vector<LocalEvent>> events_at_;
   std::uint64_t audits_ = 0;
-  Spares spares_;
+  ProcessCache spares_;
   std::string problem_;
   std::uint64_t steps_run_ = 0;
   Doing doing_;

@@ -23,13 +23,13 @@ struct Observed {
   friend auto operator<=>(const Observed&, const Observed&) = default;
 };
 
-struct Ruling {
+struct OracleState {
   // Everything that the oracle remembers, encoded as bytes.
   std::string memory;
   // Describes the violation that the latest observation revealed; empty if there is none.
   std::string violation;
 
-  friend auto operator<=>(const Ruling&, const Ruling&) = default;
+  friend auto operator<=>(const OracleState&, const OracleState&) = default;
 };
 
 class Oracle {
@@ -39,7 +39,7 @@ class Oracle {
   virtual std::string start() const = 0;
 
   // Judges one observation.  The result must depend only on the arguments.
-  virtual Ruling judge(const std::string& memory, const Observed& observed) const = 0;
+  virtual OracleState judge(const std::string& memory, const Observed& observed) const = 0;
 };
 
 }  // namespace holdfast::explore

@@ -20,7 +20,7 @@ class ReplaySpace : public StateSpace {
   ReplaySpace(const NodeFactory& node_factory,
               const Oracle& oracle,
               const Bounds& bounds,
-              Terms terms,
+              ExecutionOptions terms,
               Reductions reductions,
               const std::vector<SystemEvent>& start)
       : node_factory_(node_factory),
@@ -47,7 +47,7 @@ class ReplaySpace : public StateSpace {
   const NodeFactory& node_factory_;
   const Oracle& oracle_;
   Bounds bounds_;
-  Terms terms_;
+  ExecutionOptions terms_;
   Reductions reductions_;
   std::vector<std::uint32_t> start_;
   std::vector<std::pair<std::vector<std::uint32_t>, System>> recent_;

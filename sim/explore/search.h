@@ -44,7 +44,7 @@ struct Progress {
 
 // Exposes the current position of a search, so that it can be reported if the code under test does
 // not return.
-struct Whereabouts {
+struct SearchPosition {
   // Returns the events that lead to the state being expanded.  Empty while no search is running.
   std::function<std::vector<EventName>()> events;
 };
@@ -75,7 +75,7 @@ struct Limits {
   std::function<bool(const Progress&)> go_on;
   std::uint64_t states = Visited::kNone - 1;
   // If not null, this is kept up to date while the search runs.
-  Whereabouts* whereabouts = nullptr;
+  SearchPosition* whereabouts = nullptr;
   // Depth-first only: the stopped search to resume, or null.
   const Resumption* resumption = nullptr;
   // Depth-first only: called with the completed work when `go_on` has stopped the search.

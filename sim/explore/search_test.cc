@@ -99,7 +99,7 @@ TEST(Search, SaysHowItCameToTheStateItGoesOnFrom) {
       Counters::successors(state, out);
     }
 
-    Whereabouts whereabouts;
+    SearchPosition whereabouts;
     std::uint64_t right = 0;
   };
 

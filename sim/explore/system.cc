@@ -35,7 +35,7 @@ bool is_cut(const SystemEvent& event, const System::Flying& frame) {
          argument_of_cut(frame.sent.to, frame.life) == event.argument;
 }
 
-Past before_boot(Past past) {
+BootHistory before_boot(BootHistory past) {
   --past.lives;
   return past;
 }
@@ -51,7 +51,7 @@ bool same(const Effects& a, const Effects& b) {
 System::System(const NodeFactory& node_factory,
                const Oracle& oracle,
                const Bounds& bounds,
-               Terms terms,
+               ExecutionOptions terms,
                Reductions reductions)
     : node_factory_(node_factory),
       oracle_(oracle),
@@ -144,7 +144,7 @@ bool System::is_enabled(const SystemEvent& event) const {
   }
   if (event.kind == Kind::kBoot) return !machine.life;
   if (!machine.life) return false;
-  const Standing standing = machine.life->standing();
+  const EnabledEvents standing = machine.life->standing();
   switch (event.kind) {
     case Kind::kRing:
       return standing.alarm && budget_.alarms > 0;
@@ -264,7 +264,7 @@ void System::deliver(const SystemEvent& event) {
     flying_.erase(found);
   }
   machines_[sent.to].past.push_back(
-      [frame = sent.frame](Life& life) { return life.deliver(frame); });
+      [frame = sent.frame](NodeProcess& life) { return life.deliver(frame); });
   take(sent.to, fingerprint_of_frame(sent.to, *sent.frame));
 }
 
@@ -274,30 +274,31 @@ void System::happen_to(const SystemEvent& event) {
   switch (event.kind) {
     case Kind::kBoot: {
       ++machine.lived.lives;
-      machine.life = std::make_unique<Life>(
+      machine.life = std::make_unique<NodeProcess>(
           node_factory_, event.node, machine.lived.lives, machine.image, terms_);
-      machine.past.assign(1, [](Life& life) { return life.start(); });
+      machine.past.assign(1, [](NodeProcess& life) { return life.start(); });
       break;
     }
     case Kind::kRing:
       --budget_.alarms;
-      machine.past.push_back([](Life& life) { return life.ring(); });
+      machine.past.push_back([](NodeProcess& life) { return life.ring(); });
       break;
     case Kind::kDiskError:
       --budget_.disk_errors;
       machine.past.push_back(
-          [done = event.argument != 0](Life& life) { return life.break_disk(done); });
+          [done = event.argument != 0](NodeProcess& life) { return life.break_disk(done); });
       break;
     case Kind::kFinishJob:
       machine.past.push_back(
-          [lane = kLanes[event.argument]](Life& life) { return life.finish_job(lane); });
+          [lane = kLanes[event.argument]](NodeProcess& life) { return life.finish_job(lane); });
       break;
     default: {
       const auto kind = static_cast<std::uint8_t>(event.argument);
       const std::uint8_t serial = spend(bounds_.budget, budget_, kind);
       given.argument = std::uint32_t{kind} << 8 | serial;
-      machine.past.push_back(
-          [kind, serial](Life& life) { return life.perform({.kind = kind, .serial = serial}); });
+      machine.past.push_back([kind, serial](NodeProcess& life) {
+        return life.perform({.kind = kind, .serial = serial});
+      });
     }
   }
   take(event.node, input_of(given));
@@ -354,24 +355,25 @@ void System::fail(const SystemEvent& event) {
            .seen = {}});
 }
 
-System::Deed System::deed_of(const SystemEvent& event) const {
+System::StepFunction System::deed_of(const SystemEvent& event) const {
   if (is_delivery(event.kind)) {
     const auto found = std::ranges::find(flying_, event.frame, &Flying::origin);
     HOLDFAST_REQUIRE(found != flying_.end());
-    return [frame = found->sent.frame](Life& life) { return life.deliver(frame); };
+    return [frame = found->sent.frame](NodeProcess& life) { return life.deliver(frame); };
   }
   const auto kind = static_cast<std::uint8_t>(event.argument);
   const auto serial =
       static_cast<std::uint8_t>(bounds_.budget.operations[kind] - budget_.operations[kind]);
-  return [kind, serial](Life& life) { return life.perform({.kind = kind, .serial = serial}); };
+  return
+      [kind, serial](NodeProcess& life) { return life.perform({.kind = kind, .serial = serial}); };
 }
 
-std::vector<System::Interruption> System::interruptions(Node node, const Deed& deed) const {
-  const std::unique_ptr<Life> whole = twin(node);
+std::vector<System::Interruption> System::interruptions(Node node, const StepFunction& deed) const {
+  const std::unique_ptr<NodeProcess> whole = twin(node);
   deed(*whole);
   std::vector<Interruption> all;
   for (unsigned jobs = 0; jobs < whole->jobs_run(); ++jobs) {
-    const std::unique_ptr<Life> life = twin(node);
+    const std::unique_ptr<NodeProcess> life = twin(node);
     life->fail_after(jobs);
     const Effects effects = deed(*life);
     for (const Image& image : life->crash({})) {
@@ -386,7 +388,7 @@ std::vector<System::Interruption> System::interruptions(Node node, const Deed& d
 
 void System::fail_in(const SystemEvent& event) {
   Node node = event.node;
-  const Deed deed = deed_of(event);
+  const StepFunction deed = deed_of(event);
   if (event.kind == Kind::kCrashAtDelivery) {
     const auto found = std::ranges::find(flying_, event.frame, &Flying::origin);
     node = found->sent.to;
@@ -409,10 +411,10 @@ void System::fail_in(const SystemEvent& event) {
 }
 
 // Another life to which the same has happened.
-std::unique_ptr<Life> System::twin(Node node) const {
+std::unique_ptr<NodeProcess> System::twin(Node node) const {
   const Machine& machine = machines_[node];
-  auto life =
-      std::make_unique<Life>(node_factory_, node, machine.lived.lives, machine.image, terms_);
+  auto life = std::make_unique<NodeProcess>(
+      node_factory_, node, machine.lived.lives, machine.image, terms_);
   for (const auto& event : machine.past)
     event(*life);
   return life;
@@ -444,7 +446,7 @@ bool System::is_dead(const Flying& frame) const {
   if (!machine.life || !machine.life->standing().hears) return false;
   if (terms_.identity == Identity::kHistory) return false;
   if (!machine.life->deaf_to(frame.sent.frame, losses)) return false;
-  const std::unique_ptr<Life> other = twin(node);
+  const std::unique_ptr<NodeProcess> other = twin(node);
   const Effects effects = other->deliver(frame.sent.frame);
   return effects.sent.empty() && effects.seen.empty() &&
          other->state_name() == machine.life->state_name();

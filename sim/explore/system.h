@@ -56,7 +56,7 @@ class System {
   System(const NodeFactory& node_factory,
          const Oracle& oracle,
          const Bounds& bounds,
-         Terms terms,
+         ExecutionOptions terms,
          Reductions reductions);
 
   struct Flying {
@@ -119,16 +119,16 @@ class System {
 
  private:
   // A step that can be applied to a node's process.
-  using Deed = std::function<Effects(Life&)>;
+  using StepFunction = std::function<Effects(NodeProcess&)>;
 
   // One node: its process if it is running, and its disk image.
   struct Machine {
-    std::unique_ptr<Life> life;
-    Past lived;
+    std::unique_ptr<NodeProcess> life;
+    BootHistory lived;
     Image image;
     std::uint32_t steps = 0;
     // While the node is running: its steps since the boot, and a hash of them.
-    std::vector<Deed> past;
+    std::vector<StepFunction> past;
     Fingerprint history;
   };
 
@@ -147,7 +147,7 @@ class System {
   void fail_in(const SystemEvent& event);
   void take(Node node, const Fingerprint& input);
   void observe(Observed observed);
-  std::unique_ptr<Life> twin(Node node) const;
+  std::unique_ptr<NodeProcess> twin(Node node) const;
   std::vector<Image> survivors(Node node) const;
 
   // One outcome of a power loss within a step.
@@ -156,8 +156,8 @@ class System {
     Image image;
   };
 
-  std::vector<Interruption> interruptions(Node node, const Deed& deed) const;
-  Deed deed_of(const SystemEvent& event) const;
+  std::vector<Interruption> interruptions(Node node, const StepFunction& deed) const;
+  StepFunction deed_of(const SystemEvent& event) const;
   void send(Node node, std::vector<Sent> sent);
   Fingerprint name_of_node(Node node) const;
   bool is_dead(const Flying& frame) const;
@@ -165,11 +165,11 @@ class System {
   const NodeFactory& node_factory_;
   const Oracle& oracle_;
   Bounds bounds_;
-  Terms terms_;
+  ExecutionOptions terms_;
   Reductions reductions_;
   std::vector<Machine> machines_;
   std::vector<Flying> flying_;
-  Ruling ruling_;
+  OracleState ruling_;
   Budget budget_;
   Observed observed_;
   std::vector<Origin> died_;

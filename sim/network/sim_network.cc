@@ -58,7 +58,7 @@ void SimNetwork::rekey(std::uint64_t seed) {
 }
 
 bool SimNetwork::strikes(const Link& on,
-                         Trouble trouble,
+                         FrameFault trouble,
                          std::uint64_t frame,
                          std::int64_t base_ppm) const {
   const auto which = static_cast<std::size_t>(trouble);
@@ -106,7 +106,7 @@ SimNetwork::Fate SimNetwork::send(NodeId from, NodeId to, Instant now, Carrier c
     return fate;
   }
   if (!on.healed) {
-    if (strikes(on, Trouble::kLoss, frame, options_.loss_ppm)) {
+    if (strikes(on, FrameFault::kLoss, frame, options_.loss_ppm)) {
       ++counters_.lost;
       fate.loss = Fate::Loss::kLost;
       return fate;
@@ -116,9 +116,10 @@ SimNetwork::Fate SimNetwork::send(NodeId from, NodeId to, Instant now, Carrier c
       fate.loss = Fate::Loss::kOverflowed;
       return fate;
     }
-    if (strikes(on, Trouble::kCorrupt, frame, options_.corrupt_ppm)) {
+    if (strikes(on, FrameFault::kCorrupt, frame, options_.corrupt_ppm)) {
       ++counters_.corrupted;
-      fate.damage = mix(on.keys.trouble[static_cast<std::size_t>(Trouble::kCorrupt)], ~frame) | 1;
+      fate.damage =
+          mix(on.keys.trouble[static_cast<std::size_t>(FrameFault::kCorrupt)], ~frame) | 1;
     }
   }
   const Duration travel = clamp_travel(travel_time(on, frame, now));
@@ -126,7 +127,7 @@ SimNetwork::Fate SimNetwork::send(NodeId from, NodeId to, Instant now, Carrier c
   fate.copies = 1;
   fate.copy[0] = {arrival(on, now + travel), tie_break};
   if (!on.healed && carrier == Carrier::kNetwork &&
-      strikes(on, Trouble::kDuplicate, frame, options_.duplicate_ppm)) {
+      strikes(on, FrameFault::kDuplicate, frame, options_.duplicate_ppm)) {
     ++counters_.duplicated;
     fate.copies = 2;
     const Duration later =
@@ -223,7 +224,7 @@ void SimNetwork::unclog(const LinkSet& links) {
   });
 }
 
-void SimNetwork::raise(Trouble trouble, const LinkSet& links, std::int64_t ppm) {
+void SimNetwork::raise(FrameFault trouble, const LinkSet& links, std::int64_t ppm) {
   for_each_link(links, [&](NodeId from, NodeId to) {
     std::int64_t& burst = link(from, to).burst_ppm[static_cast<std::size_t>(trouble)];
     burst += ppm;

@@ -39,8 +39,8 @@ struct NetworkCounters {
 };
 
 // The kinds of per-frame faults whose rate can be raised temporarily with SimNetwork::raise().
-enum class Trouble : std::uint8_t { kLoss, kDuplicate, kCorrupt };
-inline constexpr std::size_t kTroubleCount = 3;
+enum class FrameFault : std::uint8_t { kLoss, kDuplicate, kCorrupt };
+inline constexpr std::size_t kFrameFaultCount = 3;
 
 class SimNetwork {
  public:
@@ -97,7 +97,7 @@ class SimNetwork {
   void clog(const LinkSet& links, Instant now, std::int64_t percent);
   void unclog(const LinkSet& links);
   // Adds `ppm` to the rate of `trouble` on these links.  A negative value undoes an earlier call.
-  void raise(Trouble trouble, const LinkSet& links, std::int64_t ppm);
+  void raise(FrameFault trouble, const LinkSet& links, std::int64_t ppm);
 
   // Makes these links permanently fault-free, regardless of any calls of the functions above.
   // Returns the frames that they held.
@@ -118,7 +118,7 @@ class SimNetwork {
   struct Keys {
     std::uint64_t delay;
     std::uint64_t tail;
-    std::array<std::uint64_t, kTroubleCount> trouble;
+    std::array<std::uint64_t, kFrameFaultCount> trouble;
     std::uint64_t duplicate_delay;
     std::uint64_t release;
     Duration bias;
@@ -132,7 +132,7 @@ class SimNetwork {
     Instant last_arrival;
     Instant clogged_since;
     std::int64_t clog_percent = 0;
-    std::array<std::int64_t, kTroubleCount> burst_ppm{};
+    std::array<std::int64_t, kFrameFaultCount> burst_ppm{};
     std::uint16_t cuts = 0;
     std::uint16_t freezes = 0;
     std::uint16_t clogs = 0;
@@ -149,7 +149,10 @@ class SimNetwork {
   template <typename Visit>
   void for_each_key(std::uint64_t seed, Visit visit);
 
-  bool strikes(const Link& on, Trouble trouble, std::uint64_t frame, std::int64_t base_ppm) const;
+  bool strikes(const Link& on,
+               FrameFault trouble,
+               std::uint64_t frame,
+               std::int64_t base_ppm) const;
   Duration travel_time(const Link& on, std::uint64_t frame, Instant now);
   Instant arrival(Link& on, Instant at) const;
   void release(NodeId from, NodeId to, Instant now, std::vector<Released>& out);

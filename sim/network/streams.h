@@ -34,7 +34,7 @@ class Streams {
   Streams(const Streams&) = delete;
   Streams& operator=(const Streams&) = delete;
 
-  // The simulated counterparts of real::Listener::open() and real::dial().  Incoming connections
+  // The simulated counterparts of real::TcpListener::open() and real::dial().  Incoming connections
   // are refused while `accepted` is empty.
   void listen(const protocol_link::Connection::Limits& limits, Accepted accepted);
   protocol_link::ConnectionPtr dial(NodeId to,

@@ -20,10 +20,10 @@ std::uint64_t random_seed() {
 void add_shrink_wish(CLI::App& run, RunCommand& command) {
   CLI::Option* yes = run.add_flag_callback(
       "--shrink",
-      [&command] { command.shrink = ShrinkWish::kYes; },
+      [&command] { command.shrink = ShrinkMode::kYes; },
       "shrink the first failure of each kind (default: only on a terminal)");
   run.add_flag_callback(
-         "--no-shrink", [&command] { command.shrink = ShrinkWish::kNo; }, "do not shrink failures")
+         "--no-shrink", [&command] { command.shrink = ShrinkMode::kNo; }, "do not shrink failures")
       ->excludes(yes);
   add(
       run,
@@ -62,7 +62,7 @@ void add_coverage(CLI::App& run, RunCommand& command) {
 
 // A user's program stops at the first failure and shrinks it at once.
 void set_user_defaults(RunCommand& command) {
-  command.shrink = ShrinkWish::kYes;
+  command.shrink = ShrinkMode::kYes;
   command.shrink_budget = Duration::seconds(40);
   command.campaign.failures_max = 1;
 }

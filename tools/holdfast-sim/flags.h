@@ -46,7 +46,7 @@ CLI::Option* add(CLI::App& app, const std::string& name, Take take, const std::s
 
 // Checks that are deferred until the whole command line has been parsed.  For example, the value of
 // a mistyped flag may be taken for a scenario's name, and the error should then name the flag.
-using Later = std::vector<std::function<void()>>;
+using DeferredChecks = std::vector<std::function<void()>>;
 
 // What a command needs to know when it adds its flags to the parser.
 struct CommandLine {
@@ -55,7 +55,7 @@ struct CommandLine {
   scenarios::Subjects subjects;
   // The program as it was called, quoted for the shell.
   std::string program;
-  Later later = {};
+  DeferredChecks later = {};
 };
 
 // Adds the flag or argument `name`, which chooses the scenario, and `--with` for a user's protocol.

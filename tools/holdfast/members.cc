@@ -175,7 +175,8 @@ class Change {
         return follow(interruption);
       }
       const bool may_pass = has_changed || failed.kind == ErrorKind::kNewcomerWaits ||
-                            real::is_passing(failed.kind) || failed.kind == ErrorKind::kUnknown;
+                            real::is_temporary_error(failed.kind) ||
+                            failed.kind == ErrorKind::kUnknown;
       if (!may_pass || !progress_.say(failed.text, patience_) || !pause(interruption)) {
         return give_up(failed);
       }

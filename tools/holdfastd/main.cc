@@ -50,7 +50,7 @@ void complain(const std::string& text) {
 }
 
 int check(const holdfast::real::Config& config) {
-  const auto looked = holdfast::real::look_before_start(config);
+  const auto looked = holdfast::real::check_before_start(config);
   if (!looked) {
     complain(looked.error().text);
     return exit_with(looked.error().code);

@@ -56,7 +56,7 @@ class PortConformance : public ::testing::TestWithParam<HarnessFactory> {
     HOLDFAST_UNREACHABLE("no such node");
   }
 
-  Stage stage_;
+  StepTracker stage_;
   std::unique_ptr<PortsHarness> harness_;
   std::vector<ScriptedNode*> nodes_;
 };

@@ -18,8 +18,8 @@
 
 namespace holdfast::conformance {
 
-// Tracks whether any node of a test is in a step.  All nodes of the test share one Stage.
-class Stage {
+// Tracks whether any node of a test is in a step.  All nodes of the test share one StepTracker.
+class StepTracker {
  public:
   void enter() {
     EXPECT_FALSE(in_step_) << "steps nest";
@@ -51,7 +51,7 @@ struct Script {
 
 class ScriptedNode : public Process {
  public:
-  ScriptedNode(NodeId id, const Ports& ports, Script script, Stage& stage)
+  ScriptedNode(NodeId id, const Ports& ports, Script script, StepTracker& stage)
       : id_(id),
         ports_(ports),
         script_(std::move(script)),
@@ -135,7 +135,7 @@ class ScriptedNode : public Process {
   NodeId id_;
   Ports ports_;
   Script script_;
-  Stage& stage_;
+  StepTracker& stage_;
   int steps_ = 0;
   std::uint64_t work_ = 1;
   Instant last_now_ = Instant::at(INT64_MIN);

@@ -53,7 +53,7 @@ TEST_F(AppendBatcherTest, StopsWaitingForClientsThatDoNotComeBack) {
   ASSERT_EQ(take().size(), 10u);
   add(1);
   EXPECT_THAT(take(), ::testing::IsEmpty());
-  loop_.advance(Gathering::kPatienceMax);
+  loop_.advance(BatchPolicy::kWaitMax);
   EXPECT_EQ(waits_ended_, 1);
   EXPECT_THAT(take(), ::testing::ElementsAre(11));
 }

@@ -168,7 +168,7 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
          .refused = [this](const Address& from,
                            const std::string& sort,
                            const std::string& why) { log_.note_refusal(from, sort, why); },
-         .failed = [this](const std::string& why) { log_.note_deaf(why); }});
+         .failed = [this](const std::string& why) { log_.note_accept_failure(why); }});
     if (!port) return tl::unexpected("gRPC " + port.error());
     port_ = std::move(*port);
     return {};

@@ -38,7 +38,7 @@ class GrpcLog {
     refusals_.note(from, sort, why);
   }
 
-  void note_deaf(const std::string& why) { refusals_.note_deaf(why); }
+  void note_accept_failure(const std::string& why) { refusals_.note_accept_failure(why); }
 
   // Returns the number of connections that were refused or whose handshake failed.
   std::uint64_t refused() const { return refusals_.count(); }

@@ -221,7 +221,7 @@ class Exploration {
     if (options_.liveness) space_.ask_for(fair_run);
     TimedSpace timed(space_, activity_);
     Result& result = explored_.result;
-    Whereabouts whereabouts;
+    SearchPosition whereabouts;
     activity_.last_step = [&] { return last_step(); };
     activity_.events = [&] {
       return after_script(whereabouts.events ? whereabouts.events() : result.violation.events);
@@ -322,7 +322,7 @@ bool SchedulePlayer::play(const FoundEvent& found) {
     if (same == flying.end()) return false;
     event.frame = same->origin;
   }
-  std::optional<Happened> happened = happen(system_, event);
+  std::optional<PlayedEvent> happened = happen(system_, event);
   if (happened) events_.push_back(std::move(*happened));
   return happened.has_value();
 }

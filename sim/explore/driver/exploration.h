@@ -73,7 +73,7 @@ struct Explored {
 
   // The events that lead to the violation, from the first boot on, and how many of them the script
   // has made.
-  std::vector<Happened> counterexample;
+  std::vector<PlayedEvent> counterexample;
   std::size_t script_events = 0;
   // How many events followed the script before the schedule was shortened.  It is 0 after a
   // breadth-first search, whose schedules need no shortening.
@@ -104,12 +104,12 @@ class SchedulePlayer {
 
   const System& system() const { return system_; }
 
-  const std::vector<Happened>& events() const { return events_; }
+  const std::vector<PlayedEvent>& events() const { return events_; }
 
  private:
   Code code_;
   System system_;
-  std::vector<Happened> events_;
+  std::vector<PlayedEvent> events_;
 };
 
 // Plays the events until one is not possible or leads to a violation.  The result has those that

@@ -40,7 +40,7 @@ struct Model {
 
   // What may happen after the script.
   Bounds bounds;
-  Terms terms{.disks = Disks::kEager, .identity = Identity::kState};
+  ExecutionOptions terms{.disks = Disks::kEager, .identity = Identity::kState};
   Reductions reductions;
   // What a fair run must reach from every state, for a search that checks liveness.
   std::optional<Goal> goal;

@@ -16,7 +16,7 @@ std::string property_of(const std::string& violation) {
 // The same event here, or nothing: the frame is not on its way.  A frame that differs in a number
 // (of a request, of a round), since its sender did less before, will do where the very one is
 // missing; that the whole still breaks the property is what counts.
-std::optional<SystemEvent> event_here(const System& system, const Happened& wanted) {
+std::optional<SystemEvent> event_here(const System& system, const PlayedEvent& wanted) {
   SystemEvent event = wanted.event;
   if (!is_delivery(event.kind)) return event;
   const auto found = [&](const auto& fits) {
@@ -38,7 +38,9 @@ std::optional<SystemEvent> event_here(const System& system, const Happened& want
 
 class Shortening {
  public:
-  Shortening(const std::function<System()>& begin, std::vector<Happened> events, std::size_t kept)
+  Shortening(const std::function<System()>& begin,
+             std::vector<PlayedEvent> events,
+             std::size_t kept)
       : begin_(begin),
         kept_(kept) {
     const bool wrong = play(events);
@@ -72,17 +74,17 @@ class Shortening {
   }
 
   void leave_out(std::size_t from, std::size_t count) {
-    std::vector<Happened> events = best_.events;
+    std::vector<PlayedEvent> events = best_.events;
     const auto first = events.begin() + static_cast<std::ptrdiff_t>(from);
     events.erase(first, first + static_cast<std::ptrdiff_t>(count));
     play(events);
   }
 
   // True: it breaks the property with fewer events than the best did, and is the best now.
-  bool play(const std::vector<Happened>& events) {
+  bool play(const std::vector<PlayedEvent>& events) {
     ++best_.tried;
     System system = begin_();
-    std::vector<Happened> done;
+    std::vector<PlayedEvent> done;
     for (std::size_t i = 0; i < events.size() && system.violation().empty(); ++i) {
       const auto event = event_here(system, events[i]);
       if (!event) continue;
@@ -106,16 +108,16 @@ class Shortening {
 
 }  // namespace
 
-std::vector<SystemEvent> events_of(const std::vector<Happened>& all) {
+std::vector<SystemEvent> events_of(const std::vector<PlayedEvent>& all) {
   std::vector<SystemEvent> events;
-  for (const Happened& each : all)
+  for (const PlayedEvent& each : all)
     events.push_back(each.event);
   return events;
 }
 
-std::optional<Happened> happen(System& system, const SystemEvent& event) {
+std::optional<PlayedEvent> happen(System& system, const SystemEvent& event) {
   const std::vector<System::Flying> before = system.flying();
-  Happened entry{
+  PlayedEvent entry{
       .event = event, .frame = {}, .to = event.node, .observed = {}, .sent = {}, .gone = {}};
   for (const System::Flying& flying : before) {
     if (!is_delivery(event.kind) || flying.origin != event.frame) continue;
@@ -125,7 +127,7 @@ std::optional<Happened> happen(System& system, const SystemEvent& event) {
   if (!system.apply(event)) return std::nullopt;
   entry.observed = system.observed();
   const auto post = [](const System::Flying& flying) {
-    return Happened::Post{
+    return PlayedEvent::Post{
         .from = flying.origin.sender, .to = flying.sent.to, .frame = *flying.sent.frame};
   };
   const auto is_in = [](const System::Flying& flying, const std::vector<System::Flying>& all) {
@@ -141,7 +143,7 @@ std::optional<Happened> happen(System& system, const SystemEvent& event) {
 }
 
 Shortened shorten(const std::function<System()>& begin,
-                  const std::vector<Happened>& events,
+                  const std::vector<PlayedEvent>& events,
                   std::size_t kept) {
   return Shortening(begin, events, kept).run();
 }

@@ -15,7 +15,7 @@ namespace holdfast::explore {
 
 // One event of a counterexample and its effects, as played by the reference engine
 // (explore::System).
-struct Happened {
+struct PlayedEvent {
   SystemEvent event;
   // Deliveries.
   std::string frame;
@@ -36,14 +36,14 @@ struct Happened {
   std::vector<Post> gone;
 };
 
-std::vector<SystemEvent> events_of(const std::vector<Happened>& all);
+std::vector<SystemEvent> events_of(const std::vector<PlayedEvent>& all);
 
 // Applies the event to `system` and returns its effects.  Returns nullopt if the event is not
 // possible in the current state.
-std::optional<Happened> happen(System& system, const SystemEvent& event);
+std::optional<PlayedEvent> happen(System& system, const SystemEvent& event);
 
 struct Shortened {
-  std::vector<Happened> events;
+  std::vector<PlayedEvent> events;
   // The violation that the reference engine reports after `events`.
   std::string violation;
   // The number of schedules that were played while shortening.
@@ -58,7 +58,7 @@ struct Shortened {
 //
 // Requires: the events lead to a violation in `begin()`, which is asked for every try.
 Shortened shorten(const std::function<System()>& begin,
-                  const std::vector<Happened>& events,
+                  const std::vector<PlayedEvent>& events,
                   std::size_t kept);
 
 }  // namespace holdfast::explore

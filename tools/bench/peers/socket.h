@@ -84,8 +84,8 @@ class Socket {
 // Waits up to 100 ms until one of the connections in `lines` is ready, and then calls progress() on
 // all of them.  The elements of `lines` are pointers to objects with the methods handle() and
 // progress().
-template <typename NonVoterNetwork>
-void progress_all(const NonVoterNetwork& lines) {
+template <typename Connections>
+void progress_all(const Connections& lines) {
   std::vector<pollfd> handles;
   for (const auto& line : lines)
     handles.push_back(line->handle());

@@ -127,7 +127,7 @@ class Store final : public holdfast::StateMachine {
   // old snapshot or the new one.
   Outcome save() {
     if (saving_) return Outcome::kFailed;
-    const Raised saving(saving_);
+    const ScopedFlag saving(saving_);
     const std::string bytes = snapshot();
     if (!write_file(field(holdfast::hash_bytes(bytes)), bytes)) return Outcome::kUnknown;
     host_.moment("saved");
@@ -228,10 +228,10 @@ class Store final : public holdfast::StateMachine {
   };
 
   // Sets a flag for the duration of a scope, and clears it even if the fiber is cancelled.
-  struct Raised {
-    explicit Raised(bool& raised) : flag(raised) { flag = true; }
+  struct ScopedFlag {
+    explicit ScopedFlag(bool& raised) : flag(raised) { flag = true; }
 
-    ~Raised() { flag = false; }
+    ~ScopedFlag() { flag = false; }
 
     bool& flag;
   };

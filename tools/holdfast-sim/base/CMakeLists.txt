@@ -1,10 +1,10 @@
 # One run and its record, for every command: how it is chosen, played in a worker, told and named.
 holdfast_layer(sim_base PARSED tool
   HEADERS
-    capsule.h choice.h event_text.h failure.h fresh.h input.h load.h play.h pool.h print.h record.h state.h
+    plan_file_writer.h choice.h event_text.h failure.h fresh.h input.h load.h play.h pool.h print.h record.h state.h
     text.h trace.h trail.h
   SOURCES
-    capsule.cc choice.cc event_text.cc failure.cc fresh.cc input.cc load.cc play.cc pool.cc print.cc record.cc
+    plan_file_writer.cc choice.cc event_text.cc failure.cc fresh.cc input.cc load.cc play.cc pool.cc print.cc record.cc
     state.cc text.cc trace.cc trail.cc
   DEPS tool_common scenarios codec
   LIBS fmt::fmt nlohmann_json::nlohmann_json)

@@ -26,11 +26,11 @@ tl::expected<scenarios::PlanFile, std::string> load_run(const std::string& what,
   if (!std::filesystem::exists(what, ignored)) {
     return Error("'" + what + "' is neither a seed (a number) nor a file");
   }
-  return load_decision_file(what, choice.subjects);
+  return load_plan_file(what, choice.subjects);
 }
 
-tl::expected<scenarios::PlanFile, std::string> load_decision_file(const std::string& path,
-                                                                  scenarios::Subjects subjects) {
+tl::expected<scenarios::PlanFile, std::string> load_plan_file(const std::string& path,
+                                                              scenarios::Subjects subjects) {
   const auto text = read_text(path, kPlanBytesMax);
   if (!text) return Error(text.error());
   auto file = scenarios::parse_plan_file(*text, subjects);

@@ -21,8 +21,8 @@ tl::expected<scenarios::PlanFile, std::string> load_run(const std::string& what,
 
 // Loads a plan file.  If another build wrote the file, lines that this build does not understand
 // are ignored and listed in PlanFile::skipped.
-tl::expected<scenarios::PlanFile, std::string> load_decision_file(const std::string& path,
-                                                                  scenarios::Subjects subjects);
+tl::expected<scenarios::PlanFile, std::string> load_plan_file(const std::string& path,
+                                                              scenarios::Subjects subjects);
 
 // Returns the sorted paths of the files in `folder` whose names start with `begin` and end with
 // `end`.

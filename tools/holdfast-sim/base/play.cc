@@ -7,8 +7,8 @@
 #include "scenarios/log_subject.h"
 #include "scenarios/run.h"
 #include "tools/common/build.h"
-#include "tools/holdfast-sim/base/capsule.h"
 #include "tools/holdfast-sim/base/fresh.h"
+#include "tools/holdfast-sim/base/plan_file_writer.h"
 
 namespace holdfast::tools {
 namespace {

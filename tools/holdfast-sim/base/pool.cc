@@ -102,7 +102,7 @@ struct Pool::Worker {
   bool killed = false;
 };
 
-Pool::Pool(const Options& options, Work work, Bury bury)
+Pool::Pool(const Options& options, Work work, MakeCrashRecord bury)
     : options_(options),
       work_(std::move(work)),
       bury_(std::move(bury)) {

@@ -70,9 +70,9 @@ class Pool {
   };
 
   // Creates the record of a run whose worker died.  Called in the parent process.
-  using Bury = std::function<SeedRecord(const Death& death)>;
+  using MakeCrashRecord = std::function<SeedRecord(const Death& death)>;
 
-  Pool(const Options& options, Work work, Bury bury);
+  Pool(const Options& options, Work work, MakeCrashRecord bury);
   ~Pool();
 
   Pool(const Pool&) = delete;
@@ -109,7 +109,7 @@ class Pool {
 
   Options options_;
   Work work_;
-  Bury bury_;
+  MakeCrashRecord bury_;
   Shared* shared_ = nullptr;
   std::vector<std::unique_ptr<Worker>> workers_;
   std::map<std::uint64_t, SeedRecord> arrived_;

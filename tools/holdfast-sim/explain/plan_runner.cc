@@ -7,7 +7,7 @@
 
 #include "scenarios/run.h"
 #include "tools/common/interrupt.h"
-#include "tools/holdfast-sim/base/capsule.h"
+#include "tools/holdfast-sim/base/plan_file_writer.h"
 #include "tools/holdfast-sim/base/pool.h"
 #include "tools/holdfast-sim/base/trace.h"
 #include "tools/holdfast-sim/explain/story.h"

@@ -9,8 +9,8 @@
 #include "scenarios/plan/shrink.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/progress_line.h"
-#include "tools/holdfast-sim/base/capsule.h"
 #include "tools/holdfast-sim/base/load.h"
+#include "tools/holdfast-sim/base/plan_file_writer.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explain/explain.h"
@@ -104,7 +104,7 @@ std::string small_path_of(const std::string& path) {
 }
 
 std::string write_small_plan(const Shrunk& shrunk, const std::string& path) {
-  return write_capsule(
+  return write_plan_file(
       path, shrunk.plan, shrunk.record, fmt::format("shrunk from {}\n", to_string(shrunk.before)));
 }
 

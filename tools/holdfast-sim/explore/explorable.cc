@@ -41,7 +41,7 @@ std::string ExploreModel::timeline(const explore::Explored& explored, bool trace
   const std::size_t from = trace ? 0 : explored.script_events;
   std::string text;
   for (std::size_t i = from; i < explored.counterexample.size(); ++i) {
-    const explore::Happened& happened = explored.counterexample[i];
+    const explore::PlayedEvent& happened = explored.counterexample[i];
     text += fmt::format("  {:>4}  {}\n", i - from + 1, event_text(*this, happened));
     for (const explore::Seen& seen : happened.observed.seen) {
       text += fmt::format(

@@ -19,7 +19,7 @@ using scenarios::Explored;
 
 struct Played {
   Explored explored;
-  scenarios::Tried tried;
+  scenarios::ReplayVerdict tried;
 };
 
 Played played(const LoadedSchedule& schedule, bool repaired) {
@@ -30,7 +30,7 @@ Played played(const LoadedSchedule& schedule, bool repaired) {
   if (repaired) configuration.node_factory.compat = {};
   const scenarios::ExploreOptions options{.terms = model.terms, .reductions = model.reductions};
   Explored explored = scenarios::play_events(configuration, options, schedule.events);
-  scenarios::Tried tried =
+  scenarios::ReplayVerdict tried =
       scenarios::try_events(configuration, options, explore::events_of(explored.counterexample));
   return {.explored = std::move(explored), .tried = std::move(tried)};
 }

@@ -45,7 +45,7 @@ std::string storage_text(const scenarios::StorageChecked& storage, std::uint64_t
   return text;
 }
 
-std::string tried_text(const scenarios::Tried& tried, std::size_t events) {
+std::string tried_text(const scenarios::ReplayVerdict& tried, std::size_t events) {
   std::string text = "replayed on LevelDB and simulated files, with the simulator's judges: ";
   if (tried.violations.empty()) {
     text += "nothing is wrong\n";
@@ -61,7 +61,7 @@ std::string tried_text(const scenarios::Tried& tried, std::size_t events) {
   return text;
 }
 
-nlohmann::ordered_json tried_json(const scenarios::Tried& tried) {
+nlohmann::ordered_json tried_json(const scenarios::ReplayVerdict& tried) {
   return {{"events", tried.events},
           {"judged_by", scenarios::tried_properties()},
           {"wrong_after", tried.wrong_after},
@@ -106,7 +106,7 @@ struct LogModel final : ExploreModel {
     const auto events = explore::events_of(report.explored.counterexample);
     Configuration whole = configuration;
     whole.bounds = whole_bounds();
-    const scenarios::Tried tried =
+    const scenarios::ReplayVerdict tried =
         scenarios::try_events(whole, {.terms = terms, .reductions = reductions}, events);
     Findings found{.text = tried_text(tried, events.size())};
     found.json["violation"]["tried"] = tried_json(tried);

@@ -21,8 +21,8 @@
 namespace holdfast::tools {
 namespace {
 
-using explore::Happened;
 using explore::Kind;
+using explore::PlayedEvent;
 using sim::FrameMoment;
 using sim::LifeMoment;
 
@@ -36,15 +36,15 @@ class Drawing {
         members_(static_cast<std::size_t>(nodes)),
         lives_(members_.size()) {}
 
-  void add(const Happened& happened) {
+  void add(const PlayedEvent& happened) {
     at_ = at_ + Duration::milliseconds(1);
     before(happened);
     for (const explore::Seen& seen : happened.observed.seen)
       record(explore::id_of(happened.observed.node), seen);
-    for (const Happened::Post& post : happened.sent)
+    for (const PlayedEvent::Post& post : happened.sent)
       frame(FrameMoment::kSent, post);
     const bool cut = happened.event.kind == Kind::kCut;
-    for (const Happened::Post& post : happened.gone)
+    for (const PlayedEvent::Post& post : happened.gone)
       if (cut) frame(FrameMoment::kCut, post);
     after(happened);
     recorder_.on_world_event({.index = events_++, .time_ns = at_.ns()});
@@ -57,10 +57,10 @@ class Drawing {
   Picture take() { return recorder_.take(); }
 
  private:
-  void before(const Happened& happened) {
+  void before(const PlayedEvent& happened) {
     const explore::SystemEvent& event = happened.event;
     if (is_delivery(event.kind)) {
-      const Happened::Post post{event.frame.sender, happened.to, happened.frame};
+      const PlayedEvent::Post post{event.frame.sender, happened.to, happened.frame};
       if (event.kind == Kind::kDuplicate) frame(FrameMoment::kDuplicated, post);
       frame(FrameMoment::kDelivered, post);
     }
@@ -70,7 +70,7 @@ class Drawing {
     life(LifeMoment::kBooted, event.node);
   }
 
-  void after(const Happened& happened) {
+  void after(const PlayedEvent& happened) {
     switch (happened.event.kind) {
       case Kind::kCrash:
       case Kind::kCrashAtDelivery:
@@ -90,7 +90,7 @@ class Drawing {
         {.at = at_, .moment = moment, .node = explore::id_of(node), .life = lives_[node]});
   }
 
-  void frame(FrameMoment moment, const Happened::Post& post) {
+  void frame(FrameMoment moment, const PlayedEvent::Post& post) {
     const Frame bytes = interned(post.frame);
     recorder_.on_frame({.at = at_,
                         .moment = moment,
@@ -226,7 +226,7 @@ Picture picture_of(const ExploreReport& report, std::string replay) {
   const explore::Explored& explored = report.explored;
   const int nodes = static_cast<int>(report.model.code.node_factory->nodes());
   Drawing drawing(nodes);
-  for (const Happened& happened : explored.counterexample)
+  for (const PlayedEvent& happened : explored.counterexample)
     drawing.add(happened);
   Picture picture = drawing.take();
   picture.quorum = nodes / 2 + 1;

@@ -19,8 +19,8 @@ namespace {
 using Json = nlohmann::ordered_json;
 using explore::Ending;
 using explore::Engine;
-using explore::Happened;
 using explore::Kind;
+using explore::PlayedEvent;
 
 std::string_view ending_text(const ExploreReport& report) {
   if (report.exit_code == kExitPoints) return "inconclusive";
@@ -203,7 +203,7 @@ std::string counterexample_text(const ExploreReport& report, bool trace) {
   return text + model.timeline(explored, trace);
 }
 
-std::string event_text(const ExploreModel& model, const Happened& happened) {
+std::string event_text(const ExploreModel& model, const PlayedEvent& happened) {
   const explore::SystemEvent& event = happened.event;
   const explore::Origin& frame = event.frame;
   const std::string name = fmt::format("{}.{}.{}", frame.sender + 1, frame.step, frame.output);
@@ -365,7 +365,7 @@ Json certificate_json(const ExploreReport& report) {
   if (report.explored.walked) put_walks(report, json);
   if (result.ending == Ending::kViolation) {
     Json events = Json::array();
-    for (const Happened& happened : report.explored.counterexample)
+    for (const PlayedEvent& happened : report.explored.counterexample)
       events.push_back(event_text(report.model, happened));
     if (report.fatal) events.push_back(event_text(report.model, *report.fatal));
     json["violation"] = {{"text", result.violation.text},

@@ -24,7 +24,7 @@ struct ExploreReport {
   std::string command = {};
   int exit_code = 0;
   // If the process died: the event after the counterexample in which it dies, if that is known.
-  std::optional<explore::Happened> fatal = {};
+  std::optional<explore::PlayedEvent> fatal = {};
 };
 
 // Returns the certificate, which says what the search covered and what it assumed.
@@ -34,7 +34,7 @@ std::string certificate_text(const ExploreReport& report);
 std::string counterexample_text(const ExploreReport& report, bool trace);
 
 // One event in one line, for people.
-std::string event_text(const ExploreModel& model, const explore::Happened& happened);
+std::string event_text(const ExploreModel& model, const explore::PlayedEvent& happened);
 
 // "running, append=2 crash=1"
 std::string title_of(const ExploreModel& model);

@@ -371,7 +371,7 @@ std::string schedule_of(const ExploreReport& report) {
   for (const auto& [name, value] : model.schedule_settings)
     text += name + (value.empty() ? "" : " ") + value + "\n";
   text += "\n# the script\n";
-  std::vector<explore::Happened> events = report.explored.counterexample;
+  std::vector<explore::PlayedEvent> events = report.explored.counterexample;
   if (report.fatal) events.push_back(*report.fatal);
   for (std::size_t i = 0; i < events.size(); ++i) {
     if (i == report.explored.script_events) text += "\n# what was found\n";

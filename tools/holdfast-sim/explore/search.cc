@@ -104,8 +104,8 @@ explore::Explored before_death(explore::SchedulePlayer& player, const Death& dea
 }
 
 // An event that has not happened yet, as far as it can be described.
-explore::Happened pending(const explore::System& system, const explore::SystemEvent& event) {
-  explore::Happened happened{.event = event, .to = event.node};
+explore::PlayedEvent pending(const explore::System& system, const explore::SystemEvent& event) {
+  explore::PlayedEvent happened{.event = event, .to = event.node};
   for (const explore::System::Flying& flying : system.flying()) {
     if (!is_delivery(event.kind) || flying.origin != event.frame) continue;
     happened.frame = *flying.sent.frame;

@@ -218,7 +218,7 @@ std::string part_path(const std::string& folder, const Sweep& sweep, std::uint64
   return fmt::format("{}/{}.part.json", folder, file_name(sweep, shard));
 }
 
-std::string capsules_path(const std::string& folder) {
+std::string plan_files_path(const std::string& folder) {
   return fmt::format("{}/{}", folder, kCapsules);
 }
 
@@ -246,7 +246,7 @@ tl::expected<Sweep, std::string> load_sweep(const std::string& path) {
 tl::expected<ShardResult, std::string> load_shard(const std::string& path) {
   auto result = load<ShardResult>(path, kShardSchema, shard_from);
   if (!result) return result;
-  const std::string capsules = capsules_path(fs::path(path).parent_path().string());
+  const std::string capsules = plan_files_path(fs::path(path).parent_path().string());
   for (FailedSeed& failed : result->account.failures) {
     failed.file = file_in(capsules, failed.file);
     failed.small_file = file_in(capsules, failed.small_file);

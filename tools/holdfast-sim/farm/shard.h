@@ -70,7 +70,7 @@ std::string shard_text(const Sweep& sweep, std::uint64_t shard);
 std::string sweep_path(const std::string& folder);
 std::string finished_path(const std::string& folder, const Sweep& sweep, std::uint64_t shard);
 std::string part_path(const std::string& folder, const Sweep& sweep, std::uint64_t shard);
-std::string capsules_path(const std::string& folder);
+std::string plan_files_path(const std::string& folder);
 
 std::string save(const Sweep& sweep);
 std::string save(const ShardResult& result);

@@ -76,7 +76,7 @@ class Shard {
         finished_path_(finished_path(command.folder, result_.sweep, result_.shard)),
         part_path_(part_path(command.folder, result_.sweep, result_.shard)) {
     campaign_.examples_max = kExamplesMax;
-    campaign_.out = capsules_path(command.folder);
+    campaign_.out = plan_files_path(command.folder);
     campaign_.on_interrupt = Campaign::OnInterrupt::kFinishRuns;
     // What is lost when the machine goes.
     campaign_.keep_every = Duration::seconds(3);

@@ -30,7 +30,7 @@
 namespace holdfast::tools {
 namespace {
 
-using real::LifeEnd;
+using real::ProcessEnd;
 using real::TracedEvent;
 using real::TraceReader;
 
@@ -47,13 +47,13 @@ std::string time_text(std::uint64_t seconds) {
   return {text, std::strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &parts)};
 }
 
-std::string end_text(const LifeEnd& end) {
+std::string end_text(const ProcessEnd& end) {
   switch (end.kind) {
-    case LifeEnd::Kind::kNone:
+    case ProcessEnd::Kind::kNone:
       return "still running, or killed";
-    case LifeEnd::Kind::kEnded:
+    case ProcessEnd::Kind::kEnded:
       return fmt::format("ended at {} with exit code {}", time_text(end.at), end.number);
-    case LifeEnd::Kind::kAborted:
+    case ProcessEnd::Kind::kAborted:
       break;
   }
   const char* name = ::sigabbrev_np(static_cast<int>(end.number));
@@ -296,7 +296,7 @@ class TraceJudges {
 
   std::vector<std::string> properties() const {
     std::vector<std::string> names;
-    for (const properties::PropertyInfo* info : judge_set_.sitting())
+    for (const properties::PropertyInfo* info : judge_set_.active_properties())
       if (counts(info->name)) names.emplace_back(info->name);
     return names;
   }

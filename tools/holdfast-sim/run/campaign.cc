@@ -15,13 +15,13 @@
 #include "tools/common/build.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/progress_line.h"
-#include "tools/holdfast-sim/base/capsule.h"
+#include "tools/holdfast-sim/base/plan_file_writer.h"
 #include "tools/holdfast-sim/base/pool.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/run/fault_coverage.h"
 #include "tools/holdfast-sim/run/guide.h"
 #include "tools/holdfast-sim/run/report.h"
-#include "tools/holdfast-sim/run/strikes.h"
 
 namespace holdfast::tools {
 namespace {
@@ -231,8 +231,8 @@ class Loop {
         failed.seed,
         line_of(campaign_.choice));
     const std::string path =
-        fmt::format("{}/{}", campaign_.out, decision_file_name(campaign_.choice, failed.seed));
-    const std::string problem = write_capsule(path, *plan, failed.record, about);
+        fmt::format("{}/{}", campaign_.out, plan_file_name(campaign_.choice, failed.seed));
+    const std::string problem = write_plan_file(path, *plan, failed.record, about);
     if (problem.empty()) {
       failed.file = path;
       return;
@@ -257,7 +257,7 @@ class Loop {
   // Runs.
   std::uint64_t before_stretch_ = 0;
   // Of the run in a worker.
-  Strikes watcher_;
+  FaultCoverage watcher_;
   // Its workers have copies of the above.
   std::optional<Pool> pool_;
 };
@@ -284,7 +284,7 @@ void print_banner(const Campaign& campaign, std::string_view seeds) {
   std::fflush(stdout);
 }
 
-std::string decision_file_name(const Choice& choice, std::uint64_t seed) {
+std::string plan_file_name(const Choice& choice, std::uint64_t seed) {
   const bool beyond = choice.profile == sim::Profile::kBeyond;
   return fmt::format("{}{}-{}.plan", choice.scenario->name, beyond ? "-beyond" : "", seed);
 }

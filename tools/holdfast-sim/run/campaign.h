@@ -22,7 +22,7 @@
 namespace holdfast::tools {
 
 class Guide;
-class Strikes;
+class FaultCoverage;
 struct CampaignResult;
 
 struct Campaign {
@@ -56,7 +56,7 @@ struct Campaign {
   // of seeds.
   Guide* guide = nullptr;
   // Optional.  Records which kinds of faults were injected.
-  Strikes* strikes = nullptr;
+  FaultCoverage* strikes = nullptr;
   // The folder into which the plan files of failures are written.
   std::string out = "holdfast-failures";
   // The name under which this program was started, quoted for the shell.
@@ -84,7 +84,7 @@ CampaignResult play(const Campaign& campaign, Summary before = {});
 void print_banner(const Campaign& campaign, std::string_view seeds);
 
 // Returns the name of the plan file for a seed, such as "swarm-17.plan".
-std::string decision_file_name(const Choice& choice, std::uint64_t seed);
+std::string plan_file_name(const Choice& choice, std::uint64_t seed);
 
 // Shrinks a failure that has a plan file, and writes the shrunk plan file beside the original.  An
 // error message says why no shrunk plan file was written.

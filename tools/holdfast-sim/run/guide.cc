@@ -18,8 +18,8 @@ constexpr std::ptrdiff_t kRunsMin = 5;
 constexpr std::size_t kStandIns = 2;
 // Setting up a world costs about so many events.
 constexpr std::uint64_t kEventsOfSetUp = 1000;
-// What an average run is worth.  One that is worth far more counts as Forecast::kWorthMax.
-constexpr std::int64_t kAverage = Forecast::kWorthMax / 16;
+// What an average run is worth.  One that is worth far more counts as PlanScorer::kWorthMax.
+constexpr std::int64_t kAverage = PlanScorer::kWorthMax / 16;
 constexpr std::uint64_t kStretchMin = 20;
 constexpr std::uint64_t kStretchMax = 10'000;
 
@@ -39,11 +39,11 @@ std::int64_t density(std::uint64_t reached, std::uint64_t events) {
 
 }  // namespace
 
-std::uint64_t Course::steered(std::uint64_t runs) const {
+std::uint64_t SteeringGoal::steered(std::uint64_t runs) const {
   return targets.empty() || runs <= learning ? 0 : std::min(runs / one_in, runs - learning);
 }
 
-void Guide::set(Course course) {
+void Guide::set(SteeringGoal course) {
   course_ = std::move(course);
   wanted_ = course_.targets;
   runs_ = 0;
@@ -95,7 +95,7 @@ void Guide::note(const SeedRecord& record) {
   }
   played_.push_back(
       {.seed = record.seed, .events = figures.counters.events, .points = figures.points});
-  if (played_.size() > Forecast::kLessonsMax) played_.pop_front();
+  if (played_.size() > PlanScorer::kLessonsMax) played_.pop_front();
 }
 
 Targets Guide::within_sight() const {
@@ -117,7 +117,7 @@ Targets Guide::within_sight() const {
 // Every target has the same worth to give, so a rare one gives more of it to each of its runs.
 void Guide::learn() {
   const Targets targets = within_sight();
-  std::vector<Forecast::Lesson> lessons;
+  std::vector<PlanScorer::TrainingExample> lessons;
   for (Played& run : played_) {
     if (run.traits.empty()) run.traits = traits_of(*plan_of(choice_, run.seed));
     lessons.push_back({.traits = &run.traits});
@@ -132,9 +132,9 @@ void Guide::learn() {
     for (std::size_t i = 0; i < lessons.size(); ++i)
       lessons[i].worth += densities[i] * to_give / sum;
   }
-  for (Forecast::Lesson& lesson : lessons)
-    lesson.worth = std::min(lesson.worth, Forecast::kWorthMax);
-  forecast_ = Forecast(lessons);
+  for (PlanScorer::TrainingExample& lesson : lessons)
+    lesson.worth = std::min(lesson.worth, PlanScorer::kWorthMax);
+  forecast_ = PlanScorer(lessons);
 }
 
 std::string Guide::summary() const {

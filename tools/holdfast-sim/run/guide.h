@@ -14,13 +14,13 @@
 
 #include "tools/holdfast-sim/base/choice.h"
 #include "tools/holdfast-sim/base/record.h"
-#include "tools/holdfast-sim/run/forecast.h"
+#include "tools/holdfast-sim/run/plan_scorer.h"
 #include "tools/holdfast-sim/run/targets.h"
 
 namespace holdfast::tools {
 
 // Says which runs of a campaign are steered, and toward which coverage points.
-struct Course {
+struct SteeringGoal {
   // The coverage points to steer toward.  If this set is empty, no run is steered.
   Targets targets;
   // The number of runs at the start that are not steered, and serve only as training data.
@@ -45,9 +45,9 @@ class Guide {
   explicit Guide(Choice choice) : choice_(std::move(choice)) {}
 
   // Sets what to steer toward, and counts runs from 0 again.  What the guide has learned is kept.
-  void set(Course course);
+  void set(SteeringGoal course);
 
-  const Course& course() const { return course_; }
+  const SteeringGoal& course() const { return course_; }
 
   // Trains on the runs passed to note() so far.  Returns the number of runs that may be played
   // before this function must be called again.
@@ -76,7 +76,7 @@ class Guide {
     std::uint64_t events = 0;
     scenarios::PointCounts points{};
     // The features of the run's plan, computed when they are first needed.
-    Traits traits{};
+    PlanFeatures traits{};
   };
 
   // How many times a group of runs reached a target, and the total number of events of those runs.
@@ -90,13 +90,13 @@ class Guide {
   void learn();
 
   Choice choice_;
-  Course course_;
+  SteeringGoal course_;
   // The targets of `course_` that have not been dropped.
   Targets wanted_;
   std::uint64_t runs_ = 0;
-  // The most recent runs, at most Forecast::kLessonsMax of them.
+  // The most recent runs, at most PlanScorer::kLessonsMax of them.
   std::deque<Played> played_;
-  Forecast forecast_;
+  PlanScorer forecast_;
   Yield plain_;
   Yield chosen_;
 };

@@ -8,7 +8,7 @@
 
 #include "protocol/env/hash.h"
 
-#include "tools/holdfast-sim/run/strikes.h"
+#include "tools/holdfast-sim/run/fault_coverage.h"
 
 namespace holdfast::tools {
 namespace {
@@ -46,42 +46,42 @@ TEST(Targets, AFileGoesByManyNames) {
 
 // 500 lessons with 50 traits of no meaning each.
 template <typename Worth>
-Forecast forecast_of(Worth worth) {
-  std::vector<Traits> all(500);
-  std::vector<Forecast::Lesson> lessons;
+PlanScorer forecast_of(Worth worth) {
+  std::vector<PlanFeatures> all(500);
+  std::vector<PlanScorer::TrainingExample> lessons;
   for (std::uint64_t i = 0; i < all.size(); ++i) {
     for (std::uint64_t trait = 0; trait < 50; ++trait)
       all[i].push_back(static_cast<std::int64_t>(mix(i, trait) % 100));
     lessons.push_back({.traits = &all[i], .worth = worth(all[i])});
   }
-  return Forecast(lessons);
+  return PlanScorer(lessons);
 }
 
-TEST(Forecast, FindsTheTraitsThatMatterAndTheirDirection) {
-  const Forecast forecast = forecast_of(
-      [](const Traits& t) { return t[7] > 60 && t[9] < 50 ? Forecast::kWorthMax : t[0]; });
+TEST(PlanScorer, FindsTheTraitsThatMatterAndTheirDirection) {
+  const PlanScorer forecast = forecast_of(
+      [](const PlanFeatures& t) { return t[7] > 60 && t[9] < 50 ? PlanScorer::kWorthMax : t[0]; });
   const auto worth = [&](std::int64_t seventh, std::int64_t ninth) {
-    Traits traits(50, 50);
+    PlanFeatures traits(50, 50);
     traits[7] = seventh;
     traits[9] = ninth;
     return forecast.worth(traits);
   };
   EXPECT_GT(worth(90, 10), worth(90, 90));
   EXPECT_GT(worth(90, 10), worth(10, 10));
-  EXPECT_TRUE(forecast_of([](const Traits&) { return 1000; }).empty());
+  EXPECT_TRUE(forecast_of([](const PlanFeatures&) { return 1000; }).empty());
 }
 
-TEST(Course, SteersItsShareAfterTheLearning) {
-  const Course fifth{.targets = {Point::kFillNop}, .learning = 200, .one_in = 5};
+TEST(SteeringGoal, SteersItsShareAfterTheLearning) {
+  const SteeringGoal fifth{.targets = {Point::kFillNop}, .learning = 200, .one_in = 5};
   EXPECT_EQ(fifth.steered(200), 0);
   EXPECT_EQ(fifth.steered(210), 10);
   EXPECT_EQ(fifth.steered(500), 100) << "also if a budget ends the campaign early";
-  EXPECT_EQ(Course().steered(500), 0);
+  EXPECT_EQ(SteeringGoal().steered(500), 0);
 }
 
 // Tells a guide of runs in which `reached` is reached with seven members, and only then.  Returns
 // in how many of 100 steered runs there are seven; a tenth of all seeds has.
-int sevens_when_steered(const Course& course, Point reached) {
+int sevens_when_steered(const SteeringGoal& course, Point reached) {
   const Choice choice{
       .scenario = scenarios::find_scenario("wipes"), .sim_time = {}, .settings = {}};
   Guide guide(choice);
@@ -103,7 +103,7 @@ int sevens_when_steered(const Course& course, Point reached) {
 
 TEST(Guide, ChoosesSeedsWhoseSettingsHaveLedThere) {
   const Point point = Point::kRecoveryDone;
-  Course course{.targets = {point}, .learning = 200};
+  SteeringGoal course{.targets = {point}, .learning = 200};
   EXPECT_GT(sevens_when_steered(course, point), 60);
   EXPECT_GT(sevens_when_steered(course, neighbours_of(point).front()), 60) << "or near there";
   EXPECT_LT(sevens_when_steered(course, Point::kFillNop), 25);
@@ -111,14 +111,14 @@ TEST(Guide, ChoosesSeedsWhoseSettingsHaveLedThere) {
   EXPECT_LT(sevens_when_steered(course, point), 25) << "it has been there";
 }
 
-TEST(Strikes, ACrashCountsWhenItsMemberIsDown) {
+TEST(FaultCoverage, ACrashCountsWhenItsMemberIsDown) {
   const scenarios::Scenario& duel = *scenarios::find_scenario("duel");
   const sim::Fault crash{.kind = sim::FaultKind::kCrashLost,
                          .at = {},
                          .duration = {},
                          .target = sim::Role::kRecovering};
-  Strikes worker;
-  Strikes all;
+  FaultCoverage worker;
+  FaultCoverage all;
   for (const auto moment : {sim::FaultMoment::kSkippedForTarget, sim::FaultMoment::kBegan}) {
     worker.on_fault({Instant(), moment, crash, NodeId{2}});
     all.add(worker.take());

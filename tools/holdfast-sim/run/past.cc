@@ -17,7 +17,7 @@ namespace {
 using Error = tl::unexpected<std::string>;
 
 // The same plan, played by the same core, gives the same run.
-std::string divergence_of(const PastCapsule& capsule, std::uint64_t fingerprint) {
+std::string divergence_of(const PastPlanFile& capsule, std::uint64_t fingerprint) {
   const auto& recording = capsule.file.recording;
   if (!binds(capsule.file) || *recording->fingerprint == fingerprint) return "";
   return fmt::format("{} says fingerprint {}, this run has {}",
@@ -26,9 +26,9 @@ std::string divergence_of(const PastCapsule& capsule, std::uint64_t fingerprint)
                      hex16(fingerprint));
 }
 
-SeedRecord play_capsule(const PastCapsule& capsule,
-                        StackPool& stacks,
-                        const scenarios::RunHooks& hooks) {
+SeedRecord play_plan_file(const PastPlanFile& capsule,
+                          StackPool& stacks,
+                          const scenarios::RunHooks& hooks) {
   const scenarios::RunPlan& plan = capsule.file.plan;
   SeedRecord record = record_of(0, plan.world.seed, run(plan, stacks, hooks));
   record.interrupted = hooks.interrupted();
@@ -40,13 +40,13 @@ SeedRecord play_capsule(const PastCapsule& capsule,
 
 }  // namespace
 
-tl::expected<std::vector<PastCapsule>, std::string> load_past(const std::string& folder,
-                                                              scenarios::Subjects subjects) {
+tl::expected<std::vector<PastPlanFile>, std::string> load_past(const std::string& folder,
+                                                               scenarios::Subjects subjects) {
   const auto paths = list_files(folder, "", ".plan");
   if (!paths) return Error(paths.error());
-  std::vector<PastCapsule> capsules;
+  std::vector<PastPlanFile> capsules;
   for (const std::string& path : *paths) {
-    auto file = load_decision_file(path, subjects);
+    auto file = load_plan_file(path, subjects);
     if (!file) return Error(file.error() + "; fix the file, or remove it from the folder");
     capsules.push_back(
         {.name = std::filesystem::path(path).filename(), .path = path, .file = std::move(*file)});
@@ -54,7 +54,7 @@ tl::expected<std::vector<PastCapsule>, std::string> load_past(const std::string&
   return capsules;
 }
 
-std::optional<std::vector<PastRun>> play_past(std::vector<PastCapsule> capsules,
+std::optional<std::vector<PastRun>> play_past(std::vector<PastPlanFile> capsules,
                                               unsigned jobs,
                                               const std::function<void(PastRun&)>& told) {
   std::vector<PastRun> past;
@@ -64,7 +64,7 @@ std::optional<std::vector<PastRun>> play_past(std::vector<PastCapsule> capsules,
       {.count = capsules.size(), .jobs = jobs, .here = is_debugged()},
       [&](std::uint64_t index, Pool::Dispatcher& dispatcher) {
         dispatcher.begins_run();
-        return play_capsule(capsules[index], stacks, hooks_of(dispatcher));
+        return play_plan_file(capsules[index], stacks, hooks_of(dispatcher));
       },
       [&](const Pool::Death& death) {
         return record_of_death(capsules[death.index].file.plan.world.seed, death.text, death.found);

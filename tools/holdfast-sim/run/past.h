@@ -16,7 +16,7 @@
 
 namespace holdfast::tools {
 
-struct PastCapsule {
+struct PastPlanFile {
   // The name of the file, such as "swarm-17.plan", and its path.
   std::string name;
   std::string path;
@@ -25,7 +25,7 @@ struct PastCapsule {
 
 // The plan file of a past failure, and the result of replaying it.
 struct PastRun {
-  PastCapsule capsule;
+  PastPlanFile capsule;
   SeedRecord record;
   // If not empty, the failure is quarantined and this text gives the reason (quarantine.h).
   std::string quarantined;
@@ -33,12 +33,12 @@ struct PastRun {
 
 // Loads every *.plan file in `folder`, sorted by name.  An error message names the file and the
 // line, and says what to do.
-tl::expected<std::vector<PastCapsule>, std::string> load_past(const std::string& folder,
-                                                              scenarios::Subjects subjects);
+tl::expected<std::vector<PastPlanFile>, std::string> load_past(const std::string& folder,
+                                                               scenarios::Subjects subjects);
 
 // Plays all files in worker processes, and calls `told` with each result, in order.  Returns
 // nullopt if the user interrupted the program.
-std::optional<std::vector<PastRun>> play_past(std::vector<PastCapsule> capsules,
+std::optional<std::vector<PastRun>> play_past(std::vector<PastPlanFile> capsules,
                                               unsigned jobs,
                                               const std::function<void(PastRun&)>& told);
 

@@ -128,7 +128,7 @@ Quarantine::Row* Quarantine::find(const std::function<bool(const QuarantineEntry
   return row == rows_.end() ? nullptr : &*row;
 }
 
-std::string Quarantine::excuse(const Suspect& suspect) {
+std::string Quarantine::excuse(const FailedRun& suspect) {
   const auto names_capsule = [&](const QuarantineEntry& entry) {
     return !entry.capsule.empty() && entry.capsule == suspect.capsule;
   };

@@ -40,7 +40,7 @@ struct QuarantineEntry {
 };
 
 // A failed run that is to be looked up in the quarantine.
-struct Suspect {
+struct FailedRun {
   std::string_view scenario;
   // The name of the run's plan file, without its folder.
   std::string_view capsule;
@@ -70,7 +70,7 @@ class Quarantine {
 
   // Returns the reason why the failure is quarantined, or an empty string if the failure counts.
   // Marks the matching entries as used.
-  std::string excuse(const Suspect& suspect);
+  std::string excuse(const FailedRun& suspect);
 
   // Returns one message, with file and line, for each entry that should be removed: because it has
   // expired, or because what it names no longer fails or does not exist.

@@ -231,7 +231,7 @@ std::string to_junit(const Report& report) {
                            ? properties::Profile::kBudget
                            : properties::Profile::kBeyond;
   for (const properties::PropertyInfo* info : report.subject->properties())
-    if (sits(*info, profile)) suite.add_property(info->name);
+    if (is_active(*info, profile)) suite.add_property(info->name);
   for (const std::string& name : report.passed)
     suite.add(name, "", {});
   std::set<std::string> told;

@@ -18,10 +18,10 @@
 #include "tools/holdfast-sim/explain/replay.h"
 #include "tools/holdfast-sim/explain/story.h"
 #include "tools/holdfast-sim/run/date.h"
+#include "tools/holdfast-sim/run/fault_coverage.h"
 #include "tools/holdfast-sim/run/guide.h"
 #include "tools/holdfast-sim/run/points.h"
 #include "tools/holdfast-sim/run/quarantine.h"
-#include "tools/holdfast-sim/run/strikes.h"
 
 namespace holdfast::tools {
 namespace {
@@ -33,10 +33,10 @@ std::string seeds_text(const Seeds& seeds) {
   return fmt::format("seeds {} to {}", seeds.first, seeds.first + seeds.count - 1);
 }
 
-tl::expected<Course, std::string> course_toward(const RunCommand& command) {
+tl::expected<SteeringGoal, std::string> course_toward(const RunCommand& command) {
   constexpr std::uint64_t kSeedsMin = 100;
   const std::uint64_t count = command.campaign.seeds.count;
-  Course course{.targets = {}, .learning = std::min(count / 2, Guide::kLearning)};
+  SteeringGoal course{.targets = {}, .learning = std::min(count / 2, Guide::kLearning)};
   for (const std::string& name : command.toward) {
     auto targets = find_target(name);
     if (!targets) return tl::unexpected(fmt::format("--toward: '{}' {}", name, targets.error()));
@@ -50,11 +50,12 @@ tl::expected<Course, std::string> course_toward(const RunCommand& command) {
 }
 
 // Most changes have files without points, and many have no others.
-tl::expected<Course, std::string> course_of_change(const RunCommand& command) {
+tl::expected<SteeringGoal, std::string> course_of_change(const RunCommand& command) {
   const auto list = read_text(command.changed, kListBytesMax);
   if (!list) return tl::unexpected("--changed: " + list.error());
   const std::uint64_t count = command.campaign.seeds.count;
-  Course course{.targets = {}, .learning = std::min(count / 2, Guide::kLearning), .one_in = 5};
+  SteeringGoal course{
+      .targets = {}, .learning = std::min(count / 2, Guide::kLearning), .one_in = 5};
   for (std::string path : split_lines(*list)) {
     path.erase(path.find_last_not_of(" \t\r") + 1);
     course.targets.merge(points_of_file(path));
@@ -82,8 +83,8 @@ std::string end_text(End end, const Campaign& campaign) {
 }
 
 bool wants_shrinking(const RunCommand& command) {
-  if (command.shrink == ShrinkWish::kOnTerminal) return ::isatty(STDOUT_FILENO) == 1;
-  return command.shrink == ShrinkWish::kYes;
+  if (command.shrink == ShrinkMode::kOnTerminal) return ::isatty(STDOUT_FILENO) == 1;
+  return command.shrink == ShrinkMode::kYes;
 }
 
 std::size_t item_count(const PlanSize& size) {
@@ -179,7 +180,7 @@ class Session {
     if (command.gate_faults) campaign_.strikes = &strikes_;
     campaign_.excuse = [this](const SeedRecord& record) {
       return quarantine_.excuse({.scenario = campaign_.choice.scenario->name,
-                                 .capsule = decision_file_name(campaign_.choice, record.seed),
+                                 .capsule = plan_file_name(campaign_.choice, record.seed),
                                  .record = record});
     };
   }
@@ -201,7 +202,7 @@ class Session {
     if (command_.first.empty()) return "";
     auto capsules = load_past(command_.first, campaign_.choice.subjects);
     if (!capsules) return "--first: " + capsules.error();
-    capsules_ = std::move(*capsules);
+    plan_files_ = std::move(*capsules);
     return "";
   }
 
@@ -211,7 +212,7 @@ class Session {
       print_text("this scenario has a bug planted in it: it is expected to fail\n");
     }
     std::fflush(stdout);
-    if (!play_capsules()) {
+    if (!play_plan_files()) {
       print_text("interrupted\n");
       return 128 + interrupt_signal();
     }
@@ -250,10 +251,10 @@ class Session {
     }
   }
 
-  bool play_capsules() {
+  bool play_plan_files() {
     if (command_.first.empty()) return true;
     auto past =
-        play_past(std::move(capsules_), campaign_.jobs, [this](PastRun& run) { tell(run); });
+        play_past(std::move(plan_files_), campaign_.jobs, [this](PastRun& run) { tell(run); });
     if (!past) return false;
     past_ = std::move(*past);
     print_text("saved plan files of {}: {}\n", command_.first, past_text(past_));
@@ -349,10 +350,10 @@ class Session {
   const RunCommand& command_;
   Campaign campaign_;
   Guide guide_;
-  Strikes strikes_;
+  FaultCoverage strikes_;
   scenarios::RunPlan first_plan_;
   Quarantine quarantine_;
-  std::vector<PastCapsule> capsules_;
+  std::vector<PastPlanFile> plan_files_;
   std::vector<PastRun> past_;
   Played played_;
 };

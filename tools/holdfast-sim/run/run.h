@@ -13,7 +13,7 @@
 
 namespace holdfast::tools {
 
-enum class ShrinkWish : std::uint8_t { kOnTerminal, kYes, kNo };
+enum class ShrinkMode : std::uint8_t { kOnTerminal, kYes, kNo };
 
 struct RunCommand {
   Campaign campaign;
@@ -22,13 +22,13 @@ struct RunCommand {
   // Optional.  The path of a file that lists known failures (quarantine.h).
   std::string quarantine;
   // Whether one failure of each kind is shrunk to a minimal plan.
-  ShrinkWish shrink = ShrinkWish::kOnTerminal;
+  ShrinkMode shrink = ShrinkMode::kOnTerminal;
   // The total real time that may be spent on shrinking.
   Duration shrink_budget = Duration::seconds(60);
   // If true, the command fails when a coverage point that is not tagged as rare was never reached.
   bool gate_points = false;
   // If true, the command fails when some kind of fault was never injected
-  // (tools/holdfast-sim/run/strikes.h).
+  // (tools/holdfast-sim/run/fault_coverage.h).
   bool gate_faults = false;
   // The coverage points and source files toward which the choice of seeds is steered (guide.h).
   std::vector<std::string> toward;

@@ -62,7 +62,7 @@ void examine_certificates(const real::Config& config, Findings& findings) {
   const std::int64_t now = std::time(nullptr);
   const char* const reload = "SIGHUP makes a member read the new file.";
   if (auto why = certificates.overlap(); !why.empty()) add(kWarning, std::move(why), reload);
-  if (auto why = certificates.untimely(now); !why.empty())
+  if (auto why = certificates.why_dates_invalid(now); !why.empty())
     return add(kProblem, std::move(why), reload);
   const std::vector<std::string> warnings = certificates.warnings(now);
   for (const std::string& warning : warnings)
@@ -102,7 +102,7 @@ Finding examine_start(const real::Config& config) {
             "was not examined, since the directory belongs to another user",
             "Run this command as the member's user as well."};
   }
-  const auto said = real::look_before_start(config);
+  const auto said = real::check_before_start(config);
   if (!said) return {kProblem, "start", said.error().text, "The member cannot start until then."};
   if (said->find("warning: ") == std::string::npos) return {kFine, "start", *said};
   return {kWarning, "start", *said, "Give the machine that address, or correct the file."};

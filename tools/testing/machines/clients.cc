@@ -32,11 +32,11 @@ void Clients::ask(const scenarios::Operation& operation) {
   const auto kind = std::ranges::find(definition_.calls, operation.call, &CallKind::name);
   HOLDFAST_REQUIRE(kind != definition_.calls.end(), operation.call);
   send(wishes_.emplace_back(
-      Wish{.kind = &*kind,
-           .key = operation.key,
-           .first_member = operation.node,
-           .arg = operation.arg,
-           .attempts_left = kind->role == Role::kWrite ? kAttemptsOfWrite : 1}));
+      PendingCall{.kind = &*kind,
+                  .key = operation.key,
+                  .first_member = operation.node,
+                  .arg = operation.arg,
+                  .attempts_left = kind->role == Role::kWrite ? kAttemptsOfWrite : 1}));
 }
 
 void Clients::ask_last(const CallKind& kind,
@@ -44,11 +44,11 @@ void Clients::ask_last(const CallKind& kind,
                        NodeId member,
                        std::function<void(const Call&)> done) {
   send(wishes_.emplace_back(
-      Wish{.kind = &kind, .key = key, .first_member = member, .done = std::move(done)}));
+      PendingCall{.kind = &kind, .key = key, .first_member = member, .done = std::move(done)}));
 }
 
 // Each attempt asks the next member first.
-NodeId Clients::member_for(const Wish& wish) const {
+NodeId Clients::member_for(const PendingCall& wish) const {
   const auto index = static_cast<int>(sim::index_of(wish.first_member)) + wish.attempts;
   const NodeId asked = sim::node_at(static_cast<unsigned>(index % cluster_.members()));
   const Node* const node = cluster_.node(asked);
@@ -56,7 +56,7 @@ NodeId Clients::member_for(const Wish& wish) const {
   return node->coordinator().value_or(asked);
 }
 
-void Clients::send(Wish& wish) {
+void Clients::send(PendingCall& wish) {
   const NodeId member = member_for(wish);
   ++wish.attempts;
   --wish.attempts_left;
@@ -68,7 +68,7 @@ void Clients::send(Wish& wish) {
   });
 }
 
-void Clients::repeat(Wish& wish) {
+void Clients::repeat(PendingCall& wish) {
   if (wish.attempts_left == 0) return;
   sim::World& world = cluster_.world();
   world.at(world.now() + kPauses[(wish.arg & kPauseBits) >> 2], [this, &wish] { send(wish); });
@@ -79,7 +79,7 @@ Instant Clients::stamp() {
   return stamped_;
 }
 
-void Clients::begin(Wish& wish, NodeId member) {
+void Clients::begin(PendingCall& wish, NodeId member) {
   const bool is_first = wish.number == 0;
   if (is_first) wish.number = history_.size() + 1;
   const CallKind& kind = *wish.kind;
@@ -125,7 +125,7 @@ void Clients::keep(const Attempt& attempt) {
 }
 
 void Clients::end(Attempt& attempt) {
-  Wish& wish = attempt.wish;
+  PendingCall& wish = attempt.wish;
   const Call& call = attempt.call;
   attempt.is_over = true;
   keep(attempt);

@@ -56,7 +56,7 @@ class Clients {
 
  private:
   // The state of one call across all its attempts.
-  struct Wish {
+  struct PendingCall {
     const CallKind* kind = nullptr;
     std::string key;
     NodeId first_member;
@@ -73,17 +73,17 @@ class Clients {
   };
 
   struct Attempt {
-    Wish& wish;
+    PendingCall& wish;
     // The copy of the call that is passed to the user's function.
     Call call;
     std::size_t line = 0;
     bool is_over = false;
   };
 
-  void send(Wish& wish);
-  void repeat(Wish& wish);
-  NodeId member_for(const Wish& wish) const;
-  void begin(Wish& wish, NodeId member);
+  void send(PendingCall& wish);
+  void repeat(PendingCall& wish);
+  NodeId member_for(const PendingCall& wish) const;
+  void begin(PendingCall& wish, NodeId member);
   void end(Attempt& attempt);
   void keep(const Attempt& attempt);
   Instant stamp();
@@ -93,7 +93,7 @@ class Clients {
   Story& story_;
   const MachineOf machine_of_;
   // These are deques because fibers and scheduled events hold references to their elements.
-  std::deque<Wish> wishes_;
+  std::deque<PendingCall> wishes_;
   std::deque<Attempt> attempts_;
   History history_;
   Instant stamped_;

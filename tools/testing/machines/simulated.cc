@@ -262,7 +262,7 @@ scenarios::RunResult Simulated::run(const RunPlan& plan,
                                     StackPool& stacks,
                                     const scenarios::RunHooks& hooks) const {
   const auto state_machines =
-      make_guests(definition_, properties_, make_determinism_guard_(definition_));
+      make_state_machines(definition_, properties_, make_determinism_guard_(definition_));
   return run_cluster(plan, stacks, hooks, {.state_machines = state_machines.get()});
 }
 

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/cluster/guest.h"
+#include "scenarios/cluster/state_machines.h"
 #include "scenarios/log_subject.h"
 #include "tools/testing/definition/definition.h"
-#include "tools/testing/machines/guest_run.h"
+#include "tools/testing/machines/state_machine_run.h"
 
 namespace holdfast::testing {
 

@@ -9,7 +9,7 @@
 
 #include <memory>
 
-#include "tools/testing/machines/guest_run.h"
+#include "tools/testing/machines/state_machine_run.h"
 
 namespace holdfast::tools {
 

@@ -11,9 +11,9 @@
 
 #include "sim/plan/text.h"
 
-#include "tools/holdfast-sim/base/capsule.h"
 #include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/load.h"
+#include "tools/holdfast-sim/base/plan_file_writer.h"
 #include "tools/holdfast-sim/base/play.h"
 #include "tools/holdfast-sim/base/pool.h"
 #include "tools/holdfast-sim/base/print.h"
@@ -81,7 +81,7 @@ Result explain(const tools::Choice& choice, const SeedRecord& record) {
   std::string text =
       fmt::format("{}, seed {} {}", name, record.seed, account_of(told, told.exit_code()));
   const std::string problem =
-      shrunk ? write_small_plan(*shrunk, file) : tools::write_capsule(file, plan, record, "");
+      shrunk ? write_small_plan(*shrunk, file) : tools::write_plan_file(file, plan, record, "");
   if (shrunk && told.story.empty()) {
     for (const std::string& line : tools::item_lines(shrunk->plan))
       text += "  " + line + "\n";
@@ -169,7 +169,7 @@ Result play_seeds(const Definition& simulation, std::uint64_t seeds) {
 
 Result play_file(const Definition& simulation, const std::string& path) {
   return with(simulation, [&](const Simulated&, scenarios::Subjects subjects) {
-    const auto file = tools::load_decision_file(path, subjects);
+    const auto file = tools::load_plan_file(path, subjects);
     if (!file) return failure(file.error());
     if (!file->skipped.empty())
       return failure(path + " has a line that this build cannot read: " + file->skipped.front());

@@ -11,7 +11,7 @@ namespace {
 using explore::Kind;
 
 // The audit tries that two histories with one digest go on alike.
-constexpr explore::Terms kTerms{
+constexpr explore::ExecutionOptions kTerms{
     .disks = explore::Disks::kSlow, .identity = explore::Identity::kState, .audit = true};
 // A process does not say which frames it will never need.
 constexpr explore::Reductions kReductions{.dead_frames = false, .idle_deliveries = true};
@@ -111,8 +111,8 @@ class ProtocolNodeFactory final : public explore::NodeFactory, public explore::O
 
   std::string start() const override { return {}; }
 
-  explore::Ruling judge(const std::string& memory,
-                        const explore::Observed& observed) const override {
+  explore::OracleState judge(const std::string& memory,
+                             const explore::Observed& observed) const override {
     using What = explore::Observed::What;
     const NodeId id = explore::id_of(observed.node);
     std::vector<Observation> observations;
@@ -161,7 +161,7 @@ explore::Model model_of(const Variant& variant) {
 }
 
 RunSummary summary_of(const Protocol& protocol,
-                      const std::vector<explore::Happened>& events,
+                      const std::vector<explore::PlayedEvent>& events,
                       sim::Observer* watcher,
                       sim::EventSink* sink) {
   using explore::id_of;
@@ -169,20 +169,21 @@ RunSummary summary_of(const Protocol& protocol,
   Instant at;
   // A page pairs a frame with its delivery by the frame's address.
   std::map<std::string, Frame> frames;
-  const auto show_frame = [&](sim::FrameMoment moment, const explore::Happened::Post& post) {
+  const auto show_frame = [&](sim::FrameMoment moment, const explore::PlayedEvent::Post& post) {
     Frame& frame = frames[post.frame];
     if (!frame) frame = std::make_shared<const std::string>(post.frame);
     recorder.on_frame({at, moment, id_of(post.from), id_of(post.to), frame});
   };
   for (std::uint64_t index = 0; index < events.size(); ++index) {
-    const explore::Happened& happened = events[index];
+    const explore::PlayedEvent& happened = events[index];
     const explore::Observed& observed = happened.observed;
     const Kind kind = happened.event.kind;
     const auto show_boot = [&](sim::LifeMoment moment) {
       recorder.on_life({at, moment, id_of(observed.node), observed.life});
     };
     at = at + Duration::milliseconds(1);
-    const explore::Happened::Post input{happened.event.frame.sender, happened.to, happened.frame};
+    const explore::PlayedEvent::Post input{
+        happened.event.frame.sender, happened.to, happened.frame};
     if (kind == Kind::kDuplicate) show_frame(sim::FrameMoment::kDuplicated, input);
     if (is_delivery(kind)) show_frame(sim::FrameMoment::kDelivered, input);
     if (kind == Kind::kBoot) show_boot(sim::LifeMoment::kBooted);
@@ -190,9 +191,9 @@ RunSummary summary_of(const Protocol& protocol,
     if (kind == Kind::kWipe) show_boot(sim::LifeMoment::kWiped);
     for (const explore::Seen& seen : observed.seen)
       recorder.on_event({0, at, id_of(observed.node), seen.kind, {}, seen.bytes});
-    for (const explore::Happened::Post& post : happened.sent)
+    for (const explore::PlayedEvent::Post& post : happened.sent)
       show_frame(sim::FrameMoment::kSent, post);
-    for (const explore::Happened::Post& post : happened.gone)
+    for (const explore::PlayedEvent::Post& post : happened.gone)
       if (kind == Kind::kCut) show_frame(sim::FrameMoment::kCut, post);
     recorder.on_world_event({.index = index, .time_ns = at.ns()});
   }

@@ -18,7 +18,7 @@ explore::Model model_of(const Variant& variant);
 // The timeline of events that have happened to such a model, and what the judges say of them.  Each
 // event takes one millisecond.  `watcher` and `sink` are passed to the RunRecorder.
 RunSummary summary_of(const Protocol& protocol,
-                      const std::vector<explore::Happened>& events,
+                      const std::vector<explore::PlayedEvent>& events,
                       sim::Observer* watcher = nullptr,
                       sim::EventSink* sink = nullptr);
 

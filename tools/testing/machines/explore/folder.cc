@@ -49,7 +49,7 @@ Folder Folder::of(std::string_view bytes) {
   Folder folder;
   if (bytes.empty()) return folder;
   Unpacker in(bytes);
-  folder.being_ = static_cast<Being>(in.number());
+  folder.being_ = static_cast<Existence>(in.number());
   for (std::uint64_t left = in.number(); left > 0; --left) {
     std::string name = in.text();
     folder.synced_.emplace(std::move(name), in.number());
@@ -66,7 +66,7 @@ Folder Folder::of(std::string_view bytes) {
 }
 
 void Folder::sync_parent() {
-  if (exists()) being_ = Being::kSynced;
+  if (exists()) being_ = Existence::kSynced;
 }
 
 std::optional<Folder::File> Folder::find(const std::string& name) const {
@@ -129,7 +129,7 @@ void Folder::add_survivors(const Names& names,
                            std::vector<std::string>& all) const {
   for (std::size_t choice = 0; all.size() <= most; ++choice) {
     Folder left;
-    left.being_ = Being::kSynced;
+    left.being_ = Existence::kSynced;
     std::size_t rest = choice;
     for (const auto& [name, file] : names) {
       const std::vector<std::string>& possible = files_[file];
@@ -156,7 +156,7 @@ std::vector<std::string> Folder::survivors(std::size_t most) const {
       add_once(possible, std::move(names));
     }
   }
-  if (being_ == Being::kUnsynced) all.emplace_back();
+  if (being_ == Existence::kUnsynced) all.emplace_back();
   return all;
 }
 

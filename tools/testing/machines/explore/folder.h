@@ -31,9 +31,9 @@ class Folder {
   // Deserialises a folder.  Requires: `bytes` was returned by bytes().
   static Folder of(std::string_view bytes);
 
-  bool exists() const { return being_ != Being::kAbsent; }
+  bool exists() const { return being_ != Existence::kAbsent; }
 
-  void make() { being_ = Being::kUnsynced; }
+  void make() { being_ = Existence::kUnsynced; }
 
   void sync_parent();
 
@@ -61,7 +61,7 @@ class Folder {
   std::vector<std::string> survivors(std::size_t most) const;
 
  private:
-  enum class Being : std::uint8_t { kAbsent, kUnsynced, kSynced };
+  enum class Existence : std::uint8_t { kAbsent, kUnsynced, kSynced };
 
   // An unsynced creation, rename or removal.  `from` is empty for a creation, and `to` for a
   // removal.
@@ -77,7 +77,7 @@ class Folder {
   void may_hold(File file, std::string contents);
   void add_survivors(const Names& names, std::size_t most, std::vector<std::string>& all) const;
 
-  Being being_ = Being::kAbsent;
+  Existence being_ = Existence::kAbsent;
   Names synced_;
   std::vector<Change> changes_;
   // The current names: `synced_` with all of `changes_` applied.

@@ -17,8 +17,8 @@
 
 #include "scenarios/explore/disk_image.h"
 #include "tools/testing/machines/explore/folder_port.h"
-#include "tools/testing/machines/explore/outlet.h"
 #include "tools/testing/machines/explore/packing.h"
+#include "tools/testing/machines/explore/port_gate.h"
 #include "tools/testing/machines/explore/reports.h"
 #include "tools/testing/machines/explore/trails.h"
 
@@ -79,7 +79,7 @@ std::string contents_text(const Folder& folder) {
 }  // namespace
 
 class NodeFactory::Member final : public explore::Actor,
-                                  private Outlet::Owner,
+                                  private PortGate::Owner,
                                   private Host::Watcher {
  public:
   Member(const NodeFactory& node_factory,
@@ -92,13 +92,13 @@ class NodeFactory::Member final : public explore::Actor,
         definition_(*setup_.definition),
         life_(life),
         image_(image),
-        outlet_(ports, *this),
-        lines_(outlet_, explore::id_of(node), life),
+        port_gate_(ports, *this),
+        lines_(port_gate_, explore::id_of(node), life),
         store_(std::make_shared<CheckedStore>(Contents::of(image).log)),
         files_(Folder::of(Contents::of(image).folder), setup_.tears),
         trails_(setup_.trusts_digest),
         node_(options_of(setup_, node),
-              Ports{ports.clock, outlet_, outlet_, ports.random, outlet_, &lines_},
+              Ports{ports.clock, port_gate_, port_gate_, ports.random, port_gate_, &lines_},
               store_,
               callbacks(),
               &node_factory.stacks_),
@@ -112,7 +112,7 @@ class NodeFactory::Member final : public explore::Actor,
   const StateMachine* machine() const { return host_.machine(); }
 
   void start() override {
-    begin([](explore::Life& life) { life.start(); }, kNoCrashWithin);
+    begin([](explore::NodeProcess& life) { life.start(); }, kNoCrashWithin);
     const auto cut_short = node_factory_.cut_short_.find(image_);
     const bool is_cut = cut_short != node_factory_.cut_short_.end() && !cut_short->second.empty();
     report(Report::kFound,
@@ -123,7 +123,7 @@ class NodeFactory::Member final : public explore::Actor,
   }
 
   void on_frame(const Frame& frame) override {
-    begin([frame](explore::Life& life) { life.deliver(frame); });
+    begin([frame](explore::NodeProcess& life) { life.deliver(frame); });
     step([&] {
       if (!sim::SimNonVoterNetwork::carries(frame)) {
         node_.on_frame(frame);
@@ -134,20 +134,20 @@ class NodeFactory::Member final : public explore::Actor,
   }
 
   void on_alarm() override {
-    begin([](explore::Life& life) { life.ring(); }, kNoCrashWithin);
+    begin([](explore::NodeProcess& life) { life.ring(); }, kNoCrashWithin);
     step([&] { node_.on_alarm(); });
   }
 
   void perform(Operation operation) override {
-    begin([operation](explore::Life& life) { life.perform(operation); });
+    begin([operation](explore::NodeProcess& life) { life.perform(operation); });
     step([&] {
-      if (operation.kind == kJob) return outlet_.release();
+      if (operation.kind == kJob) return port_gate_.release();
       node_.act([&] { operation.kind == kElect ? spawn_election() : spawn_call(operation); });
     });
   }
 
   void break_disk(bool done) override {
-    begin([done](explore::Life& life) { life.break_disk(done); });
+    begin([done](explore::NodeProcess& life) { life.break_disk(done); });
     files_.fail_next(done);
   }
 
@@ -171,7 +171,7 @@ class NodeFactory::Member final : public explore::Actor,
   StateName state_name() const override {
     StateHash hash;
     hash.add(trails_.with_trails([&] { return node_.state_name(); }));
-    outlet_.add_state(hash);
+    port_gate_.add_state(hash);
     hash.add(terms_);
     return hash.name();
   }
@@ -187,7 +187,7 @@ class NodeFactory::Member final : public explore::Actor,
 
   // A client may take a member for the coordinator that has ceased to be.
   explore::Kinds asks() const override {
-    unsigned kinds = outlet_.oldest() != nullptr ? explore::kinds_of(kJob) : 0;
+    unsigned kinds = port_gate_.oldest() != nullptr ? explore::kinds_of(kJob) : 0;
     if (!node_.is_ready()) return static_cast<explore::Kinds>(kinds);
     const bool votes = node_.image().metadata().status == Status::kVoting;
     if (votes && !is_electing_) kinds |= explore::kinds_of(kElect);
@@ -199,14 +199,14 @@ class NodeFactory::Member final : public explore::Actor,
     return static_cast<explore::Kinds>(kinds);
   }
 
-  bool ended() const override { return has_stopped_ && !outlet_.is_busy(); }
+  bool ended() const override { return has_stopped_ && !port_gate_.is_busy(); }
 
   // The oldest bulk job may have come as far as to any of its changes.
   std::vector<Image> survivors() const override {
     std::vector<Image> all;
     add_survivors(files_.folder(), {}, all);
-    if (outlet_.oldest() == nullptr || has_stopped_) return all;
-    const FolderPort::Done done = files_.run(*outlet_.oldest());
+    if (port_gate_.oldest() == nullptr || has_stopped_) return all;
+    const FolderPort::Done done = files_.run(*port_gate_.oldest());
     const std::string deeds = fmt::format("{}", fmt::join(done.deeds, ", "));
     for (const Folder& stage : done.stages)
       add_survivors(stage, deeds, all);
@@ -239,7 +239,7 @@ class NodeFactory::Member final : public explore::Actor,
   template <typename Again>
   void begin(Again again, bool holds = false) {
     if (!definition_.invariants.empty()) steps_.emplace_back(std::move(again));
-    outlet_.hold(holds || setup_.slow_files);
+    port_gate_.hold(holds || setup_.slow_files);
   }
 
   void step(const std::function<void()>& code) override {
@@ -251,17 +251,17 @@ class NodeFactory::Member final : public explore::Actor,
     tell_calls();
     tell_applied();
     if (!files_.unmodelled().empty()) unmodelled(files_.unmodelled());
-    if (outlet_.jobs_in_step() > kJobsInStepMax && !has_stopped_) {
+    if (port_gate_.jobs_in_step() > kJobsInStepMax && !has_stopped_) {
       unmodelled("passes crash points or starts disk jobs without end");
       node_.act([&] { node_.fail({.kind = StoreError::Kind::kIo, .text = "without end"}); });
     }
-    if (!outlet_.is_busy()) tell_instance();
-    outlet_.end_step();
+    if (!port_gate_.is_busy()) tell_instance();
+    port_gate_.end_step();
   }
 
   void on_stopped(const StoreError& error) {
     has_stopped_ = true;
-    outlet_.drop_held();
+    port_gate_.drop_held();
     if (!files_.unmodelled().empty()) return unmodelled(files_.unmodelled());
     if (files_.has_failed()) return;
     wrong(fmt::format("no_stop: member {} stops without a fault of its disk: {}",
@@ -281,7 +281,7 @@ class NodeFactory::Member final : public explore::Actor,
   void spawn_call(Operation operation) {
     const std::uint64_t number = setup_.number_of(operation);
     const std::uint64_t attempt = operation.kind == kRetry ? 1 + operation.serial : 0;
-    outlet_.record(EventKind::kAsked, {number, attempt}, {});
+    port_gate_.record(EventKind::kAsked, {number, attempt}, {});
     trails_.adopt({.high = number, .low = attempt}, [&] {
       node_.scheduler().spawn([this, number, attempt] { serve(number, attempt); });
     });
@@ -295,7 +295,7 @@ class NodeFactory::Member final : public explore::Actor,
     setup_.kind_of(setup_.place_of(number)).body(*host_.machine(), call);
     tell_calls();
     const auto outcome = static_cast<std::uint64_t>(call.outcome);
-    outlet_.record(EventKind::kAnswered, {number, attempt, outcome}, call.output);
+    port_gate_.record(EventKind::kAnswered, {number, attempt, outcome}, call.output);
     calls_.erase(open);
   }
 
@@ -309,7 +309,7 @@ class NodeFactory::Member final : public explore::Actor,
       }
       if (call.input == told) continue;
       told = call.input;
-      outlet_.record(
+      port_gate_.record(
           EventKind::kNoted, {static_cast<std::uint64_t>(Report::kInput), call.number}, told);
     }
   }
@@ -319,9 +319,9 @@ class NodeFactory::Member final : public explore::Actor,
     testing::Applied now = definition_.applied(*machine());
     if (told_applied_ && told_applied_->next == now.next && told_applied_->state == now.state)
       return;
-    outlet_.record(EventKind::kNoted,
-                   {static_cast<std::uint64_t>(Report::kApplied), now.next.value},
-                   now.state);
+    port_gate_.record(EventKind::kNoted,
+                      {static_cast<std::uint64_t>(Report::kApplied), now.next.value},
+                      now.state);
     told_applied_ = std::move(now);
   }
 
@@ -332,10 +332,10 @@ class NodeFactory::Member final : public explore::Actor,
         chained(object_name(), {.high = instance.member.value, .low = instance.coordinates});
     if (std::exchange(told_instance_, name) == name) return;
     if (!node_factory_.specimens_.contains(name))
-      node_factory_.specimens_.emplace(name, Specimen{life_, image_, steps_, instance});
-    outlet_.record(EventKind::kNoted,
-                   {static_cast<std::uint64_t>(Report::kInstance), name.high, name.low},
-                   {});
+      node_factory_.specimens_.emplace(name, InstanceReplay{life_, image_, steps_, instance});
+    port_gate_.record(EventKind::kNoted,
+                      {static_cast<std::uint64_t>(Report::kInstance), name.high, name.low},
+                      {});
   }
 
   StateName object_name() const {
@@ -402,7 +402,7 @@ class NodeFactory::Member final : public explore::Actor,
 
   void on_moment(std::string_view name) override {
     tell_calls();
-    outlet_.moment(name);
+    port_gate_.moment(name);
   }
 
   void add_survivors(const Folder& folder, const std::string& job, std::vector<Image>& all) const {
@@ -425,7 +425,7 @@ class NodeFactory::Member final : public explore::Actor,
   }
 
   void report(Report what, std::string_view text) {
-    outlet_.record(EventKind::kNoted, {static_cast<std::uint64_t>(what)}, text);
+    port_gate_.record(EventKind::kNoted, {static_cast<std::uint64_t>(what)}, text);
   }
 
   void wrong(const std::string& violation) { report(Report::kWrong, violation); }
@@ -440,7 +440,7 @@ class NodeFactory::Member final : public explore::Actor,
   const std::uint32_t life_;
   const Image image_;
   // Of this life, if there are invariants.
-  std::vector<std::function<void(explore::Life&)>> steps_;
+  std::vector<std::function<void(explore::NodeProcess&)>> steps_;
   bool is_leaving_ = false;
   bool has_stopped_ = false;
   bool is_electing_ = false;
@@ -451,7 +451,7 @@ class NodeFactory::Member final : public explore::Actor,
   std::optional<testing::Applied> told_applied_;
   StateName told_instance_;
   std::list<OpenCall> calls_;
-  Outlet outlet_;
+  PortGate port_gate_;
   sim::SimNonVoterNetwork lines_;
   std::shared_ptr<CheckedStore> store_;
   // survivors() runs a job on it, and is the last thing that is asked of a life.
@@ -461,7 +461,7 @@ class NodeFactory::Member final : public explore::Actor,
   Host host_;
 };
 
-explore::Terms terms_of(const Setup& setup) {
+explore::ExecutionOptions terms_of(const Setup& setup) {
   return {
       .disks = explore::Disks::kEager, .identity = explore::Identity::kState, .audit = setup.audit};
 }
@@ -482,11 +482,11 @@ std::unique_ptr<explore::Actor> NodeFactory::boot(explore::Node node,
 }
 
 const testing::Instance& NodeFactory::instance(const StateName& name) const {
-  Specimen& specimen = specimens_.at(name);
+  InstanceReplay& specimen = specimens_.at(name);
   if (specimen.alive) return specimen.instance;
   const explore::Node node = specimen.instance.member.value - 1u;
-  specimen.alive =
-      std::make_unique<explore::Life>(*this, node, specimen.life, specimen.image, terms_of(setup_));
+  specimen.alive = std::make_unique<explore::NodeProcess>(
+      *this, node, specimen.life, specimen.image, terms_of(setup_));
   const Member* const member = last_booted_;
   for (const auto& step : specimen.steps)
     step(*specimen.alive);

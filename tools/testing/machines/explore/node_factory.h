@@ -38,8 +38,8 @@
 namespace holdfast::scenarios::guest {
 
 // Returns the checker's settings for this setup.  Disk jobs complete within the step that submits
-// them, unless the member itself holds them back (tools/testing/machines/explore/outlet.h).
-explore::Terms terms_of(const Setup& setup);
+// them, unless the member itself holds them back (tools/testing/machines/explore/port_gate.h).
+explore::ExecutionOptions terms_of(const Setup& setup);
 
 // The maximum number of different folder states that one power failure may leave.  A state machine
 // that exceeds it is reported as not modelled.
@@ -73,18 +73,18 @@ class NodeFactory final : public explore::NodeFactory {
 
   // The steps that produced an instance, and a process that has replayed them to recreate the
   // instance.
-  struct Specimen {
+  struct InstanceReplay {
     std::uint32_t life = 0;
     explore::Image image;
-    std::vector<std::function<void(explore::Life&)>> steps;
+    std::vector<std::function<void(explore::NodeProcess&)>> steps;
     testing::Instance instance;
-    std::unique_ptr<explore::Life> alive = {};
+    std::unique_ptr<explore::NodeProcess> alive = {};
   };
 
   const Setup& setup_;
   const bool narrates_;
   mutable StackPool stacks_;
-  mutable std::map<StateName, Specimen> specimens_;
+  mutable std::map<StateName, InstanceReplay> specimens_;
   mutable const Member* last_booted_ = nullptr;
   // The description of the disk job that a crash interrupted, keyed by the disk image that the
   // crash left.

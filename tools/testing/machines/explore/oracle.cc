@@ -230,7 +230,7 @@ std::string Oracle::start() const {
   return Memory{.violation = {}, .log = log_.start(), .calls = {}}.bytes();
 }
 
-explore::Ruling Oracle::judge(const std::string& memory, const Observed& observed) const {
+explore::OracleState Oracle::judge(const std::string& memory, const Observed& observed) const {
   Memory now = Memory::of(memory);
   if (now.violation.empty()) now.violation = check_log(now, observed);
   if (now.violation.empty()) now.violation = take(now, observed);
@@ -242,7 +242,7 @@ std::string Oracle::check_log(Memory& memory, const Observed& observed) const {
   for (const Seen& seen : observed.seen)
     if (auto theirs = for_the_log(seen)) part.seen.push_back(std::move(*theirs));
   if (part.seen.empty() && part.what == Observed::What::kStep) return {};
-  explore::Ruling ruling = log_.judge(memory.log, part);
+  explore::OracleState ruling = log_.judge(memory.log, part);
   memory.log = std::move(ruling.memory);
   if (ruling.violation.empty()) return {};
   return ruling.violation + " (this is a fault of holdfast itself; please report it)";

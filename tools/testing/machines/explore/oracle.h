@@ -49,8 +49,8 @@ class Oracle final : public explore::Oracle {
   std::string start() const override;
 
   // Once a violation has been found, it is kept in the memory and reported for all later steps too.
-  explore::Ruling judge(const std::string& memory,
-                        const explore::Observed& observed) const override;
+  explore::OracleState judge(const std::string& memory,
+                             const explore::Observed& observed) const override;
 
   const Reached& reached() const { return reached_; }
 

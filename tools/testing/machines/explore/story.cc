@@ -18,7 +18,7 @@ class Teller {
  public:
   explicit Teller(const Setup& setup) : setup_(setup) {}
 
-  void take(const explore::Happened& happened) {
+  void take(const explore::PlayedEvent& happened) {
     const explore::SystemEvent& event = happened.event;
     member_ = 1 + (is_delivery(event.kind) ? happened.to : event.node);
     life_ = happened.observed.life;
@@ -136,9 +136,9 @@ class Teller {
 }  // namespace
 
 std::vector<std::string> story_of(const Setup& setup,
-                                  const std::vector<explore::Happened>& events) {
+                                  const std::vector<explore::PlayedEvent>& events) {
   Teller teller(setup);
-  for (const explore::Happened& happened : events)
+  for (const explore::PlayedEvent& happened : events)
     teller.take(happened);
   return std::move(teller).lines();
 }

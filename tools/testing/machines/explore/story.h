@@ -15,6 +15,7 @@ namespace holdfast::scenarios::guest {
 
 // Returns the timeline, with one line for each thing that happened.  The initial boots and the
 // first election are omitted.
-std::vector<std::string> story_of(const Setup& setup, const std::vector<explore::Happened>& events);
+std::vector<std::string> story_of(const Setup& setup,
+                                  const std::vector<explore::PlayedEvent>& events);
 
 }  // namespace holdfast::scenarios::guest

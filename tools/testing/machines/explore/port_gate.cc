@@ -1,4 +1,4 @@
-#include "tools/testing/machines/explore/outlet.h"
+#include "tools/testing/machines/explore/port_gate.h"
 
 #include <string>
 #include <utility>
@@ -28,7 +28,7 @@ void record_words(Tracer& tracer, const explore::Seen& seen, Taken... taken) {
 }  // namespace
 
 template <typename Effect>
-void Outlet::emit(Effect effect) {
+void PortGate::emit(Effect effect) {
   if (is_gated_) {
     delayed_.emplace_back(std::move(effect));
   } else {
@@ -36,13 +36,13 @@ void Outlet::emit(Effect effect) {
   }
 }
 
-void Outlet::send(NodeId to, Frame frame) {
+void PortGate::send(NodeId to, Frame frame) {
   emit([this, to, frame = std::move(frame)] { ports_.network.send(to, frame); });
 }
 
-void Outlet::record(EventKind kind,
-                    std::initializer_list<std::uint64_t> words,
-                    std::string_view bytes) {
+void PortGate::record(EventKind kind,
+                      std::initializer_list<std::uint64_t> words,
+                      std::string_view bytes) {
   owner_.on_record(kind, words);
   if (!is_gated_) return ports_.tracer.record(kind, words, bytes);
   emit([this, seen = explore::Seen{.kind = kind, .words = words, .bytes = std::string(bytes)}] {
@@ -50,7 +50,7 @@ void Outlet::record(EventKind kind,
   });
 }
 
-void Outlet::submit(Lane lane, Job job, Done done) {
+void PortGate::submit(Lane lane, Job job, Done done) {
   if (lane == Lane::kCommit) {
     return emit([this, job = std::move(job), done = std::move(done)]() mutable {
       pass_on(Lane::kCommit, std::move(job), std::move(done));
@@ -62,7 +62,7 @@ void Outlet::submit(Lane lane, Job job, Done done) {
   });
 }
 
-void Outlet::pass_on(Lane lane, Job job, Done done) {
+void PortGate::pass_on(Lane lane, Job job, Done done) {
   if (jobs_in_step_++ == 0) {
     ports_.tracer.record(EventKind::kNoted, {static_cast<std::uint64_t>(Report::kBusy)});
   }
@@ -73,7 +73,7 @@ void Outlet::pass_on(Lane lane, Job job, Done done) {
   });
 }
 
-void Outlet::moment(std::string_view name) {
+void PortGate::moment(std::string_view name) {
   record(EventKind::kMoment, {0}, name);
   const auto open = [this] {
     is_gated_ = false;
@@ -91,7 +91,7 @@ void Outlet::moment(std::string_view name) {
 }
 
 // The job runs together with its end: the checker has no crash between the two.
-void Outlet::release() {
+void PortGate::release() {
   if (is_released_ || held_.empty()) return;
   is_released_ = true;
   const auto finish = [this] {
@@ -106,16 +106,16 @@ void Outlet::release() {
       Lane::kBulk, [] {}, finish);
 }
 
-void Outlet::drop_held() {
+void PortGate::drop_held() {
   emit([this] { held_.clear(); });
 }
 
-void Outlet::end_step() {
+void PortGate::end_step() {
   if (is_busy() || std::exchange(jobs_in_step_, 0) == 0) return;
   ports_.tracer.record(EventKind::kNoted, {static_cast<std::uint64_t>(Report::kIdle)});
 }
 
-void Outlet::add_state(StateHash& hash) const {
+void PortGate::add_state(StateHash& hash) const {
   hash.add(held_.size());
   for (const Held& held : held_)
     hash.add(held.name);

@@ -17,34 +17,34 @@
 namespace holdfast::tools {
 
 // The feature vector of a plan.  Its length and order are the same for all plans.
-using Traits = std::vector<std::int64_t>;
+using PlanFeatures = std::vector<std::int64_t>;
 
 // Returns the features of a plan: its settings, and its number of faults and operations of each
 // kind.  The seed is not a feature.
-Traits traits_of(const scenarios::RunPlan& plan);
+PlanFeatures traits_of(const scenarios::RunPlan& plan);
 
-class Forecast {
+class PlanScorer {
  public:
   static constexpr std::int64_t kWorthMax = 1 << 16;
   static constexpr std::size_t kLessonsMax = 2000;
 
-  struct Lesson {
-    const Traits* traits = nullptr;
+  struct TrainingExample {
+    const PlanFeatures* traits = nullptr;
     // The score that this training example achieved, from 0 to kWorthMax.
     std::int64_t worth = 0;
   };
 
   // Creates an untrained model, which gives all plans the same score.
-  Forecast() = default;
+  PlanScorer() = default;
 
   // Trains a model on the examples `lessons`.  Differences that are small enough to be random get
   // no rule.  Requires: there are at most kLessonsMax examples.
-  explicit Forecast(std::span<const Lesson> lessons);
+  explicit PlanScorer(std::span<const TrainingExample> lessons);
 
   bool empty() const { return rules_.empty(); }
 
   // Returns the predicted score.  Scores are meaningful only in comparison with each other.
-  std::int64_t worth(const Traits& traits) const;
+  std::int64_t worth(const PlanFeatures& traits) const;
 
  private:
   struct Rule {

@@ -1,4 +1,4 @@
-#include "tools/holdfast-sim/run/forecast.h"
+#include "tools/holdfast-sim/run/plan_scorer.h"
 
 #include <algorithm>
 #include <array>
@@ -45,8 +45,8 @@ struct Split {
 // What is still unexplained of each lesson, and the lessons in the order of each trait.
 class Fit {
  public:
-  explicit Fit(std::span<const Forecast::Lesson> lessons) : lessons_(lessons) {
-    for (const Forecast::Lesson& lesson : lessons)
+  explicit Fit(std::span<const PlanScorer::TrainingExample> lessons) : lessons_(lessons) {
+    for (const PlanScorer::TrainingExample& lesson : lessons)
       rest_.push_back(lesson.worth);
     for (std::size_t trait = 0; trait < lessons.front().traits->size(); ++trait) {
       auto& order = orders_.emplace_back();
@@ -96,7 +96,7 @@ class Fit {
     return best;
   }
 
-  std::span<const Forecast::Lesson> lessons_;
+  std::span<const PlanScorer::TrainingExample> lessons_;
   std::vector<std::int64_t> rest_;
   // Empty for a trait that all have in common.
   std::vector<std::vector<std::pair<std::int64_t, std::size_t>>> orders_;
@@ -104,8 +104,8 @@ class Fit {
 
 }  // namespace
 
-Traits traits_of(const scenarios::RunPlan& plan) {
-  Traits traits;
+PlanFeatures traits_of(const scenarios::RunPlan& plan) {
+  PlanFeatures traits;
   sim::visit_knobs(plan.world, [&](const sim::Knob& knob, const auto& field) {
     if (knob.unit != sim::KnobUnit::kSeed) traits.push_back(sim::load_knob(field));
   });
@@ -133,7 +133,7 @@ Traits traits_of(const scenarios::RunPlan& plan) {
   return traits;
 }
 
-Forecast::Forecast(std::span<const Lesson> lessons) {
+PlanScorer::PlanScorer(std::span<const TrainingExample> lessons) {
   HOLDFAST_REQUIRE(lessons.size() <= kLessonsMax, lessons.size());
   if (lessons.empty()) return;
   Fit fit(lessons);
@@ -147,7 +147,7 @@ Forecast::Forecast(std::span<const Lesson> lessons) {
   }
 }
 
-std::int64_t Forecast::worth(const Traits& traits) const {
+std::int64_t PlanScorer::worth(const PlanFeatures& traits) const {
   std::int64_t sum = 0;
   for (const Rule& rule : rules_)
     if (traits[rule.trait] > rule.above) sum += rule.adds;

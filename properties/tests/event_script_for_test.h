@@ -1,7 +1,7 @@
 #pragma once
 
-// Lets a test write a sequence of events by hand and see what the judges report.  The class Story
-// holds a JudgeSet, and has one method with typed arguments for each common event.
+// Lets a test write a sequence of events by hand and see what the judges report.  The class
+// EventScript holds a JudgeSet, and has one method with typed arguments for each common event.
 
 #include <algorithm>
 #include <cstdint>
@@ -46,13 +46,13 @@ struct Directory {
   std::vector<Record> records;
 };
 
-class Story {
+class EventScript {
  public:
-  explicit Story(std::vector<NodeId> ids = {{1}, {2}, {3}},
-                 std::size_t quorum = 2,
-                 Profile profile = Profile::kBudget,
-                 std::uint64_t key_positions = 1 << 16,
-                 std::size_t founders = 0)
+  explicit EventScript(std::vector<NodeId> ids = {{1}, {2}, {3}},
+                       std::size_t quorum = 2,
+                       Profile profile = Profile::kBudget,
+                       std::uint64_t key_positions = 1 << 16,
+                       std::size_t founders = 0)
       : judge_set_(std::make_unique<JudgeSet>(
             Members{
                 .ids = ids, .quorum = quorum, .founders = founders, .key_positions = key_positions},

@@ -1,8 +1,8 @@
 #pragma once
 
-// A cache of running node processes (Life objects), indexed by their current local state.  With a
-// cached process, the model checker can try another event in that state without replaying the
-// node's history from its boot.
+// A cache of running node processes (NodeProcess objects), indexed by their current local state.
+// With a cached process, the model checker can try another event in that state without replaying
+// the node's history from its boot.
 
 #include <cstddef>
 #include <memory>
@@ -14,17 +14,17 @@
 
 namespace holdfast::explore {
 
-class Spares {
+class ProcessCache {
  public:
   // Removes and returns a process that is in the state `local`.  Returns null if none is cached.
-  std::unique_ptr<Life> take(LocalState local) {
+  std::unique_ptr<NodeProcess> take(LocalState local) {
     Place& place = place_of(local);
     if (place.local != local) return nullptr;
     return std::move(place.life);
   }
 
   // Caches a process that is in the state `local`.  This may evict another process.
-  void keep(LocalState local, std::unique_ptr<Life> life) {
+  void keep(LocalState local, std::unique_ptr<NodeProcess> life) {
     place_of(local) = {.local = local, .life = std::move(life)};
   }
 
@@ -34,7 +34,7 @@ class Spares {
 
   struct Place {
     LocalState local = 0;
-    std::unique_ptr<Life> life;
+    std::unique_ptr<NodeProcess> life;
   };
 
   Place& place_of(LocalState local) { return places_[local % kPlaces]; }

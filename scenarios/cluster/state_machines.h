@@ -20,11 +20,11 @@ class Cluster;
 
 // The state machine instances of one run, and the clients that call them.  This object outlives the
 // cluster, and observes all of the cluster's events.
-class Guests : public sim::Observer {
+class StateMachines : public sim::Observer {
  public:
   // Creates the state machine for a member that boots, and returns its host.  May be called before
   // begin().  on_life() reports when the member's process ends.
-  virtual std::unique_ptr<Host> move_in(NodeId id, Node& node, Files& files) = 0;
+  virtual std::unique_ptr<Host> create_host(NodeId id, Node& node, Files& files) = 0;
 
   // Called before the first event of the simulated world.
   virtual void begin(Cluster& cluster) = 0;

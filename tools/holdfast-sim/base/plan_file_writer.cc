@@ -1,4 +1,4 @@
-#include "tools/holdfast-sim/base/capsule.h"
+#include "tools/holdfast-sim/base/plan_file_writer.h"
 
 #include <fmt/format.h>
 
@@ -21,10 +21,10 @@ void add_trail(SeedRecord& record, const scenarios::RunPlan& plan, StackPool& st
   record.trail = recorder.trail();
 }
 
-std::string write_capsule(const std::string& path,
-                          const scenarios::RunPlan& plan,
-                          const SeedRecord& record,
-                          std::string_view about) {
+std::string write_plan_file(const std::string& path,
+                            const scenarios::RunPlan& plan,
+                            const SeedRecord& record,
+                            std::string_view about) {
   const std::uint64_t digest = subject_of(plan).code_digest();
   scenarios::Recording recording{.core = source_hash(digest), .trail = record.trail};
   if (record.crash.empty()) recording.fingerprint = record.figures.fingerprint;

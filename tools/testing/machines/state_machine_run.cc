@@ -1,4 +1,4 @@
-#include "tools/testing/machines/guest_run.h"
+#include "tools/testing/machines/state_machine_run.h"
 
 #include <algorithm>
 #include <map>
@@ -23,7 +23,7 @@ constexpr std::string_view kStandbysAgree = "standbys_agree";
 constexpr std::string_view kRecovers = "recovers";
 constexpr std::string_view kKeepsRunning = "keeps_running";
 // How Host::stop() begins its text.
-constexpr std::string_view kOwnStop = "the state machine stopped: ";
+constexpr std::string_view kUserStop = "the state machine stopped: ";
 
 // How long a member that was struck at a moment stays down.
 constexpr Duration kDown = Duration::milliseconds(20);
@@ -42,21 +42,22 @@ bool is_aimed_at(std::uint32_t strike, std::string_view moment) {
 // Sees no event; the run objects through it.
 class Voice final : public properties::Judge {
  public:
-  Voice(const PropertyInfo& info, const properties::Bench& bench) : Judge(info, {}, bench) {}
+  Voice(const PropertyInfo& info, const properties::JudgeContext& context)
+      : Judge(info, {}, context) {}
 
   void on_event(const properties::Event&) override {}
 };
 
-class GuestRun final : public scenarios::Guests {
+class StateMachineRun final : public scenarios::StateMachines {
  public:
-  GuestRun(const Definition& definition,
-           std::span<const PropertyInfo> properties,
-           std::unique_ptr<DeterminismGuard> determinism_guard)
+  StateMachineRun(const Definition& definition,
+                  std::span<const PropertyInfo> properties,
+                  std::unique_ptr<DeterminismGuard> determinism_guard)
       : definition_(definition),
         properties_(properties),
         determinism_guard_(std::move(determinism_guard)) {}
 
-  std::unique_ptr<Host> move_in(NodeId id, Node& node, Files& files) override {
+  std::unique_ptr<Host> create_host(NodeId id, Node& node, Files& files) override {
     node.log().record_calls([this] { return ++log_calls_; });
     Room& room = rooms_.try_emplace(id, *this, id).first->second;
     auto host = std::make_unique<Host>(node, files, kFolder, definition_.make, &room);
@@ -68,9 +69,9 @@ class GuestRun final : public scenarios::Guests {
     cluster_ = &cluster;
     clients_.emplace(definition_, cluster, story_, [this](NodeId id) { return machine_of(id); });
     for (const PropertyInfo& info : properties_) {
-      auto voice = std::make_unique<Voice>(info, cluster.judge_set().bench());
+      auto voice = std::make_unique<Voice>(info, cluster.judge_set().context());
       voices_[info.name] = voice.get();
-      cluster.judge_set().seat(std::move(voice));
+      cluster.judge_set().add_judge(std::move(voice));
     }
   }
 
@@ -146,7 +147,7 @@ class GuestRun final : public scenarios::Guests {
  private:
   // One member, over all its lives.
   struct Room final : Host::Watcher {
-    Room(GuestRun& of, NodeId member) : run(of), id(member) {}
+    Room(StateMachineRun& of, NodeId member) : run(of), id(member) {}
 
     void on_note(std::string_view text) override { record(EventKind::kNoted, text); }
 
@@ -164,7 +165,7 @@ class GuestRun final : public scenarios::Guests {
       host->node().ports().tracer.record(kind, {end ? end->value : kNoPosition}, text);
     }
 
-    GuestRun& run;
+    StateMachineRun& run;
     const NodeId id;
     // Null while it is down.
     Host* host = nullptr;
@@ -235,7 +236,7 @@ class GuestRun final : public scenarios::Guests {
   bool is_over_ = false;
 };
 
-std::uint64_t GuestRun::disk_errors(NodeId id) const {
+std::uint64_t StateMachineRun::disk_errors(NodeId id) const {
   using enum sim::DiskFault;
   std::uint64_t errors = 0;
   for (const auto fault :
@@ -245,9 +246,9 @@ std::uint64_t GuestRun::disk_errors(NodeId id) const {
 }
 
 // Only an error of the disk in this very life is a reason for a state machine to stop.
-void GuestRun::on_stop(const sim::TraceEvent& event) {
-  const bool is_own = event.bytes.starts_with(kOwnStop);
-  const std::string_view reason = event.bytes.substr(is_own ? kOwnStop.size() : 0);
+void StateMachineRun::on_stop(const sim::TraceEvent& event) {
+  const bool is_own = event.bytes.starts_with(kUserStop);
+  const std::string_view reason = event.bytes.substr(is_own ? kUserStop.size() : 0);
   story_.add_stop(event.at, event.node, reason);
   if (!is_own || disk_errors(event.node) != rooms_.at(event.node).errors_at_boot) return;
   stopped_.emplace(
@@ -262,7 +263,7 @@ void GuestRun::on_stop(const sim::TraceEvent& event) {
 
 // The step goes on to its end, since a fiber that was held here would show the others a state that
 // production never has.  But nothing that the step asked of the disk happens.
-void GuestRun::strike(NodeId id, std::string_view moment) {
+void StateMachineRun::strike(NodeId id, std::string_view moment) {
   sim::World& world = cluster_->world();
   const auto key = sim::KeyedRandom(world.options().seed).at("strike").at(++strikes_);
   const sim::PowerLoss power{
@@ -284,7 +285,7 @@ void GuestRun::strike(NodeId id, std::string_view moment) {
   });
 }
 
-void GuestRun::compare_states() {
+void StateMachineRun::compare_states() {
   for (const Instance& instance : instances_) {
     Applied now = definition_.applied(*instance.machine);
     const auto first = states_.find(now.next);
@@ -308,7 +309,7 @@ void GuestRun::compare_states() {
 }
 
 // Reads come first: they show what the faults have left, before a write can cover it.
-void GuestRun::begin_last_calls(sim::NodeSet core) {
+void StateMachineRun::begin_last_calls(sim::NodeSet core) {
   const auto write = std::ranges::find(definition_.calls, Role::kWrite, &CallKind::role);
   for (const CallKind& kind : definition_.calls) {
     if (kind.role != Role::kRead) continue;
@@ -324,7 +325,7 @@ void GuestRun::begin_last_calls(sim::NodeSet core) {
   next_round();
 }
 
-void GuestRun::next_round() {
+void StateMachineRun::next_round() {
   sim::World& world = cluster_->world();
   const Task* open = nullptr;
   for (Task& task : tasks_) {
@@ -346,7 +347,7 @@ void GuestRun::next_round() {
 }
 
 // Empty, or which member of the core is behind another.
-std::string GuestRun::laggard() const {
+std::string StateMachineRun::laggard() const {
   if (!definition_.applied) return "";
   std::optional<std::pair<Position, NodeId>> least;
   std::optional<std::pair<Position, NodeId>> most;
@@ -369,7 +370,7 @@ std::string GuestRun::laggard() const {
                      most->first.value);
 }
 
-void GuestRun::give_up(const Task* task) {
+void StateMachineRun::give_up(const Task* task) {
   is_over_ = true;
   const std::string when =
       fmt::format("{} s after the last fault has ended, ", kRecoveryMax.ns() / 1'000'000'000);
@@ -417,11 +418,11 @@ std::vector<PropertyInfo> properties_of(const Definition& definition) {
   return all;
 }
 
-std::unique_ptr<scenarios::Guests> make_guests(
+std::unique_ptr<scenarios::StateMachines> make_state_machines(
     const Definition& definition,
     std::span<const PropertyInfo> properties,
     std::unique_ptr<DeterminismGuard> determinism_guard) {
-  return std::make_unique<GuestRun>(definition, properties, std::move(determinism_guard));
+  return std::make_unique<StateMachineRun>(definition, properties, std::move(determinism_guard));
 }
 
 }  // namespace holdfast::testing

@@ -17,7 +17,7 @@ namespace holdfast::tools {
 // at least once.  A fault belongs to up to three categories: its kind (such as "crash_torn"), its
 // class together with the role that it targets (such as "crashes aimed at recovering"), and
 // "crashes within a step".
-class Strikes final : public sim::Observer {
+class FaultCoverage final : public sim::Observer {
  public:
   void on_event(const sim::TraceEvent&) override {}
 

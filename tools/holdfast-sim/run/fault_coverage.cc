@@ -1,4 +1,4 @@
-#include "tools/holdfast-sim/run/strikes.h"
+#include "tools/holdfast-sim/run/fault_coverage.h"
 
 #include <variant>
 #include <vector>
@@ -31,12 +31,12 @@ std::vector<std::string> sorts_of(const sim::Fault& fault) {
 
 }  // namespace
 
-void Strikes::note(const sim::Fault& fault, bool struck) {
+void FaultCoverage::note(const sim::Fault& fault, bool struck) {
   for (const std::string& sort : sorts_of(fault))
     struck_[sort] |= struck;
 }
 
-void Strikes::on_fault(const sim::FaultNote& note) {
+void FaultCoverage::on_fault(const sim::FaultNote& note) {
   const sim::Fault& fault = note.fault;
   const bool began = note.moment == sim::FaultMoment::kBegan;
   if (began && ends_life(fault)) armed_[note.node] = fault;
@@ -46,7 +46,7 @@ void Strikes::on_fault(const sim::FaultNote& note) {
 }
 
 // A crash has struck when its member is down.
-void Strikes::on_life(const sim::LifeNote& note) {
+void FaultCoverage::on_life(const sim::LifeNote& note) {
   using sim::LifeMoment;
   if (note.moment == LifeMoment::kPaused || note.moment == LifeMoment::kResumed) return;
   const auto armed = armed_.extract(note.node);
@@ -54,7 +54,7 @@ void Strikes::on_life(const sim::LifeNote& note) {
   if (armed && crashed) this->note(armed.mapped(), true);
 }
 
-std::string Strikes::take() {
+std::string FaultCoverage::take() {
   std::string text;
   for (const auto& [sort, struck] : struck_)
     text += fmt::format("{}{}\n", struck ? '+' : '-', sort);
@@ -63,13 +63,13 @@ std::string Strikes::take() {
   return text;
 }
 
-void Strikes::add(const std::string& taken) {
+void FaultCoverage::add(const std::string& taken) {
   for (const std::string& line : split_lines(taken))
     struck_[line.substr(1)] |= line.front() == '+';
 }
 
-std::string Strikes::missed(const scenarios::Scenario& scenario, sim::Profile profile) const {
-  Strikes expected;
+std::string FaultCoverage::missed(const scenarios::Scenario& scenario, sim::Profile profile) const {
+  FaultCoverage expected;
   for (const sim::FaultInfo& kind : sim::kFaultCatalogue) {
     if (scenario.draw != scenarios::draw_swarm) break;
     if (kind.kind == sim::FaultKind::kBitFlip && profile == sim::Profile::kDefault) continue;

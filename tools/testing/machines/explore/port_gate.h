@@ -22,7 +22,7 @@
 
 namespace holdfast::scenarios::guest {
 
-class Outlet final : public Network, public Disk, public Tracer {
+class PortGate final : public Network, public Disk, public Tracer {
  public:
   class Owner {
    public:
@@ -39,7 +39,7 @@ class Outlet final : public Network, public Disk, public Tracer {
   };
 
   // The objects behind `ports`, and `owner`, must outlive this object.
-  Outlet(const Ports& ports, Owner& owner) : ports_(ports), owner_(owner) {}
+  PortGate(const Ports& ports, Owner& owner) : ports_(ports), owner_(owner) {}
 
   void send(NodeId to, Frame frame) override;
   void submit(Lane lane, Job job, Done done) override;

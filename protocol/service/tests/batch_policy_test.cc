@@ -1,12 +1,12 @@
-#include "protocol/service/gathering.h"
+#include "protocol/service/batch_policy.h"
 
 #include <gtest/gtest.h>
 
 namespace holdfast::protocol_service {
 namespace {
 
-TEST(Gathering, WhoIsAloneWaitsForNobody) {
-  Gathering gathering;
+TEST(BatchPolicy, WhoIsAloneWaitsForNobody) {
+  BatchPolicy gathering;
   for (int i = 0; i < 5; ++i) {
     gathering.note(1);
     EXPECT_TRUE(gathering.is_enough(1));
@@ -14,8 +14,8 @@ TEST(Gathering, WhoIsAloneWaitsForNobody) {
   }
 }
 
-TEST(Gathering, WaitsUntilMostAreBack) {
-  Gathering gathering;
+TEST(BatchPolicy, WaitsUntilMostAreBack) {
+  BatchPolicy gathering;
   gathering.note(64);
   gathering.begin();
   gathering.note(1);
@@ -24,14 +24,14 @@ TEST(Gathering, WaitsUntilMostAreBack) {
   EXPECT_TRUE(gathering.is_enough(45));
 }
 
-TEST(Gathering, DoesNotWaitForCrowds) {
-  Gathering gathering;
+TEST(BatchPolicy, DoesNotWaitForCrowds) {
+  BatchPolicy gathering;
   gathering.note(10'000);
-  EXPECT_TRUE(gathering.is_enough(Gathering::kEnough));
+  EXPECT_TRUE(gathering.is_enough(BatchPolicy::kEnough));
 }
 
-TEST(Gathering, ForgetsThoseThatStayAway) {
-  Gathering gathering;
+TEST(BatchPolicy, ForgetsThoseThatStayAway) {
+  BatchPolicy gathering;
   gathering.note(64);
   for (int i = 0; i < 3; ++i) {
     EXPECT_FALSE(gathering.is_enough(1));
@@ -41,14 +41,14 @@ TEST(Gathering, ForgetsThoseThatStayAway) {
   EXPECT_TRUE(gathering.is_enough(1));
 }
 
-TEST(Gathering, WaitsLongerForMore) {
-  Gathering gathering;
+TEST(BatchPolicy, WaitsLongerForMore) {
+  BatchPolicy gathering;
   gathering.note(4);
-  const Duration for_few = gathering.patience();
+  const Duration for_few = gathering.wait_max();
   gathering.note(20);
-  EXPECT_GT(gathering.patience(), for_few);
+  EXPECT_GT(gathering.wait_max(), for_few);
   gathering.note(10'000);
-  EXPECT_EQ(gathering.patience(), Gathering::kPatienceMax);
+  EXPECT_EQ(gathering.wait_max(), BatchPolicy::kWaitMax);
 }
 
 }  // namespace

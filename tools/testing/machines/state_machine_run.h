@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "properties/facts/judge.h"
-#include "scenarios/cluster/guest.h"
+#include "scenarios/cluster/state_machines.h"
 #include "tools/testing/definition/definition.h"
 
 namespace holdfast::testing {
@@ -28,8 +28,9 @@ std::vector<properties::PropertyInfo> properties_of(const Definition& definition
 
 // Creates the state machines and clients for one run.  `properties` must be
 // properties_of(definition), and both must outlive the result.  `determinism_guard` may be null.
-std::unique_ptr<scenarios::Guests> make_guests(const Definition& definition,
-                                               std::span<const properties::PropertyInfo> properties,
-                                               std::unique_ptr<DeterminismGuard> determinism_guard);
+std::unique_ptr<scenarios::StateMachines> make_state_machines(
+    const Definition& definition,
+    std::span<const properties::PropertyInfo> properties,
+    std::unique_ptr<DeterminismGuard> determinism_guard);
 
 }  // namespace holdfast::testing

@@ -19,10 +19,10 @@ void add_trail(SeedRecord& record, const scenarios::RunPlan& plan, StackPool& st
 
 // Writes the plan file to `path`.  The comment at the top of the file describes the violation and
 // ends with the text `about`.  Returns an error message, or an empty string on success.
-std::string write_capsule(const std::string& path,
-                          const scenarios::RunPlan& plan,
-                          const SeedRecord& record,
-                          std::string_view about);
+std::string write_plan_file(const std::string& path,
+                            const scenarios::RunPlan& plan,
+                            const SeedRecord& record,
+                            std::string_view about);
 
 // Returns a line that says whether the replayed run `record` failed in the same way as the
 // `recorded` run.  Returns an empty string if the recording names no violated property.

@@ -17,14 +17,14 @@
 
 namespace holdfast::protocol_service {
 
-class Gathering {
+class BatchPolicy {
  public:
   // A batch of this size never waits, because the cost of a frame and a sync is small for each of
   // its appends.
   static constexpr std::size_t kEnough = 64;
-  static constexpr Duration kPatienceMax = Duration::milliseconds(2);
+  static constexpr Duration kWaitMax = Duration::milliseconds(2);
   // The waiting time that is allowed for each expected append.
-  static constexpr Duration kPatienceEach = Duration::microseconds(32);
+  static constexpr Duration kWaitPerAppend = Duration::microseconds(32);
 
   // Reports how many appends are waiting or in progress now.
   void note(std::size_t appends) { most_.front() = std::max(most_.front(), appends); }
@@ -35,8 +35,8 @@ class Gathering {
   }
 
   // The longest time that the oldest append of a batch may wait.
-  Duration patience() const {
-    return std::min(kPatienceEach * static_cast<std::int64_t>(expected()), kPatienceMax);
+  Duration wait_max() const {
+    return std::min(kWaitPerAppend * static_cast<std::int64_t>(expected()), kWaitMax);
   }
 
   // Reports that the waiting batch has started.
