@@ -315,7 +315,7 @@ void add_status(CLI::App& app, Output& output, const std::function<void(int)>& d
   arguments->deadline = "1s";
   CLI::App* command =
       add_command(app, "status", "Say whether appends work, and show every member", *arguments);
-  command->add_flag("--json", arguments->json, "Print one JSON object (docs/operate/deploy.md)");
+  command->add_flag("--json", arguments->json, "Print one JSON object (docs/operate/monitor.md)");
   const CLI::Option* const watch =
       command->add_flag("--watch")->description("Refresh the status every second, until Ctrl-C");
   command->footer(

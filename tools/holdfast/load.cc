@@ -239,7 +239,7 @@ void add_bench_command(CLI::App& app, const std::function<void(int exit_code)>& 
                    arguments->timeline,
                    "Write the latencies of each second to FILE, one line per second")
       ->option_text("FILE");
-  command->add_flag("--json", arguments->json, "Print one JSON object (docs/operate/deploy.md)");
+  command->add_flag("--json", arguments->json, "Print one JSON object");
   command->footer(kLoadFooter);
   command->callback([=] { done(bench(*arguments)); });
 }

@@ -42,7 +42,7 @@ constexpr const char* kFooter =
     "directory, 5 in use, 6 the cluster refused, 7 no answer in time, 8 outcome unknown, 10 the\n"
     "disk failed, 11 the disk is full, 12 what was rescued contradicts itself, 13 doctor found\n"
     "a problem, 141 broken pipe on standard output.\n"
-    "docs/operate/deploy.md says what to do.";
+    "docs/reference/exit-codes.md says what to do.";
 
 holdfast::tools::Manual manual() {
   return {

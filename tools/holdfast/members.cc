@@ -506,7 +506,7 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
       ->required();
 
   const auto removing = changes("remove", "Remove members");
-  removing.first->add_option("ID", removing.second->remove, "Their ids")->required();
+  removing.first->add_option("ID", removing.second->remove, "The members' ids")->required();
 
   const auto cancelling =
       add("cancel", "Stop a change after its present step", [](const MemberArguments& arguments) {

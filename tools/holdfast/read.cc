@@ -315,7 +315,7 @@ void add_read(CLI::App& app, Output& output, const std::function<void(int)>& don
                     arguments->local,
                     "Read what this member has learned, without asking the others first");
   command->add_flag(
-      "--json", arguments->json, "Print one JSON object per entry (docs/operate/deploy.md)");
+      "--json", arguments->json, "Print one JSON object per entry (docs/reference/commands.md)");
   command->footer(kReadFooter);
   command->callback([=, &output] { done(run_read(*arguments, *command, output)); });
 }
@@ -332,7 +332,7 @@ void add_tail(CLI::App& app, Output& output, const std::function<void(int)>& don
   command->add_option("--poll", arguments->poll, "How long to wait when there are no new entries")
       ->capture_default_str();
   command->add_flag(
-      "--json", arguments->json, "Print one JSON object per entry (docs/operate/deploy.md)");
+      "--json", arguments->json, "Print one JSON object per entry (docs/reference/commands.md)");
   command->footer(kTailFooter);
   command->callback([=, &output] { done(tail(*arguments, *command, output)); });
 }

@@ -34,7 +34,7 @@ using Purpose = RetentionRequest::Purpose;
 constexpr const char* kRetentionFooter =
     "These settings belong to the log, and need `holdfast upgrade --finish`.  Each command can be\n"
     "repeated.  Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no answer in time\n"
-    "(after both nothing was changed), 8 outcome unknown: repeat it.";
+    "(in both cases nothing was changed), 8 outcome unknown: repeat it.";
 
 struct RetentionArguments : CommonArguments {
   std::optional<std::string> age;

@@ -38,7 +38,7 @@ constexpr const char* kFooter =
     "Exit codes: 0 ended by a signal, 2 bad usage or configuration, 3 damaged directory, 4\n"
     "directory of another member, 5 directory in use, 9 cannot listen, 10 the disk failed, 11\n"
     "the disk is full, 12 its log differs from the other members' logs.\n"
-    "docs/operate/deploy.md says what to do.";
+    "docs/reference/exit-codes.md says what to do.";
 
 int exit_with(ExitCode code) {
   return static_cast<int>(code);
@@ -81,7 +81,7 @@ int main(int argc, char** argv) {
   CLI::App app("holdfastd: one member of a holdfast log", "holdfastd");
   app.set_version_flag("--version", holdfast::tools::version_line("holdfastd"));
   std::string file;
-  app.add_option("--config", file, "The member's configuration (docs/operate/deploy.md)")
+  app.add_option("--config", file, "The member's configuration (docs/reference/configuration.md)")
       ->required();
   holdfast::real::DaemonOptions options;
   options.extras.build = {.version = holdfast::tools::version(),

@@ -213,7 +213,7 @@ def run(arguments):
             time.sleep(0.2)
             for member in cluster.ended():
                 code = cluster.processes.pop(member).returncode
-                print(f"member {member} ended with exit code {code} (docs/operate/deploy.md); the end of its log:\n"
+                print(f"member {member} ended with exit code {code} (docs/reference/exit-codes.md); the end of its log:\n"
                       f"{cluster.last_lines(member)}", file=sys.stderr, flush=True)
             if not cluster.processes:
                 raise ClusterError("all members have ended")
