@@ -1,4 +1,7 @@
-"""The manual describes today's product in plain English: README.md and the pages below docs/."""
+"""The manual describes today's product in plain English: README.md and the pages below docs/.
+
+Its links lead somewhere, also in the package, and so do the names of pages in other files.
+"""
 
 import itertools
 import posixpath
@@ -35,6 +38,10 @@ _CODE = re.compile(r"`[^`]*`")
 _LINK = re.compile(r"\]\(([^()\s]+)\)")
 _HEADING = re.compile(r"#{1,6} +(.*?)\s*$")
 _ANCHOR = re.compile(r'<a (?:id|name)="([^"]+)"')
+# A page as it is named in the repository, or where the package installs docs/.
+_NAMED_PAGE = re.compile(r"(?:(?<![\w/.-])docs|/usr/share/doc/holdfast)/([\w/.-]+\.md)\b")
+# These hold what earlier releases printed, inputs of fuzzers, or made-up pages.
+_NOT_READ = ("tools/promises/0.", "tools/fuzz/corpus/", "tools/lint/lint_test.py")
 
 
 def is_page(path: str) -> bool:
@@ -75,6 +82,9 @@ def wrong_with_link(tree: Tree, page: str, target: str) -> str | None:
     file = posixpath.normpath(posixpath.join(posixpath.dirname(page), path)) if path else page
     if file not in tree.files and not any(f.startswith(file + "/") for f in tree.files):
         return f"{target} leads to no file; name one that exists"
+    if page.startswith("docs/") and not file.startswith("docs/"):
+        return (f"{target} leaves docs/, so it leads nowhere in the package; "
+                "name the file without a link")
     if anchor and file.endswith(".md") and anchor not in anchors_of(tree.read(file)):
         return f"{target} leads to no heading of {file}; name one that exists"
     return None
@@ -115,6 +125,19 @@ def check_page(tree: Tree, path: str) -> Iterator[Finding]:
                           f"{len(line)} columns; wrap prose at {COLUMNS_MAX}")
 
 
+def check_named_pages(tree: Tree, path: str) -> Iterator[Finding]:
+    text = (tree.root / path).read_text(encoding="utf-8", errors="replace")
+    if is_page(path):
+        text = _LINK.sub("]", text)  # check_page() reports these
+    for found in _NAMED_PAGE.finditer(text):
+        if f"docs/{found[1]}" not in tree.files:
+            yield Finding(path, text.count("\n", 0, found.start()) + 1, "doc-link",
+                          f"{found[0]} is no page of the manual; name one that exists")
+
+
 def check(tree: Tree) -> Iterator[Finding]:
-    for path in filter(is_page, tree.files):
-        yield from check_page(tree, path)
+    for path in tree.files:
+        if is_page(path):
+            yield from check_page(tree, path)
+        if not path.startswith(_NOT_READ):
+            yield from check_named_pages(tree, path)

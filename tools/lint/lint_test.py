@@ -374,7 +374,7 @@ class Trees(unittest.TestCase):
 
 
 class Documents(unittest.TestCase):
-    """The manual stays short, and about today's product."""
+    """The manual is about today's product, and its links lead somewhere."""
 
     FINE = """# A page
 
@@ -411,8 +411,19 @@ A replica answers `20 May 2020` and [links](docs/b.md#the-second-part-of-b), [fo
         for wrong in ("[a](docs/c.md)", "[a](docs/b.md#third)", "[a](#b)", "![a](docs/a.png)"):
             found = self.found(f"# A\n\n{wrong}\n")
             self.assertEqual(found, [("README.md", 3, "doc-link")], wrong)
-        below = {"docs/adr/0001.md": "[b](../b.md#b) [a](../../README.md#a)\n"}
-        self.assertEqual(self.found("# A\n", **below), [])
+        below = {"docs/adr/0001.md": "[b](../b.md#b)\n"}
+        self.assertEqual(self.found("[notes](storage/notes.md)\n", **below), [])
+
+    def test_a_link_out_of_the_packaged_folder(self) -> None:
+        outside = {"docs/adr/0001.md": "[a](../../README.md#a)\n"}
+        self.assertEqual(self.found("# A\n", **outside), [("docs/adr/0001.md", 1, "doc-link")])
+
+    def test_pages_that_other_files_name(self) -> None:
+        for name, text in (("tools/main.cc", '\nputs("see docs/b.md");\n'),
+                           ("tools/a.service", "\nfile:///usr/share/doc/holdfast/b.md\n")):
+            self.assertEqual(self.found("# A\n", **{name: text}), [])
+            self.assertEqual(self.found("# A\n", **{name: text.replace("b.md", "c.md")}),
+                             [(name, 2, "doc-link")])
 
     def test_sizes(self) -> None:
         self.assertEqual(self.found("word " * 21), [("README.md", 1, "doc-columns")])

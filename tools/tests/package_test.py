@@ -65,6 +65,17 @@ def check_manual(root, program, section):
     check(complete(file, program, *before, "/etc/host.con") == ["/etc/host.conf"], "a file is completed")
 
 
+def check_pages(folder):
+    """The package has every page of the manual, and every file that a page links to."""
+    docs = pathlib.Path(__file__).resolve().parents[2] / "docs"
+    for source in docs.rglob("*.md"):
+        page = folder / source.relative_to(docs)
+        check(page.is_file(), f"it has {page}")
+        prose = re.sub(r"(?s)```.*?```|`[^`\n]*`", "", page.read_text())
+        for target in re.findall(r"\]\((?!\w+:)([^()\s#]+)[^()\s]*\)", prose):
+            check((page.parent / target).exists(), f"it has {target}, to which {page} links")
+
+
 def without_comments(path):
     return "\n".join(line for line in path.read_text().splitlines() if not line.startswith("#"))
 
@@ -291,6 +302,7 @@ def main():
         there = {str(path.relative_to(root)) for path in root.rglob("*") if path.is_file()}
         check(there >= FILES, f"it has {FILES - there}")
         check(all(path.startswith(("usr/", "etc/holdfast/")) for path in there), f"it keeps to /usr and its configuration: {there}")
+        check_pages(root / "usr/share/doc/holdfast")
         for script in ("postinst", "prerm", "postrm"):
             run("sh", "-n", control / script)
         check_unit(root, root / "usr/bin/holdfastd")
