@@ -1,4 +1,4 @@
-# A workflow for a repository that holds holdfast, or is a fork of it: copy it to
+# A workflow for a repository that contains holdfast, or is a fork of it: copy it to
 # .github/workflows/simulation.yml.  docs/ci/README.md explains the flags.
 #
 # Values reach the shell through variables only, never by an expression inside a script, where the name of
@@ -24,7 +24,7 @@ defaults:
     shell: bash
 
 jobs:
-  # Every change: what failed before, then seeds of its own.
+  # For every change: the plan files of earlier failures, then seeds derived from the commit.
   change:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-latest
@@ -42,7 +42,7 @@ jobs:
         run: apt-get update && apt-get install -y --no-install-recommends --no-remove ca-certificates git sudo
       - uses: actions/checkout@v4
         with:
-          # The commit before; that of a pull request's merge is its base.
+          # Also fetch the parent commit, which for a pull request is its base.
           fetch-depth: 2
       - name: Build
         id: build
@@ -59,7 +59,7 @@ jobs:
           find ci/capsules -name '*.plan' -exec cp -t past {} +
           find holdfast-failures -name '*.plan' ! -name '*.small.plan' -exec cp -t past {} +
           touch ci/quarantine.txt
-          # A first commit has none before it.
+          # A first commit has no parent.
           git -c safe.directory="$PWD" diff --name-only HEAD^ HEAD > changed.txt || : > changed.txt
           "$SIM" run "$SCENARIO" --commit ci --seeds 1000 --budget 10m --shrink --changed changed.txt \
             --first past --quarantine ci/quarantine.txt \

@@ -13,12 +13,12 @@ spec:
   # The number of shards; SHARDS below is the same.
   completions: 8
   parallelism: 8
-  # Pods lost with their nodes count too.  A shard never loses more than a few seconds.
+  # Pods lost with their nodes count too.  A restarted shard loses a few seconds at most.
   backoffLimit: 100
   template:
     spec:
       restartPolicy: OnFailure
-      # On SIGTERM the runs under way end and are written down.
+      # On SIGTERM the runs in progress end, and their results are saved.
       terminationGracePeriodSeconds: 60
       securityContext:
         # The group of the image's user, who can then write to the volume.

@@ -1,10 +1,10 @@
-# The account of the sweep of kubernetes-job.yaml, when that is complete.
+# Merges the shards of kubernetes-job.yaml into one report.  Run it when that Job is complete.
 apiVersion: batch/v1
 kind: Job
 metadata:
   name: holdfast-merge
 spec:
-  # A sweep that found something makes this fail, and trying again finds the same.
+  # This Job fails if the sweep found a failure, so a retry would not help.
   backoffLimit: 0
   template:
     spec:

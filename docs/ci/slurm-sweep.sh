@@ -4,8 +4,8 @@
 #   sbatch --array=0-63 slurm-sweep.sh /shared/sweep-12 64 --scenario swarm --seeds 1000000
 #   holdfast-sim merge /shared/sweep-12        # when it is over
 #
-# The folder lies where all nodes see it; then comes the number of shards, which is not taken from
-# the array, so that a few tasks can be submitted again (--array=3,17).  All else goes to
+# The first argument is a folder that all nodes share.  The second is the number of shards; it is not taken
+# from the array, so that a few tasks can be submitted again (--array=3,17).  All other arguments go to
 # `holdfast-sim sweep`.  HOLDFAST_SIM names the program, if it is not in PATH.
 #
 #SBATCH --job-name=holdfast-sweep
@@ -27,7 +27,7 @@ shards=$2
 shift 2
 
 sweep=
-# Time is nearly up: what was played is written down, and the task goes back into the queue.
+# Time is nearly up: the results so far are saved, and the task goes back into the queue.
 put_back() {
   trap '' USR1
   kill -TERM "$sweep"
@@ -36,7 +36,7 @@ put_back() {
   exit 0
 }
 trap put_back USR1
-# A job that is cancelled is not queued again; it still ends in order.
+# A job that is cancelled is not queued again; it still saves its results.
 trap 'kill -TERM "$sweep"; wait "$sweep"' TERM
 
 "${HOLDFAST_SIM:-holdfast-sim}" sweep --shard "$SLURM_ARRAY_TASK_ID/$shards" --out "$folder" \
