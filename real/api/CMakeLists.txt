@@ -39,13 +39,15 @@ function(holdfast_stage)
   file(CONFIGURE OUTPUT ${HOLDFAST_API}/headers.txt CONTENT "${paths}")
   set(script ${PROJECT_SOURCE_DIR}/tools/cmake/StageHeaders.cmake)
   set(moved ${PROJECT_SOURCE_DIR}/real/api/moved_headers.txt)
+  set(renamed ${PROJECT_SOURCE_DIR}/real/api/renamed.txt)
   add_custom_command(
     OUTPUT ${HOLDFAST_API}/staged
     BYPRODUCTS ${copies}
     COMMAND ${CMAKE_COMMAND} -D FROM=${PROJECT_SOURCE_DIR} -D TO=${HOLDFAST_API}/include -D LIST=${HOLDFAST_API}/headers.txt
-            -D MOVED=${moved} ${ARG_OPTIONS} -P ${script}
+            -D MOVED=${moved} -D RENAMED=${renamed} ${ARG_OPTIONS} -P ${script}
     COMMAND ${CMAKE_COMMAND} -E touch ${HOLDFAST_API}/staged
-    DEPENDS ${headers} ${script} ${moved} ${PROJECT_SOURCE_DIR}/tools/cmake/HeaderPlace.cmake ${HOLDFAST_API}/headers.txt
+    DEPENDS ${headers} ${script} ${moved} ${renamed} ${PROJECT_SOURCE_DIR}/tools/cmake/HeaderPlace.cmake
+            ${HOLDFAST_API}/headers.txt
     VERBATIM
     COMMENT "Copying the headers of holdfast")
 endfunction()

@@ -1,4 +1,5 @@
-# cmake -D FROM=<root> -D TO=<folder> -D LIST=<file> -D MOVED=<file> [-D OLD_PATHS=ON] -P StageHeaders.cmake
+# cmake -D FROM=<root> -D TO=<folder> -D LIST=<file> -D MOVED=<file> -D RENAMED=<file> [-D OLD_PATHS=ON]
+#       -P StageHeaders.cmake
 #
 # Copies the headers that the file lists (paths from the root, a list of CMake's) so that programs of others can include
 # them whatever headers these have themselves: real/api/x.h becomes holdfast/x.h, tools/testing/x.h
@@ -6,6 +7,8 @@
 # compiler searches before any include folder.
 #
 # MOVED has lines "OLD: NEW" (real/api/moved_headers.txt): holdfast/detail/OLD leads to holdfast/detail/NEW.
+#
+# RENAMED lists aliases that are added to the copies (real/api/renamed.txt).
 #
 # OLD_PATHS: holdfast/PATH leads to holdfast/detail/PATH, and where a header has moved, so does holdfast/OLD.
 cmake_minimum_required(VERSION 3.25)
@@ -40,6 +43,17 @@ foreach(move IN LISTS moves)
   endif()
 endforeach()
 
+file(STRINGS ${RENAMED} aliases REGEX "^[^#]")
+foreach(alias IN LISTS aliases)
+  string(REGEX MATCH "^(.+): (.+): (([a-z]?).+ = .+)$" _ "${alias}")
+  set(declare "using")
+  if(NOT "${CMAKE_MATCH_4}" STREQUAL "")  # a function
+    set(declare "inline constexpr auto&")
+  endif()
+  string(APPEND aliases_of_${CMAKE_MATCH_1}
+    "\n// The name in release 0.1.0.\nnamespace ${CMAKE_MATCH_2} { ${declare} ${CMAKE_MATCH_3}; }\n")
+endforeach()
+
 set(written)
 foreach(header IN LISTS headers)
   holdfast_place(${header} copy)
@@ -72,7 +86,7 @@ foreach(header IN LISTS headers)
       endforeach()
     endif()
   endif()
-  write(${copy} "${content}")
+  write(${copy} "${content}${aliases_of_${header}}")
   list(APPEND written ${copy})
 endforeach()
 

@@ -68,7 +68,11 @@ MIXED = r"""
 #include "protocol/log.h"
 #include <holdfast/client.h>
 #include "real/client/client.h"
+#include "real/client/retry.h"
 int main() {
+  // Names of release 0.1.0.
+  [[maybe_unused]] const holdfast::Patience patience;
+  if (!holdfast::real::is_passing(holdfast::ErrorKind::kNoQuorum)) return 1;
   const holdfast::real::ClientOptions old;
   const holdfast::ClientOptions options = old;
   return static_cast<int>(options.members.size());
