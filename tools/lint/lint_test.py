@@ -175,7 +175,7 @@ class DevCheck(unittest.TestCase):
                           "storage/shelf.cc:7: readability-function-size:")
 
     def test_sources_compiled_together_are_still_checked_one_by_one(self):
-        self.replace("storage/CMakeLists.txt", "SOURCES shelf.cc", "TOGETHER SOURCES own.cc shelf.cc")
+        self.replace("storage/CMakeLists.txt", "SOURCES shelf.cc", "SOURCES own.cc shelf.cc")
         own = self.scratch / "storage/own.cc"
         self.addCleanup(own.unlink)
         own.write_text("namespace holdfast {\nnamespace {\n\nint tick(int Last) {\n  return Last;\n}\n\n"

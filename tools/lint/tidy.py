@@ -247,6 +247,8 @@ def _dead_files(tree):
     for_tests = test_headers(tree)
 
     def is_listed(path):
+        if f"${{PROJECT_SOURCE_DIR}}/{path}" in lists.get("tools/cmake", ""):
+            return True
         folder, name = path.rsplit("/", 1) if "/" in path else ("", path)
         while True:
             if re.search(rf"(?<![\w/.]){re.escape(name)}(?![\w.])", lists.get(folder, "")):

@@ -30,7 +30,8 @@ def hash_of(changes, *flags):
 
 class SourceHash(unittest.TestCase):
     def test_a_move_with_new_includes_and_comments_keeps_it(self):
-        moved = {"protocol/a.cc": None, "protocol/z/a.cc": '// A.\n#include "protocol/y/b.h"\nint a =\n  1;\n',
+        moved = {"protocol/a.cc": None,
+                 "protocol/z/a.cc": '// A.\n#include "protocol/y/b.h"\nint a =\n  1;\n',
                  "protocol/b.h": None, "protocol/y/b.h": TREE["protocol/b.h"]}
         self.assertEqual(hash_of(moved), hash_of({}))
 
@@ -39,7 +40,8 @@ class SourceHash(unittest.TestCase):
             self.assertNotEqual(hash_of({name: "changed"}), hash_of({}), name)
 
     def test_tests_and_scripts_do_not(self):
-        for name in ("properties/f_test.cc", "protocol/tests/g.h", "scenarios/script/e.cc", "tools/h.cc"):
+        for name in ("properties/f_test.cc", "protocol/tests/g.h", "scenarios/script/e.cc",
+                     "tools/h.cc"):
             self.assertEqual(hash_of({name: "changed"}), hash_of({}), name)
 
     def test_the_checker_counts_on_request(self):

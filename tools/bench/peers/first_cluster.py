@@ -5,10 +5,10 @@ first_cluster.py PACKAGE [--base FOLDER]
 
 Four machines (tools/tests/operator/machines.py) have the least of Debian 12, with systemd, openssl
 and ssh, and root can log in from `admin` to the others. Packages are downloaded beforehand.
-holdfast gets the commands of "A cluster on three machines" in docs/operate/deploy.md, and those that
-one of them prints. etcd gets those of its guides to clustering, security and authentication, with
-openssl for certificates. The time runs from the first command until the client `shop` has written.
-Then `audit` must be able to read, but not to write, and `shop` must not administer.
+holdfast gets the commands of "A cluster on three machines" in docs/operate/deploy.md, and those
+that one of them prints. etcd gets those of its guides to clustering, security and authentication,
+with openssl for certificates. The time runs from the first command until the client `shop` has
+written. Then `audit` must be able to read, but not to write, and `shop` must not administer.
 
 Takes root and debootstrap. FOLDER keeps the bare system for the next run.
 
