@@ -82,14 +82,16 @@ class ExplorableRelease final : public Explorable {
     const std::string upgraded = given.get("upgraded", "none");
     const auto members = upgraded == "none" ? sim::NodeSet() : sim::parse_nodes(upgraded);
     if (!members || !(*members - sim::NodeSet::first(MixedNodeFactory::kMembers)).empty()) {
-      return tl::unexpected("--upgraded takes members from 1 to 3, such as 1,3, or none");
+      return tl::unexpected(
+          std::string("--upgraded takes members from 1 to 3, such as 1,3, or none"));
     }
     // A schedule has the events of the script, and its budget counts them.
     ModelSettings settings = given;
     settings.values["budget"] = given.is_replay ? "crash=0" : kDefaultBudget;
     for (const std::string& item : given.list("budget")) {
       if (item.starts_with("change=")) {
-        return tl::unexpected("the members cannot change in this search; `run` changes them");
+        return tl::unexpected(
+            std::string("the members cannot change in this search; `run` changes them"));
       }
       settings.add_to_list("budget", item);
     }
