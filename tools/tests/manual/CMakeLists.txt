@@ -11,3 +11,13 @@ add_manual_test(first_client tutorial_test.py first-client.md)
 add_manual_test(references references.py)
 add_manual_test(grpc grpc_page_test.py)
 add_manual_test(change_authority change_authority_test.py)
+
+# The pages for users' test programs.  Debian's python3 is the one that has the module yaml.
+add_test(NAME manual_protocols
+  COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/protocols_page_test.py $<TARGET_FILE:primary_backup>)
+add_test(NAME manual_your_ci_state_machine
+  COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/your_ci_test.py $<TARGET_FILE:kv_store_test> state_machine)
+add_test(NAME manual_your_ci_protocol
+  COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/your_ci_test.py $<TARGET_FILE:primary_backup> protocol)
+set_tests_properties(manual_protocols manual_your_ci_state_machine manual_your_ci_protocol PROPERTIES
+  LABELS "sim;${once}" TIMEOUT 600 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)

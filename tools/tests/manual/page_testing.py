@@ -40,6 +40,13 @@ def commands_of(block):
     return list(zip(parts[1::2], parts[2::2]))
 
 
+def check_excerpt(block, file):
+    """The lines of the block are in this file of the repository; `// ...` marks a gap."""
+    source = iter(line.strip() for line in (ROOT / file).read_text().splitlines())
+    for line in map(str.strip, block.splitlines()):
+        check(line == "// ..." or line in source, f"{file} has this line, in order: {line}")
+
+
 def shows(shown, printed):
     """Whether a page's output describes the printed one.
 

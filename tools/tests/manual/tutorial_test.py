@@ -7,16 +7,10 @@ Every command is typed as it stands, except that its ports are moved to free one
 import re
 import sys
 
-from page_testing import ROOT, blocks_of, check, commands_of, new_shell
+from page_testing import ROOT, blocks_of, check, check_excerpt, commands_of, new_shell
 
 # The source of the C++ excerpts; the test `examples` builds and runs it.
 EXAMPLE = "tools/examples/copy_lines.cc"
-
-
-def check_excerpt(block):
-    source = iter(line.strip() for line in (ROOT / EXAMPLE).read_text().splitlines())
-    for line in map(str.strip, block.splitlines()):
-        check(line == "// ..." or line in source, f"{EXAMPLE} has this line, in order: {line}")
 
 
 def type_block(shell, block, positions):
@@ -45,7 +39,7 @@ def main():
             if language == "console":
                 type_block(shell, block, positions)
             elif language == "cpp":
-                check_excerpt(block)
+                check_excerpt(block, EXAMPLE)
             else:
                 name = re.fullmatch(r"Save this as `(.+)`:", before)
                 check(name, f"the page says where to save this block: {block}")
