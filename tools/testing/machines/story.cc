@@ -146,7 +146,8 @@ void Story::on_life(const sim::LifeNote& note) {
 std::string Story::tell(Instant until, const std::set<std::uint64_t>& shown) const {
   std::vector<const Line*> told;
   for (const Line& line : lines_) {
-    if (shown.contains(line.call) || (!line.is_last && line.at <= until)) told.push_back(&line);
+    const bool may_matter = line.at <= until && (!line.is_last || shown.empty());
+    if (shown.contains(line.call) || may_matter) told.push_back(&line);
   }
   const std::size_t all = told.size();
   if (all > kLinesMax)

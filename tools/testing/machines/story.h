@@ -31,7 +31,7 @@ class Story {
   std::size_t add(Instant at, std::string text);
 
   // Adds a line for an attempt of a call, and returns its index.  `is_last` marks one of the final
-  // calls that check liveness; such a call is printed only if it demonstrates the failure.
+  // calls that check liveness; such a call is left out if other calls demonstrate the failure.
   std::size_t add_call(Instant at, std::uint64_t call, bool is_last, std::string text);
 
   void extend(std::size_t line, const std::string& text) { lines_[line].text += text; }
