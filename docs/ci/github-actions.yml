@@ -61,8 +61,8 @@ jobs:
           touch ci/quarantine.txt
           # A first commit has no parent.
           git -c safe.directory="$PWD" diff --name-only HEAD^ HEAD > changed.txt || : > changed.txt
-          "$SIM" run "$SCENARIO" --commit ci --seeds 1000 --budget 10m --shrink --changed changed.txt \
-            --first past --quarantine ci/quarantine.txt \
+          "$SIM" run "$SCENARIO" --commit ci --seeds 1000 --budget 10m --failures 10 --shrink \
+            --changed changed.txt --first past --quarantine ci/quarantine.txt \
             --junit "holdfast-$SCENARIO.xml" --json "holdfast-$SCENARIO.json" --summary-markdown "$GITHUB_STEP_SUMMARY"
       - name: Failures for later runs of this branch
         # actions/cache would keep nothing of a job that failed.

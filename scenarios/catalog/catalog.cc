@@ -294,10 +294,30 @@ RunPlan draw_learned_on_one_back(std::uint64_t seed, sim::Profile profile) {
 
 // --- planted
 
+// The lesson of docs/start/first-simulation.md.  Member 1 appends twice, and each time another
+// member loses power just before its commit of that entry would end.  The seed decides only the
+// delays, and what a power loss leaves of the commit.
 RunPlan draw_canary(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = draw_members_only(seed, profile);
+  constexpr std::int64_t kCommitMs = 3;
+  RunPlan plan;
   plan.scenario = "canary";
+  plan.world.seed = seed;
+  plan.world.nodes = 3;
+  plan.world.quorum = 2;
+  plan.world.profile = profile;
+  plan.world.length = Duration::seconds(1);
+  plan.world.disk.commit.base = ms(kCommitMs);
+  plan.cluster.store = StoreKind::kMemory;
   plan.cluster.canary = 1;
+  plan.operations.push_back(operation(20, 1, OperationKind::kElect));
+  for (const std::uint8_t follower : {2, 3}) {
+    const std::int64_t at = std::int64_t{300} * (follower - 1);
+    plan.operations.push_back(operation(at, 1, OperationKind::kAppend));
+    plan.faults.push_back({.kind = FaultKind::kCrashLost,
+                           .at = ms(at + kCommitMs),
+                           .duration = ms(50),
+                           .target = NodeId{follower}});
+  }
   return plan;
 }
 
@@ -432,7 +452,7 @@ constexpr std::array<Scenario, 45> kScenarios{{
     {"wipe_hour",
      "one of five members loses its disk every minute, for an hour",
      draw_recovery_hour},
-    {"canary", "planted bug: replies leave before their sync", draw_canary, true},
+    {"canary", "planted bug: members answer before their write is synced", draw_canary, true},
     {"no_directory_sync",
      "planted fault: directories are not synced",
      draw_no_directory_sync,

@@ -120,7 +120,8 @@ RC_GTEST_PROP(Shrink, WhatComesOutFailsAndIsNoLargerWhateverTheRule, ()) {
 }
 
 TEST(Shrink, TheCanaryOfARealRunBecomesAShortStory) {
-  const RunPlan plan = find_scenario("canary")->draw(132, sim::Profile::kDefault);
+  RunPlan plan = draw_members_only(132, sim::Profile::kDefault);
+  plan.cluster.canary = 1;
   ASSERT_FALSE(play_to_violation(plan).violations.empty());
   const RunPlan small = shrink_here(plan);
   EXPECT_LE(small.faults.size(), 3u);

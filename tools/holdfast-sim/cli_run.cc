@@ -17,21 +17,23 @@ std::uint64_t random_seed() {
   return high << 32 | device();
 }
 
-void add_shrink_wish(CLI::App& run, RunCommand& command) {
-  CLI::Option* yes = run.add_flag_callback(
+void add_shrinking(CLI::App& run, RunCommand& command) {
+  // Options take effect in the order in which they are added, so --shrink-budget overrides this
+  // one.
+  CLI::Option* longer = run.add_flag_callback(
       "--shrink",
-      [&command] { command.shrink = ShrinkMode::kYes; },
-      "shrink the first failure of each kind (default: only on a terminal)");
+      [&command] { command.shrink_budget = Duration::seconds(60); },
+      "shrink for up to 60s instead of 5s");
   run.add_flag_callback(
-         "--no-shrink", [&command] { command.shrink = ShrinkMode::kNo; }, "do not shrink failures")
-      ->excludes(yes);
+         "--no-shrink", [&command] { command.shrinks = false; }, "do not shrink failures")
+      ->excludes(longer);
   add(
       run,
       "--shrink-budget",
       [&command](const auto& flag, const auto& text) {
         command.shrink_budget = duration_of(flag, text);
       },
-      "limit on the real time spent shrinking (default 60s)")
+      "limit on the real time spent shrinking the first failure of each kind (default 5s in all)")
       ->type_name("T");
 }
 
@@ -58,13 +60,6 @@ void add_coverage(CLI::App& run, RunCommand& command) {
   run.add_flag("--gate-points",
                command.gate_points,
                "exit with 15 if a coverage point that is not tagged rare is never reached");
-}
-
-// A user's program stops at the first failure and shrinks it at once.
-void set_user_defaults(RunCommand& command) {
-  command.shrink = ShrinkMode::kYes;
-  command.shrink_budget = Duration::seconds(40);
-  command.campaign.failures_max = 1;
 }
 
 }  // namespace
@@ -98,7 +93,7 @@ void add_failures(CLI::App& app, Campaign& campaign) {
       [&campaign](const auto& flag, const auto& text) {
         campaign.failures_max = count_of(flag, text);
       },
-      "stop after this many failed seeds (default 10)")
+      "stop after this many failed seeds (default " + std::to_string(campaign.failures_max) + ")")
       ->type_name("K");
   app.add_option("--out", campaign.out, "folder for the plan files of failed runs")
       ->type_name("DIR")
@@ -157,6 +152,20 @@ void add_seeds(CLI::App& app, Seeds& seeds, const std::string& first, const std:
       ->type_name("N");
 }
 
+namespace {
+
+void set_default_seeds(const CLI::App& run, RunCommand& command, bool is_fixed) {
+  Seeds& seeds = command.campaign.seeds;
+  const bool given = run.count("--seed") != 0;
+  const bool from_one = is_fixed || command.campaign.choice.scenario->planted;
+  if (!given && seeds.commit.empty()) seeds.first = from_one ? 1 : random_seed();
+  const bool single = given && command.toward.empty() && !is_fixed;
+  if (run.count("--seeds") == 0) seeds.count = single ? 1 : kSeedsOfRun;
+  check_range(seeds);
+}
+
+}  // namespace
+
 void add_run(CommandLine& line, RunCommand& command) {
   CLI::App& run = *line.app.add_subcommand(
       "run", "run a scenario with many seeds, and check each run with the judges");
@@ -165,25 +174,22 @@ void add_run(CommandLine& line, RunCommand& command) {
   Seeds& seeds = campaign.seeds;
   add_campaign(run, "SCENARIO", campaign, line);
   const scenarios::Subject& subject = *campaign.choice.subject;
-  if (subject.has_user_code()) set_user_defaults(command);
+  campaign.failures_max = 1;
   // A protocol's program plays the seeds 1 to 1000 unless it is told otherwise.
   const bool is_fixed = !subject.runs_log();
-  add_seeds(run,
-            seeds,
-            is_fixed ? "default 1" : "default: chosen at random, and printed",
-            is_fixed ? "default 1000" : "default 1000, or 1 with --seed");
-  line.later.push_back([&run, &seeds, &command, is_fixed] {
-    if (!run.parsed()) return;
-    const bool given = run.count("--seed") != 0;
-    if (!given && seeds.commit.empty()) seeds.first = is_fixed ? 1 : random_seed();
-    const bool single = given && command.toward.empty() && !is_fixed;
-    if (run.count("--seeds") == 0) seeds.count = single ? 1 : kSeedsOfRun;
-    check_range(seeds);
+  add_seeds(
+      run,
+      seeds,
+      is_fixed ? "default 1" : "default: chosen at random and printed, or 1 for a planted bug",
+      is_fixed ? "default 1000" : "default 1000, or 1 with --seed");
+  // This check needs the scenario, so it is queued behind the check that looks the scenario up.
+  run.callback([&line, &run, &command, is_fixed] {
+    line.later.push_back([&run, &command, is_fixed] { set_default_seeds(run, command, is_fixed); });
   });
   if (subject.runs_log()) add_coverage(run, command);
   add_settings(run, campaign.choice);
   add_failures(run, campaign);
-  add_shrink_wish(run, command);
+  add_shrinking(run, command);
   run.add_flag(
       "--gate-faults",
       command.gate_faults,
@@ -191,7 +197,8 @@ void add_run(CommandLine& line, RunCommand& command) {
   run.add_flag_callback(
       "--verbose",
       [&command] { command.detail = Detail::kWhole; },
-      "end with a line for every kind of fault, and for every coverage point that was not reached");
+      "also print later violations, longer timelines, what a shrunk failure needs, and all "
+      "statistics");
   run.add_option("--first", command.first, "replay the plan files in this folder before the seeds")
       ->type_name("DIR");
   run.add_option("--quarantine",

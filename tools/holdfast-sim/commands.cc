@@ -53,9 +53,10 @@ void add_export(CommandLine& line, ExportCommand& command) {
 }
 
 void add_script(CommandLine& line, ScriptCommand& command) {
-  CLI::App& script = *line.app.add_subcommand(
-      "script",
-      "run scripts and compare their output with the golden traces (docs/test/simulator.md)");
+  CLI::App& script =
+      *line.app.add_subcommand("script",
+                               "run scripts and compare their output with the golden traces "
+                               "(docs/internals/simulation.md)");
   script.footer(
       "exit codes: 0 every trace matches its file, 2 a file cannot be read or understood,\n"
       "12 a trace differs, or a judge found a violation");

@@ -105,7 +105,7 @@ void add_scenario(CLI::App& app, const std::string& name, Choice& choice, Comman
         line.later.push_back([&choice, flag, text] { choose_scenario(choice, flag, text); });
       },
       fmt::format(
-          "the story (default {}; {} list shows all)", choice.scenario->name, simulator_name()))
+          "the scenario (default {}; {} list shows all)", choice.scenario->name, simulator_name()))
       ->type_name("NAME");
 }
 

@@ -85,7 +85,7 @@ def hunt(mutant, program, arguments):
     began = time.monotonic()
     told = play(program, "run", mutant.scenario, "--seed", FIRST_SEED, "--seeds", 10**9, "--failures", 1,
                 "--jobs", arguments.jobs, "--budget", f"{arguments.budget}s", "--shrink", "--shrink-budget",
-                f"{SHRINK_BUDGET_S}s", "--json", "run.json", *mutant.flags, cwd=folder)
+                f"{SHRINK_BUDGET_S}s", "--verbose", "--json", "run.json", *mutant.flags, cwd=folder)
     seconds = time.monotonic() - began
     (folder / "story.txt").write_text(told.stdout + told.stderr, encoding="utf-8")
     if told.returncode == 130:

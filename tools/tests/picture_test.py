@@ -368,7 +368,7 @@ def usage(folder):
         page.run("picture.select(picture.model.rowOfEvent(50, true))")
         page.settle()
         compare_states(page, states_until(folder, [plan], 50))
-    call("run", "mesos_g3", "--seed", 1, "--html", "failed.html", cwd=folder, code=12)
+    call("run", "mesos_g3", "--seed", 1, "--no-shrink", "--html", "failed.html", cwd=folder, code=12)
     with Page(folder / "failed.html") as page:
         check(page.text("#verdict").startswith("\N{MULTIPLICATION X} safety"), "`run` draws its first failure")
         check("holdfast-failures/mesos_g3-1.plan" in page.text("#replay"), "from its decision file")
@@ -392,7 +392,8 @@ def screenshots(folder):
         call("replay", *run, "--html", folder / "page.html", cwd=SOURCES, code=None)
         return folder / "page.html"
 
-    shoot("failure.png", page_of("scenarios/compat/g3_ballot_theft.plan"))
+    call("run", "canary", "--html", "canary.html", cwd=folder, code=12)
+    shoot("failure.png", folder / "canary.html")
     file = page_of(*LARGE)
     shoot("position.png", file, "picture.select(picture.model.rowOfEvent(9000)); picture.controls.onlyPosition(picture.position)")
     for png in out.glob("*.png"):

@@ -15,7 +15,7 @@ from sim_testing import call, check, expect_exit, play
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 COMMIT = "3443fcb0c1d2e3f405162738495a6b7c8d9e0f12"
 # Fails on its first seeds, within milliseconds.
-FAILING = ("mesos_g1", "--seed", 1, "--no-double-runs")
+FAILING = ("mesos_g1", "--seed", 1, "--no-double-runs", "--no-shrink")
 # Variables that a CI system around this test may have set.
 OUTSIDE = {name: value for name, value in os.environ.items()
            if not name.startswith(("GITHUB_", "CI_")) and name not in

@@ -43,7 +43,7 @@ def smoke(folder):
 
 def expect_failure(folder, scenario, wanted, **how):
     """A planted bug is found, and both ways to replay it find it again."""
-    found = call("run", scenario, "--seed", 1, "--seeds", 1000, "--failures", 1, "--json", "run.json", cwd=folder)
+    found = call("run", scenario, "--seed", 1, "--seeds", 1000, "--no-shrink", "--json", "run.json", cwd=folder)
     expect_exit(found, 12)
     failure = json.loads((folder / "run.json").read_text())["failures"][0]
     properties = {violation["property"] for violation in failure["violations"]}
@@ -67,7 +67,8 @@ def canary(folder):
 def directory_sync_off(folder):
     """What members said is on their disks is not; a quorum hides one of them from clients."""
     expect_failure(folder, "no_directory_sync", {"monotonic"})
-    found = call("run", "no_directory_sync", "--seed", 1, "--seeds", 20, "--failures", 20, cwd=folder)
+    found = call("run", "no_directory_sync", "--seed", 1, "--seeds", 20, "--failures", 20, "--no-shrink", "--verbose",
+                 cwd=folder)
     expect_exit(found, 12)
     check("the directory has no record, but" in found.stdout, "votes that were acknowledged are lost", found)
 
@@ -109,7 +110,7 @@ def replay(folder):
 
 def decision_files(folder):
     """An edited file plays without its fingerprint; a wrong fingerprint is an error; so is nonsense."""
-    call("run", "canary", "--seed", 1, "--seeds", 1000, "--failures", 1, cwd=folder)
+    call("run", "canary", "--no-shrink", cwd=folder)
     file = next((folder / "holdfast-failures").glob("*.plan"))
     text = file.read_text()
     file.write_text(re.sub(r"(recorded.fingerprint) 0x.{4}", r"\1 0x0000", text))

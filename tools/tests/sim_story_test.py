@@ -13,7 +13,8 @@ import re
 import sim_testing
 from sim_testing import call, check, expect_exit, play
 
-CANARY = ("canary", "--seed", 132)
+# The canary's bug in the long runs of the swarm.
+CANARY = ("--set", "canary=1")
 
 
 def items_of(path):
@@ -23,8 +24,8 @@ def items_of(path):
 
 def shrink(folder):
     """From `run` to a short story that fails in the same way, however many workers there are."""
-    found = call("run", *CANARY, "--shrink", "--jobs", 2, "--json", "run.json", "--summary-markdown", "summary.md",
-                 cwd=folder)
+    found = call("run", *CANARY, "--seed", 132, "--shrink", "--verbose", "--jobs", 2, "--json", "run.json",
+                 "--summary-markdown", "summary.md", cwd=folder)
     expect_exit(found, 12)
     failure = json.loads((folder / "run.json").read_text())["failures"][0]
     large, small = folder / failure["file"], folder / failure["small_file"]
@@ -58,13 +59,13 @@ def shrink(folder):
     passing = call("shrink", 1, cwd=folder)
     expect_exit(passing, 2)
     check("nothing to shrink" in passing.stderr, "a run that passes is refused", passing)
-    quiet = call("run", *CANARY, cwd=folder)
-    check("shrunk:" not in quiet.stdout, "without a terminal nothing is shrunk unless asked for", quiet)
+    quiet = call("run", *CANARY, "--seed", 132, "--no-shrink", cwd=folder)
+    check("FAILED" in quiet.stdout and "shrunk:" not in quiet.stdout, "--no-shrink shrinks nothing", quiet)
 
 
 def foreign(folder):
     """A file of another build is played as far as it can be, and says where the runs part."""
-    expect_exit(call("shrink", 132, "--scenario", "canary", "--out", "own.plan", cwd=folder), 0)
+    expect_exit(call("shrink", 132, *CANARY, "--out", "own.plan", cwd=folder), 0)
     own = (folder / "own.plan").read_text()
     other = re.sub(r"(recorded\.core) 0x\w+", r"\1 0x1", own)
     (folder / "other.plan").write_text(other)
@@ -99,7 +100,7 @@ def foreign(folder):
 def filters(folder):
     """What of a trace is shown."""
     def lines(*flags):
-        result = call("replay", 7, "--scenario", "canary", "--until", 2000, "--trace", *flags, cwd=folder)
+        result = call("replay", 7, *CANARY, "--until", 2000, "--trace", *flags, cwd=folder)
         expect_exit(result, 0)
         shown = [line for line in result.stdout.splitlines() if re.match(r"^ +\d+\.\d{6}s ", line)]
         check(shown, f"{flags}: something is shown", result)
@@ -121,7 +122,7 @@ def filters(folder):
 
 def export(folder):
     """A decision file becomes a regression test with a number of its own."""
-    expect_exit(call("shrink", 132, "--scenario", "canary", "--out", "own.plan", cwd=folder), 0)
+    expect_exit(call("shrink", 132, *CANARY, "--out", "own.plan", cwd=folder), 0)
     no_folder = call("export", "own.plan", cwd=folder)
     expect_exit(no_folder, 2)
     check("--folder" in no_folder.stderr, "the error says what to do", no_folder)
@@ -148,7 +149,7 @@ def diff(folder):
     other = call("diff", 3, 4, cwd=folder)
     expect_exit(other, 1)
     check("the runs differ after 1 equal lines" in other.stdout, "the first boots differ", other)
-    expect_exit(call("shrink", 29, "--scenario", "canary", "--no-explain", "--out", "a.plan", cwd=folder), 0)
+    expect_exit(call("shrink", 29, *CANARY, "--no-explain", "--out", "a.plan", cwd=folder), 0)
     text = (folder / "a.plan").read_text()
     (folder / "b.plan").write_text(re.sub(r"scenario canary 1", "scenario canary 0", text))
     parted = call("diff", "a.plan", "b.plan", "--ignore-times", cwd=folder)
@@ -161,7 +162,7 @@ def diff(folder):
 
 def debugger(folder):
     """A run stops at an event in gdb, and what every fiber stands at is told."""
-    run = (7, "--scenario", "canary")
+    run = (7, *CANARY)
     traced = call("replay", *run, "--trace", "--until", 500, cwd=folder)
     event = re.search(r"learned +#(\d+) position (\d+)", traced.stdout)
     stopped = call("replay", *run, "--break-at", event[1], cwd=folder)
@@ -197,7 +198,7 @@ def prompt(folder):
     if child == 0:
         os.chdir(folder)
         os.environ |= {"TERM": "dumb", "HOME": str(folder)}
-        os.execv(sim_testing.PROGRAM, ["holdfast-sim", "replay", "7", "--scenario", "canary", "--break-at", "500"])
+        os.execv(sim_testing.PROGRAM, ["holdfast-sim", "replay", "7", *CANARY, "--break-at", "500"])
     os.write(terminal, typed.encode())
     said = b""
     try:

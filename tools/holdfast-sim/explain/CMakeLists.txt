@@ -13,9 +13,9 @@ add_custom_command(
 
 # What a failure is made of: runs played again, made smaller, told apart.
 holdfast_layer(sim_explain PARSED tool
-  HEADERS break.h diff.h explain.h export.h plan_runner.h replay.h shrink.h story.h
+  HEADERS break.h diff.h explain.h export.h plan_runner.h replay.h short_report.h shrink.h story.h
   SOURCES
-    break.cc diff.cc explain.cc export.cc plan_runner.cc replay.cc shrink.cc story.cc
+    break.cc diff.cc explain.cc export.cc plan_runner.cc replay.cc short_report.cc shrink.cc story.cc
     ${generated}/gdb_script.h
   DEPS sim_picture
   LIBS fmt::fmt nlohmann_json::nlohmann_json)

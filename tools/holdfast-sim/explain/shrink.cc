@@ -119,15 +119,17 @@ std::string story_of(const Shrunk& shrunk) {
          small_run_text(shrunk);
 }
 
+bool shows_log_events(const Shrunk& shrunk) {
+  const bool of_the_log = !properties::impact_of(shrunk.name.property).empty();
+  return !shrunk.events.empty() && (of_the_log || shrunk.record.story.empty());
+}
+
 std::string small_run_text(const Shrunk& shrunk) {
   std::string text = settings_text(shrunk.plan);
   for (const std::string& line : item_lines(shrunk.plan))
     text += "  " + line + "\n";
   const std::string& calls = shrunk.record.story;
-  // A broken promise of a user's state machine is told in its calls, not in the log's events.
-  const bool of_the_log = !properties::impact_of(shrunk.name.property).empty();
-  if (!shrunk.events.empty() && (of_the_log || calls.empty()))
-    text += "what happens\n" + shrunk.events;
+  if (shows_log_events(shrunk)) text += "what happens\n" + shrunk.events;
   if (!calls.empty()) text += "timeline (* marks the failure)\n";
   for (const std::string& line : split_lines(calls))
     text += "  " + line + "\n";

@@ -83,6 +83,10 @@ std::string story_of(const Shrunk& shrunk);
 // of its failure.
 std::string small_run_text(const Shrunk& shrunk);
 
+// Returns true if the failure is told in the log's events.  A failure of a user's own check is told
+// in the user's calls instead.
+bool shows_log_events(const Shrunk& shrunk);
+
 // Lists the settings that differ from their defaults, one per line.
 std::string settings_text(const scenarios::RunPlan& plan);
 

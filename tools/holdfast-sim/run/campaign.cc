@@ -214,7 +214,10 @@ class Loop {
     if (!count(failed)) return;
     write_decisions(failed);
     line_.emplace();
-    print_text("{}", failure_text(failed, campaign_.program, campaign_.choice));
+    print_text("{}",
+               campaign_.describe_failure
+                   ? campaign_.describe_failure(failed)
+                   : failure_text(failed, campaign_.program, campaign_.choice));
     std::fflush(stdout);
     account_.failures.push_back(std::move(failed));
   }

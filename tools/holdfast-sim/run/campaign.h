@@ -46,6 +46,8 @@ struct Campaign {
   // Returns the reason why a failure is quarantined (known and tolerated), or an empty string if
   // the failure counts.  If this function is null, all failures count.
   std::function<std::string(const SeedRecord&)> excuse;
+  // Optional.  Returns the text to print for a failed seed, instead of failure_text() in report.h.
+  std::function<std::string(const FailedSeed&)> describe_failure;
   OnInterrupt on_interrupt = OnInterrupt::kDropRuns;
   // Optional.  Called at intervals of `keep_every` with the result so far, so that the caller can
   // save it.  If it returns false, no further seed is started.

@@ -29,9 +29,14 @@ std::string replay_line(const FailedSeed& failed,
                         std::string_view program,
                         std::string_view choice);
 
-// Describes a failure, and gives the command lines that replay it.
-std::string failure_text(const FailedSeed& failed, std::string_view program, const Choice& choice);
+// Describes a failure, and gives the command lines that replay it.  Detail::kShort leaves out later
+// violations, and shortens the timeline.
+std::string failure_text(const FailedSeed& failed,
+                         std::string_view program,
+                         const Choice& choice,
+                         Detail detail = Detail::kWhole);
 
+// With Detail::kShort, the summary has statistics only if no failure counts.
 std::string summary_text(const Summary& account, Detail detail);
 
 // A table with a label and a value in each row.  to_text() prints one line per row.

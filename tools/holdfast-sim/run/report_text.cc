@@ -6,6 +6,7 @@
 
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/explain/short_report.h"
 #include "tools/holdfast-sim/explain/story.h"
 #include "tools/holdfast-sim/run/points.h"
 #include "tools/holdfast-sim/run/report.h"
@@ -100,9 +101,8 @@ Rows short_figures_of(const Summary& account) {
        fmt::format(
            "{} of {} kinds, {} crashes", grouped(injected), kinds, grouped(account.crashes))}};
   if (!account.points.empty()) {
-    rows.emplace_back(
-        "points reached",
-        points_reached(account) + " reached (--verbose lists faults and coverage points)");
+    rows.emplace_back("points reached",
+                      points_reached(account) + " (--verbose lists faults and coverage points)");
   }
   return rows;
 }
@@ -126,11 +126,15 @@ std::string replay_line(const FailedSeed& failed,
   return fmt::format("{} replay {} {}", program, failed.seed, choice);
 }
 
-std::string failure_text(const FailedSeed& failed, std::string_view program, const Choice& chosen) {
+std::string failure_text(const FailedSeed& failed,
+                         std::string_view program,
+                         const Choice& chosen,
+                         Detail detail) {
   const std::string choice = line_of(chosen);
+  const auto describe = detail == Detail::kShort ? short_account : account_with_impact;
   std::string text =
-      fmt::format("seed {} {}", failed.seed, account_with_impact(failed.record, *chosen.subject));
-  if (!failed.file.empty()) text += "  decisions: " + failed.file + "\n";
+      fmt::format("seed {} {}", failed.seed, describe(failed.record, *chosen.subject));
+  if (!failed.file.empty()) text += "  plan file: " + failed.file + "\n";
   if (!failed.quarantined.empty()) text += "  quarantined: " + failed.quarantined + "\n";
   text += "  replay:    " + replay_line(failed, program, choice) + "\n";
   if (!failed.file.empty()) {
@@ -179,6 +183,10 @@ std::string whole_text(const Summary& account, std::string_view real_time) {
 }
 
 std::string summary_text(const Summary& account, Detail detail) {
+  if (detail == Detail::kShort && account.failed > account.quarantined) {
+    return fmt::format("summary: {}; --verbose adds statistics and later violations\n",
+                       outcome_text(account));
+  }
   return "summary\n" +
          (detail == Detail::kWhole ? whole_text(account, "real time")
                                    : seeds_line(account) + to_text(short_figures_of(account))) +

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <cstdio>
 #include <limits>
-#include <set>
+#include <map>
 #include <utility>
 
 #include <fmt/format.h>
@@ -16,6 +16,7 @@
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explain/plan_runner.h"
 #include "tools/holdfast-sim/explain/replay.h"
+#include "tools/holdfast-sim/explain/short_report.h"
 #include "tools/holdfast-sim/explain/story.h"
 #include "tools/holdfast-sim/run/date.h"
 #include "tools/holdfast-sim/run/fault_coverage.h"
@@ -75,16 +76,13 @@ std::string end_text(End end, const Campaign& campaign) {
                          campaign.seeds.budget->ns() / 1'000'000'000);
     case End::kFailures:
       if (campaign.seeds.count == 1) return "";
+      if (campaign.failures_max == 1)
+        return "stopped at the first failed seed; --failures N goes on to N of them\n";
       return fmt::format("stopped after {} failed seeds\n", campaign.failures_max);
     case End::kInterrupted:
       return "interrupted\n";
   }
   return "";
-}
-
-bool wants_shrinking(const RunCommand& command) {
-  if (command.shrink == ShrinkMode::kOnTerminal) return ::isatty(STDOUT_FILENO) == 1;
-  return command.shrink == ShrinkMode::kYes;
 }
 
 std::size_t item_count(const PlanSize& size) {
@@ -121,10 +119,13 @@ std::optional<std::uint64_t> find_smaller_seed(const Campaign& campaign,
 }
 
 // The runs of a user's protocol are so short that it pays to try other seeds as well.
-tl::expected<Shrunk, std::string> shrink_within(const Campaign& campaign,
+tl::expected<Shrunk, std::string> shrink_within(const RunCommand& command,
                                                 FailedSeed& failed,
                                                 Duration budget) {
-  auto shrunk = shrink_failure(failed, campaign.choice, {.jobs = campaign.jobs, .budget = budget});
+  const Campaign& campaign = command.campaign;
+  ShrinkOptions options{.jobs = campaign.jobs, .budget = budget};
+  if (command.detail == Detail::kShort) options.explain.reset();
+  auto shrunk = shrink_failure(failed, campaign.choice, options);
   if (!shrunk || campaign.choice.subject->runs_log()) return shrunk;
   // One half of the time that is left is for the search, and one for shrinking what it finds.
   const Duration half = (budget - Duration::nanoseconds(shrunk->real_ns)) / 2;
@@ -132,7 +133,8 @@ tl::expected<Shrunk, std::string> shrink_within(const Campaign& campaign,
   if (!other_seed) return shrunk;
   FailedSeed other = failed;
   other.seed = *other_seed;
-  auto smaller = shrink_failure(other, campaign.choice, {.jobs = campaign.jobs, .budget = half});
+  options.budget = half;
+  auto smaller = shrink_failure(other, campaign.choice, options);
   if (!smaller) return shrunk;
   print_text("seed {} fails in the same way, and gives the smaller run below\n", other.seed);
   other.seed = failed.seed;
@@ -140,35 +142,76 @@ tl::expected<Shrunk, std::string> shrink_within(const Campaign& campaign,
   return smaller;
 }
 
-// The first failure of each kind.
-void shrink_failures(const RunCommand& command, std::vector<FailedSeed>& failures) {
-  const Campaign& campaign = command.campaign;
-  const auto began = std::chrono::steady_clock::now();
-  std::set<FailureName> seen;
-  for (FailedSeed& failed : failures) {
-    if (failed.file.empty() || !failed.quarantined.empty() || interrupt_signal() != 0) continue;
-    if (!name_of(failed.record) || !seen.insert(failed.what.name).second) continue;
-    const std::chrono::nanoseconds spent = std::chrono::steady_clock::now() - began;
-    const Duration left = command.shrink_budget - Duration::nanoseconds(spent.count());
-    if (left.ns() <= 0) {
-      print_text("no time is left to shrink {}; {} shrink {} does\n",
-                 to_string(failed.what.name),
-                 campaign.program,
-                 shell_word(failed.file));
-      continue;
-    }
-    const auto shrunk = shrink_within(campaign, failed, left);
-    if (shrunk) {
-      print_text("shrunk: seed {}, {}{}",
-                 shrunk->plan.world.seed,
-                 story_of(*shrunk),
-                 where_text(campaign.program, failed.small_file));
-    } else {
-      print_text("seed {} was not shrunk: {}\n", failed.seed, shrunk.error());
-    }
-    std::fflush(stdout);
+// Prints the failed seeds, and shrinks the first one of each kind.  Without --verbose, the
+// violation of such a seed is shown only once, in the shrunk run.
+class FailureReporter {
+ public:
+  explicit FailureReporter(const RunCommand& command)
+      : command_(command),
+        campaign_(command.campaign) {}
+
+  // Returns the text to print as soon as the seed has failed.
+  std::string add(const FailedSeed& failed) {
+    const bool can_shrink = command_.shrinks && !failed.file.empty() &&
+                            failed.quarantined.empty() && name_of(failed.record);
+    if (can_shrink) first_seeds_.emplace(failed.what.name, failed.seed);
+    if (!awaits_shrinking(failed)) return text_of(failed);
+    return fmt::format(
+        "seed {} FAILED: {}\n  plan file: {}\n", failed.seed, failed.what.name.kind, failed.file);
   }
-}
+
+  // Requires: add() was called for each of `failures`.
+  void shrink_each_kind(std::vector<FailedSeed>& failures) const {
+    const auto began = std::chrono::steady_clock::now();
+    for (FailedSeed& failed : failures) {
+      if (!is_first_of_kind(failed)) continue;
+      const std::chrono::nanoseconds spent = std::chrono::steady_clock::now() - began;
+      const auto shrunk =
+          try_shrink(failed, command_.shrink_budget - Duration::nanoseconds(spent.count()));
+      if (shrunk) {
+        if (failures.size() > 1) print_text("seed {} ", failed.seed);
+        print_text("{}", shrunk_text(*shrunk, failed.small_file));
+      } else {
+        print_text("seed {} was not shrunk: {}\n", failed.seed, shrunk.error());
+        if (awaits_shrinking(failed)) print_text("{}", text_of(failed));
+      }
+      std::fflush(stdout);
+    }
+  }
+
+ private:
+  bool is_first_of_kind(const FailedSeed& failed) const {
+    const auto first = first_seeds_.find(failed.what.name);
+    return first != first_seeds_.end() && first->second == failed.seed;
+  }
+
+  // The shrunk run has the seed's first violation, but may lack a later one that is more serious.
+  bool awaits_shrinking(const FailedSeed& failed) const {
+    return command_.detail == Detail::kShort && is_first_of_kind(failed) &&
+           failed.record.divergence.empty() &&
+           failed.what.name.kind == exit_name(failed.record.exit_code());
+  }
+
+  tl::expected<Shrunk, std::string> try_shrink(FailedSeed& failed, Duration budget) const {
+    if (interrupt_signal() != 0) return tl::unexpected<std::string>("interrupted");
+    if (budget.ns() > 0) return shrink_within(command_, failed, budget);
+    return tl::unexpected(fmt::format(
+        "no time is left; use {} shrink {}", campaign_.program, shell_word(failed.file)));
+  }
+
+  std::string text_of(const FailedSeed& failed) const {
+    return failure_text(failed, campaign_.program, campaign_.choice, command_.detail);
+  }
+
+  std::string shrunk_text(const Shrunk& shrunk, const std::string& path) const {
+    if (command_.detail == Detail::kShort) return short_report(shrunk, campaign_.program, path);
+    return "shrunk: " + story_of(shrunk) + where_text(campaign_.program, path);
+  }
+
+  const RunCommand& command_;
+  const Campaign& campaign_;
+  std::map<FailureName, std::uint64_t> first_seeds_;
+};
 
 // One run of the program: past capsules, seeds, account.
 class Session {
@@ -176,8 +219,10 @@ class Session {
   explicit Session(const RunCommand& command)
       : command_(command),
         campaign_(command.campaign),
-        guide_(campaign_.choice) {
+        guide_(campaign_.choice),
+        failures_(command) {
     if (command.gate_faults) campaign_.strikes = &strikes_;
+    campaign_.describe_failure = [this](const FailedSeed& failed) { return failures_.add(failed); };
     campaign_.excuse = [this](const SeedRecord& record) {
       return quarantine_.excuse({.scenario = campaign_.choice.scenario->name,
                                  .capsule = plan_file_name(campaign_.choice, record.seed),
@@ -208,7 +253,8 @@ class Session {
 
   int run() {
     print_seeds();
-    if (campaign_.choice.scenario->planted) {
+    // A setting may have turned the bug off.
+    if (campaign_.choice.scenario->planted && campaign_.choice.settings.empty()) {
       print_text("this scenario has a bug planted in it: it is expected to fail\n");
     }
     std::fflush(stdout);
@@ -216,10 +262,11 @@ class Session {
       print_text("interrupted\n");
       return 128 + interrupt_signal();
     }
-    if (campaign_.seeds.count == 1) print_text("{}", describe_plan(first_plan_));
+    if (campaign_.seeds.count == 1 && command_.detail == Detail::kWhole)
+      print_text("{}", describe_plan(first_plan_));
     CampaignResult result = play(campaign_);
     if (result.end == End::kInvalid) return complain("run", result.problem);
-    if (wants_shrinking(command_)) shrink_failures(command_, result.account.failures);
+    failures_.shrink_each_kind(result.account.failures);
     if (command_.trace) trace_first(result.account.failures);
     return conclude(result);
   }
@@ -272,9 +319,10 @@ class Session {
     if (!run.record.failed()) return;
     run.quarantined = quarantine_.excuse(
         {.scenario = scenario, .capsule = run.capsule.name, .record = run.record});
+    const auto describe = command_.detail == Detail::kShort ? short_account : account_with_impact;
     print_text("saved plan file {} {}",
                run.capsule.name,
-               account_with_impact(run.record, subject_of(run.capsule.file.plan)));
+               describe(run.record, subject_of(run.capsule.file.plan)));
     if (!run.quarantined.empty()) print_text("  quarantined: {}\n", run.quarantined);
     print_text("  replay:    {} replay {}\n", campaign_.program, shell_word(run.capsule.path));
   }
@@ -308,10 +356,9 @@ class Session {
     print_text("{}", summary_text(account, command_.detail));
     if (!missed.empty()) print_text("coverage points missed, which is a failure:\n{}", missed);
     if (!idle.empty()) print_text("faults missed, which is a failure:\n{}", idle);
-    if (code == kExitPassed && campaign_.seeds.count > 1 &&
+    if (code == kExitPassed && campaign_.seeds.count > 1 && !choice.scenario->planted &&
         choice.subject->kind() == scenarios::Subject::Kind::kLog && ::isatty(STDOUT_FILENO) == 1) {
-      print_text("to see how a failure is found and replayed: {} run canary --seed 1 --seeds 40\n",
-                 campaign_.program);
+      print_text("to see what a failure looks like: {} run canary\n", campaign_.program);
     }
     const RunResult all{.command = command_,
                         .seeds = result,
@@ -350,6 +397,7 @@ class Session {
   const RunCommand& command_;
   Campaign campaign_;
   Guide guide_;
+  FailureReporter failures_;
   FaultCoverage strikes_;
   scenarios::RunPlan first_plan_;
   Quarantine quarantine_;

@@ -13,8 +13,6 @@
 
 namespace holdfast::tools {
 
-enum class ShrinkMode : std::uint8_t { kOnTerminal, kYes, kNo };
-
 struct RunCommand {
   Campaign campaign;
   // Optional.  A folder of plan files that are played before the seeds.
@@ -22,9 +20,9 @@ struct RunCommand {
   // Optional.  The path of a file that lists known failures (quarantine.h).
   std::string quarantine;
   // Whether one failure of each kind is shrunk to a minimal plan.
-  ShrinkMode shrink = ShrinkMode::kOnTerminal;
+  bool shrinks = true;
   // The total real time that may be spent on shrinking.
-  Duration shrink_budget = Duration::seconds(60);
+  Duration shrink_budget = Duration::seconds(5);
   // If true, the command fails when a coverage point that is not tagged as rare was never reached.
   bool gate_points = false;
   // If true, the command fails when some kind of fault was never injected

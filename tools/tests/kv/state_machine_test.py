@@ -39,7 +39,10 @@ def bugs(folder):
     """Each planted bug is found, told in a few lines, and replayed; without it, its file passes."""
     for bug in BUGS:
         expect_exit(
-            found := call("run", "--seed", 1, "--seeds", 300, cwd=folder, env=with_bug(bug)), 12
+            found := call(
+                "run", "--seed", 1, "--seeds", 300, "--shrink", cwd=folder, env=with_bug(bug)
+            ),
+            12,
         )
         story = story_of(found.stdout)
         check(1 < len(story) <= 10, f"{bug} has a short story", found)

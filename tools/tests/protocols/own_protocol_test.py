@@ -25,9 +25,9 @@ def passes(folder):
 
 def finds(folder):
     """Both find the bug, tell a short story, draw it, and write a file that fails again."""
-    for command in ("run", "explore"):
-        expect_exit(found := call(command, *BUG, "--html", "page.html", cwd=folder), 12)
-        # `run` shows the failed seed first, and then the shrunk run.
+    for command, flags in (("run", ["--shrink"]), ("explore", [])):
+        expect_exit(found := call(command, *BUG, *flags, "--html", "page.html", cwd=folder), 12)
+        # `run` names the failed seed first, and then the shrunk run.
         told = found.stdout.split("shrunk: ")[-1]
         check("at stake: a write that was acknowledged" in told, "it names the impact", found)
         claim = re.search(CLAIM, told)

@@ -11,10 +11,16 @@ BUILD = "./dev build release holdfast-sim"
 
 def commands(folder):
     """The commands that it prints work as typed, and for the others it names holdfast-sim."""
-    expect_exit(found := call("run", "canary", "--seed", 1, "--seeds", 40, "--failures", 1,
-                              "--shrink", "--shrink-budget", "1s", cwd=folder), 12)
-    lines = re.findall(r"^ *(?:replay|or): +(.*)", found.stdout, re.M)
-    check(len(lines) == 3, "it prints how to replay the file, the seed and the small file", found)
+    lines = []
+    for flags in (("canary", "--no-shrink"), ("canary",),
+                  ("--set", "canary=1", "--seed", 132, "--shrink-budget", "50ms", "--shrink")):
+        expect_exit(found := call("run", *flags, cwd=folder), 12)
+        lines += re.findall(r"^ *(?:replay|or): +(.*)", found.stdout, re.M)
+    check(len(lines) == 4, "it prints how to replay the file, the seed and the small files", found)
+    further = re.search(r"to shrink further: (.*)", found.stdout)
+    check(further, "it says how to go on when the time for shrinking ran out", found)
+    expect_exit(subprocess.run(["bash", "-c", f"{further[1]} --budget 50ms --no-explain"],
+                               cwd=folder, text=True, capture_output=True, check=False), 0)
     for line in lines:
         expect_exit(subprocess.run(["bash", "-c", line], cwd=folder, text=True,
                                    capture_output=True, check=False), 12)

@@ -72,6 +72,18 @@ def run(s):
     check(f"{s.property()} (safety)" in told and s.failure()["replay"] in told, "the bug is found")
 
 
+def first_failure(s):
+    told = s.fail("run", s.scenario, *s.bug, "--seed", s.failure()["seed"], "--seeds", 1000)
+    report = re.search(r"^shrunk: .*?^  replay: +([^\n]*\.small\.plan)$", told, re.M | re.S)
+    check(report and told.count("FAILED") == 1, f"one seed fails, and is shrunk:\n{told}")
+    check(len(report[0].splitlines()) <= 25, f"the report has at most 25 lines:\n{told}")
+    check(len(re.findall(r"\) at event \d+", told)) == 1, f"one violation is shown:\n{told}")
+    timeline = report[0].partition("timeline (* marks the failure)")[2]
+    check(re.search(r"\d\.\d{6}s ", timeline), f"it has a timeline:\n{told}")
+    check("simulated time" not in told, f"it has no statistics:\n{told}")
+    check(s.property() in s.fail("replay", report[1].split()[-1]), "the small plan file fails")
+
+
 def replay(s):
     of_file = s.fail("replay", s.failure()["file"], "--trace")
     check("the failure that was recorded" in of_file, "the file fails in the same way")
@@ -197,6 +209,7 @@ TWICE = 10
 # the rows above it.
 TABLE = (
     ("`run`", run, {}),
+    ("`run` shrinks its first failure", first_failure, {}),
     ("`replay`", replay, {}),
     ("`shrink`", shrink, {}),
     ("`explore`, and `replay` of its schedule", explore, {}),

@@ -44,6 +44,15 @@ def checks(folder):
         expect_text(call(command, cwd=folder, env=environment("protocol")))
 
 
+def closing_call(folder):
+    """A failure that needs only the call with which every run ends is told in that call."""
+    found = call("run", *SEEDS, "--shrink", cwd=folder, env=environment("simulation"))
+    expect_exit(found, 12)
+    check(" to 0 faults and 0 operations" in found.stdout, "nothing is left of the plan", found)
+    check(re.search(r"call 1 .*: act", found.stdout) and " booted " not in found.stdout,
+          "the timeline has the call, and no events of the log", found)
+
+
 def commands(folder):
     """Each line that is printed for a replay works in a shell."""
     program = folder / "my tests"
@@ -76,4 +85,4 @@ def sizes(folder):
 
 
 if __name__ == "__main__":
-    play({case.__name__: case for case in (checks, commands, sizes)})
+    play({case.__name__: case for case in (checks, closing_call, commands, sizes)})

@@ -1,0 +1,215 @@
+#include "tools/holdfast-sim/explain/short_report.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <numeric>
+#include <set>
+#include <sstream>
+#include <string_view>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "scenarios/log_subject.h"
+#include "scenarios/plan/shrink.h"
+#include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/explain/story.h"
+
+namespace holdfast::tools {
+namespace {
+
+// The timeline keeps this many lines even beside a long description of the violation.
+constexpr std::size_t kTimelineLinesMin = 8;
+
+enum class Relevance : std::uint8_t { kNamed, kFault, kCallOrPosition, kSameNode, kOther };
+
+struct TimelineLine {
+  std::string text;
+  bool is_marked = false;
+  std::string node;
+  // The name of the event, followed by its details.
+  std::string event;
+};
+
+// Leaves out the lines without a time, which only say that other lines were left out.
+std::vector<TimelineLine> parse_timeline(const std::string& timeline) {
+  std::vector<TimelineLine> lines;
+  for (const std::string& text : split_lines(timeline)) {
+    TimelineLine line{.text = text, .is_marked = text.starts_with('*'), .node = "", .event = ""};
+    std::istringstream columns(text.substr(line.is_marked ? 1 : 0));
+    std::string time;
+    columns >> time >> line.node >> std::ws;
+    if (!time.ends_with('s') || time.find_first_not_of("0123456789.") != time.size() - 1) continue;
+    std::getline(columns, line.event);
+    // The timeline of a state machine has its mark after the time.
+    line.is_marked = line.is_marked || line.node == "*";
+    lines.push_back(std::move(line));
+  }
+  return lines;
+}
+
+// Returns the numbers that follow `prefix` in `text`.
+std::set<std::string> numbers_after(std::string_view prefix, const std::string& text) {
+  std::set<std::string> numbers;
+  for (std::size_t at = text.find(prefix); at != std::string::npos; at = text.find(prefix, at)) {
+    at += prefix.size();
+    const std::string number = text.substr(at, text.find_first_not_of("0123456789", at) - at);
+    if (!number.empty()) numbers.insert(number);
+  }
+  return numbers;
+}
+
+class RelevanceRating {
+ public:
+  explicit RelevanceRating(const ViolationRecord& violation)
+      : events_(numbers_after("#", violation.text)),
+        positions_(numbers_after("position ", violation.text)),
+        node_(std::to_string(violation.node)) {
+    events_.insert(std::to_string(violation.event));
+  }
+
+  // Must be called for the lines in their order.
+  Relevance rate(const TimelineLine& line) {
+    const auto is = [&line](std::string_view name) { return line.event.starts_with(name); };
+    const bool goes_down =
+        is("power lost") || is("killed") || is("stopped") || is("wiped") || is("crashed");
+    if (goes_down) was_down_.insert(line.node);
+    if (line.is_marked || mentions(line, "#", events_)) return Relevance::kNamed;
+    if (goes_down || is("fault begins") || is("disk job ")) return Relevance::kFault;
+    if (is("restored ") && was_down_.contains(line.node)) return Relevance::kFault;
+    const std::string name = line.event.substr(0, line.event.find(' '));
+    const bool is_call = (name.ends_with("_called") || name.ends_with("_returned")) && !is("elect");
+    if (is_call || name == "elected" || mentions(line, "position ", positions_)) {
+      return Relevance::kCallOrPosition;
+    }
+    return line.node == node_ ? Relevance::kSameNode : Relevance::kOther;
+  }
+
+ private:
+  static bool mentions(const TimelineLine& line,
+                       std::string_view prefix,
+                       const std::set<std::string>& wanted) {
+    return std::ranges::any_of(numbers_after(prefix, line.event),
+                               [&](const std::string& number) { return wanted.contains(number); });
+  }
+
+  std::set<std::string> events_;
+  std::set<std::string> positions_;
+  std::string node_;
+  std::set<std::string> was_down_;
+};
+
+std::size_t count_lines(const std::string& text) {
+  return static_cast<std::size_t>(std::ranges::count(text, '\n'));
+}
+
+// Returns the timeline and its heading, in as many lines as a report has left beside `rest`.
+std::string timeline_section(const std::string& timeline,
+                             const ViolationRecord& violation,
+                             const std::string& rest) {
+  if (timeline.empty()) return "";
+  const std::size_t used = std::min(count_lines(rest) + 1, kShortReportLines - kTimelineLinesMin);
+  const std::string lines = shorten_timeline(timeline, violation, kShortReportLines - used);
+  const bool is_whole = count_lines(lines) == count_lines(timeline);
+  return fmt::format("timeline (* marks the failure){}\n{}",
+                     is_whole ? "" : ", shortened; --verbose shows more",
+                     lines);
+}
+
+// Returns the record with only this violation, if it has any, and without its timeline.
+SeedRecord reduced_to(SeedRecord record, const ViolationRecord* violation) {
+  if (violation != nullptr) record.found = {*violation};
+  record.story.clear();
+  return record;
+}
+
+std::string count_text(std::size_t count, std::string_view noun) {
+  return fmt::format("{} {}{}", grouped(count), noun, count == 1 ? "" : "s");
+}
+
+std::string items_text(const PlanSize& size) {
+  return count_text(size.faults, "fault") + " and " + count_text(size.operations, "operation");
+}
+
+std::string size_lines(const Shrunk& shrunk) {
+  std::string text = fmt::format("shrunk: from {} to {}, on {}\n",
+                                 items_text(shrunk.before),
+                                 items_text(shrunk.after),
+                                 count_text(shrunk.after.members, "node"));
+  constexpr std::size_t kSettingsMax = 4;
+  const auto settings = scenarios::list_unusual_settings(shrunk.plan);
+  if (settings.empty()) return text;
+  text += "  settings:";
+  for (std::size_t i = 0; i < std::min(settings.size(), kSettingsMax); ++i)
+    text += fmt::format(" {}={}", settings[i].first, settings[i].second);
+  if (settings.size() > kSettingsMax)
+    text += fmt::format(" and {} more", settings.size() - kSettingsMax);
+  return text + "\n";
+}
+
+// For a run without a timeline, such as one whose process died.
+std::string first_items(const scenarios::RunPlan& plan) {
+  const std::vector<std::string> items = item_lines(plan);
+  std::string text;
+  for (std::size_t i = 0; i < std::min(items.size(), kTimelineLinesMin); ++i)
+    text += "  " + items[i] + "\n";
+  if (items.size() > kTimelineLinesMin)
+    text += fmt::format("  and {} more in the plan file\n", items.size() - kTimelineLinesMin);
+  return text;
+}
+
+}  // namespace
+
+std::string shorten_timeline(const std::string& timeline,
+                             const ViolationRecord& violation,
+                             std::size_t lines_max) {
+  const std::vector<TimelineLine> lines = parse_timeline(timeline);
+  RelevanceRating rating(violation);
+  std::vector<Relevance> relevance;
+  relevance.reserve(lines.size());
+  for (const TimelineLine& line : lines)
+    relevance.push_back(rating.rate(line));
+  std::vector<std::size_t> kept(lines.size());
+  std::iota(kept.rbegin(), kept.rend(), std::size_t{0});
+  std::ranges::stable_sort(kept, {}, [&](std::size_t i) { return relevance[i]; });
+  kept.resize(std::min(kept.size(), lines_max));
+  std::ranges::sort(kept);
+  const bool has_marks = std::ranges::any_of(lines, &TimelineLine::is_marked);
+  std::string text;
+  for (const std::size_t i : kept) {
+    const std::string& line = lines[i].text;
+    const bool marks = !has_marks && relevance[i] == Relevance::kNamed && line.starts_with(' ');
+    text += (marks ? "*" + line.substr(1) : line) + "\n";
+  }
+  return text;
+}
+
+std::string short_account(const SeedRecord& record, const scenarios::Subject& subject) {
+  const ViolationRecord* const worst = worst_of(record);
+  const std::string text = account_with_impact(reduced_to(record, worst), subject);
+  return worst == nullptr ? text : text + timeline_section(record.story, *worst, text);
+}
+
+std::string short_report(const Shrunk& shrunk,
+                         const std::string& program,
+                         const std::string& path) {
+  // Shrinking preserves the first violation, so what went wrong after it is left out.
+  const ViolationRecord* const first =
+      shrunk.record.found.empty() ? nullptr : &shrunk.record.found.front();
+  SeedRecord record = reduced_to(shrunk.record, first);
+  if (!died_first(shrunk.record)) record.crash.clear();
+  if (shrunk.name.kind != exit_name(kExitLiveness)) record.note.clear();
+  const std::string account = account_with_impact(record, subject_of(shrunk.plan));
+  const std::string head = size_lines(shrunk) + account.substr(account.find('\n') + 1);
+  std::string commands;
+  if (!shrunk.complete) {
+    commands =
+        fmt::format("  time ran out; to shrink further: {} shrink {}\n", program, shell_word(path));
+  }
+  commands += fmt::format("  replay:    {} replay {}\n", program, shell_word(path));
+  const std::string& timeline = shows_log_events(shrunk) ? shrunk.events : shrunk.record.story;
+  if (timeline.empty() || first == nullptr) return head + first_items(shrunk.plan) + commands;
+  return head + timeline_section(timeline, *first, head + commands) + commands;
+}
+
+}  // namespace holdfast::tools
