@@ -1,0 +1,112 @@
+#!/usr/bin/env python3
+"""Types the commands of README.md or of the simulator's tutorial: first_steps_test.py BUILD CASE
+
+The commands go through the real ./dev, in a folder that looks like a fresh clone.  Only apt and the
+build tools are replaced: "building" a program links it into build/release/bin.
+"""
+
+import contextlib
+import pathlib
+import re
+import shlex
+import shutil
+import sys
+import tempfile
+
+from page_testing import ROOT, blocks_of, check, commands_of, new_shell
+
+BUILD = pathlib.Path(sys.argv[1]).resolve()
+PROGRAMS = shlex.quote(str(BUILD / "bin"))
+STUBS = {
+    "dpkg-query": 'for name in "${@:3}"; do echo "installed ${name//\\*/1}"; done',
+    "apt-get": "exit 1",
+    "cmake": "touch build/release/build.ninja",
+    # Building holdfast-sim takes minutes, which these pages do not announce.
+    "ninja": '[[ $* != *holdfast-sim* ]] || exit 1\n'
+             f'for name in "${{@:5}}"; do ln -sf {PROGRAMS}/"$name" "$2/bin"; done',
+    "ctest": 'echo "ctest $*"',
+}
+
+
+@contextlib.contextmanager
+def fresh_clone():
+    with tempfile.TemporaryDirectory() as programs, new_shell(programs) as shell:
+        for name in ("dev", "CMakePresets.json"):
+            shutil.copy(ROOT / name, shell.folder)
+        (shell.folder / "tools").symlink_to(ROOT / "tools")
+        (shell.folder / "stubs").mkdir()
+        for name, body in STUBS.items():
+            (shell.folder / "stubs" / name).write_text(f"#!/bin/bash\n{body}\n")
+            (shell.folder / "stubs" / name).chmod(0o755)
+        shell.must('export PATH="$PWD/stubs:$PATH"')
+        yield shell
+
+
+def shows_lines(shown, printed):
+    """A line `...` stands for any lines, and `...` within a line for any part of that line."""
+    pattern = "".join(
+        r"(?:.*\n)*" if line.strip() == "..." else
+        re.escape(line.rstrip()).replace(r"\.\.\.", ".*") + r" *\n" for line in shown.splitlines())
+    return re.fullmatch(pattern, printed) is not None
+
+
+def type_block(shell, block):
+    for command, shown in commands_of(block):
+        code, printed = shell.run(command)
+        report = f"$ {command}\nexit {code}\n--- the page shows\n{shown}--- it printed\n{printed}"
+        check(shows_lines(shown, printed), report)
+        check(code == (12 if "FAILED" in printed else 0), report)
+        for replay in re.findall(r"^  replay: +(.*)", printed, re.M):
+            check(shell.run(replay)[0] == 12, f"the printed command fails again: {replay}")
+        print(f"$ {command}")
+
+
+def follow(shell, page, source):
+    """Types the console blocks, and finds the C++ in `source`.  Returns the text of the page."""
+    text = (ROOT / page).read_text()
+    blocks = blocks_of(text)
+    check(2 * len(blocks) == text.count("```") > 0, "every block of the page was found")
+    for _, language, block in blocks:
+        if language == "console":
+            type_block(shell, block)
+        elif language == "cpp":
+            code = re.sub(r"(?m)^ +", "", (ROOT / source).read_text())
+            check(re.sub(r"(?m)^ +", "", block) in code, f"{source} has these lines:\n{block}")
+        else:
+            check(language == "sh", f"the test knows what to do with this block:\n{block}")
+    return text
+
+
+def first_simulation():
+    with fresh_clone() as shell:
+        text = follow(shell, "docs/start/first-simulation.md", "scenarios/cluster/eager_disk.h")
+        check("```sh" not in text, "every command was typed")
+        check("monotonic" in (shell.folder / "canary.html").read_text(), "the page has the failure")
+        report = re.search(r"^shrunk: .*?^  replay: ", text, re.M | re.S)[0].splitlines()
+        check(len(report) <= 25 and "..." not in map(str.strip, report), "it is shown whole")
+        verbose = shell.run("./dev sim canary --verbose")[1]
+        for words in ("commit ends", "inevitable from here on", "simulated time"):
+            check(words in verbose, f"--verbose adds '{words}':\n{verbose}")
+
+
+def readme():
+    with fresh_clone() as shell:
+        text = follow(shell, "README.md", "tools/tests/first_steps/readme_program.cc")
+        named = set(re.findall(r"(?:^|`|\$ )(\./dev [a-z][a-z ]*[a-z])", text, re.M))
+        named = {command.split("  ")[0] for command in named}
+        typed = {f"./dev {words}" for words in ("sim", "sim canary", "test", "cluster", "help")}
+        check(named == typed, f"this test types every command of the README: {named}")
+        # The test sim_points plays all 1,000 seeds.
+        shell.must("./dev sim --budget 1s", "...seeds ... passed, 0 failed, ...")
+        shell.must("./dev test", "...ctest --test-dir build/release ...")
+        shell.must("./dev help", "usage: ...")
+        shell.must("./dev cluster --port 7001 >cluster.log 2>&1 & cluster=$!")
+        shell.must("cat cluster.log", "...Ctrl-C stops them...")
+        shell.must(shlex.quote(str(BUILD / "test/readme_program")), "a majority has synced ...")
+        shell.must('kill "$cluster"; wait "$cluster"')
+    for page in sorted((ROOT / "docs").glob("*/*.md")):
+        check(f"]({page.relative_to(ROOT)})" in text, f"the README's index has {page}")
+
+
+if __name__ == "__main__":
+    {"first_simulation": first_simulation, "readme": readme}[sys.argv[2]]()
