@@ -133,7 +133,7 @@ def quarantine(folder):
     for text, note in (
             ("property mesos_g1 agreement until=2001-01-01 x\n", "known.txt:1: expired after 2001-01-01"),
             ("\nproperty mesos_g1 durability issue=#8 x\n", None)):
-        counts = with_entries(text, *FAILING)
+        counts = with_entries(text, *FAILING, "--seeds", 20)
         expect_exit(counts, 12)
         check(note is None or note in counts.stdout, f"{text}: {note}", counts)
     stale = with_entries("property wipes agreement issue=#7 x\ncapsule gone.plan issue=#7 x\n", "wipes", "--seed", 1,
@@ -183,7 +183,7 @@ def annotations(folder):
         check("%0Areplay: " in message, "it says how to replay it", result)
     (folder / "known.txt").write_text("capsule mesos_g1-1.plan issue=#7 50% done\nproperty mesos_g1 steady issue=#8 x\n")
     known = run(*FAILING, "--annotate", "--quarantine", "known.txt", cwd=folder)
-    check(re.search(r"^::warning file=properties/[a-z_]+.cc,line=\d+,.*50%25 done", known.stdout, re.M),
+    check(re.search(r"^::warning file=properties/[a-z_/]+.cc,line=\d+,.*50%25 done", known.stdout, re.M),
           "what is quarantined is a warning", known)
     check(re.search(r"^::notice title=holdfast-sim quarantine::known.txt:2: ", known.stdout, re.M),
           "what is stale is a notice", known)

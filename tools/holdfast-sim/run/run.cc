@@ -327,9 +327,11 @@ class Session {
     print_text("  replay:    {} replay {}\n", campaign_.program, shell_word(run.capsule.path));
   }
 
-  // Only a run that came to its end can say that something no longer fails.
+  // Only a run that came to its end can say that something no longer fails.  Any other run reports
+  // just the entries that have expired, one of which may be why it stopped.
   std::vector<std::string> find_stale(const CampaignResult& result) {
-    if (result.end != End::kAll && result.end != End::kBudget) return {};
+    const bool played_all = result.account.seeds == campaign_.seeds.count;
+    if (!played_all && result.end != End::kBudget) return quarantine_.stale({});
     played_.runs[std::string(campaign_.choice.scenario->name)] += result.account.seeds;
     return quarantine_.stale(played_);
   }
