@@ -90,8 +90,8 @@ TEST_F(HostedMemberTest, AnAppendGetsTheTimeOfTheMachine) {
     Log::Writer writer = s.host.log().writer();
     EXPECT_TRUE(writer.start().ok());
     // Entries have times once the log has a list of members.
-    EXPECT_TRUE(
-        node_->change_members({{.id = NodeId{1}}}, std::nullopt, Duration::seconds(30)).ok());
+    const ListedMember self{.id = NodeId{1}, .client_address = "127.0.0.1:1"};
+    EXPECT_TRUE(node_->change_members({self}, std::nullopt, Duration::seconds(30)).ok());
     writer = s.host.log().current_writer();
     const Position at = writer.append(std::make_shared<const std::string>("entry")).position;
     return s.host.log().reader().read(at, at).value().front().stamp.time_ms;

@@ -448,7 +448,7 @@ std::string Metrics::text(const MetricsSnapshot& now) const {
   add_retention(moment, impl_->labels, gauge, now);
   auto& statuses = prometheus::BuildGauge()
                        .Name("holdfast_status")
-                       .Help("1 for the member's current status (docs/operate/deploy.md)")
+                       .Help("1 for the member's current status (docs/operate/monitor.md)")
                        .Labels(impl_->labels)
                        .Register(moment);
   for (const Status each : kStatuses) {

@@ -30,6 +30,7 @@ project(scratch LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_VERIFY_INTERFACE_HEADER_SETS ON)
+set(HOLDFAST_TESTS ON)
 include(tools/cmake/HoldfastLayer.cmake)
 enable_testing()
 add_subdirectory(protocol/env)
@@ -108,7 +109,10 @@ class DevCheck(unittest.TestCase):
         unlinted = cls.scratch / scripts.UNLINTED
         here = [line for line in unlinted.read_text().splitlines() if (cls.scratch / line).exists()]
         unlinted.write_text("\n".join(here) + "\n")
-        write(cls.scratch, CLEAN)
+        # The copied files name these pages.
+        pages = ("reference/building", "program/cpp", "internals/architecture", "operate/upgrading",
+                 "internals/adr/0004-results-of-storage")
+        write(cls.scratch, {f"docs/{page}.md": "# A page\n" for page in pages} | CLEAN)
 
     @classmethod
     def tearDownClass(cls):

@@ -79,7 +79,7 @@ def require_kept(now: dict[str, Offer], folders: list[pathlib.Path]) -> None:
         print(f"FAILED: {problem}")
     if found:
         sys.exit(f"{len(found)} of {sum(counts.values())} promises are broken: put back what was "
-                 "there, beside what is new (docs/internals/testing.md)")
+                 "there, beside what is new (docs/reference/compatibility.md)")
     if not counts:
         sys.exit("FAILED: no release has a list of this; make one with gather.py")
     for version, count in counts.items():

@@ -94,7 +94,7 @@ def log_events(root: pathlib.Path) -> Offer:
         for kind, words in re.findall(r"\{EventKind::(k\w+),\s*\{\{(.*?)\}\}\}", code, re.S):
             fields[kind] = re.findall(r'"(\w+)"', words)
         for kind, name in re.findall(r'case (\w+)::k\w+:\s*return "([^"]*)"', code):
-            if kind == "Level" and "Outlook::Level" in code:
+            if kind == "Level" and re.search("(Outlook|HealthSummary)::Level", code):
                 offer[f"level of a cluster {name}"] = ""
             elif kind in _SPOKEN:
                 offer[f"{_SPOKEN[kind]} {name}"] = ""

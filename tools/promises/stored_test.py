@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Opens what earlier releases stored with the programs of this build: stored_test.py BIN [OLD-BIN]
 
-Each release has a folder beside this file; docs/internals/testing.md says what is in it.  OLD-BIN has the
+Each release has a folder beside this file; docs/reference/compatibility.md says what is in it.
+OLD-BIN has the
 programs of an earlier release: these then open what the programs of this build wrote, and run in
 one cluster with them, which is the way back of an upgrade, and its middle.  They are not given what
 a later release than theirs stored.

@@ -229,7 +229,7 @@ TEST_F(Plays, MistakesInATestAreNamed) {
   EXPECT_THAT(play_seeds(simulation(), 1).text, HasSubstr("HOLDFAST_SEEDS is 'many'"));
 }
 
-RC_GTEST_PROP(NonVoterNetwork, ThatRapidCheckDrawsAreSurvived, ()) {
+RC_GTEST_PROP(Lines, ThatRapidCheckDrawsAreSurvived, ()) {
   const auto list = simulation();
   const Result result = play_lines(list, *rc::gen::scale(0.2, any_lines(list)));
   if (!result) RC_FAIL(result.text);

@@ -249,7 +249,7 @@ class Exploration {
   }
 
  private:
-  // Changes the setting `name`.  Returns an error message, or an empty string on success.
+  // Returns an error message, or an empty string on success.
   std::string make_model() {
     MadeModel model = subject_.model(command_.settings);
     if (!model) return model.error();

@@ -243,7 +243,7 @@ void PictureRecorder::on_life(const sim::LifeNote& note) {
   add({.time_ns = note.at.ns(),
        .node = note.node,
        .kind = kind_of(name_of(note.moment), PictureGroup::kLife),
-       .text = text_of(fmt::format("life {}", note.life))});
+       .text = text_of(fmt::format("boot {}", note.life))});
   // A state holds from the end of the current step.
   if (!picture_.tested->runs_log()) changed_lives_.push_back(note);
   switch (note.moment) {

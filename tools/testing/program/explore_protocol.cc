@@ -48,7 +48,7 @@ struct ProtocolModel final : ExploreModel {
                         summary.violation->event,
                         printable_line(summary.violation->text));
     const std::string impact(subject.impact_of(summary.violation->judge));
-    return impact.empty() ? text : text + "  at stake: " + impact + "\n";
+    return impact.empty() ? text : text + "  impact: " + impact + "\n";
   }
 
   std::string page(const ExploreReport& report, const std::string& replay) const override {

@@ -39,14 +39,18 @@ std::uintptr_t in_program(void* address) {
 // Frames of the standard library and of holdfast's fibers and guards say nothing of the user's
 // code.
 bool is_of_user(std::string_view line) {
-  constexpr std::array<std::string_view, 8> kOthers{"/include/c++/",
-                                                    "??",
-                                                    "tools/testing/",
-                                                    "protocol/fiber/",
-                                                    "protocol/host.cc",
-                                                    "scenarios/",
-                                                    "boost",
-                                                    "_fcontext"};
+  constexpr std::array<std::string_view, 12> kOthers{"/include/c++/",
+                                                     "??",
+                                                     "tools/testing/definition/",
+                                                     "tools/testing/machines/",
+                                                     "tools/testing/program/",
+                                                     "tools/testing/protocols/",
+                                                     "protocol/fiber/",
+                                                     "protocol/host.cc",
+                                                     "scenarios/",
+                                                     "boost",
+                                                     "_fcontext",
+                                                     "_elf_gas."};
   return std::ranges::none_of(
       kOthers, [&](std::string_view other) { return line.find(other) != std::string_view::npos; });
 }

@@ -29,7 +29,7 @@ def finds(folder):
         expect_exit(found := call(command, *BUG, *flags, "--html", "page.html", cwd=folder), 12)
         # `run` names the failed seed first, and then the shrunk run.
         told = found.stdout.split("shrunk: ")[-1]
-        check("at stake: a write that was acknowledged" in told, "it names the impact", found)
+        check("impact: a write that was acknowledged" in told, "it names the impact", found)
         claim = re.search(CLAIM, told)
         check(claim and re.search(rf" acknowledged +#{claim[1]} ", told),
               "it names the claim", found)

@@ -32,7 +32,7 @@ bool come_to_rest(ClusterSpace& space, explore::Node nodes) {
   return false;
 }
 
-// Changes the setting `name`.  Returns an error message, or an empty string on success.
+// Returns an error message, or an empty string on success.
 std::string play_script(const Setup& setup, ClusterSpace& space) {
   for (explore::Node node = 0; node < setup.members; ++node)
     space.start_after({{.what = Command::What::kBoot, .node = node}});

@@ -118,6 +118,8 @@ class NodeFactory::Member final : public explore::Actor,
     report(Report::kFound,
            contents_text(files_.folder()) +
                (is_cut ? "; the crash came in a job that " + cut_short->second : ""));
+    // The names of disk jobs need the trails, also in a search that does not merge states.
+    if (!node_.scheduler().watched()) watch_states();
     trails_.start(node_.scheduler());
     step([&] { node_.start(); });
   }
