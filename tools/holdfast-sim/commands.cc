@@ -108,7 +108,7 @@ void add_judge(CommandLine& line, JudgeCommand& command) {
   judge.add_option("--members", command.members, "number of members")
       ->check(CLI::Range(1, 63))
       ->capture_default_str();
-  judge.add_flag("--json", command.json, "for programs");
+  judge.add_flag("--json", command.json, "print JSON");
 }
 
 int describe_command(const DescribeCommand& command) {

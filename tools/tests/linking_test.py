@@ -106,12 +106,12 @@ FetchContent_Declare(holdfast GIT_REPOSITORY file://@REPOSITORY@
 FetchContent_MakeAvailable(holdfast)
 add_executable(client client.cc)
 target_link_libraries(client PRIVATE holdfast::client)
-add_executable(mixed EXCLUDE_FROM_ALL mixed/mixed.cc)
-target_link_libraries(mixed PRIVATE holdfast::real_client
-                                    holdfast::protocol)
-set_target_properties(mixed PROPERTIES INCLUDE_DIRECTORIES "")
 add_test(NAME users COMMAND client)
 if(TARGET holdfast::testing)
+  add_executable(mixed EXCLUDE_FROM_ALL mixed/mixed.cc)
+  target_link_libraries(mixed PRIVATE holdfast::real_client
+                                      holdfast::protocol)
+  set_target_properties(mixed PROPERTIES INCLUDE_DIRECTORIES "")
   add_executable(store_test EXCLUDE_FROM_ALL
                  ${holdfast_SOURCE_DIR}/tools/examples/kv/store_test.cc)
   target_link_libraries(store_test PRIVATE holdfast::testing)

@@ -331,7 +331,7 @@ def explored(folder):
     with Page(folder / "page.html") as page:
         check(page.driver.title.startswith("mesos_g2b, explored: safety, voting at #"), page.driver.title)
         check(page.text("#run-title") == "mesos_g2b, explored" and said in page.text("#failure"), "the violation is shown")
-        check(page.text("#replay") == f"holdfast-sim replay {schedule}", "the line that plays it is shown")
+        check(page.text("#replay") == f"{PROGRAM} replay {schedule}", "the line that plays it is shown")
         check(page.selected_event() is not None, "it opens where it is wrong")
         states = page.states()
         # The first is down, and stays down.

@@ -248,7 +248,7 @@ def merging(folder):
     report = call("merge", "a", "--json", "m.json", "--junit", "m.xml", "--summary-markdown", "m.md", "--annotate",
                   cwd=folder)
     expect_exit(report, 12)
-    check(re.search(r"^::error file=properties/[a-z_]+.cc,line=\d+,title=holdfast-sim%3A ", report.stdout, re.M),
+    check(re.search(r"^::error file=properties/[a-z_/]+.cc,line=\d+,title=holdfast-sim%3A ", report.stdout, re.M),
           "the check is annotated", report)
     check(re.search(r"^::warning title=holdfast-sim sweep%3A missing::shard 1/3 .*%0Ashard 2/3 ", report.stdout, re.M),
           "so is what is missing", report)

@@ -174,7 +174,7 @@ def debugger(folder):
     check(len(running) == 1 and re.match(r" +#0 holdfast::Replica::\w+ at protocol/replica/replica\.cc:\d+\n", running[0][1]),
           "the newest frame of the one that runs is the line that recorded the event", stopped)
     for where in ("Coordinator::drive at protocol/paxos/coordinator.cc", "Elector::run at protocol/paxos/elector.cc",
-                  "Replica::erase_truncated at protocol/replica/replica.cc", "CatchUp::follow at protocol/paxos/catchup.cc"):
+                  "RecordEraser::run at protocol/replica/record_eraser.cc", "CatchUp::follow at protocol/paxos/catchup.cc"):
         suspended = re.findall(rf"waiting.*\n(?:    #.*\n)*    #\d+ holdfast::{re.escape(where)}:\d+\n", stopped.stdout)
         check(len(suspended) >= 2, f"the stack of fibers that wait: {where}", stopped)
     check(not re.search(r"boost|jump_fcontext|std::__", stopped.stdout), "none of the machinery is shown", stopped)

@@ -166,7 +166,7 @@ std::string stories_section(const Report& report) {
         markdown_cell(incident.who),
         fenced(incident.story));
   }
-  return list_section("At stake", impacts) + stories +
+  return list_section("Impact", impacts) + stories +
          list_section("Not reached by any run, in code that the failure involves",
                       report.unreached);
 }

@@ -70,7 +70,7 @@ std::string faults_text(const Summary& account) {
 
 std::string points_text(const Summary& account) {
   if (account.points.empty()) return "";
-  std::string text = to_text({{"points reached", points_reached(account)}});
+  std::string text = to_text({{"coverage points", points_reached(account)}});
   for (const auto& [point, related] : unreached_points(account)) {
     text += fmt::format("    not reached{}{}: {} ({})\n",
                         point->rare ? ", rare" : "",
@@ -101,7 +101,7 @@ Rows short_figures_of(const Summary& account) {
        fmt::format(
            "{} of {} kinds, {} crashes", grouped(injected), kinds, grouped(account.crashes))}};
   if (!account.points.empty()) {
-    rows.emplace_back("points reached",
+    rows.emplace_back("coverage points",
                       points_reached(account) + " (--verbose lists faults and coverage points)");
   }
   return rows;
