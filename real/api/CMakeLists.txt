@@ -11,7 +11,7 @@ set(member_layers fiber codec replica paxos recovery members protocol store_file
 set(rest_layers real_client real_service real_backup real_server)
 # What holdfast::testing links.  Of their headers, others get only those that <holdfast/testing/...> includes.
 set(testing_layers sim_disk sim_plan sim_network sim explore facts safety_judges client_judges liveness_judges properties
-  run_plan catalog cluster scenarios script calibration log_explore guest_terms guests guest_explore protocols tool_common
+  run_plan catalog cluster scenarios script calibration log_explore testing_definition testing_machines testing_checker protocols tool_common
   sim_base sim_picture sim_explore sim_explain sim_run sim_farm sim_recorded sim_cli sim_commands sim_own)
 foreach(component client member rest testing)
   string(TOUPPER ${component} name)
@@ -95,10 +95,10 @@ foreach(layer ${client_layers} ${member_layers} ${rest_layers})
 endforeach()
 if(HOLDFAST_DAEMON)
   # Installed, with a header at each path that release 0.1 had, for programs that name its folder by hand.
-  holdfast_stage(LAYERS ${public_layers} guest_terms FILES ${public_headers} OPTIONS -D OLD_PATHS=ON)
+  holdfast_stage(LAYERS ${public_layers} testing_definition FILES ${public_headers} OPTIONS -D OLD_PATHS=ON)
   add_custom_target(holdfast_api_headers ALL DEPENDS ${HOLDFAST_API}/staged)
 else()
-  holdfast_stage(LAYERS ${public_layers} guest_terms FILES ${public_headers})
+  holdfast_stage(LAYERS ${public_layers} testing_definition FILES ${public_headers})
   add_custom_target(holdfast_api_headers DEPENDS ${HOLDFAST_API}/staged)
 endif()
 if(NOT PROJECT_IS_TOP_LEVEL)

@@ -123,7 +123,7 @@ endif()
 add_executable(example_kv ${PROJECT_SOURCE_DIR}/tools/examples/kv/main.cc)
 target_link_libraries(example_kv PRIVATE holdfast::member holdfast_warnings)
 add_executable(check_history kv/check_history.cc)
-target_link_libraries(check_history PRIVATE holdfast::guest_terms holdfast_warnings)
+target_link_libraries(check_history PRIVATE holdfast::testing_definition holdfast_warnings)
 set_target_properties(example_kv check_history PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
 add_test(NAME kv_processes
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/kv/processes_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} $<TARGET_FILE:example_kv>

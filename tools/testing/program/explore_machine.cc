@@ -19,7 +19,7 @@
 namespace holdfast::tools {
 namespace {
 
-namespace guest = scenarios::guest;
+namespace checker = testing::checker;
 
 using explore::Budget;
 using testing::Definition;
@@ -76,17 +76,17 @@ std::string default_budget(const Definition& definition) {
   return fmt::format("{}", fmt::join(parts, ","));
 }
 
-std::optional<guest::KeyedCall> find_call(const Definition& definition, const std::string& word) {
+std::optional<checker::KeyedCall> find_call(const Definition& definition, const std::string& word) {
   for (std::size_t index = 0; index < definition.calls.size(); ++index) {
     const std::string name = budget_name(definition.calls[index].name);
     if (definition.calls[index].role == Role::kOther) {
-      if (word == name) return guest::KeyedCall{.index = index, .key = {}, .name = name};
+      if (word == name) return checker::KeyedCall{.index = index, .key = {}, .name = name};
       continue;
     }
     for (const std::string& key : definition.keys) {
       const std::string keyed = name + ":" + key;
       const std::string& usual = key == definition.keys.front() ? name : keyed;
-      if (word == keyed || word == usual) return guest::KeyedCall{index, key, usual};
+      if (word == keyed || word == usual) return checker::KeyedCall{index, key, usual};
     }
   }
   return std::nullopt;
@@ -112,8 +112,8 @@ class MachineModel final : public ExploreModel {
     if (!settings.has("budget")) settings.values["budget"] = default_budget(definition_);
     if (std::string problem = read_setup(settings); !problem.empty()) return problem;
     if (std::string problem = read_calls(settings); !problem.empty()) return problem;
-    static_cast<explore::Model&>(*this) = guest::model_of(setup_);
-    for (std::uint8_t kind = 0; kind < guest::kFirstCall + setup_.calls.size(); ++kind)
+    static_cast<explore::Model&>(*this) = checker::model_of(setup_);
+    for (std::uint8_t kind = 0; kind < checker::kFirstCall + setup_.calls.size(); ++kind)
       operations.push_back(setup_.name_of(kind));
     use_usual_names(settings, "budget");
     use_usual_names(settings, "where");
@@ -136,7 +136,7 @@ class MachineModel final : public ExploreModel {
   }
 
   int exit_code_of(const std::string& violation) const override {
-    return violation.starts_with(guest::kUnmodelled) ? kExitUnfinished : kExitSafety;
+    return violation.starts_with(checker::kUnmodelled) ? kExitUnfinished : kExitSafety;
   }
 
   Findings findings(const ExploreReport& report) const override {
@@ -181,18 +181,18 @@ class MachineModel final : public ExploreModel {
       const bool is_none = item == word + "=0" && find_call(definition_, word);
       if ((!is_ours(word) || word == "job") && !is_none) names.push_back(word);
     }
-    std::vector<guest::KeyedCall>& calls = setup_.calls;
+    std::vector<checker::KeyedCall>& calls = setup_.calls;
     for (const std::string& word : names) {
       const auto call = find_call(definition_, word);
       if (!call) return unknown(word, " (--help lists the faults)");
       if (!kind_of(word)) calls.push_back(*call);
     }
-    if (calls.size() > guest::kCallKindsMax) {
+    if (calls.size() > checker::kCallKindsMax) {
       return fmt::format("one search can have {} kinds of calls, and this has {}; search in parts",
-                         guest::kCallKindsMax,
+                         checker::kCallKindsMax,
                          calls.size());
     }
-    std::ranges::sort(calls, {}, [&](const guest::KeyedCall& call) {
+    std::ranges::sort(calls, {}, [&](const checker::KeyedCall& call) {
       return std::tuple(definition_.calls[call.index].role, call.index, call.key);
     });
     if (settings.list("after").size() > kAmountMax) {
@@ -204,12 +204,12 @@ class MachineModel final : public ExploreModel {
   }
 
   std::optional<std::uint8_t> kind_of(const std::string& word) {
-    if (word == "elect") return guest::kElect;
-    if (word == "retry") return guest::kRetry;
+    if (word == "elect") return checker::kElect;
+    if (word == "retry") return checker::kRetry;
     const auto call = find_call(definition_, word);
     for (std::size_t place = 0; call && place < setup_.calls.size(); ++place) {
       if (setup_.calls[place].name == call->name)
-        return static_cast<std::uint8_t>(guest::kFirstCall + place);
+        return static_cast<std::uint8_t>(checker::kFirstCall + place);
     }
     return std::nullopt;
   }
@@ -234,7 +234,7 @@ class MachineModel final : public ExploreModel {
       return fmt::format(
           "'{}' does not promise to survive '{}'; leave it out of the budget", name, fault.name);
     }
-    if (budget.operations[guest::kRetry] > 0 && setup_.writes().empty()) {
+    if (budget.operations[checker::kRetry] > 0 && setup_.writes().empty()) {
       return "'retry' repeats a write; add one to --budget or --after";
     }
     if (budget.cuts > 0 && bounds.links != explore::Links::kConnections) {
@@ -244,7 +244,7 @@ class MachineModel final : public ExploreModel {
   }
 
   const Definition& definition_;
-  guest::Setup setup_;
+  checker::Setup setup_;
 };
 
 class ExplorableMachine final : public Explorable {

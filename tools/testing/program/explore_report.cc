@@ -13,7 +13,7 @@
 namespace holdfast::tools {
 namespace {
 
-namespace guest = scenarios::guest;
+namespace checker = testing::checker;
 
 using Texts = std::vector<std::string>;
 
@@ -28,7 +28,7 @@ Texts judges_of(const testing::Definition& definition) {
   return names;
 }
 
-Texts coverage_of(const guest::Setup& setup) {
+Texts coverage_of(const checker::Setup& setup) {
   const explore::Budget& budget = setup.bounds.budget;
   std::string start = fmt::format("the log has {} member{}, up and at rest; member 1 coordinates",
                                   setup.members,
@@ -52,7 +52,7 @@ Texts coverage_of(const guest::Setup& setup) {
         "undone or cut {}",
         setup.tears == 1 ? "in the middle" : fmt::format("at one of {} places", setup.tears)));
   }
-  if (budget.operations[guest::kElect] == 0) {
+  if (budget.operations[checker::kElect] == 0) {
     all.emplace_back("there is no further election, so nobody takes over");
   }
   if (budget.alarms == 0) all.emplace_back("no time passes, so no timer is ever due");
@@ -91,7 +91,7 @@ Texts arguments_of(const ExploreModel& model) {
 
 }  // namespace
 
-Texts assumptions_of(const guest::Setup& setup) {
+Texts assumptions_of(const checker::Setup& setup) {
   return {"the digest covers everything that the state machine's object holds or points to",
           setup.trusts_digest ? "local variables that live across a wait for the log are "
                                 "determined by the digest and the call"
@@ -102,9 +102,9 @@ Texts assumptions_of(const guest::Setup& setup) {
           "members are elected by events of the budget, not by their elector"};
 }
 
-Findings findings_of(const guest::Setup& setup, const ExploreReport& report) {
+Findings findings_of(const checker::Setup& setup, const ExploreReport& report) {
   const explore::Explored& explored = report.explored;
-  const guest::Reached& reached = guest::reached_in(report.model);
+  const checker::Reached& reached = checker::reached_in(report.model);
   Texts in_vain;
   for (std::size_t place = 0; place < setup.calls.size(); ++place)
     if (!reached.calls.contains(place)) in_vain.push_back(setup.calls[place].name);
@@ -119,7 +119,7 @@ Findings findings_of(const guest::Setup& setup, const ExploreReport& report) {
                 {"never_succeeded", in_vain},
                 {"covered", coverage_of(setup)},
                 {"violation", explored.result.violation.text},
-                {"story", guest::story_of(setup, explored.counterexample)},
+                {"story", checker::story_of(setup, explored.counterexample)},
                 {"cpu_seconds", static_cast<double>(std::clock()) / CLOCKS_PER_SEC}};
   if (explored.result.ending != explore::Ending::kExhausted) return found;
   std::string& text = found.text;
@@ -142,10 +142,10 @@ Findings findings_of(const guest::Setup& setup, const ExploreReport& report) {
   return found;
 }
 
-std::string story_text(const guest::Setup& setup, const explore::Explored& explored) {
+std::string story_text(const checker::Setup& setup, const explore::Explored& explored) {
   std::string text = "all members are up, and member 1 coordinates; then\n";
   int number = 0;
-  for (const std::string& line : guest::story_of(setup, explored.counterexample))
+  for (const std::string& line : checker::story_of(setup, explored.counterexample))
     text += fmt::format("  {:>3}  {}\n", ++number, line);
   return text + site_text(*setup.definition, explored.confirmed);
 }

@@ -12,11 +12,11 @@
 namespace holdfast::tools {
 
 // The part of a certificate that only a state machine has.
-Findings findings_of(const scenarios::guest::Setup& setup, const ExploreReport& report);
+Findings findings_of(const testing::checker::Setup& setup, const ExploreReport& report);
 
-std::vector<std::string> assumptions_of(const scenarios::guest::Setup& setup);
+std::vector<std::string> assumptions_of(const testing::checker::Setup& setup);
 
 // The numbered lines of the counterexample, and where the broken promise is made.
-std::string story_text(const scenarios::guest::Setup& setup, const explore::Explored& explored);
+std::string story_text(const testing::checker::Setup& setup, const explore::Explored& explored);
 
 }  // namespace holdfast::tools

@@ -25,7 +25,7 @@
 namespace holdfast::tools {
 namespace {
 
-namespace guest = scenarios::guest;
+namespace checker = testing::checker;
 
 using testing::Call;
 using ::testing::ContainsRegex;
@@ -173,10 +173,10 @@ class ExploreOwn : public ::testing::Test {
 };
 
 // "a=x b=y" of each; "none" where the folder is gone.
-std::vector<std::string> left_of(const guest::Folder& folder) {
+std::vector<std::string> left_of(const checker::Folder& folder) {
   std::vector<std::string> all;
   for (const std::string& bytes : folder.survivors(100)) {
-    const guest::Folder left = guest::Folder::of(bytes);
+    const checker::Folder left = checker::Folder::of(bytes);
     EXPECT_THAT(left.survivors(100), ElementsAre(bytes));
     all.emplace_back(left.exists() ? "" : "none");
     for (const auto& [name, file] : left.names())
@@ -186,12 +186,12 @@ std::vector<std::string> left_of(const guest::Folder& folder) {
 }
 
 TEST(Folder, LosesWhatIsNotSynced) {
-  guest::Folder folder;
+  checker::Folder folder;
   folder.make();
-  const guest::Folder::File file = folder.create("f");
+  const checker::Folder::File file = folder.create("f");
   folder.append(file, "abcd", 1);
   EXPECT_THAT(left_of(folder), ElementsAre("f=abcd", "f=ab", "f=", "", "none"));
-  EXPECT_EQ(left_of(guest::Folder::of(folder.bytes())), left_of(folder));
+  EXPECT_EQ(left_of(checker::Folder::of(folder.bytes())), left_of(folder));
   folder.sync(file);
   folder.sync_parent();
   EXPECT_THAT(left_of(folder), ElementsAre("f=abcd", ""));
@@ -205,11 +205,11 @@ TEST(Folder, LosesWhatIsNotSynced) {
 }
 
 TEST(Folder, RenamesWholeOrNotAtAll) {
-  guest::Folder folder;
+  checker::Folder folder;
   folder.make();
   folder.sync_parent();
   const auto put = [&](const std::string& name, std::string_view bytes) {
-    const guest::Folder::File file = folder.create(name);
+    const checker::Folder::File file = folder.create(name);
     folder.append(file, bytes, 1);
     folder.sync(file);
   };

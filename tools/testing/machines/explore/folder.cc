@@ -5,7 +5,7 @@
 
 #include "tools/testing/machines/explore/packing.h"
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 namespace {
 
 template <typename T>
@@ -160,4 +160,4 @@ std::vector<std::string> Folder::survivors(std::size_t most) const {
   return all;
 }
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 
 class Folder {
  public:
@@ -87,4 +87,4 @@ class Folder {
   std::vector<std::vector<std::string>> files_;
 };
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

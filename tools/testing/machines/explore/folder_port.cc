@@ -4,7 +4,7 @@
 #include <cerrno>
 #include <memory>
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 namespace {
 
 std::string in_quotes(const std::string& name) {
@@ -196,4 +196,4 @@ void FolderPort::pause(Duration) {
   refuse("calls Files::pause()");
 }
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

@@ -18,7 +18,7 @@
 
 #include "tools/testing/machines/explore/folder.h"
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 
 class FolderPort final : public Files {
  public:
@@ -93,4 +93,4 @@ class FolderPort final : public Files {
   std::size_t handles_ = 0;
 };
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

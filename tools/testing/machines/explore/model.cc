@@ -6,7 +6,7 @@
 
 #include "protocol/env/check.h"
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 namespace {
 
 using explore::ClusterSpace;
@@ -76,4 +76,4 @@ const Reached& reached_in(const explore::Model& model) {
   return static_cast<const Oracle&>(*model.code.oracle).reached();
 }
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

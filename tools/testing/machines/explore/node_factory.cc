@@ -22,7 +22,7 @@
 #include "tools/testing/machines/explore/reports.h"
 #include "tools/testing/machines/explore/trails.h"
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 namespace {
 
 using explore::Image;
@@ -94,7 +94,7 @@ class NodeFactory::Member final : public explore::Actor,
         image_(image),
         port_gate_(ports, *this),
         lines_(port_gate_, explore::id_of(node), life),
-        store_(std::make_shared<CheckedStore>(Contents::of(image).log)),
+        store_(std::make_shared<scenarios::CheckedStore>(Contents::of(image).log)),
         files_(Folder::of(Contents::of(image).folder), setup_.tears),
         trails_(setup_.trusts_digest),
         node_(options_of(setup_, node),
@@ -455,7 +455,7 @@ class NodeFactory::Member final : public explore::Actor,
   std::list<OpenCall> calls_;
   PortGate port_gate_;
   sim::SimNonVoterNetwork lines_;
-  std::shared_ptr<CheckedStore> store_;
+  std::shared_ptr<scenarios::CheckedStore> store_;
   // survivors() runs a job on it, and is the last thing that is asked of a life.
   mutable FolderPort files_;
   mutable Trails trails_;
@@ -469,7 +469,7 @@ explore::ExecutionOptions terms_of(const Setup& setup) {
 }
 
 Image NodeFactory::first_image(explore::Node node) const {
-  DiskImage disk;
+  scenarios::DiskImage disk;
   disk.apply(initial_batch(options_of(setup_, node), Position{}));
   return Contents{.log = disk.bytes(), .folder = {}}.image();
 }
@@ -496,4 +496,4 @@ const testing::Instance& NodeFactory::instance(const StateName& name) const {
   return specimen.instance;
 }
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

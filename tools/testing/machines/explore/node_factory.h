@@ -35,7 +35,7 @@
 
 #include "tools/testing/machines/explore/setup.h"
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 
 // Returns the checker's settings for this setup.  Disk jobs complete within the step that submits
 // them, unless the member itself holds them back (tools/testing/machines/explore/port_gate.h).
@@ -91,4 +91,4 @@ class NodeFactory final : public explore::NodeFactory {
   mutable std::map<explore::Image, std::string> cut_short_;
 };
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

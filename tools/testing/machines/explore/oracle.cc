@@ -11,7 +11,7 @@
 #include "tools/testing/machines/explore/packing.h"
 #include "tools/testing/machines/explore/reports.h"
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 namespace {
 
 using explore::Observed;
@@ -150,7 +150,7 @@ std::optional<Seen> for_the_log(const Seen& seen) {
       return placed(1, 2);
     case EventKind::kReadReturned: {
       Seen copy = seen;
-      copy.words[0] = std::uint64_t{static_cast<std::uint8_t>(LogOperation::kRead)} << 8;
+      copy.words[0] = std::uint64_t{static_cast<std::uint8_t>(scenarios::LogOperation::kRead)} << 8;
       return copy;
     }
     default:
@@ -311,4 +311,4 @@ std::string Oracle::check_instances(const Memory& memory) const {
   return {};
 }
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

@@ -26,7 +26,7 @@
 #include "scenarios/explore/log_oracle.h"
 #include "tools/testing/machines/explore/node_factory.h"
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 
 // Coverage statistics, collected over all states of a search.
 struct Reached {
@@ -64,10 +64,10 @@ class Oracle final : public explore::Oracle {
 
   const Setup& setup_;
   const NodeFactory& node_factory_;
-  LogOracle log_;
+  scenarios::LogOracle log_;
   mutable Reached reached_;
   // Caches the result of the user's checks for each history.
   mutable std::map<std::string, std::string> verdicts_;
 };
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

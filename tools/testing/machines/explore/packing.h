@@ -9,7 +9,7 @@
 
 #include "protocol/env/check.h"
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 
 inline void pack(std::string& bytes, std::uint64_t number) {
   for (; number >= 0x80; number >>= 7)
@@ -50,4 +50,4 @@ class Unpacker {
   std::string_view rest_;
 };
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

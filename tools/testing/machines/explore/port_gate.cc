@@ -8,7 +8,7 @@
 
 #include "tools/testing/machines/explore/reports.h"
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 namespace {
 
 constexpr std::size_t kWordsMax = 10;
@@ -121,4 +121,4 @@ void PortGate::add_state(StateHash& hash) const {
     hash.add(held.name);
 }
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

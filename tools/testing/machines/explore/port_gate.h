@@ -20,7 +20,7 @@
 #include "protocol/env/process.h"
 #include "protocol/env/state_hash.h"
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 
 class PortGate final : public Network, public Disk, public Tracer {
  public:
@@ -99,4 +99,4 @@ class PortGate final : public Network, public Disk, public Tracer {
   std::size_t jobs_in_step_ = 0;
 };
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

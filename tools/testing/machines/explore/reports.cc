@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 
 std::string shown(std::string_view bytes) {
   constexpr std::size_t kLongest = 60;
@@ -14,4 +14,4 @@ std::string shown(std::string_view bytes) {
   return text + (bytes.size() > kLongest ? fmt::format("\"... ({} bytes)", bytes.size()) : "\"");
 }
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

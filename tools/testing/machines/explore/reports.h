@@ -17,7 +17,7 @@
 
 #include "sim/explore/life.h"
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 
 enum class Report : std::uint8_t {
   kNote,   // The text is a note from Host::note().
@@ -45,4 +45,4 @@ constexpr std::string_view kUnmodelled = "unmodelled: ";
 // Returns `bytes` in double quotes, escaped, and shortened if they are long.
 std::string shown(std::string_view bytes);
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

@@ -4,7 +4,7 @@
 
 #include "sim/explore/spending.h"
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 
 explore::Bounds Setup::whole_bounds() const {
   explore::Bounds whole = bounds;
@@ -72,4 +72,4 @@ std::string Setup::name_of(std::uint8_t kind) const {
   }
 }
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

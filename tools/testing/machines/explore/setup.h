@@ -13,7 +13,7 @@
 
 #include "tools/testing/definition/definition.h"
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 
 // The kinds of operations that the checker can perform on a member.  kFirstCall + i stands for
 // Setup::calls[i].
@@ -91,4 +91,4 @@ struct Setup {
   std::string name_of(std::uint8_t kind) const;
 };
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

@@ -8,7 +8,7 @@
 
 #include "tools/testing/machines/explore/reports.h"
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 namespace {
 
 using explore::Kind;
@@ -143,4 +143,4 @@ std::vector<std::string> story_of(const Setup& setup,
   return std::move(teller).lines();
 }
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

@@ -11,11 +11,11 @@
 
 #include "tools/testing/machines/explore/setup.h"
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 
 // Returns the timeline, with one line for each thing that happened.  The initial boots and the
 // first election are omitted.
 std::vector<std::string> story_of(const Setup& setup,
                                   const std::vector<explore::PlayedEvent>& events);
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

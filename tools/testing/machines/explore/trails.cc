@@ -7,7 +7,7 @@
 
 #include "protocol/fiber/engine.h"
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 namespace {
 
 using internal::FiberState;
@@ -113,4 +113,4 @@ StateName Trails::with_trails(const std::function<StateName()>& name) {
   return whole;
 }
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker

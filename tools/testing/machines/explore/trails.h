@@ -20,7 +20,7 @@
 
 #include "protocol/fiber/scheduler.h"
 
-namespace holdfast::scenarios::guest {
+namespace holdfast::testing::checker {
 
 class Trails {
  public:
@@ -67,4 +67,4 @@ class Trails {
   StateName before_;
 };
 
-}  // namespace holdfast::scenarios::guest
+}  // namespace holdfast::testing::checker
