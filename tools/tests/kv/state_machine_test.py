@@ -180,7 +180,7 @@ def installed(folder):
     run("ctest", "--test-dir", "build", "-E", "explore", "--output-on-failure")
     run("ctest", "--test-dir", "build", "-R", "kept", code=8, env=with_bug(BUGS[0]))
 
-    # The installed libraries are not sanitized, but must announce their fibers to a program that is.
+    # The installed libraries are not sanitized, but must announce their fibers to the sanitizer.
     run("cmake", "build", "-DCMAKE_CXX_FLAGS=-fsanitize=address")
     run("ninja", "-C", "build", "store_test")
     run(program, "run", "--seed", 1, "--seeds", 20)
