@@ -96,6 +96,16 @@ int run_simulation(int argc, char** argv) {
   simulation.call("act", To::kAnyMember, [](Machine& machine, Call& call) {
     call.outcome = machine.act() ? holdfast::Outcome::kOk : holdfast::Outcome::kFailed;
   });
+  if (variable("DEED") == "write") {
+    simulation.write("put", [](Machine& machine, Call& call) {
+      call.outcome = machine.act() ? holdfast::Outcome::kOk : holdfast::Outcome::kFailed;
+    });
+    simulation.always("untouched", [](const auto& machines) -> std::string {
+      for (const Machine* machine : machines)
+        if (machine->has_acted()) return "a member has acted";
+      return "";
+    });
+  }
   simulation.always("plain", [](const auto& machines) -> std::string {
     for (const Machine* machine : machines)
       if (variable("DEED") == "text" && machine->has_acted()) return kAwkward;

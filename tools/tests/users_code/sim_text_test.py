@@ -46,10 +46,11 @@ def checks(folder):
 
 def closing_call(folder):
     """A failure that needs only the call with which every run ends is told in that call."""
-    found = call("run", *SEEDS, "--shrink", cwd=folder, env=environment("simulation"))
+    found = call("run", *SEEDS, "--shrink", cwd=folder,
+                 env=environment("simulation") | {"DEED": "write"})
     expect_exit(found, 12)
     check(" to 0 faults and 0 operations" in found.stdout, "nothing is left of the plan", found)
-    check(re.search(r"call 1 .*: act", found.stdout) and " booted " not in found.stdout,
+    check(re.search(r"call 1 .*: put", found.stdout) and " booted " not in found.stdout,
           "the timeline has the call, and no events of the log", found)
 
 
