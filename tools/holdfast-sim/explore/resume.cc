@@ -184,6 +184,7 @@ tl::expected<std::unique_ptr<ExplorationReader>, std::string> ExplorationReader:
   } catch (const std::exception&) {
     return damaged();
   }
+  if (!SortedJson::parse(file.what, nullptr, false).is_object()) return damaged();
   if (const std::string other = difference(file.what, what); !other.empty()) {
     return tl::unexpected(
         fmt::format("'{}' belongs to another exploration: it has {}", path, other));
