@@ -61,7 +61,8 @@ class Run {
     if (suffer() && plan_.world.profile == sim::Profile::kDefault && recover()) {
       state_machines_ ? make_last_calls() : settle();
     }
-    if (!is_beyond()) {
+    // The judges' demands on the end of a run do not apply to a run that was stopped early.
+    if (!is_beyond() && !is_stopped_early_) {
       if (state_machines_) state_machines_->finish();
       cluster_.judge_set().finish();
     }
@@ -99,8 +100,8 @@ class Run {
       if (events == 0) return false;
       std::uint64_t some = std::min(events, kEventsPerLook);
       if (hooks_.until_event != 0) {
-        if (world_.events() >= hooks_.until_event)
-          return undecided("stopped at the event asked for");
+        is_stopped_early_ = world_.events() >= hooks_.until_event;
+        if (is_stopped_early_) return undecided("stopped at the event asked for");
         some = std::min(some, hooks_.until_event - world_.events());
       }
       const std::uint64_t before = world_.events();
@@ -413,6 +414,7 @@ class Run {
   // Of the core: those that have not read everything yet.
   NodeSet reading_;
   bool appended_ = false;
+  bool is_stopped_early_ = false;
   bool liveness_failed_ = false;
   bool told_ = false;
   std::optional<std::string> undecided_;
