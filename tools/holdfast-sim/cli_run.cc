@@ -185,10 +185,20 @@ void add_run(CommandLine& line, RunCommand& command) {
   // This check needs the scenario, so it is queued behind the check that looks the scenario up.
   run.callback([&line, &run, &command, is_fixed] {
     line.later.push_back([&run, &command, is_fixed] { set_default_seeds(run, command, is_fixed); });
+    // Programs that read a report on our own code get as many failures as in earlier releases.
+    const ReportFiles& files = command.files;
+    const bool reports = !(files.json + files.junit + files.markdown).empty();
+    if (reports && run.count("--failures") == 0 &&
+        command.campaign.choice.subject->code_digest() == 0)
+      command.campaign.failures_max = Campaign().failures_max;
   });
   if (subject.runs_log()) add_coverage(run, command);
   add_settings(run, campaign.choice);
   add_failures(run, campaign);
+  if (subject.code_digest() == 0) {
+    run.get_option("--failures")
+        ->description("stop after this many failed seeds (default 1, or 10 with a report file)");
+  }
   add_shrinking(run, command);
   run.add_flag(
       "--gate-faults",

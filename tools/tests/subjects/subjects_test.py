@@ -126,7 +126,7 @@ def sweep(s):
         s.fail("sweep", "--scenario", s.scenario, *s.bug, "--seed", first, "--seeds", 2, "--shard",
                shard, "--shrink", "0s", "--out", "shards", code=0)
     told = s.fail("merge", "shards", "--json", "merge.json", "--junit", "merge.xml")
-    check(s.property() in told and s.read("merge.json")["totals"]["seeds"] == 2, "shards add up")
+    check(s.property() in told and s.read("merge.json")["sums"]["seeds"] == 2, "shards add up")
 
 
 def soak(s):
