@@ -23,11 +23,16 @@ void choose_scenario(Choice& choice, const std::string& flag, const std::string&
     choice.scenario = find_scenario(*subject, text);
     return;
   }
-  std::string all;
-  for (const scenarios::Subject* const subject : choice.subjects)
-    for (const scenarios::Scenario& each : subject->scenarios())
-      all += (all.empty() ? "" : ", ") + std::string(each.name);
-  refuse(flag, text, "is not a scenario; use one of " + all);
+  std::vector<std::string_view> all;
+  std::vector<std::string_view> similar;
+  for (const scenarios::Subject* const subject : choice.subjects) {
+    for (const scenarios::Scenario& each : subject->scenarios()) {
+      all.push_back(each.name);
+      if (each.name.find(text) != std::string_view::npos) similar.push_back(each.name);
+    }
+  }
+  const std::string names = fmt::to_string(fmt::join(similar.empty() ? all : similar, ", "));
+  refuse(flag, text, "is not a scenario; use one of " + names);
 }
 
 void add_switches(CLI::App& app, Choice& choice) {
