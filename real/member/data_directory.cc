@@ -265,6 +265,12 @@ std::optional<NodeId> given_id(const Config& config) {
   return id == NodeId{} ? std::nullopt : std::optional(id);
 }
 
+Config with_given_id(Config config) {
+  if (config.self && config.self->id == NodeId{})
+    config.give_id(given_id(config).value_or(NodeId{}));
+  return config;
+}
+
 std::size_t memtable_bytes(std::size_t write_buffer_bytes, NodeId member) {
   // What multiples of the golden ratio (40503/65536) have behind the point keeps apart, however
   // many there are.

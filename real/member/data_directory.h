@@ -64,6 +64,9 @@ StoreResult<void> check_owner(const Config& config);
 // directory.  Returns nullopt if it has not been given one yet.
 std::optional<NodeId> given_id(const Config& config);
 
+// Returns `config` with that id filled in, if the configuration has none and the directory has one.
+Config with_given_id(Config config);
+
 // Returns the size of LevelDB's memtable for this member, between 1 and 1.5 times
 // `write_buffer_bytes`.
 //

@@ -417,9 +417,8 @@ ExitCode run_daemon(const Config& config, Journal& journal, const DaemonOptions&
   // From its first word on it ends cleanly.
   const Signals signals;
   signals.hold_back();
-  Config own = config;
+  Config own = with_given_id(config);
   DaemonOptions of_boot = options;
-  if (own.self->id == NodeId{}) own.give_id(given_id(own).value_or(NodeId{}));
   for (int boots = 2;; ++boots) {
     journal.say(
         Level::kInfo,

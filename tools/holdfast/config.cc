@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "real/member/data_directory.h"
+
 #include "tools/holdfast/call.h"
 
 namespace holdfast::tools {
@@ -54,7 +56,7 @@ std::optional<std::string> default_config_or_complain() {
 
 std::optional<real::Config> load_or_complain(const std::string& file) {
   auto config = real::load_config(file);
-  if (config) return std::move(*config);
+  if (config) return real::with_given_id(std::move(*config));
   for (const real::ConfigError& error : config.error())
     complain(error.to_text(), real::ExitCode::kUsage);
   return std::nullopt;

@@ -9,6 +9,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "real/member/data_directory.h"
+
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/config.h"
 #include "tools/holdfast/examine/findings.h"
@@ -40,7 +42,7 @@ std::optional<real::Config> companion_of(const real::Config& config) {
     auto other = real::load_config(file);
     if (other && other->cluster == config.cluster &&
         other->self.has_value() != config.self.has_value())
-      found.push_back(std::move(*other));
+      found.push_back(real::with_given_id(std::move(*other)));
   }
   return found.size() == 1 ? std::optional(std::move(found.front())) : std::nullopt;
 }

@@ -14,6 +14,7 @@
 #include "real/config/exit_code.h"
 #include "real/config/text_journal.h"
 #include "real/config/tunables.h"
+#include "real/member/data_directory.h"
 #include "real/server/daemon.h"
 #include "real/server/preflight.h"
 #include "real/service/grpc/grpc_endpoint.h"
@@ -57,7 +58,9 @@ int check(const holdfast::real::Config& config) {
   }
   for (const std::string& warning : holdfast::real::warnings_before_start(config))
     complain("warning: " + warning);
-  const std::string line = config.file + ": member " + std::to_string(int{config.self->id.value}) +
+  const int id = config.self->id.value;
+  const std::string line = config.file + ": " +
+                           (id == 0 ? "a machine without an id" : "member " + std::to_string(id)) +
                            " of cluster " + config.cluster_name + "; " + *looked;
   std::puts(holdfast::real::terminal_text(line).c_str());
   return exit_with(std::fflush(stdout) == 0 ? ExitCode::kDone : ExitCode::kStorage);
@@ -145,5 +148,6 @@ int main(int argc, char** argv) {
              "a member, add [member] with id and data_directory");
     return exit_with(ExitCode::kUsage);
   }
-  return only_check ? check(*config) : run(*config, std::move(options));
+  return only_check ? check(holdfast::real::with_given_id(*config))
+                    : run(*config, std::move(options));
 }

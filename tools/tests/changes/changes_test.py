@@ -174,6 +174,27 @@ def client_ports_closed(cluster):
     refused(cluster, f"{nowhere} cannot be reached", "move", 4, cluster.addresses[4], nowhere)
 
 
+def given_id(cluster):
+    """Every program takes a joined member's id from its directory, since its file has none."""
+    def run(program, *arguments):
+        command = [cluster.programs / program, *arguments, "--config", cluster.config(4)]
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
+        return done.returncode, done.stdout + done.stderr
+
+    cluster.start(4)
+    cluster.change("add", cluster.addresses[4])
+    wait_until(lambda: votes(cluster, 4), "it votes", cluster)
+    for state in ("running", "stopped"):
+        code, said = run("holdfastd", "--check")
+        check(code == DONE and "member 4 of cluster" in said, f"--check accepts it: {said}")
+        said = run("holdfast", "doctor")[1]
+        check("another member" not in said, f"doctor accepts it: {said}")
+        if state == "running":
+            cluster.kill(4)
+    said = run("holdfast", "init")[1]
+    check("already initialised" in said, f"init knows it: {said}")
+
+
 def newcomers(cluster):
     nowhere = unused_address()
     listen_apart(cluster, 4, nowhere)
@@ -259,5 +280,6 @@ def cancelled(cluster):
 
 if __name__ == "__main__":
     run_case(
-        (moves, moves_with_roles, fallback, client_ports_closed, newcomers, ids, cancelled), begun
+        (moves, moves_with_roles, fallback, client_ports_closed, given_id, newcomers, ids,
+         cancelled), begun
     )
