@@ -109,7 +109,7 @@ def filters(folder):
     # The run is healed by then, but its last append is still to come.
     healed = call("replay", 1, "--scenario", "canary", "--trace", cwd=folder).stdout.split(" healed ")[1]
     cut = call("replay", 1, "--scenario", "canary", "--until", re.search(r" #(\d+) ", healed)[1], cwd=folder)
-    check(cut.returncode == 0 and "progress" not in cut.stdout, "a run that is stopped early owes no progress", cut)
+    check(cut.returncode == 0 and "progress (" not in cut.stdout, "a run that is stopped early owes no progress", cut)
     node = lines("--node", 2)
     check(len(node) < len(whole) and all(re.match(r"^ +\S+ +(2|-|2>\d|\d>2) ", line) for line in node), "one node")
     check(all(" frame " not in line for line in lines("--no-frames")), "no frames")

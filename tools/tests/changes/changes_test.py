@@ -183,7 +183,7 @@ def given_id(cluster):
 
     cluster.start(4)
     cluster.change("add", cluster.addresses[4])
-    wait_until(lambda: votes(cluster, 4), "it votes", cluster)
+    wait_until(lambda: votes(cluster, [4]), "it votes", cluster)
     for state in ("running", "stopped"):
         code, said = run("holdfastd", "--check")
         check(code == DONE and "member 4 of cluster" in said, f"--check accepts it: {said}")
