@@ -61,11 +61,13 @@ class Run {
     if (suffer() && plan_.world.profile == sim::Profile::kDefault && recover()) {
       state_machines_ ? make_last_calls() : settle();
     }
+    if (undecided_ && cluster_.judge_set().progress()) cluster_.judge_set().progress()->withdraw();
     // The judges' demands on the end of a run do not apply to a run that was stopped early.
     if (!is_beyond() && !is_stopped_early_) {
       if (state_machines_) state_machines_->finish();
       cluster_.judge_set().finish();
     }
+    if (!state_machines_ && !has_chosen()) undecided("no entry was chosen");
     if (hooks_.at_end) hooks_.at_end(cluster_);
     return conclude();
   }
@@ -133,6 +135,25 @@ class Run {
     return false;
   }
 
+  // Only for a run that has missed a goal.  Lost disks are the only excuse for that.
+  void excuse_if_disks_were_lost() {
+    if (!cluster_.has_quorums(all_members()))
+      undecided("more disks were lost than a quorum can tolerate");
+  }
+
+  bool has_chosen() const {
+    const properties::ChosenLog& log = cluster_.judge_set().facts().chosen();
+    return log.frontier().value > plan_.cluster.first_position;
+  }
+
+  NodeSet all_members() const { return NodeSet::first(cluster_.members()); }
+
+  void heal(NodeSet nodes) {
+    if (nodes == core_) return;
+    core_ = nodes;
+    world_.heal(core_);
+  }
+
   // Phase 1.
   bool suffer() {
     const Instant end = Instant() + plan_.world.length;
@@ -142,7 +163,7 @@ class Run {
     return undecided("the run reached the limit on events in its first phase");
   }
 
-  // A random set of members, a quorum of which vote; everybody, while the log is being initialised.
+  // A random set of members, a quorum of which vote; all members if too few vote.
   NodeSet draw_core() const {
     const KeyedRandom key = KeyedRandom(plan_.world.seed).at("core");
     if (plan_.cluster.newcomers != 0 || plan_.cluster.clients.on != 0)
@@ -162,10 +183,7 @@ class Run {
       return std::pair(by_draw(a), a) < std::pair(by_draw(b), b);
     });
     const auto quorum = static_cast<std::size_t>(plan_.world.quorum);
-    if (candidates.size() < quorum) {
-      const bool starting = plan_.cluster.auto_initialise == AutoInitialise::kOn;
-      return starting ? NodeSet::first(static_cast<int>(plan_.world.nodes)) : NodeSet();
-    }
+    if (candidates.size() < quorum) return all_members();
     const std::size_t size =
         quorum + sim::below(key.at("size").draw(), candidates.size() - quorum + 1);
     for (std::size_t i = 0; i < size; ++i)
@@ -189,21 +207,20 @@ class Run {
           !decides(core) || sim::chance(key.at("joins").at(id.value).draw(), 500'000);
       if (joins) core = core | NodeSet::of(id);
     }
-    return decides(core) ? core : NodeSet();
+    return core;
   }
 
   // Phase 2.
   bool recover() {
-    core_ = draw_core();
-    if (core_.size() == 0) return undecided("more disks were lost than a quorum can tolerate");
+    const NodeSet core = draw_core();
     std::vector<NodeId> ids;
     for (int i = 0; i < plan_.world.nodes; ++i) {
       const NodeId id = sim::node_at(static_cast<unsigned>(i));
-      if (core_.contains(id)) ids.push_back(id);
+      if (core.contains(id)) ids.push_back(id);
     }
-    must_vote_ = core_ & cluster_.lists_in_use().front().members;
+    must_vote_ = core & cluster_.lists_in_use().front().members;
     const NodeSet lost = must_vote_ - cluster_.voting();
-    world_.heal(core_);
+    heal(core);
     // Where members elect by themselves, or change, whoever is elected is as good as any other.
     const bool automatic =
         plan_.cluster.elections == Elections::kByElector || plan_.cluster.newcomers != 0;
@@ -213,18 +230,12 @@ class Run {
     properties::Progress& progress = *cluster_.judge_set().progress();
     // The log of a guest takes no entry of ours; its last calls append.
     appended_ = state_machines_ != nullptr;
-    if (!appended_) {
-      progress.require({.goal = properties::Goal::kAppend,
-                        .by = by,
-                        .outside = automatic,
-                        .within_events = ~std::uint64_t{0} >> 1});
-    }
-    for (const NodeId id : ids) {
-      if (!lost.contains(id)) continue;
-      progress.require(
-          {.goal = properties::Goal::kVote, .by = id, .within_events = ~std::uint64_t{0} >> 1});
-    }
+    if (!appended_)
+      progress.require({.goal = properties::Goal::kAppend, .by = by, .outside = automatic});
+    for (const NodeId id : ids)
+      if (lost.contains(id)) progress.require({.goal = properties::Goal::kVote, .by = id});
     const bool met = wait_for(automatic ? everybody() : std::vector<NodeId>{*by});
+    if (!met) excuse_if_disks_were_lost();
     if (!met && !undecided_) liveness_failed_ = true;
     return met;
   }
@@ -259,16 +270,21 @@ class Run {
     const auto to_ask = [&](std::size_t i) {
       return !appended_ && is_ready(candidates[i]) && cluster_.life(candidates[i]) != asked_life[i];
     };
+    // A change that goes on may lead to a list of which too few members are healed.
+    const auto needs_others = [&] {
+      return core_ != all_members() && !cluster_.has_quorums(core_);
+    };
     const auto done = [&] {
       for (std::size_t i = 0; i < candidates.size(); ++i)
         if (to_ask(i)) return true;
-      return met();
+      return met() || needs_others();
     };
     std::uint64_t left = plan_.liveness_events_max;
     while (!met()) {
       const std::uint64_t before = world_.events();
       if (!run_until(done, left)) break;
       left -= std::min(left, world_.events() - before);
+      if (needs_others()) heal(all_members());
       for (std::size_t i = 0; i < candidates.size(); ++i) {
         if (!to_ask(i)) continue;
         asked_life[i] = cluster_.life(candidates[i]);

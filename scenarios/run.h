@@ -6,7 +6,8 @@
 //
 //   1. Every member boots.  Faults begin and applications use the log until world.length.
 //   2. The faults of a quorum of members are healed, while all other faults stay in force.  An
-//      append by a member of this healed quorum must then be acknowledged.
+//      append by a member of this healed quorum must then be acknowledged.  If too few members
+//      vote, or a change of members leaves too few healed ones, all members are healed.
 //   3. The members of the healed quorum catch up and read the whole log.  The run ends when the
 //      last of them has finished.
 //
@@ -25,8 +26,9 @@ namespace holdfast::scenarios {
 enum class RunOutcome : std::uint8_t {
   kPassed,
   kViolated,
-  // The run neither passed nor failed: it reached its limit of events before its end, or the
-  // remaining members cannot form a quorum.
+  // The run neither passed nor failed: it reached its limit of events before its end, the
+  // injected faults exceeded what the log promises to survive, or no entry was chosen in a run
+  // without phase 2.  The state of the members alone never makes a run undecided.
   kUndecided,
 };
 

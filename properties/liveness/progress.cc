@@ -1,7 +1,6 @@
 #include "properties/liveness/progress.h"
 
 #include <algorithm>
-#include <iterator>
 
 #include <fmt/format.h>
 
@@ -62,13 +61,13 @@ void Progress::on_heal(std::span<const NodeId> core) {
 
 void Progress::require(Requirement requirement) {
   HOLDFAST_REQUIRE(healed_);
-  HOLDFAST_REQUIRE(requirement.within_events > 0);
+  HOLDFAST_REQUIRE(requirement.within_events != std::uint64_t{0});
   outstanding_.push_back({.requirement = requirement, .since = facts().seq()});
 }
 
 bool Progress::overdue(std::uint64_t seq) const {
   return std::any_of(outstanding_.begin(), outstanding_.end(), [&](const Outstanding& o) {
-    return seq > o.since + o.requirement.within_events;
+    return o.is_overdue(seq);
   });
 }
 
@@ -103,40 +102,17 @@ void Progress::met(const Event& e, Goal goal, std::uint64_t called) {
            (o.requirement.outside || in_core(e.node));
   };
   for (const Outstanding& o : outstanding_) {
-    if (!meets(o) || e.seq <= o.since + o.requirement.within_events) continue;
+    if (!meets(o) || !o.is_overdue(e.seq)) continue;
     violated(e,
              fmt::format("{} completed {} events after it was required; the bound is {}",
                          name_of(goal),
                          e.seq - o.since,
-                         o.requirement.within_events));
+                         *o.requirement.within_events));
   }
   std::erase_if(outstanding_, meets);
 }
 
-std::optional<std::string> Progress::cannot_recover() const {
-  std::size_t voting = 0;
-  std::string others;
-  const Electorate& list = facts().latest_list();
-  for (const NodeId node : core_) {
-    const auto member = facts().member(node);
-    if (!member || !list.members.contains(*member)) continue;
-    const ReplicaView& view = facts().replica(node);
-    if (view.status == Status::kVoting) {
-      ++voting;
-    } else {
-      fmt::format_to(std::back_inserter(others), " {} ({})", node.value, status_name(view.status));
-    }
-  }
-  const std::size_t quorum = list.quorum;
-  if (voting >= quorum) return std::nullopt;
-  return fmt::format("only {} of the {} members needed vote in the healed quorum; not voting:{}",
-                     voting,
-                     quorum,
-                     others);
-}
-
 void Progress::finish() {
-  if (outstanding_.empty() || cannot_recover()) return;
   // A change that went on may have left it out.
   const auto is_gone = [&](const Requirement& requirement) {
     const auto member = requirement.by ? facts().member(*requirement.by) : std::nullopt;
@@ -146,10 +122,9 @@ void Progress::finish() {
   for (const Outstanding& o : outstanding_) {
     if (is_gone(o.requirement)) continue;
     violated(o.requirement.by.value_or(NodeId{}),
-             fmt::format("{} did not complete; {} events have passed, the bound is {}\n{}",
+             fmt::format("{} did not complete in the {} events since it was required\n{}",
                          name_of(o.requirement.goal),
                          facts().seq() - o.since,
-                         o.requirement.within_events,
                          to_text(progress_report(facts()))));
   }
 }

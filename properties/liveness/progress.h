@@ -47,15 +47,18 @@ struct Requirement {
   // election.
   bool outside = false;
   // The deadline, as a number of events (Event::seq) after the call of Progress::require().
-  std::uint64_t within_events = 0;
+  // Without a deadline, the goal must be reached before the run ends.
+  std::optional<std::uint64_t> within_events = {};
 };
 
 // The scenario calls require() for each goal that must be reached in the last phase.  Only
 // operations that are called after that count.
 //
 // This judge cannot detect slowness within the deadline, starvation of a client for which the
-// scenario required nothing, or problems with a healed quorum that no run selects.  If too few of
-// the healed members vote to form a quorum, the cluster cannot recover, and that is not a failure.
+// scenario required nothing, or problems with a healed quorum that no run selects.
+//
+// No state of the members excuses a missed goal, because a bug can cause any state.  Only the code
+// that injects the faults can excuse one, with withdraw().
 class Progress : public Judge {
  public:
   explicit Progress(const JudgeContext& context);
@@ -70,9 +73,8 @@ class Progress : public Judge {
   // sequence number of the latest event.
   bool overdue(std::uint64_t seq) const;
 
-  // Returns the reason why the healed members cannot possibly make progress, or nullopt if they
-  // can.  A state from which recovery is impossible does not count as a liveness failure.
-  std::optional<std::string> cannot_recover() const;
+  // Drops the goals that have not been reached.
+  void withdraw() { outstanding_.clear(); }
 
   void on_event(const Event& e) override;
   void on_heal(std::span<const NodeId> core) override;
@@ -82,6 +84,10 @@ class Progress : public Judge {
   struct Outstanding {
     Requirement requirement;
     std::uint64_t since = 0;
+
+    bool is_overdue(std::uint64_t seq) const {
+      return requirement.within_events && seq > since + *requirement.within_events;
+    }
   };
 
   struct Call {

@@ -104,16 +104,22 @@ TEST(Progress, AMemberThatIsToVoteMaySayItOrComeBackVoting) {
   }
 }
 
-TEST(Progress, ACoreWithTooFewVotersIsNoFailure) {
+TEST(Progress, TooFewVotersAreNoExcuse) {
   EventScript run;
-  run.boot_all();
-  run.append(1, 0);
-  run.wipe(2);
-  run.boot(2, {.status = Status::kEmpty, .rounds = 0});
+  run.boot_all({.status = Status::kEmpty, .rounds = 0});
   run.judge_set().on_heal(kCore);
-  run.judge_set().progress()->require({.goal = Goal::kAppend, .by = {}, .within_events = 5});
-  ASSERT_TRUE(run.judge_set().progress()->cannot_recover());
-  EXPECT_THAT(*run.judge_set().progress()->cannot_recover(), HasSubstr("2 (EMPTY)"));
+  run.judge_set().progress()->require({.goal = Goal::kAppend, .by = {}});
+  run.event(1, EventKind::kElectCalled, {50});
+  EXPECT_FALSE(run.judge_set().progress()->overdue(1'000'000'000));
+  run.finish();
+  EXPECT_EQ(run.count("progress"), 1u);
+  EXPECT_THAT(run.describe(), HasSubstr("an append did not complete in the 1 events since"));
+}
+
+TEST(Progress, AWithdrawnGoalIsNotMissed) {
+  EventScript run = healed();
+  run.judge_set().progress()->require({.goal = Goal::kAppend, .by = {}});
+  run.judge_set().progress()->withdraw();
   run.finish();
   EXPECT_CLEAN(run);
 }

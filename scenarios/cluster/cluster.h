@@ -106,6 +106,9 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   // list that a quorum of its members has stored.
   std::vector<List> lists_in_use() const { return membership_.lists_in_use(); }
 
+  // See MembershipTracker::has_quorums().
+  bool has_quorums(sim::NodeSet healed) const { return membership_.has_quorums(healed); }
+
   // If the faults of this run have exceeded what the protocol promises to survive, returns the
   // reason.  Otherwise returns "".
   const std::string& beyond_promise() const { return beyond_promise_; }

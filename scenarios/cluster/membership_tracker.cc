@@ -30,7 +30,20 @@ bool MembershipTracker::survives_disk_loss(NodeId id) const {
   });
 }
 
+bool MembershipTracker::has_quorums(sim::NodeSet healed) const {
+  return std::ranges::all_of(lists_in_use(), [&](const List& list) {
+    return ((healed & list.members) - lost_).size() >= list.quorum;
+  });
+}
+
+void MembershipTracker::on_began_voting(NodeId id) {
+  voting_ = voting_ | sim::NodeSet::of(id);
+  lost_ = lost_ - sim::NodeSet::of(id);
+}
+
 void MembershipTracker::on_disk_lost(NodeId id) {
+  // Before the first start, a disk holds nothing that the others need.
+  if (!voting_.empty()) lost_ = lost_ | sim::NodeSet::of(id);
   stored_versions_.erase(id);
   on_stopped_voting(id);
 }

@@ -37,7 +37,12 @@ class MembershipTracker {
   // other voting members in every list in use that contains `id`.
   bool survives_disk_loss(NodeId id) const;
 
-  void on_began_voting(NodeId id) { voting_ = voting_ | sim::NodeSet::of(id); }
+  // True if the machines in `healed` contain a quorum of every list in use, not counting those that
+  // lost a disk and have not voted since.  A member that does not vote for any other reason counts,
+  // because it must begin to vote without help from an operator.
+  bool has_quorums(sim::NodeSet healed) const;
+
+  void on_began_voting(NodeId id);
 
   void on_stopped_voting(NodeId id) { voting_ = voting_ - sim::NodeSet::of(id); }
 
@@ -48,6 +53,8 @@ class MembershipTracker {
 
  private:
   sim::NodeSet voting_;
+  // The machines that lost a disk while the log existed, and have not voted since.
+  sim::NodeSet lost_;
   // The chosen lists, by version.
   std::map<std::uint64_t, List> lists_;
   // For each member, the version of the list on its disk.  A missing entry means version 0.

@@ -31,7 +31,7 @@ holdfast_test(mesos_directory_test
 holdfast_test(elector_scenarios_test SOURCES elector_scenarios_test.cc DEPS scenarios)
 holdfast_test(rare_scenarios_test SOURCES close_calls_test.cc rare_scenarios_test.cc DEPS scenarios)
 holdfast_test(standby_test SOURCES standby_test.cc DEPS scenarios)
-holdfast_test(member_scenarios_test SOURCES member_scenarios_test.cc DEPS scenarios)
+holdfast_test(member_scenarios_test SOURCES excuses_test.cc member_scenarios_test.cc DEPS scenarios)
 holdfast_test(client_scenarios_test SOURCES client_scenarios_test.cc mesh_test.cc DEPS scenarios)
 holdfast_test(rescue_property_test SOURCES rescue_property_test.cc DEPS scenarios)
 holdfast_test(wipes_test SOURCES wipes_test.cc DEPS scenarios)

@@ -1,0 +1,44 @@
+// What may keep a run from passing without making it fail.
+
+#include <gtest/gtest.h>
+
+#include "scenarios/catalog/catalog.h"
+#include "scenarios/cluster/membership_tracker.h"
+#include "scenarios/run.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+constexpr sim::NodeSet kThree = sim::NodeSet::first(3);
+
+TEST(Excuses, a_member_counts_for_a_quorum_unless_its_disk_was_lost) {
+  MembershipTracker tracker({.members = kThree, .quorum = 2});
+  for_each_node(kThree, [&](NodeId id) { tracker.on_began_voting(id); });
+  tracker.on_stopped_voting({1});
+  tracker.on_disk_lost({2});
+  EXPECT_TRUE(tracker.has_quorums(kThree));
+  EXPECT_FALSE(tracker.has_quorums(sim::NodeSet::first(2)));
+  tracker.on_disk_lost({1});
+  EXPECT_FALSE(tracker.has_quorums(kThree));
+  tracker.on_began_voting({2});
+  EXPECT_TRUE(tracker.has_quorums(kThree));
+}
+
+TEST(Excuses, disks_that_are_lost_before_the_first_start_excuse_nothing) {
+  MembershipTracker tracker({.members = kThree, .quorum = 2});
+  for_each_node(kThree, [&](NodeId id) { tracker.on_disk_lost(id); });
+  EXPECT_TRUE(tracker.has_quorums(kThree));
+}
+
+TEST(Excuses, a_run_in_which_nothing_was_chosen_does_not_pass) {
+  StackPool stacks;
+  RunPlan plan = find_scenario("steady")->draw(1, sim::Profile::kBeyond);
+  EXPECT_EQ(run(plan, stacks).outcome, RunOutcome::kPassed);
+  plan.operations.clear();
+  const RunResult idle = run(plan, stacks);
+  EXPECT_EQ(idle.outcome, RunOutcome::kUndecided);
+  EXPECT_EQ(idle.note, "no entry was chosen");
+}
+
+}  // namespace
+}  // namespace holdfast::scenarios
