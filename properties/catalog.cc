@@ -26,6 +26,7 @@
 #include "properties/safety/truncation.h"
 #include "properties/safety/validity.h"
 #include "properties/safety/voting.h"
+#include "properties/safety/watermark.h"
 
 namespace holdfast::properties {
 namespace {
@@ -60,6 +61,7 @@ constexpr auto kCatalog = std::to_array<CatalogEntry>({
     {&kTruthful, make<Truthful>},
     {&kConflict, make<Conflict>},
     {&kTimes, make<Times>},
+    {&kWatermark, make<WatermarkJudge>},
 });
 
 }  // namespace

@@ -47,6 +47,9 @@ constexpr std::pair<std::string_view, std::string_view> kImpacts[] = {
      "clients are sent to a member that cannot serve them, or an outage raises no alarm"},
     {"conflict", "members keep serving different entries at the same position, and nobody is told"},
     {"times", "retention can delete acknowledged entries early, and a read by time can miss them"},
+    {"watermark",
+     "a member can vote with an older copy of its disk unnoticed, and acknowledged entries can be "
+     "lost"},
 };
 
 }  // namespace

@@ -20,6 +20,7 @@
 #include "properties/liveness/steady.h"
 #include "properties/safety/conflict.h"
 #include "properties/safety/feeds.h"
+#include "properties/safety/watermark.h"
 
 namespace holdfast::properties {
 
@@ -72,6 +73,9 @@ class JudgeSet {
 
   Times* times() { return times_; }
 
+  // Returns the judge that is shown the members' watermarks.
+  WatermarkJudge* watermark() { return watermark_; }
+
   // Never returns null, because this judge is active in every profile.
   Conflict* conflict() { return conflict_; }
 
@@ -99,6 +103,7 @@ class JudgeSet {
   Available* available_ = nullptr;
   Truthful* truthful_ = nullptr;
   Times* times_ = nullptr;
+  WatermarkJudge* watermark_ = nullptr;
   Conflict* conflict_ = nullptr;
   std::array<std::vector<Judge*>, kEventNumbers> by_kind_;
   std::uint64_t begins_ = 0;

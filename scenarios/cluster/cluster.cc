@@ -544,12 +544,16 @@ void Cluster::on_event(const sim::TraceEvent& event) {
   }
   if (state_machines_ != nullptr) state_machines_->on_event(event);
   if (!beyond_promise_.empty()) return;
-  judge_set_.on_event({.seq = event.sequence,
-                       .time_ns = event.at.ns(),
-                       .node = event.node,
-                       .kind = event.kind,
-                       .words = {event.words.begin(), event.words.end()},
-                       .bytes = event.bytes});
+  const properties::Event judged{.seq = event.sequence,
+                                 .time_ns = event.at.ns(),
+                                 .node = event.node,
+                                 .kind = event.kind,
+                                 .words = {event.words.begin(), event.words.end()},
+                                 .bytes = event.bytes};
+  judge_set_.on_event(judged);
+  const Node* const member = node(event.node);
+  if (member != nullptr && member->watermark() && judge_set_.watermark() != nullptr)
+    judge_set_.watermark()->compare(judged, *member->watermark());
   // Guests judge their own stops.
   if (event.kind == EventKind::kStopped && state_machines_ == nullptr &&
       judge_set_.verdict().clean() && world_->options().profile == sim::Profile::kDefault &&

@@ -65,6 +65,7 @@ constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
     {"truthful", "elector"},
     {"conflict", "learner"},
     {"times", "coordinator elect"},
+    {"watermark", "replica storage"},
 };
 
 // Lower is closer; none: it has nothing to do with any failure.

@@ -1,0 +1,37 @@
+#pragma once
+
+// The judge that compares a member's watermark (protocol/model/watermark.h) with the member's votes
+// and promises.
+
+#include "protocol/model/watermark.h"
+
+#include "properties/facts/judge.h"
+
+namespace holdfast::properties {
+
+inline constexpr PropertyInfo kWatermark{
+    .name = "watermark",
+    .modality = Modality::kAlways,
+    .order = Order::kPerNode,
+    .statement = "a member's watermark covers every vote and promise that the member sends",
+    .reference = "docs/internals/protocol.md 9.2",
+};
+
+// The simulator puts an older copy of a disk back only if another member remembers a watermark that
+// is ahead of the copy.  A watermark that is too low would therefore spare the cluster the very
+// fault that exposes it.
+//
+// Events do not show watermarks, so the code that runs the simulation passes them in.  This judge
+// does not check that the other members are told of a watermark, or that they remember it.
+class WatermarkJudge : public Judge {
+ public:
+  explicit WatermarkJudge(const JudgeContext& context) : Judge(kWatermark, {}, context) {}
+
+  // `shown` is the watermark of the node of `e`, at the time of `e`.  Events other than votes and
+  // promises are ignored.
+  void compare(const Event& e, const Watermark& shown);
+
+  void on_event(const Event&) override {}
+};
+
+}  // namespace holdfast::properties
