@@ -14,6 +14,7 @@
 #include "properties/liveness/no_holes.h"
 #include "properties/liveness/progress.h"
 #include "properties/liveness/steady.h"
+#include "properties/liveness/whole_log.h"
 #include "properties/safety/agreement.h"
 #include "properties/safety/conflict.h"
 #include "properties/safety/durability.h"
@@ -62,6 +63,7 @@ constexpr auto kCatalog = std::to_array<CatalogEntry>({
     {&kConflict, make<Conflict>},
     {&kTimes, make<Times>},
     {&kWatermark, make<WatermarkJudge>},
+    {&kWholeLog, make<WholeLog>},
 });
 
 }  // namespace

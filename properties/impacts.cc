@@ -50,6 +50,9 @@ constexpr std::pair<std::string_view, std::string_view> kImpacts[] = {
     {"watermark",
      "a member can vote with an older copy of its disk unnoticed, and acknowledged entries can be "
      "lost"},
+    {"whole_log",
+     "a reader at this machine can wait forever for acknowledged entries, or a rescue from its "
+     "disk can lack them"},
 };
 
 }  // namespace

@@ -16,6 +16,7 @@ void JudgeSet::add_judge(std::unique_ptr<Judge> judge) {
   for (std::size_t kind = 0; kind < by_kind_.size(); ++kind)
     if (judge->kinds().contains(kind)) by_kind_[kind].push_back(judge.get());
   if (&judge->info() == &kProgress) progress_ = static_cast<Progress*>(judge.get());
+  if (&judge->info() == &kWholeLog) whole_log_ = static_cast<WholeLog*>(judge.get());
   if (&judge->info() == &kSteady) steady_ = static_cast<Steady*>(judge.get());
   if (&judge->info() == &kFeeds) feeds_ = static_cast<Feeds*>(judge.get());
   if (&judge->info() == &kBounded) bounded_ = static_cast<Bounded*>(judge.get());

@@ -18,6 +18,7 @@
 #include "properties/liveness/bounded.h"
 #include "properties/liveness/progress.h"
 #include "properties/liveness/steady.h"
+#include "properties/liveness/whole_log.h"
 #include "properties/safety/conflict.h"
 #include "properties/safety/feeds.h"
 #include "properties/safety/watermark.h"
@@ -56,6 +57,9 @@ class JudgeSet {
   // Returns the judge that is told which operations must complete in the last, fault-free phase of
   // the run.  This accessor and the following ones return null if the profile disables the judge.
   Progress* progress() { return progress_; }
+
+  // Returns the judge that is told which machines must read the log at the end of the run.
+  WholeLog* whole_log() { return whole_log_; }
 
   // Returns the judge that is told how often the coordinator may change.
   Steady* steady() { return steady_; }
@@ -97,6 +101,7 @@ class JudgeSet {
   Facts facts_;
   std::vector<std::unique_ptr<Judge>> judges_;
   Progress* progress_ = nullptr;
+  WholeLog* whole_log_ = nullptr;
   Steady* steady_ = nullptr;
   Feeds* feeds_ = nullptr;
   Bounded* bounded_ = nullptr;

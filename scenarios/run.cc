@@ -1,6 +1,7 @@
 #include "scenarios/run.h"
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -23,8 +24,6 @@ constexpr std::uint64_t kEventsPerLook = 20'000;
 // In large worlds whether a run has come so far is asked after so many events.
 constexpr std::int64_t kNodesAtOnce = 8;
 constexpr std::uint64_t kEventsPerRound = 64;
-// Events for the members of the core to catch up and read at the end.
-constexpr std::uint64_t kReadEvents = 50'000;
 // Events in which what was truncated leaves the disks.
 constexpr std::uint64_t kRoomEvents = 50'000;
 
@@ -76,7 +75,8 @@ class Run {
   void settle() {
     end_changes();
     feed_listeners();
-    read_everything();
+    if (!read_everything()) return;
+    check_listeners_disks();
     check_room();
   }
 
@@ -134,6 +134,9 @@ class Run {
     if (!undecided_) undecided_ = std::move(why);
     return false;
   }
+
+  // True if a wait may have ended before its events ran out, so that it proves nothing.
+  bool is_cut_short() { return undecided_ || (objected() && hooks_.until_violation); }
 
   // Only for a run that has missed a goal.  Lost disks are the only excuse for that.
   void excuse_if_disks_were_lost() {
@@ -348,16 +351,131 @@ class Run {
             std::to_string(end.value) + "; " + behind->listener().refused_for());
   }
 
-  // Phase 3.  Over when everybody was told, or has had its time: a member may die of its disk.
-  void read_everything() {
-    reading_ = core_;
-    for_each_node(core_, [&](NodeId id) {
-      const auto done = [this, id] { reading_ = reading_ - NodeSet::of(id); };
-      cluster_.with_application(id, [&](Application& own) { own.catch_up_then(done); });
-      with_earlier(id, [&](EarlierMember& member) { member.catch_up_then(done); });
+  // Phase 3.  With no fault left, nothing but lost disks can keep a machine from the log.
+  bool read_everything() {
+    if (is_cut_short()) return false;
+    heal(all_members());
+    properties::WholeLog& judge = *cluster_.judge_set().whole_log();
+    const std::vector<NodeId> ids = everybody();
+    // The application of an earlier release only catches up.
+    for (const NodeId id : ids) {
+      const bool is_earlier = rollout_ && (rollout_->has_earlier(id) || rollout_->member(id));
+      if (!is_earlier && !is_stranded(id)) judge.require_read(id);
+      with_earlier(id, [&](EarlierMember& member) {
+        catching_up_ = catching_up_ | NodeSet::of(id);
+        member.catch_up_then([this, id] { catching_up_ = catching_up_ - NodeSet::of(id); });
+      });
+    }
+    if (!catching_up_.empty())
+      world_.at(world_.now() + Duration::seconds(5), [this] { catching_up_ = NodeSet(); });
+    keep_a_coordinator();
+    // A machine that died of its disk boots again; each boot is asked.
+    std::vector<std::uint64_t> asked_life(ids.size());
+    const auto to_ask = [&](NodeId id) {
+      return cluster_.life(id) != asked_life[sim::index_of(id)] && judge.awaits(id) && is_ready(id);
+    };
+    const auto met = [&] { return judge.done() && catching_up_.empty(); };
+    const auto done = [&] { return met() || std::ranges::any_of(ids, to_ask); };
+    const std::uint64_t limit = world_.events() + plan_.liveness_events_max;
+    while (!met() && run_until(done, limit - std::min(limit, world_.events()))) {
+      for (const NodeId id : ids) {
+        if (!to_ask(id)) continue;
+        asked_life[sim::index_of(id)] = cluster_.life(id);
+        cluster_.with_application(
+            id, [&](Application& own) { own.persist_until_read(judge.end(), read_level(id)); });
+      }
+    }
+    if (met()) return true;
+    excuse_if_disks_were_lost();
+    if (!is_cut_short()) judge.report_missing_reads();
+    return false;
+  }
+
+  // A founder that lost its disk knows only the founders.  If it was removed, nobody calls it, and
+  // if the other founders have lost the list with their disks too, none of them can tell it.
+  bool is_stranded(NodeId id) const {
+    const properties::Facts& facts = cluster_.judge_set().facts();
+    const NodeSet founders = NodeSet::first(static_cast<int>(facts.members().founders));
+    if (!founders.contains(id) || cluster_.lists_in_use().front().members.contains(id))
+      return false;
+    return std::ranges::none_of(everybody(), [&](NodeId other) {
+      const properties::ReplicaView& view = facts.replica(other);
+      return founders.contains(other) && (view.disks_lost == 0 || view.version != 0);
     });
-    world_.at(world_.now() + Duration::seconds(5), [this] { reading_ = NodeSet(); });
-    run_until([&] { return reading_ == NodeSet(); }, kReadEvents);
+  }
+
+  Application::ReadLevel read_level(NodeId id) const {
+    using Level = Application::ReadLevel;
+    // With this rule of Mesos, a member fetches nothing unless it is asked to catch up.
+    if (plan_.cluster.mesos_compat.d8) return Level::kCatchUp;
+    constexpr std::array kLevels{Level::kLocal, Level::kAwait, Level::kCatchUp, Level::kBarrier};
+    const std::uint64_t draw = KeyedRandom(plan_.world.seed).at("read level").draw(id.value);
+    const Level level = kLevels[sim::below(draw, kLevels.size())];
+    // Nobody writes to a member that was removed while it was away.  It finds out when it asks.
+    return level == Level::kLocal && plan_.cluster.newcomers != 0 ? Level::kAwait : level;
+  }
+
+  // Only a coordinator announces what is chosen, and decides the writes that a barrier waits for.
+  // Where the application elects, it must therefore replace one that was deposed.
+  void keep_a_coordinator() {
+    if (plan_.cluster.elections == Elections::kByElector) return;
+    world_.at(world_.now() + plan_.cluster.election_deadline, [this] {
+      const properties::WholeLog& judge = *cluster_.judge_set().whole_log();
+      if (judge.done()) return;
+      const auto coordinates = [&](NodeId id) {
+        const properties::ReplicaView& view = cluster_.judge_set().facts().replica(id);
+        return view.elected && view.truncated_or_learned(judge.end());
+      };
+      const std::vector<NodeId> ids = everybody();
+      const NodeSet voters = cluster_.lists_in_use().front().members & cluster_.voting();
+      const auto voter = std::ranges::find_if(ids, [&](NodeId id) { return voters.contains(id); });
+      if (voter != ids.end() && std::ranges::none_of(ids, coordinates))
+        cluster_.perform({.at = {}, .node = *voter, .kind = OperationKind::kElect});
+      keep_a_coordinator();
+    });
+  }
+
+  // The machines that have adopted the latest list, and are not in it.
+  std::vector<NodeId> listeners() {
+    const properties::Facts& facts = cluster_.judge_set().facts();
+    const auto& latest = *facts.chosen().lists().rbegin();
+    std::vector<NodeId> ids = everybody();
+    std::erase_if(ids, [&](NodeId id) {
+      return cluster_.node(id) == nullptr || facts.replica(id).version != latest.first ||
+             latest.second.members.contains(*facts.member(id));
+    });
+    return ids;
+  }
+
+  // A listener may be all that is left of the log one day, so it must write what it learns without
+  // further appends.  The listeners only say when to cut the power; their disks give the result.
+  void check_listeners_disks() {
+    if (plan_.cluster.newcomers == 0) return;
+    properties::WholeLog& judge = *cluster_.judge_set().whole_log();
+    std::vector<Position> unwritten(static_cast<std::size_t>(cluster_.members()));
+    const auto has_written = [&](NodeId id) {
+      const LogImage& image = cluster_.node(id)->image();
+      Position& next = unwritten[sim::index_of(id)];
+      next = std::max(next, image.begin().position);
+      while (next <= judge.end() && image.is_durable(next))
+        next = next.next();
+      return next > judge.end();
+    };
+    run_until([&] { return std::ranges::all_of(listeners(), has_written); },
+              plan_.liveness_events_max);
+    if (is_cut_short()) return;
+    const std::vector<NodeId> ids = listeners();
+    for (const NodeId id : ids) {
+      world_.crash(id, {});
+      world_.boot(id);
+    }
+    const auto is_open = [&](NodeId id) {
+      return cluster_.node(id) && cluster_.node(id)->is_open();
+    };
+    run_until([&] { return std::ranges::all_of(ids, is_open); }, plan_.liveness_events_max);
+    if (is_cut_short()) return;
+    for (const NodeId id : ids)
+      is_open(id) ? judge.check_stored(id) : judge.object(id, "this listener cannot open its disk");
   }
 
   // What the files of a member may take, if every entry is as large as it may be: its log; what the
@@ -427,8 +545,8 @@ class Run {
   NodeSet core_;
   // Of the core: the members.
   NodeSet must_vote_;
-  // Of the core: those that have not read everything yet.
-  NodeSet reading_;
+  // The members of an earlier release that are catching up in phase 3.
+  NodeSet catching_up_;
   bool appended_ = false;
   bool is_stopped_early_ = false;
   bool liveness_failed_ = false;

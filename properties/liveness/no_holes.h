@@ -23,7 +23,7 @@ inline constexpr PropertyInfo kNoHoles{
 };
 
 // This judge does not check that reads ever succeed: a log that refuses every read for a valid
-// reason passes.  Coverage points and scenarios show that reads do succeed.  If the log is
+// reason passes.  The judge `whole_log` requires that reads succeed at the end.  If the log is
 // truncated during a read, the read is checked against the start of the log at the time of the
 // call.
 class NoHoles : public Judge {

@@ -24,7 +24,7 @@ inline constexpr PropertyInfo kFeeds{
 
 // Checks that listeners learn the log without gaps, that no node serves more listeners than its
 // limit, and that cycles of listeners do not last.  Whether listeners eventually have the whole log
-// is checked as part of progress.
+// is checked by `progress` and `whole_log`.
 //
 // This judge cannot detect a listener whose upstream node stopped serving it long ago.
 class Feeds : public Judge {

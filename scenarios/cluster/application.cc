@@ -81,7 +81,9 @@ void Application::perform(const Operation& operation) {
       spawn([this, count = operation.arg] { retry(count); });
       return;
     case OperationKind::kBarrier:
-      spawn([this] { read_barrier(); });
+      spawn([this] {
+        if (const auto end = barrier()) read_to(*end);
+      });
       return;
     case OperationKind::kAwait:
       spawn([this] { read_acknowledged(); });
@@ -262,7 +264,7 @@ std::optional<Position> Application::catch_up() {
   return ok ? *end : std::nullopt;
 }
 
-void Application::read_barrier() {
+std::optional<Position> Application::barrier() {
   const std::uint64_t op = notebook_.ids().next();
   ports_.tracer.record(EventKind::kBarrierCalled, {op});
   const auto end = reader_.barrier(settings_.patience);
@@ -270,19 +272,22 @@ void Application::read_barrier() {
   ports_.tracer.record(
       EventKind::kBarrierReturned,
       {op, word(end ? Outcome::kOk : Outcome::kFailed), end && *end ? (*end)->value : kNoPosition});
-  if (end && *end) read_to(**end);
+  return end.value_or(std::nullopt);
+}
+
+bool Application::await(Position to) {
+  const std::uint64_t op = notebook_.ids().next();
+  ports_.tracer.record(EventKind::kAwaitCalled, {op, to.value});
+  const auto waited = reader_.await(to, settings_.patience);
+  if (!waited) record_refusal(ports_.tracer, op, waited.error());
+  ports_.tracer.record(EventKind::kAwaitReturned,
+                       {op, word(waited ? Outcome::kOk : Outcome::kFailed), to.value});
+  return waited.has_value();
 }
 
 void Application::read_acknowledged() {
   const auto token = notebook_.last_acknowledged();
-  if (!token) return;
-  const std::uint64_t op = notebook_.ids().next();
-  ports_.tracer.record(EventKind::kAwaitCalled, {op, token->value});
-  const auto waited = reader_.await(*token, settings_.patience);
-  if (!waited) record_refusal(ports_.tracer, op, waited.error());
-  ports_.tracer.record(EventKind::kAwaitReturned,
-                       {op, word(waited ? Outcome::kOk : Outcome::kFailed), token->value});
-  if (waited && reader_.beginning() <= *token) read_range(*token, *token);
+  if (token && await(*token) && reader_.beginning() <= *token) read_range(*token, *token);
 }
 
 // What Log::Reader::copy does, with each of its steps recorded.
@@ -322,10 +327,30 @@ void Application::change_members(const sim::NodeSet& wanted) {
   if (!goal.empty()) maybe(node_.change_members(goal, now.version, settings_.patience).ok());
 }
 
-void Application::catch_up_then(std::function<void()> done) {
-  spawn([this, done = std::move(done)] {
-    catch_up();
-    done();
+std::optional<Position> Application::readable_end(Position wanted, ReadLevel level) {
+  switch (level) {
+    case ReadLevel::kLocal:
+      return reader_.learned();
+    case ReadLevel::kAwait:
+      return await(wanted) ? reader_.learned() : std::nullopt;
+    case ReadLevel::kCatchUp:
+      return node_.listener().listens() ? readable_end(wanted, ReadLevel::kAwait) : catch_up();
+    case ReadLevel::kBarrier:
+      return barrier();
+  }
+  HOLDFAST_UNREACHABLE("read level");
+}
+
+void Application::persist_until_read(Position end, ReadLevel level) {
+  spawn([this, end, level] {
+    Duration pause = node_.options().backoff;
+    while (true) {
+      const auto last = readable_end(end, level);
+      const Position first = reader_.beginning();
+      if (last && *last >= std::max(first, end) && !read_range(first, *last)) return;
+      node_.scheduler().sleep_for(pause);
+      pause = std::min(pause * 2, Duration::seconds(1));
+    }
   });
 }
 

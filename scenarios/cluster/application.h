@@ -79,6 +79,9 @@ class Application {
     std::function<bool(NodeId)> is_newcomer = [](NodeId) { return false; };
   };
 
+  // The consistency levels of Log::Reader.
+  enum class ReadLevel : std::uint8_t { kLocal, kAwait, kCatchUp, kBarrier };
+
   // The references must outlive the application.  The node must not run its fibers after the
   // application is destroyed.
   Application(Node& node, Ports ports, Notebook& notebook, const Settings& settings);
@@ -86,9 +89,10 @@ class Application {
   // Starts an operation on new fibers.  Must be called inside a step of the node.
   void perform(const Operation& operation);
 
-  // Starts to catch up and then to read the log, as OperationKind::kCatchUp does.  Calls `done`
-  // afterwards, whether or not that succeeded.  Must be called inside a step.
-  void catch_up_then(std::function<void()> done);
+  // Keeps trying, with back-off and without a time limit, until a read at `level` has returned the
+  // log from its beginning to `end` or further.  A listener cannot call catchup(), and uses
+  // kAwait in its place.  Must be called inside a step.
+  void persist_until_read(Position end, ReadLevel level);
 
   // Starts an append of exactly `bytes` bytes, for tests that need a constant load.  Must be called
   // inside a step.
@@ -122,7 +126,9 @@ class Application {
   std::optional<ReadError> read_range(Position from, Position to);
   void read_to(Position end);
   std::optional<Position> catch_up();
-  void read_barrier();
+  std::optional<Position> barrier();
+  bool await(Position to);
+  std::optional<Position> readable_end(Position wanted, ReadLevel level);
   void read_acknowledged();
   void copy();
   void append_oversize(std::uint32_t excess);

@@ -66,6 +66,7 @@ constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
     {"conflict", "learner"},
     {"times", "coordinator elect"},
     {"watermark", "replica storage"},
+    {"whole_log", "catch-up reader learner"},
 };
 
 // Lower is closer; none: it has nothing to do with any failure.
