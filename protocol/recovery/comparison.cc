@@ -66,21 +66,29 @@ Comparison::Result Comparison::compare_often(Position first, Position last) {
 Comparison::Result Comparison::compare(Position first, Position last) {
   HOLDFAST_REQUIRE(first <= last, first, last);
   if (w_.members.count() == 1) return Result::kSame;
-  std::vector<FetchReply> others;
-  bool known = false;
-  proposer_.fetch(
-      {first, last},
-      w_.scheduler.now() + w_.options.resend_max,
-      [](NodeId) { return true; },
-      [&](FetchReply& reply) {
-        known = known || reply.begin.position > last ||
-                (!reply.actions.empty() && reply.actions.back().position == last);
-        others.push_back(std::move(reply));
-        return false;
-      });
-  const auto own = w_.replica.read_learned(first, last, w_.options.fetch_bytes_max);
-  const Result result = judge(own.actions, others);
-  return result == Result::kSame && !known ? Result::kUnknown : result;
+  // An answer has a limit in bytes, so large entries take several questions.
+  while (true) {
+    std::vector<FetchReply> others;
+    // The first position that is neither in an answer nor truncated by its sender.
+    Position unanswered = first;
+    proposer_.fetch(
+        {first, last},
+        w_.scheduler.now() + w_.options.resend_max,
+        [](NodeId) { return true; },
+        [&](FetchReply& reply) {
+          unanswered = std::max(unanswered, reply.begin.position);
+          if (!reply.actions.empty())
+            unanswered = std::max(unanswered, reply.actions.back().position.next());
+          others.push_back(std::move(reply));
+          return false;
+        });
+    const auto own = w_.replica.read_learned(first, last, w_.options.fetch_bytes_max);
+    if (judge(own.actions, others) == Result::kDiffers) return Result::kDiffers;
+    const Position next = std::min(unanswered, own.upto.next());
+    if (next > last) return Result::kSame;
+    if (next <= first) return Result::kUnknown;
+    first = next;
+  }
 }
 
 Comparison::Result Comparison::judge(const std::vector<Action>& own,
