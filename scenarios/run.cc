@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "sim/plan/keyed_random.h"
+#include "sim/plan/text.h"
 
 #include "properties/facts/progress_report.h"
 #include "scenarios/cluster/rollout.h"
@@ -24,6 +25,11 @@ constexpr std::uint64_t kEventsPerLook = 20'000;
 // In large worlds whether a run has come so far is asked after so many events.
 constexpr std::int64_t kNodesAtOnce = 8;
 constexpr std::uint64_t kEventsPerRound = 64;
+// An idle cluster is watched for so many periods of its most frequent timer.
+constexpr std::int64_t kIdlePeriods = 8;
+// The frames that it may send for each machine and period: a question and an answer each for
+// heartbeats, for notices, for a listener's request, and for a change of members that has to wait.
+constexpr std::uint64_t kIdleFrames = 8;
 // Events in which what was truncated leaves the disks.
 constexpr std::uint64_t kRoomEvents = 50'000;
 
@@ -76,6 +82,7 @@ class Run {
     end_changes();
     feed_listeners();
     if (!read_everything()) return;
+    check_idle_frames();
     check_listeners_disks();
     check_room();
   }
@@ -433,6 +440,37 @@ class Run {
         cluster_.perform({.at = {}, .node = *voter, .kind = OperationKind::kElect});
       keep_a_coordinator();
     });
+  }
+
+  // When all work is done, only timers cause frames.  Work that is left over may take any number of
+  // frames, so the cluster fails only if it does not come to rest.
+  void check_idle_frames() {
+    const ClusterOptions& options = plan_.cluster;
+    Duration period = options.chosen_interval;
+    if (options.elections == Elections::kByElector)
+      period = std::min(period, options.heartbeat_interval);
+    if (options.newcomers != 0) period = std::min(period, options.recovery_pause);
+    const Duration span = period * kIdlePeriods;
+    const std::uint64_t allowed =
+        kIdleFrames * static_cast<std::uint64_t>(kIdlePeriods * plan_.world.nodes);
+    const std::uint64_t limit = world_.events() + plan_.liveness_events_max;
+    std::uint64_t most = 0;
+    while (world_.events() < limit && !is_cut_short()) {
+      const std::uint64_t before = world_.counters().network.sent;
+      const Instant end = world_.now() + span;
+      // The run looks at the time after each event, so there has to be one.
+      world_.at(end, [] {});
+      const bool is_over = run_until([&] { return world_.now() >= end; }, limit - world_.events());
+      const std::uint64_t sent = world_.counters().network.sent - before;
+      if (is_over && sent <= allowed) return;
+      most = std::max(most, sent);
+    }
+    if (is_cut_short()) return;
+    cluster_.judge_set().bounded()->object(
+        NodeId{},
+        "the idle cluster does not come to rest: it sends up to " + std::to_string(most) +
+            " frames in " + sim::format_duration(span) + ", and its timers explain " +
+            std::to_string(allowed));
   }
 
   // The machines that have adopted the latest list, and are not in it.

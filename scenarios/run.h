@@ -8,8 +8,9 @@
 //   2. The faults of a quorum of members are healed, while all other faults stay in force.  An
 //      append by a member of this healed quorum must then be acknowledged.  If too few members
 //      vote, or a change of members leaves too few healed ones, all members are healed.
-//   3. All machines are healed.  Each member and listener must read the whole log.  Then the
-//      listeners lose power, and must find the log on their disks.
+//   3. All machines are healed.  Each member and listener must read the whole log, and the
+//      cluster must come to rest.  Then the listeners lose power, and must find the log on their
+//      disks.
 //
 // Phases 2 and 3 are left out if the plan allows more faults than the log promises to survive.
 

@@ -14,7 +14,8 @@ inline constexpr PropertyInfo kBounded{
     .statement =
         "queued disk writes and clients' connections, requests and waiting reads stay within their "
         "limits; a member never blocks on its log output; truncated entries are deleted from the "
-        "disk without further writes",
+        "disk without further writes; an idle cluster sends only the frames that its timers "
+        "explain",
     .reference =
         "docs/operate/maintenance.md, A disk is full; docs/operate/deploy.md, A disk does not "
         "answer",
@@ -24,7 +25,8 @@ inline constexpr PropertyInfo kBounded{
 // calls object() when a limit is exceeded.
 //
 // Disks are checked only with the setting judge.disks.  Connections, requests, waiting reads and
-// log output are checked only in runs with simulated clients.
+// log output are checked only in runs with simulated clients.  Frames are counted at the end of a
+// run, when every machine has read the log.
 //
 // The only memory that is measured is data waiting to be written (CommitQueue::waiting_bytes()).
 class Bounded : public Judge {
