@@ -121,6 +121,14 @@ std::string named_value_text(std::uint64_t flags, std::uint64_t digest) {
                      (flags & 1) != 0 ? ", learned" : "");
 }
 
+// "ids 1 2 70", for words in which the bit of each of these members is set.
+std::string ids_text(std::span<const std::uint64_t> bits) {
+  std::string text = "ids";
+  for (std::size_t id = 0; id < bits.size() * 64; ++id)
+    if ((bits[id / 64] >> id % 64 & 1) != 0) text += fmt::format(" {}", id);
+  return text;
+}
+
 // Those words that an event of the kind has.
 std::span<const EventWord> known_words(EventKind kind, std::span<const std::uint64_t> words) {
   const EventInfo* const event = find_event(kind);
@@ -421,6 +429,9 @@ std::string words_text(EventKind kind, std::span<const std::uint64_t> words) {
     if (i > 0) text += ", ";
     if (i >= known.size()) {
       text += std::to_string(words[i]);
+    } else if (known[i].name == "ids") {
+      // The words from here to the last hold one set.
+      return text + ids_text(words.subspan(i, known.size() - i));
     } else if (known[i].type == WordType::kFlags && i + 1 < known.size()) {
       text += named_value_text(words[i], words[i + 1]);
       ++i;

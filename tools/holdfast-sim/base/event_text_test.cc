@@ -25,6 +25,12 @@ TEST(EventText, NamesEveryWord) {
   EXPECT_EQ(words_text(EventKind::kPromised, promise), "position none, ballot 5");
 }
 
+TEST(EventText, NamesTheMembersOfAList) {
+  const std::uint64_t words[] = {2, 0x5d0e0c1a00000000, 0b1010, 1, 0, std::uint64_t{1} << 63};
+  EXPECT_EQ(words_text(EventKind::kMembersChanged, words),
+            "version 2, digest 5d0e0c1a, ids 1 3 64 255");
+}
+
 TEST(EventText, ShowsWhatDoesNotFit) {
   const std::uint64_t words[] = {1, 2, 3};
   EXPECT_EQ(words_text(EventKind::kElectCalled, words), "op 1, 2, 3");
