@@ -249,7 +249,16 @@ def points(folder):
     check(not any(f"({name})" in missed for name in rare), "rare ones are not among them", tame)
 
 
-CASES = {f.__name__: f for f in (smoke, points, canary, directory_sync_off, mesos_rules, replay, decision_files, usage, kill, crash, soak)}
+def untested(folder):
+    """A run does not pass if most of its seeds are undecided."""
+    idle = ("run", "steady", "--profile", "beyond", "--set", "length=1ms", "--seed", 1, "--seeds")
+    many = call(*idle, 20, cwd=folder)
+    expect_exit(many, 14)
+    check("20 of 20 seeds are undecided" in many.stdout, "it says how many are undecided", many)
+    expect_exit(call(*idle, 1, cwd=folder), 0)
+
+
+CASES = {f.__name__: f for f in (smoke, untested, points, canary, directory_sync_off, mesos_rules, replay, decision_files, usage, kill, crash, soak)}
 
 
 if __name__ == "__main__":

@@ -336,6 +336,19 @@ class Session {
     return quarantine_.stale(played_);
   }
 
+  // An undecided seed tests little, and a bug can be what makes it undecided.  A few such seeds are
+  // normal, and so is a greater share with a user's code or with faults beyond the budget.
+  std::string why_untested(const Summary& account) const {
+    if (account.seeds == 0) return past_.empty() ? "no seed was played" : "";
+    const Choice& choice = campaign_.choice;
+    const bool are_rare = choice.subject->kind() == scenarios::Subject::Kind::kLog &&
+                          choice.profile == sim::Profile::kDefault;
+    const std::uint64_t allowed = 3 + account.seeds / (are_rare ? 50 : 2);
+    const bool never_ends = !choice.subject->runs_log() && account.undecided == account.seeds;
+    if (account.undecided <= allowed && !never_ends) return "";
+    return fmt::format("{} of {} seeds are undecided", account.undecided, account.seeds);
+  }
+
   int conclude(const CampaignResult& result) {
     const Summary& account = result.account;
     int code = heavier_exit(exit_code_of(past_), account.exit_code());
@@ -345,9 +358,8 @@ class Session {
     const std::string idle =
         command_.gate_faults ? strikes_.missed(*choice.scenario, choice.profile) : std::string();
     if (code == kExitPassed && !(missed.empty() && idle.empty())) code = kExitPoints;
-    // A user's protocol that never comes to the end of a run has not been tested.
-    const bool none_decided = account.seeds != 0 && account.undecided == account.seeds;
-    if (code == kExitPassed && none_decided && !choice.subject->runs_log()) code = kExitUnfinished;
+    const std::string untested = code == kExitPassed ? why_untested(account) : std::string();
+    if (!untested.empty()) code = kExitUnfinished;
     print_text("{}", end_text(result.end, campaign_));
     if (campaign_.seeds.count == 1) {
       if (account.passed == 1) print_text("seed {} passed\n", campaign_.seeds.first);
@@ -356,6 +368,7 @@ class Session {
     }
     if (campaign_.guide != nullptr) print_text("{}\n", guide_.summary());
     print_text("{}", summary_text(account, command_.detail));
+    if (!untested.empty()) print_text("{}, which is a failure\n", untested);
     if (!missed.empty()) print_text("coverage points missed, which is a failure:\n{}", missed);
     if (!idle.empty()) print_text("faults missed, which is a failure:\n{}", idle);
     if (code == kExitPassed && campaign_.seeds.count > 1 && !choice.scenario->planted &&
