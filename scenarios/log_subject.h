@@ -1,7 +1,8 @@
 #pragma once
 
-// The log as a subject of the simulator.  An earlier release and a user's state machine also run on
-// a cluster of the log, so their subjects derive from this one.
+// The replicated log as a Subject, that is, a system that the simulator's commands can test.  Tests
+// of an earlier release and of a user's state machine also run on a cluster of the log, so their
+// subjects derive from this one.
 
 #include <cstdint>
 #include <span>
@@ -28,10 +29,11 @@ class LogSubject : public Subject {
 
 const Subject& log_subject();
 
-// Returns the subject that plays the plan, which is the log if the plan names none.
+// Returns the subject to which the plan belongs.  A plan without a subject belongs to the log.
 const Subject& subject_of(const RunPlan& plan);
 
-// Returns the properties of all these subjects, each name once.  Users' properties come first.
+// Returns the properties of all the given subjects, without duplicate names.  Properties that users
+// have declared come first.
 std::vector<const properties::PropertyInfo*> all_properties(Subjects subjects);
 
 }  // namespace holdfast::scenarios

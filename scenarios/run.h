@@ -81,7 +81,8 @@ RunResult run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks = {}
 class EarlierRelease;
 class StateMachines;
 
-// What runs on the members besides today's log.  Both may be null, and must outlive the run.
+// Code that runs on the members besides the current log: a user's state machines, or an earlier
+// release.  Either pointer may be null.  The objects must outlive the run.
 struct ClusterExtras {
   StateMachines* state_machines = nullptr;
   const EarlierRelease* earlier = nullptr;

@@ -20,14 +20,14 @@ class EventRecorder {
  public:
   static constexpr std::size_t kRecentEvents = 256;
 
-  // Starts the record of `event`, which happens at `now`.  `content` is a digest of what the event
-  // carries.
+  // Starts the record of `event`, which happens at `now`.  `content` is a hash of the event's data.
+  // The record stays open until close().
   void open(Instant now, const QueuedEvent& event, std::uint64_t content);
 
   // Sets the node of the open event, where that node is chosen only when the event happens.
   void set_node(NodeId node);
 
-  // Adds a word to the fingerprint.
+  // Mixes a 64-bit number into the run's fingerprint.
   void fold(std::uint64_t word) {
     if (is_on_) fingerprint_.fold(word);
   }

@@ -48,8 +48,8 @@ class FaultHost {
   // Sets the longest time by which the frames and disk jobs of `node` are delayed.
   virtual void set_lag(NodeId node, Duration lag) = 0;
 
-  // Probably tells `to`, a little later, that its connection from `from` has ended.  `key` decides
-  // whether and when.
+  // With some probability, tells `to` after a short delay that its connection from `from` has
+  // ended.  The random number `key` decides whether and when.
   virtual void plan_disconnect(NodeId from, NodeId to, std::uint64_t key) = 0;
 };
 
@@ -112,7 +112,8 @@ class FaultInjector {
 
   // The faults that are active on one machine.
   struct ActiveFaults {
-    // A crash that happens after `armed_steps` more steps with requests; null if there is none.
+    // A pending crash, which happens after the node has run `armed_steps` more steps that send a
+    // frame or submit a disk job.  Null if no crash is pending.
     const ScheduledFault* armed = nullptr;
     std::int64_t armed_steps = 0;
     // The sum of the error rates of the active faults, for each disk operation.

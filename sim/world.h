@@ -199,8 +199,8 @@ class World final : private DiskHost, private FaultHost {
   void run_one();
   void rekey();
 
-  // Each of these handles an event.  It returns false if the event was obsolete or was parked;
-  // such an event is neither counted nor recorded.
+  // Each of these handles an event.  It returns false if the event was obsolete, or was postponed
+  // because its node is paused; such an event is neither counted nor recorded.
   bool happen(QueuedEvent& event);
   bool deliver(QueuedEvent& event);
   bool ring(QueuedEvent& event);

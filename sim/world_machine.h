@@ -47,7 +47,7 @@ class WorldMachine {
   void power_on();
 
   // Ends the process, together with its alarm, its pauses and its delayed requests.  Returns the
-  // events that were parked.
+  // parked events, which are those that arrived during a pause and have not run yet.
   std::vector<QueuedEvent> crash(const CrashChoice& choice);
 
   // --- Pauses.  Several pauses may overlap.

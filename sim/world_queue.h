@@ -66,7 +66,7 @@ class WorldQueue {
   // Adds a delivery for each frame that a frozen link was holding.
   void push_released(std::vector<SimNetwork::Released> released) {
     for (SimNetwork::Released& each : released) {
-      // A held frame may be a damaged one; its first bytes do not tell.
+      // Whether a held frame was damaged is not recorded, so it is marked as possibly damaged.
       push(each.at,
            each.tie_break,
            {.frame = std::move(each.frame),

@@ -14,6 +14,7 @@ __attribute__((weak)) void __sanitizer_start_switch_fiber(void**, const void*, s
 __attribute__((weak)) void __sanitizer_finish_switch_fiber(void*, const void**, std::size_t*);
 __attribute__((weak)) void __asan_unpoison_memory_region(const volatile void*, std::size_t);
 }
+
 // NOLINTEND(readability-identifier-naming): the sanitizer's names
 
 namespace holdfast::internal {
@@ -28,20 +29,23 @@ inline bool has_address_sanitizer() {
   return __asan_unpoison_memory_region != nullptr;
 }
 
-// Call before switching to the stack `to`.  `own_fake_stack` receives what finish_switch() needs
-// when the present stack runs again; pass null if it never will.
+// Call this before switching to the stack `to`.  `own_fake_stack` receives a value that must be
+// passed to finish_switch() when the current stack runs again.  Pass null if the current stack will
+// never run again.
 inline void start_switch(void** own_fake_stack, StackBounds to) {
   if (has_address_sanitizer()) __sanitizer_start_switch_fiber(own_fake_stack, to.lowest, to.size);
 }
 
-// Call first after a switch.  `from`, if not null, receives the bounds of the stack that was left.
+// Call this immediately after a switch.  `from`, if not null, receives the bounds of the previous
+// stack.
 inline void finish_switch(void* own_fake_stack, StackBounds* from) {
   if (!has_address_sanitizer()) return;
   __sanitizer_finish_switch_fiber(
       own_fake_stack, from ? &from->lowest : nullptr, from ? &from->size : nullptr);
 }
 
-// Clears the marks that earlier frames left in a stack, before another fiber uses it.
+// Makes the sanitizer forget which parts of a stack earlier calls had marked as invalid.  Call this
+// before another fiber reuses the stack.
 inline void unpoison(std::span<std::byte> memory) {
   if (has_address_sanitizer()) __asan_unpoison_memory_region(memory.data(), memory.size());
 }

@@ -1,9 +1,10 @@
 #pragma once
 
-// Declares the namespaces of protocol/link, protocol/client and protocol/service, the three layers
-// that surround a member both in production and in the simulator.  Each layer sees the names of the
-// layers below it.  holdfast::real sees all of them, which also preserves the names that releases
-// up to 0.2.0 declared there.
+// Declares the namespaces of protocol/link, protocol/client and protocol/service.  These three
+// layers hold the networking and request handling that production and the simulator share.  Each
+// layer can use the names of the layers before it without qualification.  The namespace
+// holdfast::real imports all three, so the names that releases up to 0.2.0 declared there still
+// work.
 //
 // The namespaces are named after the whole path of their folder.  A short name such as `client`
 // would make a user's own `client` ambiguous after `using namespace holdfast`.

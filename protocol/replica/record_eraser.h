@@ -38,7 +38,8 @@ class RecordEraser {
   // the lowest position that the store holds, if it holds any.
   void start(std::optional<Position> first);
 
-  // Reports that `begin` is the durable beginning of the log, so the records below it can go.
+  // Reports that `begin` is the durable beginning of the log, so the records below it may be
+  // deleted.
   void erase_below(const Begin& begin);
 
   // Hashes all state that affects future behaviour (protocol/node_state.cc).

@@ -17,7 +17,7 @@ namespace holdfast {
 
 class ReplicaMembers {
  public:
-  // The references must outlive this object.  Of the image, only the metadata is used.
+  // The references must outlive this object.  Only the metadata of the log image is used.
   struct Wiring {
     const NodeOptions& options;
     Ports ports;

@@ -6,8 +6,9 @@
 
 namespace holdfast::protocol_service {
 
-// The hold that `holdfast restore` adds, so that an age limit does not empty an old backup at once.
-// The hold is removed when an operator next sets a limit.
+// Returns the hold (a named position from which retention deletes nothing) that `holdfast restore`
+// adds, so that an age limit does not empty an old backup at once.  The hold is removed when an
+// operator next sets a limit.
 Retention::Hold restored_hold();
 
 // Changes `retention` as `request` asks.  Returns "" on success, and otherwise the reason for

@@ -13,7 +13,8 @@ namespace holdfast::real {
 // Sends a message such as "READY=1".  Does nothing if systemd did not start this process.
 void notify_systemd(std::string_view message);
 
-// The time within which systemd expects "WATCHDOG=1" from this process, if it expects it at all.
+// Returns the period within which systemd expects each "WATCHDOG=1" message from this process, or
+// nothing if systemd's watchdog is not enabled.
 std::optional<Duration> systemd_watchdog_period();
 
 }  // namespace holdfast::real

@@ -1,6 +1,6 @@
 #pragma once
 
-// Short names for the many durations in the plans of scenarios.
+// Short helper functions for writing durations, which the plans of scenarios use often.
 
 #include <cstdint>
 

@@ -15,7 +15,8 @@ class EagerDisk final : public Disk {
 
   void submit(Lane lane, Job job, Done done) override {
     if (lane == Lane::kBulk || !opened_) {
-      // Only the early report is out of order, so that the node's own assertions notice nothing.
+      // The early completion is the only thing that this disk does out of order, so the node's own
+      // assertions do not notice the bug.
       opened_ = true;
       disk_.submit(Lane::kCommit, std::move(job), std::move(done));
       return;

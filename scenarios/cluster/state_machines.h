@@ -1,8 +1,8 @@
 #pragma once
 
-// The interfaces through which a simulated run drives a user's state machine, which is called a
-// guest here.  An instance of the state machine runs on every member, in place of the simulator's
-// built-in application.  tools/testing/machines implements these interfaces.
+// The interfaces through which a simulated run drives a user's state machine.  An instance of the
+// state machine runs on every member, in place of the simulator's built-in application.
+// tools/testing/machines implements these interfaces.
 
 #include <cstdint>
 #include <memory>

@@ -53,7 +53,8 @@ struct Explored : explore::Explored {
 // The script's operations and faults are added to the budget.
 Configuration from_boot(Configuration configuration);
 
-// The configuration as a model with these members, which record the events of the log.
+// Builds the model checker's model for the configuration, with the given members.  The members must
+// record the log's usual trace events.
 explore::Model model_of(const Configuration& configuration,
                         std::shared_ptr<const explore::NodeFactory> node_factory);
 

@@ -49,9 +49,9 @@ enum class OperationKind : std::uint8_t {
   kBlockLog = 23,      // The consumer of the node's diagnostic log output hangs for `arg` ms.
   kStop = 24,          // The node is told to shut down, and is then restarted.
 
-  // kAsk and kStrike need a run in which a user's state machine runs on the members (guest.h).
-  // A client makes the call `call` for `key`, first at `node`.  `arg` seeds the call's random
-  // numbers.
+  // kAsk and kStrike need a run in which a user's state machine runs on the members
+  // (scenarios/cluster/state_machines.h).  A client makes the call `call` for `key`, first at
+  // `node`.  `arg` seeds the call's random numbers.
   kAsk = 25,
   // The node loses power at its next crash point (Host::moment()) whose name is selected by `arg`.
   // The value 1 selects every name.

@@ -6,18 +6,18 @@
 // The format is that of sim/plan/plan.h (the settings of the simulated world and the faults, one
 // per line), with these additional lines:
 //
-//   scenario name swarm              what drew it, for people
-//   scenario with SWITCH...          the switches of a user's protocol that are on
-//   scenario events_max 3000000
-//   scenario liveness_events_max 400000
-//   scenario log.window 16           any setting of the cluster (cluster_options.h)
-//   scenario recorded.core HEX       who played it, what came out, and what exactly was played:
-//   scenario recorded.fingerprint HEX    three lines, all or none, but a run that did not end by
-//   scenario recorded.plan HEX           itself has no fingerprint
-//   scenario recorded.property agreement   what it broke first
-//   scenario recorded.event 416
-//   scenario recorded.trail.0 HEX...       what happened, in short: two digits per event of the
-//   scenario recorded.trail.1 HEX...       protocol, so that another build can say where it parts
+//   scenario name swarm                    the scenario that generated the plan
+//   scenario with SWITCH...                the switches of a user's protocol that are on
+//   scenario events_max 3000000            the limit on events in the phase with faults
+//   scenario liveness_events_max 400000    the limit on events after faults are healed
+//   scenario log.window 16                 any setting of the cluster (cluster_options.h)
+//   scenario recorded.core HEX             the source hash of the build that played the run
+//   scenario recorded.fingerprint HEX      the hash of all events of the run
+//   scenario recorded.plan HEX             the hash of the plan, which reveals later edits
+//   scenario recorded.property agreement   the first property that the run violated
+//   scenario recorded.event 416            the number of the event that showed the violation
+//   scenario recorded.trail.0 HEX...       one hash byte per protocol event, so that another
+//   scenario recorded.trail.1 HEX...       build can find the event at which its replay differs
 //   operation append at=1500ms node=2 arg=3
 //
 // The lines recorded.core, recorded.fingerprint and recorded.plan are either all present or all
@@ -70,10 +70,10 @@ std::string save_plan_file(const RunPlan& plan,
                            const std::optional<Recording>& recording,
                            std::string_view comment = {});
 
-// The plan belongs to the one of `subjects` that has the scenario which the file names.  If none
-// has it, the plan belongs to the log, except in a user's program, where that is an error.
-//
-// The plan is complete and valid.  An error names the line, the item, and what to do.
+// Parses a plan file, and returns a plan that is complete and valid.  The plan is assigned to the
+// subject in `subjects` that has the scenario named in the file.  If no subject has that scenario,
+// the plan is assigned to the log; in a user's program this is an error instead.  An error message
+// names the line and the item, and says what to do.
 tl::expected<PlanFile, std::string> parse_plan_file(std::string_view text, Subjects subjects = {});
 
 // Like parse_plan_file(), for a file that another build wrote.  A line that this build cannot read,

@@ -1,8 +1,9 @@
 #pragma once
 
-// A subject is a system under test: the log, the log beside an earlier release, a user's state
-// machine, or a user's protocol.  The simulator's commands draw, check and play plans only through
-// this interface, so every command works for every subject.
+// A subject is a system under test: the log, a cluster that mixes an earlier release with the
+// current code, a user's state machine, or a user's protocol.  The simulator's commands generate,
+// validate and play the plans of runs only through this interface, so every command works for every
+// subject.
 
 #include <cstdint>
 #include <optional>
@@ -27,25 +28,26 @@ struct PropertyInfo;
 
 namespace holdfast::scenarios {
 
-// Both are defined in scenarios/run.h.
+// These two types are defined in scenarios/run.h.
 struct RunHooks;
 struct RunResult;
 
-// A named way to draw the plan of a run from a seed.
+// A named way to generate the plan of a run from a seed.
 struct Scenario {
   std::string_view name;
   // A one-line description, printed by `holdfast-sim list`.
   std::string_view summary;
-  // Only the scenarios of the catalog have a function.  Other subjects override Subject::draw().
+  // Generates the plan for a seed.  It is set only for the log's own scenarios (scenarios/catalog);
+  // other subjects override Subject::draw() instead.
   RunPlan (*draw)(std::uint64_t seed, sim::Profile profile) = nullptr;
-  // The scenario has a planted bug, so its runs are expected to fail.
+  // True if the scenario has a deliberate bug, so that its runs are expected to fail.
   bool planted = false;
-  // Rare coverage points that a soak of this scenario must reach.  A soak of the log's default
-  // scenario must reach all points that no scenario lists.
+  // The rare coverage points that the command `soak` must reach with this scenario.  With the log's
+  // default scenario, `soak` must reach all points that no scenario lists.
   std::span<const Point> reaches{};
 };
 
-// One event, as a line of a trace or of the page shows it.
+// The text of one event, for a line of a trace or of a run's HTML page.
 struct EventText {
   std::string name;
   std::string details;
@@ -74,23 +76,24 @@ class Subject {
   // The properties that the judges check in every run.
   virtual std::vector<const properties::PropertyInfo*> properties() const = 0;
 
-  // What a client could lose if the named property is violated.  Empty if that is unknown.
+  // Says what a client could lose if the named property is violated.  Empty if that is unknown.
   virtual std::string_view impact_of(std::string_view property) const = 0;
 
-  // The names that `--with` accepts.
+  // Returns the names of the switches that the flag `--with` can turn on.
   virtual std::span<const std::string> switches() const { return {}; }
 
   // A hash of the user's code, or 0 if there is none.  It becomes part of the source hash, so that
   // fingerprints of different versions of that code are not compared.
   virtual std::uint64_t code_digest() const { return 0; }
 
-  // Returns the plan of a seed.  Requires: `scenario` is one of scenarios().
+  // Generates the plan for a seed.  Requires: `scenario` is one of scenarios().
   virtual RunPlan draw(const Scenario& scenario,
                        std::uint64_t seed,
                        sim::Profile profile) const = 0;
 
-  // `plan` is a copy of `drawn` in which settings of the world were changed.  Draws its faults and
-  // operations again for the new settings.
+  // Generates the faults and operations of `plan` again after the user has overridden settings of
+  // the simulated world.  `drawn` is the original plan, and `plan` is a copy of it with the changed
+  // settings.
   virtual void redraw(const RunPlan& drawn, RunPlan& plan) const = 0;
 
   // Returns why this subject cannot play the plan and what to do, or an empty string.  The checks
@@ -100,7 +103,8 @@ class Subject {
   // Plays a valid plan.  Callers use scenarios::run(), which checks the plan first.
   virtual RunResult run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks) const = 0;
 
-  // The text of an event or a frame.  No value means that it is in the log's format.
+  // These two format a trace event or a frame.  They return nullopt if the formatting for the log's
+  // events and frames should be used.
   virtual std::optional<EventText> event_text(const sim::TraceEvent&) const { return std::nullopt; }
 
   virtual std::optional<std::string> frame_text(std::string_view) const { return std::nullopt; }

@@ -13,12 +13,13 @@
 
 namespace holdfast::scenarios {
 
-// The log beside one earlier release, as a subject of the simulator.  It has two scenarios:
+// The system under test for runs that mix one earlier release with the current code.  It has two
+// scenarios:
 //
-//   VERSION           a run of the swarm on LevelDB, in which an operator changes the release of
-//                     one member at a time
-//   without-VERSION   the same run with today's code on every member; a failure here is not an
-//                     incompatibility
+//   VERSION           a fully random run (as in `swarm`) on LevelDB, in which an operator upgrades
+//                     or downgrades one member at a time
+//   without-VERSION   the same run with the current code on every member; if this run fails too,
+//                     the cause is not an incompatibility between the releases
 class ReleaseSubject final : public LogSubject {
  public:
   // `release` must outlive this object.

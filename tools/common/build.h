@@ -15,15 +15,14 @@ const char* version();
 // sources differed from that commit, and "unknown" if they were not a git checkout.
 const char* commit();
 
-// Names the build of the core by its sources (tools/source_hash/main.cc): two programs of one hash
-// play the same runs.
-//
-// In a user's program, `code_digest` is program_digest().  It makes the hash change with the user's
-// code, too.
+// Returns the source hash, a hash of the source code that determines how simulated runs go
+// (tools/source_hash/main.cc).  Two programs with the same source hash play identical runs.  A
+// user's program passes program_digest() as `code_digest`, so that the hash also changes with the
+// user's code.
 std::uint64_t source_hash(std::uint64_t code_digest = 0);
 
-// A hash of the running executable; never 0.  If the executable cannot be read, the result is the
-// same in every build.
+// Returns a hash of the running executable, which is never 0.  If the executable cannot be read,
+// the result is a fixed value.
 std::uint64_t program_digest();
 
 // The file name that this process was started with.  The simulator's messages use it, because its

@@ -1,7 +1,8 @@
 #pragma once
 
 // The main function of every simulator program: holdfast-sim, holdfast-run, holdfast-upgrades and
-// users' programs.  They differ only in their subjects and in their table of commands.
+// users' programs.  These programs differ only in their subjects (the systems that they test) and
+// in their table of commands.
 
 #include <functional>
 #include <memory>
@@ -14,7 +15,7 @@
 
 namespace holdfast::tools {
 
-// Defined in flags.h and explain/replay.h.
+// These two types are defined in flags.h and explain/replay.h.
 struct CommandLine;
 struct ReplayCommand;
 
@@ -24,16 +25,19 @@ struct CommandInfo {
   using Action = std::function<int()>;
 
   std::string name;
-  // Adds the subcommand to the parser.  Null: the row only serves `replay_file`.
+  // Adds the subcommand to the command-line parser, and returns the function that executes it.
+  // Null if this row is not a subcommand and only provides `replay_file`.
   std::function<Action(CommandLine&)> add = nullptr;
-  // Lets `replay` play a format other than plan files.  It gets the program's name for the shell,
-  // and returns the exit code, or no value if the file has another format.  May be null.
+  // Lets the command `replay` play a file that is not a plan file.  The function receives the
+  // program's name, quoted for a shell.  It returns the exit code, or nullopt if it does not
+  // recognise the file's format.  May be null.
   std::function<std::optional<int>(const ReplayCommand&, const std::string&)> replay_file = nullptr;
 };
 
 using CommandTable = std::vector<CommandInfo>;
 
-// Makes the row of a command whose flags `add` stores in a `Command`, which `execute` then gets.
+// Builds the table row for one command.  `add` declares the command's flags, whose values are
+// stored in a `Command` struct.  After parsing, `execute` is called with that struct.
 template <typename Command>
 CommandInfo command_row(std::string name,
                         void (*add)(CommandLine&, Command&),
@@ -45,11 +49,11 @@ CommandInfo command_row(std::string name,
           }};
 }
 
-// Returns a table with run, replay, shrink and list, followed by `others`.
+// Returns a table with the commands `run`, `replay`, `shrink` and `list`, followed by `others`.
 CommandTable basic_commands_and(CommandTable others);
 
-// Returns rows for the other commands of holdfast-sim, each of which only says how to get that
-// program.
+// Returns placeholder rows for the remaining commands of holdfast-sim, for a program that is built
+// without them.  Each placeholder only tells the user how to get holdfast-sim.
 CommandTable missing_commands();
 
 // Parses the command line, executes the command and returns its exit code.  Requires: there is at

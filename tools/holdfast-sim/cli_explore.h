@@ -12,7 +12,8 @@
 namespace holdfast::tools {
 
 // Adds the subcommand `explore`, and returns the function that runs it after the command line has
-// been parsed.  `program` is how printed commands name the program, already quoted for a shell.
+// been parsed.  `program` is the program's name for use in printed command lines, already quoted
+// for a shell.
 std::function<int()> add_explore(CLI::App& app, Explorables subjects, std::string program);
 
 void add_calibrate(CLI::App& app, CalibrateCommand& command);

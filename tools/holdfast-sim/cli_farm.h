@@ -1,6 +1,7 @@
 #pragma once
 
-// The subcommands that play and count seeds: soak and sweep; and merge.
+// Adds three subcommands for large numbers of seeds to the command-line parser: `soak` and `sweep`,
+// which play seeds, and `merge`, which adds up the results of sweeps.
 
 #include "tools/holdfast-sim/farm/merge.h"
 #include "tools/holdfast-sim/farm/sweep.h"

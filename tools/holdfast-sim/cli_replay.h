@@ -1,6 +1,7 @@
 #pragma once
 
-// The flags of the commands that take one run: replay and shrink.
+// Adds the subcommands that work on a single run, `replay` and `shrink`, to the command-line
+// parser.
 
 #include "tools/holdfast-sim/explain/replay.h"
 #include "tools/holdfast-sim/explain/shrink.h"

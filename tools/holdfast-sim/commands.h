@@ -1,18 +1,19 @@
 #pragma once
 
-// The full tables of commands, for simulator_main().
+// The complete tables of commands that a simulator program passes to simulator_main().
 
 #include "tools/holdfast-sim/cli.h"
 #include "tools/holdfast-sim/explore/command.h"
 
 namespace holdfast::tools {
 
-// The commands that work for every subject.  `explorables` are the program's subjects as the model
-// checker sees them.  A Subject does not provide that itself, so that holdfast-run can be linked
-// without the checker.
+// Returns the commands that work for every subject (system under test).  `explorables` are the
+// model checker's descriptions of the program's subjects.  They are passed separately, and are not
+// part of the class Subject, so that holdfast-run can be linked without the model checker.
 CommandTable subject_commands(const Explorables& explorables);
 
-// The same, and the commands that only concern the log: script, calibrate, flight and judge.
+// Returns the commands of subject_commands(), and also those that apply only to the log: `script`,
+// `calibrate`, `flight` and `judge`.
 CommandTable log_commands(const Explorables& explorables);
 
 }  // namespace holdfast::tools

@@ -53,7 +53,7 @@ struct CommandLine {
   CLI::App& app;
   // The systems that this program tests; not empty.
   scenarios::Subjects subjects;
-  // The program as it was called, quoted for the shell.
+  // The name under which this program was started, quoted for the shell.
   std::string program;
   DeferredChecks later = {};
 };

@@ -14,7 +14,7 @@ namespace holdfast::tools {
 // Returns the output of the command `list`: all scenarios, properties, kinds of faults, coverage
 // points and settings.
 std::string list_text(scenarios::Subjects subjects);
-// The names of the scenarios, one on each line.
+// Returns the names of the scenarios, one per line.
 std::string list_names(scenarios::Subjects subjects);
 
 // Returns the same list as JSON, with the schema "holdfast-sim/list/1" (docs/test/simulator.md).
@@ -29,7 +29,7 @@ struct SettingLine {
 
 std::string_view name_of(properties::Modality modality);
 
-// Every setting that applies to the subject, with its default.
+// Returns every setting that applies to the system under test, with its default value.
 std::vector<SettingLine> settings(const scenarios::Subject& subject);
 
 }  // namespace holdfast::tools

@@ -1,6 +1,7 @@
 #pragma once
 
-// Commands of `holdfast` on a running cluster: append, truncate, hand-over, status.
+// The commands `append`, `truncate`, `hand-over` and `status` of `holdfast`, which contact a
+// running cluster.
 
 #include <functional>
 

@@ -1,6 +1,7 @@
 #pragma once
 
-// Commands of `holdfast` on the directory of one replica: check, dump, init.
+// The commands `check`, `dump` and `init` of `holdfast`, which work on the data directory of one
+// member.
 
 #include <functional>
 #include <string>

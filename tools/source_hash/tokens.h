@@ -1,15 +1,16 @@
 #pragma once
 
-// Reduces a C++ source or a Protobuf schema to the part that decides what a program does.
+// Splits a C++ source file or a Protobuf schema into tokens, so that a hash of the source does not
+// depend on comments or formatting.
 
 #include <string>
 #include <string_view>
 
 namespace holdfast::tools {
 
-// The tokens of `source`, one on each line.  Comments, white space, `#include` and `#pragma once`
-// lines and Protobuf's `import` statements are left out.  Adjacent string literals count as one,
-// because a formatter splits them.
+// Returns the tokens of `source`, one per line.  Comments, white space, `#include` and `#pragma
+// once` lines and Protobuf's `import` statements are left out.  Adjacent string literals count as
+// one token, because a formatter may split a long literal.
 std::string tokens_of(std::string_view source);
 
 }  // namespace holdfast::tools

@@ -1,6 +1,7 @@
 #pragma once
 
-// Searches a model, and turns a violation into a schedule that newly booted nodes confirm.
+// Runs the model checker's search on a model.  If the search finds a violation, the events that
+// lead to it are replayed on newly booted nodes to confirm it.
 
 #include <cstdint>
 #include <functional>
@@ -17,25 +18,26 @@
 namespace holdfast::explore {
 
 enum class Engine : std::uint8_t {
-  kMemo,    // runs the code once for each local state and event, and remembers the result
-  kReplay,  // the reference: runs all nodes from their boots on, for every transition
+  kMemo,    // the fast engine: runs a node's code once per state and event, and caches the result
+  kReplay,  // the slow reference engine: replays all nodes from their boots for every transition
 };
 
-// An event as an engine names it.  The memo engine knows a frame only by its receiver and its
-// bytes; in that case `frame` is set, and `event.frame` is not.
+// An event as the search engine reports it.  Engine::kMemo identifies a delivered frame only by its
+// receiver and its bytes; in that case `to` and `frame` are set, and `event.frame` is not.
 struct FoundEvent {
   SystemEvent event;
   Node to = 0;
   std::optional<std::string> frame = {};
 };
 
-// What the checker is doing, for a signal handler that has to report a crash or a hang.
+// Records what the model checker is doing, so that a signal handler can report a crash or a hang.
 struct Activity {
-  // Whether the code under test may be running.  It is false during the search's own bookkeeping.
+  // True while the code under test may be running, and false during the search's own bookkeeping.
   volatile bool is_in_code = false;
-  // A timer counts the seconds here, and the checker resets them whenever the code is called.
+  // For detecting hangs.  A timer increments this counter every second, and the model checker
+  // resets it each time it calls the code under test.
   volatile int seconds_in_code = 0;
-  // The events that have completed, from the first boot on.  Null if they are not known.
+  // Returns the events that have completed since the first boot.  Null if they are not known.
   std::function<std::vector<FoundEvent>()> events;
   // Says which node ran last, and for which event.  Null if that is not known.
   std::function<std::string()> last_step;
@@ -43,23 +45,27 @@ struct Activity {
 
 struct SearchOptions {
   Engine engine = Engine::kMemo;
-  // If this asks for any walks, they are taken instead of a search.
+  // If the number of walks in these options is not 0, random walks are taken instead of an
+  // exhaustive search.
   WalkOptions walks;
   Order order = Order::kBreadthFirst;
-  // Whether to check that a fair run from each state reaches the model's goal.  Memo engine only.
+  // If true, the search checks that a run without further faults reaches the model's goal from each
+  // state (sim/explore/fair_run.h).  Needs Engine::kMemo.
   bool liveness = false;
-  // Kept up to date, unless it is null.
+  // If not null, the search keeps this object up to date.
   Activity* activity = nullptr;
 };
 
 struct Explored {
   Result result;
-  // Why the script cannot be played, in which case nothing was searched.  Usually empty.
+  // If not empty, the model's initial script could not be played and nothing was searched.  The
+  // text gives the reason.
   std::string unreachable;
-  // Set if walks were taken.  A violation that they met is in `result`.
+  // The statistics of the random walks, if walks were taken.  A violation that a walk found is
+  // stored in `result`.
   std::optional<Walked> walked;
 
-  // The counters of the memo engine.
+  // The statistics of Engine::kMemo.
   ClusterSpace::LocalsMet locals;
   std::uint64_t messages = 0;
   std::uint64_t first_runs = 0;
@@ -68,25 +74,27 @@ struct Explored {
   std::uint64_t fair_runs = 0;
   std::uint64_t fair_steps = 0;
 
-  // What was allowed to happen, the script included.
+  // The limits on events that applied, including the events of the initial script.
   Bounds bounds;
 
-  // The events that lead to the violation, from the first boot on, and how many of them the script
-  // has made.
+  // The events that lead to the violation, starting at the first boot, and how many of these events
+  // belong to the initial script.
   std::vector<PlayedEvent> counterexample;
   std::size_t script_events = 0;
-  // How many events followed the script before the schedule was shortened.  It is 0 after a
-  // breadth-first search, whose schedules need no shortening.
+  // The number of events after the script before the counterexample was shortened.  It is 0 after a
+  // breadth-first search, whose counterexamples need no shortening.
   std::size_t found_events = 0;
-  // What the oracle says when the reference engine plays the counterexample.
+  // The violation that the oracle reported when the reference engine replayed the counterexample.
   std::string confirmed;
 
-  // The violation is that a node went on in two ways from one state.  No oracle sees that.
+  // True if the violation is that a node behaved differently in two runs from the same state.  The
+  // oracle cannot report this kind of violation.
   bool not_deterministic = false;
-  // The violation is that a fair run does not reach the goal.  No oracle sees that either.
+  // True if the violation is that a run without further faults does not reach the goal.  The oracle
+  // cannot report this kind either.
   bool is_stuck = false;
 
-  // Whether the reference engine confirms what the search has found.
+  // True if the reference engine confirms the violation that the search found.
   bool agreed() const {
     return not_deterministic || confirmed == (is_stuck ? "" : result.violation.text);
   }
@@ -94,12 +102,13 @@ struct Explored {
 
 Explored explore_model(const Model& model, const SearchOptions& options, const Limits& limits);
 
-// Newly booted nodes of a model, on which events are played one by one.  The script is not played.
+// Creates new nodes for a model, and plays events on them one at a time.  The model's initial
+// script is not played.
 class SchedulePlayer {
  public:
   explicit SchedulePlayer(const Model& model);
 
-  // Returns false, and changes nothing, if the event is not possible.
+  // Plays one event.  Returns false, and changes nothing, if the event is not possible.
   bool play(const FoundEvent& found);
 
   const System& system() const { return system_; }
@@ -112,8 +121,9 @@ class SchedulePlayer {
   std::vector<PlayedEvent> events_;
 };
 
-// Plays the events until one is not possible or leads to a violation.  The result has those that
-// happened as its counterexample, and the violation, if there is one, in `confirmed`.
+// Plays the events until one is not possible or leads to a violation.  In the result,
+// `counterexample` holds the events that were played, and `confirmed` holds the violation if there
+// was one.
 Explored play_schedule(const Model& model,
                        const std::vector<SystemEvent>& events,
                        Activity* activity = nullptr);

@@ -12,7 +12,7 @@
 
 namespace holdfast::explore {
 
-// The fields of a budget that count faults.
+// The fields of Budget that limit faults.
 inline constexpr std::array kFaultBudgets{&Budget::alarms,
                                           &Budget::crashes,
                                           &Budget::wipes,
@@ -20,7 +20,7 @@ inline constexpr std::array kFaultBudgets{&Budget::alarms,
                                           &Budget::cuts,
                                           &Budget::disk_errors};
 
-// The code under test, and the oracle that judges what it records.
+// The code under test, and the oracle that checks the events which this code records.
 struct Code {
   std::shared_ptr<const NodeFactory> node_factory;
   std::shared_ptr<const Oracle> oracle;
@@ -28,24 +28,26 @@ struct Code {
 
 struct Model {
   Code code;
-  // Makes new code on which a finished schedule is played.  Set it if the factory or the oracle
-  // remembers anything of the search; otherwise `code` is used.
+  // Creates a new instance of the code, on which a counterexample is replayed.  Set this if the
+  // node factory or the oracle keeps state from the search.  If it is not set, `code` is used.
   std::function<Code()> code_for_replay;
 
-  // Leads the space from all nodes being down to the state in which the search begins, and returns
-  // why that is not possible, or an empty text.  Without a script, the search begins at once.
+  // The initial script.  It takes the state space from the state in which all nodes are down to the
+  // state in which the search begins.  It returns an error message, or an empty string on success.
+  // If it is not set, the search begins with all nodes down.
   std::function<std::string(ClusterSpace&)> script;
-  // What the script uses up.  It comes on top of the budget in `bounds`.
+  // The events that the script needs.  They are allowed in addition to the budget in `bounds`.
   Budget script_budget;
 
-  // What may happen after the script.
+  // The limits on the events after the script.
   Bounds bounds;
   ExecutionOptions terms{.disks = Disks::kEager, .identity = Identity::kState};
   Reductions reductions;
-  // What a fair run must reach from every state, for a search that checks liveness.
+  // For a search that checks liveness: the goal that a run without further faults must reach from
+  // every state.
   std::optional<Goal> goal;
 
-  // What may happen from the first boot on, the script included.
+  // Returns the limits on all events from the first boot on, including those of the script.
   Bounds whole_bounds() const;
 };
 

@@ -17,10 +17,10 @@ namespace holdfast::explore {
 // (explore::System).
 struct PlayedEvent {
   SystemEvent event;
-  // Deliveries.
+  // For a delivery: the frame that was delivered.
   std::string frame;
   Node to = 0;
-  // What it recorded.
+  // What the event reported to the oracle.
   Observed observed;
 
   struct Post {

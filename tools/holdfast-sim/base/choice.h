@@ -32,7 +32,7 @@ struct Choice {
   std::vector<std::pair<std::string, std::string>> settings;
   // The switches of a user's protocol that are turned on.
   std::set<std::string> switches = {};
-  // The subject that has `scenario`; never null.
+  // The subject (the system under test) to which `scenario` belongs; never null.
   const scenarios::Subject* subject = &scenarios::log_subject();
   // All subjects of the program.  A plan file may belong to any of them.
   scenarios::Subjects subjects = {};

@@ -42,7 +42,7 @@ struct Topic {
 
 Topic topic_of(EventKind kind, std::span<const std::uint64_t> words);
 
-// Returns an empty Subject if the frame cannot be decoded.
+// Returns an empty Topic if the frame cannot be decoded.
 Topic topic_of(Codec& codec, std::string_view frame);
 
 // Parses a ballot in the format of ballot_text().

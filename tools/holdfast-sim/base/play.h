@@ -27,7 +27,7 @@ enum class Repeats : std::uint8_t {
 
 class Player {
  public:
-  // Callbacks into the code that runs the player.  Each of them is optional.
+  // Callbacks through which the caller follows a run.  Each of them is optional.
   struct Hooks {
     // Polled during the run.  If it returns true, the run ends.
     std::function<bool()> interrupted;

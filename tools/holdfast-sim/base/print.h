@@ -21,7 +21,8 @@ std::string printable(std::string_view text);
 // Like printable(), but the result is a single line.
 std::string printable_line(std::string_view text);
 
-// For text and attributes of XML 1.0, in UTF-8.  What XML cannot hold is written as \xNN.
+// Escapes `text` for use as the content or an attribute value of an XML 1.0 element, in UTF-8.
+// Bytes that XML does not allow are written as \xNN.
 std::string xml_escaped(std::string_view text);
 
 template <typename... Arguments>

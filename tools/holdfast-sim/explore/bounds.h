@@ -13,25 +13,28 @@ namespace holdfast::tools {
 // string on success.
 std::string set_budget(const std::string& text, ExploreModel& model);
 
-// Reads "wipe=2+3": at these only.  Returns what is wrong with it, or nothing.
+// Applies one item of --where to `bounds`.  For example, "wipe=2+3" allows wipes only at the
+// members 2 and 3.  Returns an error message, or an empty string on success.
 std::string set_where(const std::string& text, ExploreModel& model);
 
 // Formats the budget, for example as "elect=1 append=2 crash=1".
 std::string budget_text(const ExploreModel& model);
 
-// The same budget as the value of --budget.  Faults of which it has none are listed on request.
+// Formats the budget as a value for the flag --budget.  Kinds of faults whose budget is 0 are
+// listed only if the caller asks for them.
 std::string budget_setting(const ExploreModel& model,
                            const explore::Budget& budget,
                            bool lists_all_faults = false);
 
-// The name of a user's call or request in budgets: "call:crash" if a fault has the same name.
+// Returns the name that a user's call or request has in a budget.  If a kind of fault has the same
+// name, the result gets a prefix, as in "call:crash".
 std::string budget_name_of(const std::string& call);
 
 // Formats the restrictions to certain members, for example as "wipe=2+3".  Returns an empty string
 // if there are none.
 std::string where_text(const ExploreModel& model);
 
-// Both.
+// Returns budget_text() and where_text() together.
 std::string bounds_text(const ExploreModel& model);
 
 }  // namespace holdfast::tools

@@ -1,7 +1,8 @@
 #pragma once
 
-// What a program needs in order to offer the model checker.  This header includes nothing of the
-// checker, so that commands which do not explore can name its types without linking it.
+// The declarations that a program needs to offer the model checker's commands.  This header
+// includes none of the model checker's headers, so other commands can use these types without
+// linking the model checker.
 
 #include <memory>
 #include <string>
@@ -9,26 +10,31 @@
 
 namespace holdfast::tools {
 
-// Something that the model checker can search: the log, an earlier release beside today's code, a
-// user's state machine or a user's protocol.  It is defined in explorable.h.
+// A system that the model checker can search: the log, a cluster that mixes an earlier release with
+// the current code, a user's state machine, or a user's protocol.  The class is defined in
+// explorable.h.
 class Explorable;
 
-// All that one program can explore.  They are of one kind, and there is at least one.
+// All systems that one program can explore.  There is at least one, and all are of the same kind
+// (for example, all are state machines).
 using Explorables = std::vector<std::shared_ptr<const Explorable>>;
 
-// The log, with all configurations of scenarios/explore/configurations.cc.
+// Returns the log as a system to explore, with all configurations of
+// scenarios/explore/configurations.cc.
 std::shared_ptr<const Explorable> explorable_log();
 
-// Whether the file is a schedule of the model checker, in today's format or in an earlier one.
+// Returns true if the file is a schedule of the model checker (a list of events to replay), in the
+// current format or in an earlier one.
 bool is_schedule(const std::string& path);
 
 struct ScheduleReplay {
-  // How printed commands name the program, already quoted for a shell.
+  // The program's name for use in printed command lines, already quoted for a shell.
   std::string program;
   std::string path;
-  // The file for a page that shows the schedule, or empty.
+  // The path for an HTML page that shows the schedule.  If empty, no page is written.
   std::string html;
-  // Whether to print every event and frame, even if the subject has a shorter timeline.
+  // If true, every event and frame is printed, even if the system under test offers a shorter
+  // timeline.
   bool trace = false;
 };
 

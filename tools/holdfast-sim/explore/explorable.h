@@ -1,7 +1,8 @@
 #pragma once
 
-// The interface between the `explore` command and what it explores.  An Explorable turns settings
-// into an ExploreModel, which the command searches and asks for the words of its reports.
+// The interface between the `explore` command and the systems that it can search.  An Explorable
+// turns settings into an ExploreModel.  The command searches that model, and asks it for the texts
+// that appear in reports.
 
 #include <cstdint>
 #include <map>
@@ -23,11 +24,13 @@ namespace holdfast::tools {
 
 struct ExploreReport;
 
-// A setting of a model.  It is the flag `--NAME` of the command, and a line of a schedule file.
+// A setting of a model.  It can be given as the flag `--NAME` of the command, or as a line of a
+// schedule file.
 struct ModelSetting {
   std::string name;
-  // How --help shows the value.  Empty: the setting takes no value.  If it ends in "...", the
-  // setting is a list with commas, and giving it again adds to the list.
+  // The placeholder with which --help shows the setting's value, or empty if the setting takes no
+  // value.  If the placeholder ends in "...", the value is a comma-separated list, and repeating
+  // the setting adds to the list.
   std::string value;
   std::string help;
 
@@ -35,11 +38,11 @@ struct ModelSetting {
 };
 
 struct ModelSettings {
-  // One of the names that the Explorable offers.
+  // Selects what to explore.  It must be one of the names that the Explorable offers.
   std::string name;
   // The settings that were given, by name.
   std::map<std::string, std::string> values = {};
-  // Whether the settings come from a schedule file that is to be played.
+  // True if the settings come from a schedule file that is being replayed.
   bool is_replay = false;
 
   bool has(const std::string& setting) const { return values.contains(setting); }
@@ -49,60 +52,70 @@ struct ModelSettings {
   void add_to_list(const std::string& setting, const std::string& item);
 };
 
-// What a subject adds to the report of a search.
+// Additional results that the system under test contributes to the report of a search.
 struct Findings {
   std::string text;
-  // Merged into the JSON certificate.
+  // Fields that are added to the certificate, the JSON report of what the search covered.
   nlohmann::ordered_json json = nlohmann::ordered_json::object();
-  // Replaces the exit code that the search itself gives.
+  // If set, the command exits with this code instead of the one that the search gives.
   std::optional<int> exit_code = {};
 };
 
-// A model, with all that reports and schedule files say about it.  The virtual functions have
-// defaults for nodes that send the frames and record the events of the log.
+// A model for the model checker, together with everything that reports and schedule files say about
+// it.  The default implementations of the virtual functions suit nodes that use the log's own
+// frames and trace events.
 struct ExploreModel : explore::Model {
   virtual ~ExploreModel() = default;
 
-  // The bytes of a frame, for people.
+  // Formats the bytes of a frame as readable text.
   virtual std::string describe_frame(const std::string& frame) const;
 
-  // The counterexample for people, in whole lines.  `trace` asks for every event and frame.
+  // Formats the counterexample (the events that lead to a violation) as lines of readable text.  If
+  // `trace` is true, every event and frame is listed.
   virtual std::string timeline(const explore::Explored& explored, bool trace) const;
 
-  // The counterexample as a page.  `replay` is the command that plays it again.
+  // Returns the counterexample for display as an HTML page.  `replay` is the command line that
+  // replays it.
   virtual std::string page(const ExploreReport& report, const std::string& replay) const;
 
-  // The exit code for a violation that the oracle has found and the reference has confirmed.
+  // Returns the exit code for a violation that the search has found and that a replay on newly
+  // booted nodes has confirmed.
   virtual int exit_code_of(const std::string& /*violation*/) const { return kExitSafety; }
 
-  // Called after every search, before anything is printed.
+  // Returns this model's additions to the report.  Called after every search, before anything is
+  // printed.
   virtual Findings findings(const ExploreReport&) const { return {}; }
 
-  // Checks the result by other means.  It may take long or abort, so it is called only after the
-  // reports have been written.
+  // Checks the result of the search with an independent method.  This may take long or abort, so it
+  // is called only after the reports have been written.
   virtual Findings cross_check(const ExploreReport&, const ExploreWatch::Limits&) const {
     return {};
   }
 
   std::string name;
-  // The names of the operations in budgets and schedules, by kind.  Unused kinds have empty names.
+  // The names that operations have in budgets and schedules, indexed by the kind of operation.
+  // Unused kinds have empty names.
   std::vector<std::string> operations;
-  // The largest number that a budget may have.
+  // The largest count that a budget may give to one kind of event.
   unsigned amount_max = 100;
-  // What the certificate takes for granted.
+  // The assumptions of the search, which the certificate lists.
   std::vector<std::string> assumptions;
-  // Where to look if a node goes on in two ways from one state.
+  // Advice that is printed if a node behaves differently in two runs from the same state.  It says
+  // where to look for the state that was not hashed.
   std::string hidden_state;
-  // Why there is no goal for --liveness, if there is none.
+  // If the model has no goal for the flag --liveness to check, this text says why.
   std::string why_no_goal = "--liveness needs a goal, and only the log has one";
-  // Whether the nodes run a user's code, which the source hash of holdfast does not cover.
+  // True if the nodes run a user's code, which holdfast's source hash does not cover.
   bool is_users_code = false;
-  // The exit code if the script cannot be played.
+  // The exit code if the model's script, which leads to the initial state of the search, cannot be
+  // played.
   int exit_code_if_unreachable = kExitUsage;
 
-  // The settings that a schedule file needs, besides the links and the dead frames.
+  // The settings that a schedule file must store to recreate this model, apart from `links` and
+  // `dead-frames`.
   std::map<std::string, std::string> schedule_settings;
-  // These apply where --save, --memory and --states are not given.  Empty or 0: there is none.
+  // The defaults for the flags --save, --memory and --states.  An empty string or 0 means that
+  // there is no default.
   std::string default_save;
   std::uint64_t default_megabytes = 0;
   std::uint64_t default_states = 0;
@@ -116,14 +129,15 @@ struct ExplorableInfo {
     std::string text;
   };
 
-  // What the argument of `explore` names, such as "configuration" or "release".
+  // The word for the kind of thing that the argument of `explore` selects, such as "configuration"
+  // or "release".
   std::string noun;
-  // Which of a program's names is explored if the command gives none.
+  // Says which name is explored if the command line gives none.
   Default unnamed = Default::kFirst;
   std::vector<Named> names;
-  // The settings that it has besides common_settings().
+  // Returns the settings that this system accepts in addition to common_settings().
   std::vector<ModelSetting> settings;
-  // Whole lines for the end of --help.
+  // Returns lines of text that are appended to the output of --help.
   std::string help = {};
 };
 
@@ -135,21 +149,24 @@ class Explorable {
 
   virtual ExplorableInfo info() const = 0;
 
-  // The searches that a command with these settings stands for.  Most commands are one search.
+  // Returns the settings of each search that a command with these settings runs.  Most commands run
+  // only one search.
   virtual std::vector<ModelSettings> searches(const ModelSettings& given) const { return {given}; }
 
-  // The error says what is wrong with the settings.  The model must not outlive this object.
+  // Builds the model, or returns an error that says what is wrong with the settings.  The model
+  // must not outlive this object.
   virtual MadeModel model(const ModelSettings& settings) const = 0;
 };
 
-// The settings that every model has.
+// Returns the settings that every model accepts.
 std::vector<ModelSetting> common_settings();
 
-// Applies the common settings to a model that has its code, operations and defaults.  A budget
-// replaces the default one.  Returns what is wrong, or an empty text.
+// Applies the common settings to a model whose code, operations and defaults are already filled in.
+// A budget in the settings replaces the model's default budget.  Returns an error message, or an
+// empty string on success.
 std::string apply_common_settings(const ModelSettings& settings, ExploreModel& model);
 
-// Finds the subject that has `name`, and fills in the default name if it is empty.
+// Finds the Explorable that offers `name`.  If `name` is empty, sets it to the default name.
 tl::expected<const Explorable*, std::string> find_explorable(const Explorables& subjects,
                                                              std::string& name);
 

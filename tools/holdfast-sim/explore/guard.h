@@ -1,10 +1,12 @@
 #pragma once
 
-// Turns a crash, an abort or a hang of the explored code into a reported failure with a schedule.
+// Reports a crash, an abort or a hang of the explored code as a failure, together with the schedule
+// (the list of events) that led to it.
 //
-// A process that has crashed cannot safely run the code again, which is needed to name the events
-// of a schedule.  So the guard forks a second process before the search, which only waits.  If the
-// search dies, its signal handler sends the events so far to that process, which writes the report.
+// Writing the schedule requires running the code again, which a crashed process cannot do safely.
+// So the guard forks a second process before the search begins, and that process only waits.  If
+// the searching process dies, its signal handler sends the events so far to the waiting process,
+// which writes the report.
 
 #include <array>
 #include <csignal>
@@ -19,19 +21,21 @@
 namespace holdfast::tools {
 
 struct Death {
-  // What has happened, in the form of a violation: "no_abort: ..." or "no_hang: ...".
+  // Describes the crash or hang in the format of a violation: "no_abort: ..." or "no_hang: ...".
   std::string violation;
-  // Which node ran last, or empty.
+  // Says which node ran last.  Empty if that is not known.
   std::string last_step;
-  // The events that had completed.
+  // The events that had completed before the crash or hang.
   std::vector<explore::FoundEvent> events;
 };
 
-// While a guard exists, a process that dies or hangs prints `title` and the cause, has `report`
-// called in the waiting process, and exits with kExitCrash.  There is one guard at a time.
+// If the process dies or hangs while a guard exists, it prints `title` and the cause, the waiting
+// process calls `report`, and the program exits with kExitCrash.  Only one guard may exist at a
+// time.
 class ExploreGuard {
  public:
-  // The code hangs if one call of it takes this much processor time.
+  // The explored code counts as hanging if one call into it takes this many seconds of processor
+  // time.
   static constexpr int kHangSeconds = 10;
 
   ExploreGuard(std::string title, const std::function<void(const Death&)>& report);
@@ -40,7 +44,8 @@ class ExploreGuard {
   ExploreGuard(const ExploreGuard&) = delete;
   ExploreGuard& operator=(const ExploreGuard&) = delete;
 
-  // To be passed to the search.
+  // Returns the object in which the search records what it is doing.  Pass it to the search as
+  // SearchOptions::activity.
   explore::Activity& activity() { return activity_; }
 
  private:
@@ -58,7 +63,8 @@ class ExploreGuard {
   bool is_dying_ = false;
 };
 
-// Calls `code` in a child process without output, and says whether it crashed or hung there.
+// Runs `code` in a child process whose output is discarded.  Returns true if the code crashed or
+// hung.
 bool kills_a_process(const std::function<void()>& code);
 
 }  // namespace holdfast::tools

@@ -1,6 +1,7 @@
 #pragma once
 
-// The log as a subject of the `explore` command.  command.h declares explorable_log().
+// Lets the `explore` command search the replicated log.  The entry point, explorable_log(), is
+// declared in command.h.
 
 #include <memory>
 

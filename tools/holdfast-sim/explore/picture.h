@@ -8,7 +8,8 @@
 
 namespace holdfast::tools {
 
-// `replay` is the line that plays it again, or finds it again.
+// Returns the picture of the report's counterexample.  `replay` is the command line that replays
+// the counterexample, or that repeats the search which found it.
 Picture picture_of(const ExploreReport& report, std::string replay);
 
 // Adds the name of the model and the violation to a picture that has only the events.

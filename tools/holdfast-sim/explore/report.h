@@ -1,6 +1,6 @@
 #pragma once
 
-// Formats the result of a model checker's search of the log, as text and as JSON.
+// Formats the result of a model checker's search as text, JSON and JUnit XML.
 
 #include <cstdint>
 #include <optional>
@@ -18,33 +18,36 @@ struct ExploreReport {
   std::string stopped_by =
       {};  // Why the search was stopped early; empty if it was not.
            // The elapsed real time, including the earlier searches that this one resumed.
-  std::int64_t real_ns = 0;  // explorations that this one goes on from included
+  std::int64_t real_ns = 0;
   std::uint64_t sessions = 1;
-  // Repeats it.  Empty: a schedule file was played, and nothing was searched.
+  // The command line that repeats the search.  Empty if a schedule file was replayed instead of a
+  // search.
   std::string command = {};
   int exit_code = 0;
-  // If the process died: the event after the counterexample in which it dies, if that is known.
+  // If the explored code crashed or hung: the event in which it did so, which follows the events of
+  // the counterexample.  Absent if that event is not known.
   std::optional<explore::PlayedEvent> fatal = {};
 };
 
 // Returns the certificate, which says what the search covered and what it assumed.
 std::string certificate_text(const ExploreReport& report);
 
-// The events that lead to a violation.  `trace` asks for every event and frame.
+// Lists the events that lead to the violation.  If `trace` is true, every event and frame is
+// listed.
 std::string counterexample_text(const ExploreReport& report, bool trace);
 
-// One event in one line, for people.
+// Formats one event as a line of readable text.
 std::string event_text(const ExploreModel& model, const explore::PlayedEvent& happened);
 
-// "running, append=2 crash=1"
+// Returns the model's name and bounds, such as "running, append=2 crash=1".
 std::string title_of(const ExploreModel& model);
 
 nlohmann::ordered_json certificate_json(const ExploreReport& report);
 
-// One search as a test case of JUnit.
+// The result of one search, which becomes one test case in the JUnit report.
 struct SearchCase {
   std::string name;
-  // What the command has printed about it.
+  // The text that the command printed for this search.
   std::string text;
   int exit_code = 0;
   std::int64_t real_ns = 0;
@@ -55,7 +58,8 @@ std::string junit_of(const std::vector<SearchCase>& cases);
 // Returns, as JSON, the parameters that a later search must share with this one to resume it.
 std::string subject_json(const ExploreModel& model, const ModelSettings& settings);
 
-// The hash of the code under test, as certificates and schedules name it.
+// Returns the hash of the code under test, in the form in which certificates and schedule files
+// show it.
 std::string source_hash_text(const ExploreModel& model);
 
 }  // namespace holdfast::tools

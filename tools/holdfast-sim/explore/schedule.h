@@ -1,30 +1,31 @@
 #pragma once
 
-// Schedules of the model checker as files: the settings of a model, then a line for each event.
+// Reads and writes schedule files.  A schedule is a sequence of the model checker's events.  Its
+// file has the settings of a model, followed by one line for each event:
 //
 //   holdfast-schedule 1
-//   configuration mesos_g3   or the name of a release, a simulation or a protocol
-//   links any                the model's settings, named like the flags of `explore`
-//   dead-frames dropped      or kept
-//   budget elect=2,append=3  for the log, this includes the events of the script
-//   boot 1
-//   elect 1                  an operation of the model, and the member
-//   do job 1                 the same, for an operation whose name has another meaning here
-//   deliver 1.9.0            a frame: its sender, the sender's step, its place among what that sent
-//   duplicate 1.9.0          the same, and it stays on its way
-//   alarm 1
-//   job 1 commit             slow disks: a job ends; also bulk
-//   crash 1 0                and which of the disks that it may leave
-//   crash-in deliver 1.9.0 0 in the step of an event, and which of those that are possible
-//   wipe 1
-//   error 1 undone           the next change of the disk fails; also done
-//   cut 1 2 1                the connection of 1 to 2, of 1's first life
+//   configuration mesos_g3    or the name of a release, a simulation or a protocol
+//   links any                 the model's settings have the names of the flags of `explore`
+//   dead-frames dropped       whether frames that can have no effect are `dropped` or `kept`
+//   budget elect=2,append=3   for the log, this includes the events of the initial script
+//   boot 1                    member 1 boots
+//   elect 1                   member 1 performs the model's operation `elect`
+//   do job 1                  the same for an operation whose name is a keyword of this format
+//   deliver 1.9.0             delivers frame number 0 of those that member 1 sent in its step 9
+//   duplicate 1.9.0           delivers that frame, and a copy of it stays in flight
+//   alarm 1                   the alarm of member 1 fires
+//   job 1 commit              with slow disks: a job in the queue `commit` (or `bulk`) completes
+//   crash 1 0                 member 1 loses power; 0 selects one of the possible disk contents
+//   crash-in deliver 1.9.0 0  the power fails during that event; 0 selects a possible outcome
+//   wipe 1                    member 1 loses its disk
+//   error 1 undone            the next disk write fails; with `done` it takes effect anyway
+//   cut 1 2 1                 the connection from member 1 to 2 breaks; 1 is the sender's boot
 //
-// What follows a '#' is for people.  Events are named by what they are, never by a place in a list,
-// so that lines can be taken out and put in.
+// A '#' begins a comment.  Events are identified by their contents and never by an index into a
+// list, so lines can be removed and inserted by hand.
 //
-// The reader also takes the two other forms that release 0.2.0 writes: `holdfast-own-schedule 1`
-// for state machines, and `holdfast-plan 1` with the line `scenario schedule` for protocols.
+// The reader also accepts the two other formats that release 0.2.0 writes: `holdfast-own-schedule
+// 1` for state machines, and `holdfast-plan 1` with the line `scenario schedule` for protocols.
 
 #include <cstddef>
 #include <memory>
@@ -40,18 +41,19 @@ namespace holdfast::tools {
 struct LoadedSchedule {
   std::unique_ptr<ExploreModel> model;
   std::vector<explore::SystemEvent> events;
-  // The line of each event in the file, from 1.
+  // For each event, the number of its line in the file, counted from 1.
   std::vector<std::size_t> lines;
 };
 
-// An error names the file, and the line if there is one.
+// Reads a schedule file and builds its model.  An error message names the file and, where possible,
+// the line.
 tl::expected<LoadedSchedule, std::string> load_schedule(const Explorables& subjects,
                                                         const std::string& path);
 
-// The file for the counterexample of a report.
+// Returns the text of a schedule file for the report's counterexample.
 std::string schedule_of(const ExploreReport& report);
 
-// "deliver 1.9.0"
+// Formats an event as a line of a schedule file, such as "deliver 1.9.0".
 std::string event_line(const ExploreModel& model, const explore::SystemEvent& event);
 
 }  // namespace holdfast::tools

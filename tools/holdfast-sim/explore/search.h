@@ -1,6 +1,7 @@
 #pragma once
 
-// The `explore` command: searches every schedule of a model, and writes the reports.
+// The `explore` command, which tries every possible order of a model's events and writes reports of
+// the result.
 
 #include <cstdint>
 #include <string>
@@ -10,27 +11,27 @@
 namespace holdfast::tools {
 
 struct ExploreCommand {
-  // How printed commands name the program, already quoted for a shell.
+  // The program's name for use in printed command lines, already quoted for a shell.
   std::string program;
   ModelSettings settings;
   explore::SearchOptions options;
   ExploreWatch::Limits limits;
-  // The search stops after so many states.  0: the model's default applies.
+  // The maximum number of states to search.  0 selects the model's default.
   std::uint64_t states = 0;
-  // Files that are asked for; the others are empty.
+  // The paths of files that the user has given.  An empty path means that the file is not wanted.
   std::string json;
   std::string junit;
-  std::string save;    // the schedule of a violation
-  std::string html;    // the page of a violation
-  std::string resume;  // what an earlier search has done, and what this one has done if it stops
-  std::string replay;  // a schedule that is played instead of a search
+  std::string save;    // receives the schedule that leads to a violation
+  std::string html;    // receives an HTML page that shows the violation
+  std::string resume;  // holds the progress of a stopped search, so that it can be continued
+  std::string replay;  // a schedule file to replay instead of searching
   bool list = false;
   bool trace = false;
-  // Searches smaller budgets of faults first.
+  // If true, the command first searches with fewer faults than the budget allows.
   bool fewest_faults = false;
 };
 
-// Returns the exit code.
+// Runs the command and returns its exit code.
 int explore_command(const Explorables& subjects, const ExploreCommand& command);
 
 }  // namespace holdfast::tools

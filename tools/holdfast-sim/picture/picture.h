@@ -68,7 +68,7 @@ struct PictureRow {
   // protocol event.
   std::optional<std::uint64_t> sequence;
   Topic subject;
-  // Of Picture::messages.
+  // For a frame: its index in Picture::messages.
   std::optional<std::uint32_t> message;
   // For a client's event: the id of the operation that the event belongs to.
   std::optional<std::uint64_t> operation;

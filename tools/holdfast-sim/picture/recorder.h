@@ -91,7 +91,7 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
   std::uint32_t text_of(std::string text);
   // Adds the row if it is inside the window and there is room, and sets `here_`.
   void add(PictureRow row);
-  // Adds an event of a subject that is not the log.
+  // Adds an event of a system under test other than the log, such as a user's protocol.
   void add_event(const sim::TraceEvent& event, scenarios::EventText text);
   void open_window();
 
@@ -143,7 +143,8 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
   std::optional<Departure> departing_;
   std::vector<OpenSpan> open_;
   std::vector<MemberState> states_;
-  // Boots, crashes and pauses in the current event of the world, if the nodes do not run the log.
+  // The boots, crashes and pauses during the current world event.  Used only if the nodes do not
+  // run the log.
   std::vector<sim::LifeNote> changed_lives_;
   // The positions whose records members may have changed during the current world event.
   std::vector<std::pair<NodeId, Position>> named_;

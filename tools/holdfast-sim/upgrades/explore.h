@@ -1,7 +1,7 @@
 #pragma once
 
-// An earlier release as a subject of the `explore` command: three members that change between that
-// release and today's code.
+// Lets the `explore` command search a cluster of three members that are upgraded and downgraded
+// between an earlier release and the current code.
 
 #include <memory>
 

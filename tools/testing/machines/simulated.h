@@ -1,6 +1,7 @@
 #pragma once
 
-// A user's simulation as a subject of the simulator: draws its runs from seeds.
+// Makes the simulation of a user's state machine available to the simulator's commands as a Subject
+// (a system under test), which generates the plan of a run from a seed.
 
 #include <functional>
 #include <memory>

@@ -1,6 +1,7 @@
 #pragma once
 
-// Users' state machines and protocols as subjects of the `explore` command (docs/test/checker.md).
+// Lets the `explore` command search users' state machines and protocols with the model checker
+// (docs/test/checker.md).
 
 #include <memory>
 

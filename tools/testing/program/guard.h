@@ -14,10 +14,10 @@
 namespace holdfast::tools {
 
 struct GuardOptions {
-  // The user's code may read the real clock.
+  // If true, the user's code may read the real clock.
   bool allows_clock = false;
-  // The user's code is a protocol.  It may sleep and use real files and sockets, and the messages
-  // name the functions that a protocol has.
+  // True if the user's code is a protocol and not a state machine.  A protocol may sleep and use
+  // real files and sockets, and the guard's messages then refer to the API for protocols.
   bool is_protocol = false;
 };
 

@@ -1,6 +1,7 @@
 #pragma once
 
-// A user's protocol as a subject of the simulator.  It has one scenario, with the protocol's name.
+// Makes a user's protocol available to the simulator's commands as a Subject (a system under test).
+// It has a single scenario, which is named after the protocol.
 
 #include <cstdint>
 #include <optional>
@@ -19,7 +20,7 @@ namespace holdfast::tools {
 
 class ProtocolSubject final : public scenarios::Subject {
  public:
-  // Requires: validate(protocol) found nothing.  The protocol must outlive this object.
+  // Requires: validate(protocol) reports no problem.  The protocol must outlive this object.
   explicit ProtocolSubject(const testing::Protocol& protocol);
   ProtocolSubject(const ProtocolSubject&) = delete;
   ProtocolSubject& operator=(const ProtocolSubject&) = delete;
@@ -46,13 +47,14 @@ class ProtocolSubject final : public scenarios::Subject {
   std::optional<scenarios::EventText> event_text(const sim::TraceEvent& event) const override;
   std::optional<std::string> frame_text(std::string_view frame) const override;
 
-  // Converts the outcome of a run or of a schedule to the form that all subjects share.
+  // Converts the result of a simulated run, or of a replayed schedule, to the RunResult that the
+  // simulator's commands expect.
   scenarios::RunResult result_of(const testing::user::RunSummary& summary) const;
 
  private:
   const testing::Protocol& protocol_;
   const std::uint64_t code_digest_;
-  // One for each judge, and one for exceptions.
+  // One property for each of the protocol's judges, and one that says that no exception is thrown.
   std::vector<properties::PropertyInfo> properties_;
   std::string summary_;
   scenarios::Scenario scenario_;

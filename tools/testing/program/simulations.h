@@ -1,6 +1,7 @@
 #pragma once
 
-// Turns the simulations that a user has defined into subjects of the simulator.
+// Turns the simulations that a user has defined into Subjects, the systems under test on which the
+// simulator's commands work.
 
 #include <memory>
 #include <span>
@@ -13,8 +14,9 @@
 
 namespace holdfast::tools {
 
-// Returns one subject for each definition, whose runs the guard watches.  The definitions must
-// outlive the subjects.  The error names the first thing that is wrong with a definition.
+// Returns one subject for each definition.  Their runs are checked for non-deterministic behaviour
+// (guard.h).  The definitions must outlive the subjects.  The error describes the first problem in
+// a definition.
 tl::expected<std::vector<std::unique_ptr<testing::Simulated>>, std::string> subjects_of(
     std::span<const testing::Definition* const> definitions);
 

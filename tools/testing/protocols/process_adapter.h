@@ -20,7 +20,8 @@
 
 namespace holdfast::testing::user {
 
-// An observation for the judges; a word and a text for the story alone; what was thrown.
+// kSaid carries an observation for the judges.  kRemarked carries a word and a text that appear
+// only in the timeline.  kThrown carries the message of an exception that the process threw.
 inline constexpr EventKind kSaid = EventKind::kNoted;
 inline constexpr EventKind kRemarked = EventKind::kMoment;
 inline constexpr EventKind kThrown = EventKind::kStopped;
@@ -31,7 +32,8 @@ struct Variant {
   std::set<std::string, std::less<>> switches = {};
 };
 
-// Turns a switch on.  Returns what is wrong with the name, or an empty string.
+// Turns on the switch `name`.  Returns an error message if the protocol has no such switch,
+// otherwise an empty string.
 std::string turn_on(Variant& variant, const std::string& name);
 
 // The storage for a node's durable state.

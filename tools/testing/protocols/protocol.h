@@ -53,7 +53,7 @@ class NodeContext {
   // Reports an observation to the judges, and adds it to the timeline.  `what` is one word.
   void emit(std::string_view what, const std::vector<std::int64_t>& values) { say(what, values); }
 
-  // The earlier name of emit().
+  // An older name for emit(), kept so that existing programs compile.
   virtual void say(std::string_view what, const std::vector<std::int64_t>& values) = 0;
 
   void send(NodeId to, std::string bytes) {
@@ -78,12 +78,14 @@ class ProtocolProcess : public Process {
   virtual std::optional<std::string> digest() const { return std::nullopt; }
 };
 
-// What a judge checks.  Besides what processes emit, there are these observations:
+// An event that the judges check.  Processes report observations with NodeContext::emit().  The
+// test itself adds observations with these names:
 //
-//   a request's name   it is made; its number is the value
-//   crashed, wiped     a process is gone; a disk is
-//   healed             from now on nothing fails; seeds only
-//   ended              Protocol::settle has passed since; seeds only
+//   a request's name   a client made that request; the value is the request's number
+//   crashed            the node's process has ended
+//   wiped              the node's disk was lost
+//   healed             no more faults occur from now on (simulator only)
+//   ended              the time Protocol::settle has passed since `healed` (simulator only)
 struct Observation {
   // The node at which the event happened; 0 for `healed` and `ended`.
   NodeId node;
@@ -91,7 +93,7 @@ struct Observation {
   std::vector<std::int64_t> values;
 };
 
-// The earlier names of these two types.
+// Older names for NodeContext and Observation, kept so that existing programs compile.
 using Station = NodeContext;
 using Saying = Observation;
 
@@ -109,13 +111,14 @@ class JudgeMemory {
 struct ProtocolJudge {
   // The name of the property that this judge checks, as a single word.
   std::string name;
-  // The earlier names of `impact` and `check`.  Each is used if the field below is empty.  They
-  // come first, so that {"name", "impact", check} works.
+  // Older names for the fields `impact` and `check`.  Each is used if the newer field is empty.
+  // They are declared first, so that an initialiser of the form {"name", "impact", check} works.
   std::string stake = {};
   std::function<std::string(JudgeMemory&, const Observation&)> hear = {};
-  // What a client could lose if the judge objects.
+  // Says what a client could lose if this judge reports a violation.
   std::string impact = {};
-  // Returns what is wrong, or an empty string.  The result must depend only on the arguments.
+  // Checks one observation.  Returns a description of the violation, or an empty string if there is
+  // none.  The result must depend only on the arguments.
   std::function<std::string(JudgeMemory&, const Observation&)> check = {};
 };
 
@@ -143,7 +146,7 @@ struct Protocol {
   // The number of nodes, from 1 to 7.
   int nodes = 3;
   std::function<std::unique_ptr<ProtocolProcess>(NodeContext&)> make;
-  // 1 to 10.
+  // The kinds of requests that clients make.  There must be between 1 and 10 of them.
   std::vector<ProtocolRequest> requests = {};
   std::vector<ProtocolJudge> judges = {};
   // The names of switches that the flag `--with` can turn on, for example to enable a planted bug.

@@ -54,7 +54,7 @@ struct RunSummary {
   std::uint64_t world_events = 0;
   // True if the run reached its limit of events before its end.
   bool undecided = false;
-  // Only a run in the simulated world has these figures.
+  // The remaining fields are set only for a simulated run, not for a schedule of the model checker.
   Duration simulated;
   sim::WorldCounters counters;
   std::uint64_t requests = 0;
@@ -77,7 +77,8 @@ class RunRecorder final : public sim::Observer, public sim::EventSink {
         watcher_(watcher),
         event_sink_(events) {}
 
-  // What the world says.
+  // Passes on to the judges an observation that the test itself makes and no process has emitted,
+  // such as `ended`.
   void hear(Instant at, const Observation& observation);
 
   bool breached() const { return account_.violation.has_value(); }
@@ -101,7 +102,8 @@ class RunRecorder final : public sim::Observer, public sim::EventSink {
 
  private:
   void add(StoryLine line);
-  // Shows an event whose `sequence` is its number, or 0 for a remark.
+  // Passes an event to the watcher.  Its `sequence` is the event's number, or 0 for a line that the
+  // judges do not see.
   void show(const sim::TraceEvent& event);
 
   bool is_watched() const { return watcher_ != nullptr && !breached(); }
@@ -115,10 +117,11 @@ class RunRecorder final : public sim::Observer, public sim::EventSink {
   std::uint64_t events_ = 0;
 };
 
-// The text of an event that a RunRecorder has shown to its watcher.
+// Formats an event that a RunRecorder has passed to its watcher.
 scenarios::EventText event_text(const sim::TraceEvent& event);
 
-// The text of a frame: Protocol::frame_text if there is one, else the bytes.
+// Formats a frame with Protocol::frame_text if the protocol sets that function, and otherwise shows
+// the frame's bytes.
 std::string frame_text(const Protocol& protocol, std::string_view bytes);
 
 // Formats the timeline, one line per entry, with the same columns as a trace.  If `whole` is true,

@@ -12,11 +12,13 @@
 
 namespace holdfast::testing::user {
 
-// The protocol within its bounds.  It must outlive the model, and validate() must accept it.
+// Returns a model of the protocol, limited by Protocol::bounds.  The protocol must outlive the
+// model.  Requires: validate() reports no problem for the protocol.
 explore::Model model_of(const Variant& variant);
 
-// The timeline of events that have happened to such a model, and what the judges say of them.  Each
-// event takes one millisecond.  `watcher` and `sink` are passed to the RunRecorder.
+// Passes the events of a schedule that was played on such a model to the judges, and returns their
+// verdict and the timeline.  Each event is shown as taking one millisecond.  `watcher` and `sink`
+// are passed to the RunRecorder.
 RunSummary summary_of(const Protocol& protocol,
                       const std::vector<explore::PlayedEvent>& events,
                       sim::Observer* watcher = nullptr,

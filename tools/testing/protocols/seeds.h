@@ -1,8 +1,10 @@
 #pragma once
 
-// A user's protocol in the simulated world.  Its plans are those of our own scenarios, so that one
-// shrinker serves both: a request is the operation `ask` with its name in `call`.  The cluster's
-// settings mean nothing.
+// Runs a user's protocol in the simulator.
+//
+// These runs use the same plans (scenarios::RunPlan) as runs of the log, so that the same code can
+// shrink both.  A request of the protocol is stored as the operation `ask`, with the request's name
+// in the field `call`.  The plan's cluster settings are ignored.
 
 #include <cstdint>
 
@@ -17,7 +19,8 @@ namespace holdfast::testing::user {
 
 scenarios::RunPlan draw_plan(const Protocol& protocol, std::uint64_t seed);
 
-// Draws the faults and requests of a plan for its settings of the world.
+// Generates random faults and requests for a plan whose settings of the simulated world are already
+// chosen.
 void draw_items(const Protocol& protocol, scenarios::RunPlan& plan);
 
 // Plays the plan, and stops at the first violation.  Requires: the plan is valid, and its nodes and

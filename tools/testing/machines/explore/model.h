@@ -1,6 +1,6 @@
 #pragma once
 
-// A user's state machine as a model for the checker.
+// Turns a user's state machine into a model that the model checker can search.
 
 #include "sim/explore/driver/model.h"
 
@@ -9,10 +9,12 @@
 
 namespace holdfast::testing::checker {
 
-// The setup must outlive the model, and its definition must have a digest.
+// Builds the model.  `setup` must outlive it.  Requires: the user has set a digest function
+// (Simulation::digest()).
 explore::Model model_of(const Setup& setup);
 
-// What has happened anywhere in the search of a model that model_of() has made.
+// Returns the coverage statistics of the search so far, such as which calls have succeeded.
+// Requires: `model` was returned by model_of().
 const Reached& reached_in(const explore::Model& model);
 
 }  // namespace holdfast::testing::checker
