@@ -27,7 +27,8 @@ struct QueuedEvent {
   // Identifies the event among those of its kind: the number of an alarm, a disk job, a fault and
   // so on.
   std::uint64_t word = 0;
-  // The boot of `node` to which the event belongs.
+  // The boot count of `node` when the event was queued, which identifies the process that the event
+  // belongs to.
   std::uint32_t life = 0;
   WorldEventKind kind = WorldEventKind::kAction;
   // The node at which the event happens, and the sender of a delivery or a disconnect.
@@ -63,7 +64,7 @@ class WorldQueue {
     push(at, mix(options_.seed ^ entity << 40, number), std::move(event));
   }
 
-  // Adds a delivery for each frame that a frozen link was holding.
+  // Adds a delivery event for each frame that a link held back while it was frozen by a fault.
   void push_released(std::vector<SimNetwork::Released> released) {
     for (SimNetwork::Released& each : released) {
       // Whether a held frame was damaged is not recorded, so it is marked as possibly damaged.

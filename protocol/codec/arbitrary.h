@@ -260,7 +260,8 @@ inline Message pick_message(std::size_t kind) {
     case 6:
       return pick_fetch_reply();
     case 7:
-      // The incarnation is made odd because 0 would mean that the request registers nothing.
+      // The incarnation number is made odd, and so never 0, because 0 would mean that the request
+      // registers no incarnation.
       if (pick_bool()) return RecoverRequest{};
       return RecoverRequest{Incarnation{static_cast<std::uint16_t>(pick_number() | 1)},
                             pick_bool()};

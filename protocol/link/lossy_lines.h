@@ -32,8 +32,9 @@ class LossyLogWriter {
   // Formats the log line that reports how many lines were dropped.
   using Note = std::function<std::string(std::uint64_t lost)>;
 
-  // Writes `line`, or drops it if `out` has no room.  If earlier lines were dropped, the line from
-  // `note` is written first.  Both lines must end with a newline.
+  // Writes `line`, or drops it if `out` has no room.  If earlier lines were dropped, a line that
+  // reports their number, formatted by `note`, is written first.  Both lines must end with a
+  // newline.
   void write(LogOutput& out, std::string_view line, const Note& note);
 
  private:

@@ -1,8 +1,10 @@
 #pragma once
 
-// Tracks the watermark of a replica's disk: its incarnation, its highest promise and its last
-// position, counting only what is durable.  The other members remember this watermark, so that they
-// notice when the member restarts from an older copy of its disk (protocol/recovery/witness.h).
+// Tracks the watermark of a replica's disk, which says how far the disk's contents have advanced.
+// It consists of the incarnation (a number that rises when the member replaces a lost disk), the
+// highest promise and the last position, counting only what is durable.  The other members remember
+// this watermark, so that they notice when the member restarts from an older copy of its disk
+// (protocol/recovery/witness.h).
 
 #include <optional>
 

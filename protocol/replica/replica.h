@@ -114,15 +114,16 @@ class Replica {
   // towards a quorum leaves before the list is durable.  Requires: the list is chosen.
   void take_over(const MemberListPtr& list);
 
-  // Stores the addresses from which a listener learns (Metadata::upstreams).
+  // Stores the addresses from which this machine receives the log while it is a listener, a machine
+  // without a vote (Metadata::upstreams).
   void keep_upstreams(std::vector<std::string> upstreams);
 
   // Stores the watermarks of the other members (Metadata::watermarks).  Does nothing if the
   // directory's format has no place for them.
   void keep_watermarks(const Watermarks& watermarks);
 
-  // The watermark of what is durable on this replica's disk.  Empty unless the status on the disk
-  // is VOTING.
+  // The watermark of this replica's disk, which says how far its durable contents have advanced
+  // (protocol/model/watermark.h).  Empty unless the status on the disk is VOTING.
   const std::optional<Watermark>& watermark() const { return watermark_.value(); }
 
   Event& watermark_rose() { return watermark_.rose(); }

@@ -29,7 +29,9 @@ class ReplicaMembers {
 
   explicit ReplicaMembers(const Wiring& wiring);
 
-  // These two are described at the functions of Replica with the same names.
+  // has_membership() returns true if this data directory votes under its member id, or may do so
+  // after a recovery.  Replica has functions with the same names as these two, and describes them
+  // in full.
   bool has_membership() const;
   void hear_founders(std::uint64_t digest);
 
@@ -37,7 +39,8 @@ class ReplicaMembers {
   // if the list is null, is not newer than the present one, or belongs to another log.
   bool take_over(const MemberListPtr& list);
 
-  // True if this directory has never voted, and the present list admits exactly this directory.
+  // True if this data directory has never voted, and the present member list names exactly this
+  // directory as a member.
   bool is_named() const;
 
   // Gives the directory the status VOTING.  Requires: is_named().
@@ -46,8 +49,9 @@ class ReplicaMembers {
   // Returns a new random id for a data directory; never zero.
   DirectoryId draw_directory();
 
-  // These write a trace event for the judges: the replica's status, the present list, and the
-  // incarnations that the replica knows of each member.
+  // These write a trace event for the judges of a test: the replica's status, the present member
+  // list, and the incarnation (the number of the data directory) that the replica knows for each
+  // member.
   void record_status();
   void record_list();
   void record_known();

@@ -21,8 +21,8 @@
 namespace holdfast::protocol_service {
 
 struct ClientConnectionsOptions {
-  // The identity against which the hello of a client is checked: the party is kClient, and the
-  // sender is this member.
+  // The identity against which a client's hello (its first frame) is checked.  Its `party` must be
+  // kClient, and its `sender` must be this member.
   Hello hello;
   Connection::Limits limits{.frame_bytes_max = 2 << 20, .queue_bytes_max = 16 << 20};
   // A new connection is pending until it sends its hello, and is closed if that takes longer than

@@ -11,9 +11,9 @@ namespace holdfast::protocol_service {
 // empty before the first change of members, because no list is stored until then.
 std::vector<MemberAddress> listed_members(const Node& node);
 
-// Makes `mesh` connect to the members in the node's present list.  A member without an address in
-// the list is reached at its configured address.  Call this from the node's callbacks `opened`,
-// `ready` and `members`.
+// Makes `mesh`, which manages the connections between members, connect to the members in the node's
+// present list.  A member without an address in the list is reached at its configured address.
+// Call this from the node's callbacks `opened`, `ready` and `members`.
 void follow_members(const Node& node, Mesh& mesh);
 
 }  // namespace holdfast::protocol_service

@@ -25,8 +25,8 @@ struct PendingRequest {
 
 // A request that is about to start on its own fiber.
 struct StartingRequest {
-  // The `wall_ms` of an append if the member has not yet compared its clock with those of the other
-  // members.
+  // The value of `wall_ms` for an append if the member has not yet compared its clock with those of
+  // the other members.
   static constexpr std::uint64_t kTimeUnknown = ~std::uint64_t{0};
 
   Request request;

@@ -68,7 +68,8 @@ class Server {
     std::optional<Roles> roles = {};
     // True if clients present certificates.
     bool has_tls = false;
-    // The hello and the limits of the connections on which this member is another one's client.
+    // The first message (the hello) and the limits of the connections on which this member acts as
+    // a client of another member.
     Hello hello = {};
     Connection::Limits connection_limits = {};
     // How long the other member may take to accept such a connection.

@@ -15,9 +15,9 @@ std::uint64_t descriptor_limit();
 // derives its own budget from the limit at that time.
 void raise_descriptor_limit();
 
-// The maximum number of simultaneous connections of each kind.  `strangers` counts connections that
-// have not completed their handshake.  The same number again may stay open to receive their
-// refusal.
+// The maximum number of simultaneous connections of each kind.  `strangers` limits the pending
+// connections, which have not completed their handshake.  In addition, the same number of refused
+// connections may stay open until they have been sent the refusal.
 struct ConnectionLimits {
   std::size_t clients = 0;
   std::size_t grpc = 0;

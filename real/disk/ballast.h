@@ -11,7 +11,7 @@
 
 namespace holdfast::real {
 
-// A BallastKeeper that works on the real file system.
+// A BallastKeeper, which creates and deletes that file, for the real file system.
 class Ballast : public BallastKeeper {
  public:
   static constexpr std::uint64_t kBytes = BallastSizes{}.bytes;

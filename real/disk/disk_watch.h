@@ -11,7 +11,8 @@
 
 namespace holdfast::real {
 
-// A DiskGauge, plus the function that measures free space on this machine.
+// A DiskGauge (which periodically checks whether a disk is nearly full or unresponsive), plus the
+// function that measures free space on this machine.
 class DiskWatch : public DiskGauge {
  public:
   using DiskGauge::DiskGauge;

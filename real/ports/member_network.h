@@ -11,7 +11,8 @@
 
 namespace holdfast::real {
 
-// A Mesh whose connections use TCP, with or without TLS.
+// A Mesh (the manager of the connections between members) whose connections use TCP, with or
+// without TLS.
 class MemberNetwork final : public Mesh {
  public:
   // The arguments passed by reference must outlive this object.

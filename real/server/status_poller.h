@@ -1,8 +1,8 @@
 #pragma once
 
-// Samples a member's status once a second and passes it to RecentEvents and ProgressLog.  It uses
-// neither the disk nor the network, except that it asks the other members for their positions while
-// this one is behind.
+// Samples a member's status once a second and passes it to RecentEvents (the history on the status
+// page) and ProgressLog (the log lines about catching up).  It uses neither the disk nor the
+// network, except that it asks the other members for their positions while this one is behind.
 
 #include "protocol/service/dispatcher.h"
 

@@ -1,8 +1,8 @@
 #pragma once
 
 // Notifies systemd that the event loop is running, as often as the unit's WatchdogSec requires.  If
-// the member hangs, systemd aborts it, which leaves a flight record of its last events, and starts
-// it again.
+// the member hangs, systemd aborts it and starts it again.  The abort leaves a file with the
+// member's last events (real/record/flight_record.h).
 
 #include "real/ports/event_loop.h"
 

@@ -1,6 +1,7 @@
 #pragma once
 
-// The TCP port at which clients connect: a ClientConnections together with a listening socket.
+// The TCP port at which clients connect.  It combines a listening socket with a ClientConnections
+// object, which serves the accepted connections.
 
 #include <cstddef>
 #include <memory>

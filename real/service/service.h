@@ -1,7 +1,8 @@
 #pragma once
 
-// Connects a Dispatcher to a real machine: its steps, its connections, its wall clock and its
-// recording.
+// Connects a Dispatcher, which starts clients' requests on a node, to a real machine.  The machine
+// runs the node's steps, and supplies the state of its connections, the wall clock and the optional
+// recording of the run.
 
 #include <cstddef>
 #include <functional>

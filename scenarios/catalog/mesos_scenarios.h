@@ -14,9 +14,9 @@ namespace holdfast::scenarios {
 // vote.
 RunPlan draw_mesos_g1(std::uint64_t seed, sim::Profile profile);
 
-// Gap G2: after a member loses its disk, its promise is forgotten (a), or its lost vote still
-// counts (b).  Gap G3: a rejected coordinator adopts the winner's ballot and continues to write for
-// its client.
+// Gap G2: after a member loses its disk, its promise is forgotten (scenario g2a), or its lost vote
+// still counts (scenario g2b).  Gap G3: a rejected coordinator adopts the winner's ballot and
+// continues to write for its client.
 RunPlan draw_mesos_g2a(std::uint64_t seed, sim::Profile profile);
 RunPlan draw_mesos_g2b(std::uint64_t seed, sim::Profile profile);
 RunPlan draw_mesos_g3(std::uint64_t seed, sim::Profile profile);

@@ -15,8 +15,8 @@ namespace holdfast::scenarios {
 RunPlan draw_deposed_by_truncation(std::uint64_t seed, sim::Profile profile);
 
 // A member loses its disk, recovers, and is then restarted with a backup from before the loss.
-// Votes that others have counted disappear, which the protocol does not promise to survive, so the
-// plan always has the profile `beyond`, regardless of `profile`.
+// Votes that others have counted disappear, which the protocol does not promise to survive.  So the
+// plan always has the fault profile `beyond` (no limits on faults), regardless of `profile`.
 RunPlan draw_restored_backup(std::uint64_t seed, sim::Profile profile);
 
 // A member restarts from an older copy of its disk while the only member that could notice is down.

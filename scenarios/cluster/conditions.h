@@ -1,8 +1,8 @@
 #pragma once
 
-// Tells the judges `available` and `truthful` when their properties must hold.  That depends on the
-// faults which affect members and clients at the moment, and the judges cannot see those faults
-// themselves.
+// Tells two judges when their properties must hold: `available`, which checks that appends succeed,
+// and `truthful`, which checks that status reports are correct.  That depends on the faults which
+// affect members and clients at the moment, and the judges cannot see those faults themselves.
 
 #include <cstdint>
 #include <functional>
@@ -42,7 +42,8 @@ class Conditions {
   // intervals.
   void look(const sim::World& world);
 
-  // Reports the result of one round of the probe (client_pool.h).
+  // Reports the result of one round of the probe, the client that repeatedly appends and asks for
+  // the status (client_pool.h).
   void probed(const sim::World& world, const properties::Truthful::Turn& turn);
 
  private:

@@ -15,8 +15,8 @@ class EagerDisk final : public Disk {
 
   void submit(Lane lane, Job job, Done done) override {
     if (lane == Lane::kBulk || !opened_) {
-      // The early completion is the only thing that this disk does out of order, so the node's own
-      // assertions do not notice the bug.
+      // Bulk jobs and the first job, which opens the store, complete normally.  Only later commits
+      // are reported early, so the node's own assertions do not notice the bug.
       opened_ = true;
       disk_.submit(Lane::kCommit, std::move(job), std::move(done));
       return;

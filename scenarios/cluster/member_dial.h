@@ -22,8 +22,8 @@ protocol_link::Dial member_dial(sim::Streams& streams,
                                 std::function<bool(NodeId)> finds_name_of,
                                 std::uint8_t port = 0);
 
-// Returns the mesh options for a member with the options `node`: its hello, and the addresses of
-// the founding members.
+// Returns the options for the connections of a member with the options `node`: the first frame that
+// it sends on a connection (its hello), and the addresses of the founding members.
 protocol_link::NetworkOptions mesh_options(const NodeOptions& node);
 
 }  // namespace holdfast::scenarios

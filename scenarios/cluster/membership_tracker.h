@@ -21,7 +21,7 @@ class MembershipTracker {
     int quorum = 0;
   };
 
-  // At first the only list is `founders`, and no member votes.
+  // Initially the only member list is `founders`, and no member votes.
   explicit MembershipTracker(List founders) : lists_{{0, founders}} {}
 
   const sim::NodeSet& founders() const { return lists_.at(0).members; }

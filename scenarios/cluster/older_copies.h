@@ -30,8 +30,8 @@ class OlderCopies {
   // True if one of `others` remembers a later state of member `id` than the copy holds.
   bool would_be_noticed(NodeId id, std::uint64_t copy, const std::vector<Other>& others) const;
 
-  // Replaces the contents of `image` by the copy.  Member `id` then counts as suspect until clear()
-  // is called.
+  // Replaces the contents of `image` by the copy.  Member `id` then counts as suspect, which means
+  // that it runs on an older copy, until clear() is called.
   void put_back(NodeId id,
                 std::uint64_t copy,
                 const std::vector<Other>& others,
@@ -44,14 +44,15 @@ class OlderCopies {
   // Reports that member `id` stopped waiting for the other members before all of them had answered.
   void gave_up_waiting(NodeId id);
 
-  // True if a suspect member may vote without that being a bug, because no witness could tell it
-  // about the older copy.  `up` lists all members that are up.
+  // True if the judges must not report it as a bug when a suspect member votes, because no witness
+  // could tell that member about the older copy.  `up` lists all members that are up.
   bool is_excused(NodeId id, const std::vector<Other>& up) const;
 
  private:
   struct Copy {
     storage::MemoryImage image;
-    // An upper bound on the watermark that the copy holds.
+    // An upper bound on the copy's watermark, which says how far its data directory had advanced
+    // (protocol/model/watermark.h).
     Watermark watermark;
     // The members that this member would ask after a restart.  Empty if the copy is of a member
     // that did not vote.

@@ -26,7 +26,7 @@
 namespace holdfast::scenarios {
 
 // Returns the store that `make` opens.  When one of its writes finds the disk full, it deletes the
-// ballast and tries again.
+// ballast (a file that only reserves disk space) and tries again.
 std::shared_ptr<ReplicaStore> store_with_ballast(
     Files& files, const std::function<std::shared_ptr<ReplicaStore>(Files&)>& make);
 

@@ -1,8 +1,8 @@
 #pragma once
 
-// Builds the goal of a change of members (protocol/members/changer.h) in a simulated world.  There,
-// a machine's member id equals its node id, and its address is the one that SimNonVoterNetwork
-// gives the node.
+// Builds the requested member list for a change of members (protocol/members/changer.h) in a
+// simulated world.  There, a machine's member id equals its node id, and its address is the one
+// that SimNonVoterNetwork gives the node.
 
 #include <vector>
 
@@ -14,7 +14,7 @@
 namespace holdfast::scenarios {
 
 // Returns the list entries for the nodes in `wanted`.  Nodes that are neither members nor newcomers
-// are left out.
+// (machines that may join but have never been members) are left out.
 template <typename IsNewcomer>
 std::vector<ListedMember> wanted_members(const MemberList& now,
                                          const sim::NodeSet& wanted,

@@ -180,7 +180,7 @@ struct Machine {
   Notebook& notebook;
   std::function<void()> stopped;
   // Returns true if the node with the given id, which may be any node of the cluster, is a
-  // newcomer.
+  // newcomer: it is running but has never been a member.
   std::function<bool(std::uint8_t)> is_newcomer;
 };
 

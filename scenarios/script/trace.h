@@ -86,7 +86,8 @@ class Trace final : public sim::Observer, public sim::EventSink {
     bool says_done = false;
   };
 
-  // `Whole` is Envelope or LineMessage.
+  // The template parameter `Whole` is the decoded frame: an Envelope between members, or a
+  // LineMessage on a connection of a non-voting node.
   template <typename Whole>
   void add(NodeId from, NodeId to, const Whole& message, std::string_view mark);
   bool covered(std::string_view text);

@@ -141,12 +141,13 @@ struct BootHistory {
 constexpr Losses losses(const Bounds& bounds, const Budget& left, bool succeeded) {
   if (succeeded || left.wipes > 0) return Losses::kDisks;
   if (bounds.links == Links::kConnections) return Losses::kNone;
-  // A disk error that was already injected may still stop its node, so the whole budget counts.
+  // The whole budget of disk errors counts, even if it is spent, because an error that was already
+  // injected may still stop its node.
   const bool forgets = left.crashes > 0 || bounds.budget.disk_errors > 0;
   return forgets ? Losses::kMemories : Losses::kNone;
 }
 
-// Return the fingerprint of the local state of a node that is down or up.
+// These return the fingerprint of the local state of a node that is down, and of one that is up.
 Fingerprint name_of_down(Node node, const BootHistory& past, const Image& image);
 Fingerprint name_of_up(Node node, const BootHistory& past, const Fingerprint& state);
 

@@ -67,8 +67,8 @@ class ClusterSpace : public StateSpace {
   // impossible, otherwise an empty string.
   std::string start_after(const std::vector<Command>& script);
 
-  // From now on, checks for each state that `fair_run` reaches its goal from there.  `fair_run`
-  // must outlive this object.
+  // From now on, checks for each state that `fair_run`, a run without further faults, reaches its
+  // goal from there.  `fair_run` must outlive this object.
   void ask_for(FairRun& fair_run) { fair_run_ = &fair_run; }
 
   // Returns the events that led to the initial state of the search.

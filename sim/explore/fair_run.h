@@ -65,7 +65,8 @@ class FairRun {
     bool asked = false;  // True once the current operation was started, on the node `worker`.
     Node worker = 0;
     bool done = false;
-    std::uint32_t quiet = 0;  // The number of rounds since the operation was started.
+    // The number of rounds of the fair run since the operation was started.
+    std::uint32_t quiet = 0;
   };
 
   struct Names {

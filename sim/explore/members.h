@@ -67,7 +67,8 @@ struct Local {
   LocalEvent last;
   EnabledEvents standing;
   Fingerprint name;
-  // This state's term in the fingerprint of the whole system.
+  // The term that this state contributes to the fingerprint of the whole system, which is a sum of
+  // such terms.
   Fingerprint worth{};
 };
 
@@ -120,7 +121,7 @@ class Members {
     return messages_[number].link;
   }
 
-  // Returns the message's term in the fingerprint of the whole system.
+  // Returns the term that the message contributes to the fingerprint of the whole system.
   const Fingerprint& worth_of_message(Message number) const { return messages_[number].worth; }
 
   const Observed& observed(Observation number) const { return observations_[number]; }
@@ -177,7 +178,8 @@ class Members {
     }
   };
 
-  // For each value of Losses, true if a frame will never have any effect.
+  // For each value of Losses (what nodes may still lose), true if a frame will never have any
+  // effect.
   using Deaf = std::array<bool, 3>;
 
   // A path into a local state other than the one stored in Local::before and Local::last.

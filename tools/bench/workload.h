@@ -60,7 +60,8 @@ class Restarts {
   scenarios::Cluster cluster_;
 };
 
-// Runs the random plan that the swarm generates for `seed`.  Aborts if a judge reports a violation.
+// Runs the plan that the fully random scenario `swarm` generates for `seed`.  Aborts if a judge
+// reports a violation.
 Work run_swarm_seed(std::uint64_t seed, StackPool& stacks);
 
 }  // namespace holdfast::bench

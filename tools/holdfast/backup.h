@@ -17,7 +17,8 @@ namespace holdfast::tools {
 
 void add_backup_commands(CLI::App& app, const std::function<void(int exit_code)>& done);
 
-// Describes a backup's retention limits and holds, for example "age 7d, no size limit, hold billing
+// Describes a backup's retention settings: its limits on age and size, and its holds (named
+// positions from which nothing is deleted).  An example is "age 7d, no size limit, hold billing
 // from 12".
 std::string stored_retention_text(const std::optional<Retention>& retention);
 

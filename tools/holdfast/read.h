@@ -1,6 +1,6 @@
 #pragma once
 
-// Commands of `holdfast` that read from a running cluster: read, tail.
+// The commands `read` and `tail` of `holdfast`, which read entries from a running cluster.
 
 #include <cstdint>
 #include <functional>

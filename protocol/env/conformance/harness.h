@@ -36,8 +36,8 @@ class PortsHarness {
   // Returns the path of a directory that exists on the disk of `node`.
   virtual std::string directory(NodeId node) = 0;
 
-  // Called from a disk job of the bulk lane.  In a world where a job's duration depends on its
-  // work, this must keep the lane busy for a few milliseconds.
+  // Called from a disk job in the queue for bulk work (Lane::kBulk).  In a world where a job's
+  // duration depends on its work, this must keep that queue busy for a few milliseconds.
   virtual void linger() = 0;
 
   // Returns true if this kind of world is deterministic: two worlds that are set up alike and run

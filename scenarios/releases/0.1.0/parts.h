@@ -43,7 +43,8 @@ class Mount {
   // Converts a path below path() to the corresponding path in files().
   std::string within(const std::string& path) const { return path.substr(path_.size()); }
 
-  // Records that the release has met a condition that it is known to mistake for corruption.
+  // Records that the release has run into one of its known bugs, in which it wrongly reports its
+  // data directory as corrupt.
   void note_misleading() { has_misled_ = true; }
 
   bool has_misled() const { return has_misled_; }

@@ -14,7 +14,8 @@ namespace holdfast::tools {
 
 // The maximum size of a plan file, and of each file of a sweep.
 constexpr std::uint64_t kPlanBytesMax = std::uint64_t{64} << 20;
-// The maximum size of a schedule, a script, a quarantine file, a soak ledger, or a list of changed
+// The maximum size of the other text files: a schedule of the model checker, a test script, a list
+// of tolerated failures (the quarantine), the ledger of the command `soak`, or a list of changed
 // files.
 constexpr std::uint64_t kListBytesMax = std::uint64_t{8} << 20;
 // The maximum size of a file of events that --save-events wrote.

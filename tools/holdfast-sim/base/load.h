@@ -30,8 +30,9 @@ tl::expected<std::vector<std::string>, std::string> list_files(const std::string
                                                                std::string_view begin,
                                                                std::string_view end);
 
-// Returns true if a replay must reproduce the file's recorded fingerprint.  That is the case if the
-// plan is unedited and was recorded by a build with the same source hash.
+// Returns true if a replay must reproduce the fingerprint (the hash of all events) that the file
+// records.  That is the case if the plan is unedited and was recorded by a build with the same
+// source hash.
 bool binds(const scenarios::PlanFile& file);
 
 }  // namespace holdfast::tools

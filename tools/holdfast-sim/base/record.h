@@ -20,11 +20,11 @@ inline constexpr int kExitCrash = 10;
 inline constexpr int kExitLiveness = 11;
 inline constexpr int kExitSafety = 12;
 inline constexpr int kExitNotDeterministic = 13;
-// A sweep has seeds that have not been played yet.
+// A sweep (a range of seeds divided among processes) has seeds that have not been played yet.
 inline constexpr int kExitUnfinished = 14;
 // No run failed, but a required coverage point or kind of fault was never reached.
 inline constexpr int kExitPoints = 15;
-// `calibrate` did not reproduce a published figure.
+// The command `calibrate` did not reproduce a published number of states.
 inline constexpr int kExitFigures = 16;
 inline constexpr int kExitInterrupted = 130;
 

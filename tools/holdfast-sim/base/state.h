@@ -27,7 +27,7 @@ struct MemberState {
   Life life = Life::kDown;
   bool paused = false;
 
-  // This field and the following ones are valid only while `life` is kUp.
+  // This field and the following ones are valid only while the member is up (`life` is kUp).
   Status status = Status::kEmpty;
   Incarnation incarnation;
   // The highest ballot that the member has promised for all positions at once (an implicit

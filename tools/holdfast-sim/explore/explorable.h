@@ -74,8 +74,8 @@ struct ExploreModel : explore::Model {
   // `trace` is true, every event and frame is listed.
   virtual std::string timeline(const explore::Explored& explored, bool trace) const;
 
-  // Returns the counterexample for display as an HTML page.  `replay` is the command line that
-  // replays it.
+  // Returns an HTML page that shows the counterexample.  `replay` is the command line that replays
+  // it.
   virtual std::string page(const ExploreReport& report, const std::string& replay) const;
 
   // Returns the exit code for a violation that the search has found and that a replay on newly
@@ -135,9 +135,9 @@ struct ExplorableInfo {
   // Says which name is explored if the command line gives none.
   Default unnamed = Default::kFirst;
   std::vector<Named> names;
-  // Returns the settings that this system accepts in addition to common_settings().
+  // The settings that this system accepts in addition to common_settings().
   std::vector<ModelSetting> settings;
-  // Returns lines of text that are appended to the output of --help.
+  // Lines of text that are appended to the output of --help.
   std::string help = {};
 };
 

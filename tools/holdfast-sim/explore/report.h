@@ -15,9 +15,9 @@ struct ExploreReport {
   const ExploreModel& model;
   const explore::SearchOptions& options;
   const explore::Explored& explored;
-  std::string stopped_by =
-      {};  // Why the search was stopped early; empty if it was not.
-           // The elapsed real time, including the earlier searches that this one resumed.
+  // Why the search was stopped early; empty if it was not.
+  std::string stopped_by = {};
+  // The elapsed real time, including the earlier searches that this one resumed.
   std::int64_t real_ns = 0;
   std::uint64_t sessions = 1;
   // The command line that repeats the search.  Empty if a schedule file was replayed instead of a

@@ -68,8 +68,8 @@ class Resumed {
 
   std::uint64_t sessions() const { return reader_ ? reader_->file().sessions + 1 : 1; }
 
-  // Returns the certificate's last line, which says what became of the file.  May return an empty
-  // string.
+  // Returns the last line of the search's report, which says what happened to the progress file.
+  // May return an empty string.
   std::string last_line(explore::Ending ending) const;
 
  private:

@@ -19,13 +19,14 @@
 //   crash-in deliver 1.9.0 0  the power fails during that event; 0 selects a possible outcome
 //   wipe 1                    member 1 loses its disk
 //   error 1 undone            the next disk write fails; with `done` it takes effect anyway
-//   cut 1 2 1                 the connection from member 1 to 2 breaks; 1 is the sender's boot
+//   cut 1 2 3                 breaks the connection from member 1, in its boot 3, to member 2
 //
 // A '#' begins a comment.  Events are identified by their contents and never by an index into a
 // list, so lines can be removed and inserted by hand.
 //
-// The reader also accepts the two other formats that release 0.2.0 writes: `holdfast-own-schedule
-// 1` for state machines, and `holdfast-plan 1` with the line `scenario schedule` for protocols.
+// The reader also accepts the two other formats that release 0.2.0 writes.  Schedules of state
+// machines begin with `holdfast-own-schedule 1`.  Those of protocols begin with `holdfast-plan 1`
+// and have the line `scenario schedule`.
 
 #include <cstddef>
 #include <memory>

@@ -27,7 +27,8 @@ struct ExploreCommand {
   std::string replay;  // a schedule file to replay instead of searching
   bool list = false;
   bool trace = false;
-  // If true, the command first searches with fewer faults than the budget allows.
+  // If true, smaller budgets of faults are searched first, so that a violation is reported with the
+  // fewest faults that cause it.
   bool fewest_faults = false;
 };
 

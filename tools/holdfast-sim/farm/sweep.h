@@ -11,8 +11,8 @@
 namespace holdfast::tools {
 
 struct SweepCommand {
-  // The campaign's `seeds` give the range of the whole sweep, and select the shard that this
-  // process plays.
+  // What to play and how.  `campaign.seeds` gives the range of the whole sweep, and selects the
+  // shard that this process plays.
   Campaign campaign;
   // The folder of the sweep, which all shards share (see shard.h).
   std::string folder;

@@ -14,7 +14,8 @@ namespace holdfast::testing::internal {
 // The writes and the successful reads of one key, sorted by their start times.
 using Calls = std::vector<const Call*>;
 
-// Says whether the model is register_model, list_model or neither.  This only speeds up the search.
+// Says whether the model of a key's behaviour is register_model, list_model (both in checks.h) or
+// neither.  This only speeds up the search.
 enum class Shape : std::uint8_t { kUnknown, kRegister, kList };
 
 struct Verdict {

@@ -15,10 +15,12 @@
 
 namespace holdfast::testing {
 
-// Bit masks for the `arg` of an `ask` operation, which also seeds Call::draw().  The value 1 gives
-// the simplest behaviour: no answer is lost, and a write is retried after the shortest pause.
-inline constexpr std::uint32_t kAnswerArrives = 3;  // If both bits are 0, the first "ok" is lost.
-inline constexpr std::uint32_t kPauseBits = 12;     // Selects the pause before a retry.
+// Bit masks for the argument `arg` of the plan operation `ask`, which makes a client perform a
+// call.  The argument also seeds Call::draw().  The argument 1 gives the simplest behaviour: no
+// answer is lost, and a write is retried after the shortest pause.
+// If both bits of kAnswerArrives are 0, the call's first successful answer is lost.
+inline constexpr std::uint32_t kAnswerArrives = 3;
+inline constexpr std::uint32_t kPauseBits = 12;  // Selects the pause before a retry.
 
 class Clients {
  public:

@@ -18,8 +18,8 @@ inline constexpr std::string_view kNoException = "no_exception";
 // Returns true if `text` is not empty and has only letters, digits, '-' and '_'.
 bool is_word(std::string_view text);
 
-// to_text() formats an event, for example as "acknowledged 3 7", and saying_of() parses such a
-// text.  Requires: `text` was returned by to_text().
+// to_text() formats an observation, for example as "acknowledged 3 7", and observation_of() parses
+// such a text.  Requires: `text` was returned by to_text().
 std::string to_text(const Observation& observation);
 Observation observation_of(NodeId node, std::string_view text);
 

@@ -77,8 +77,8 @@ class RunRecorder final : public sim::Observer, public sim::EventSink {
         watcher_(watcher),
         event_sink_(events) {}
 
-  // Passes on to the judges an observation that the test itself makes and no process has emitted,
-  // such as `ended`.
+  // Numbers an observation, passes it to the judges and adds it to the timeline.  Call this for
+  // observations that no process emits, such as `ended`.
   void hear(Instant at, const Observation& observation);
 
   bool breached() const { return account_.violation.has_value(); }

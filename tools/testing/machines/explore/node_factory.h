@@ -38,7 +38,7 @@
 namespace holdfast::testing::checker {
 
 // Returns the checker's settings for this setup.  Disk jobs complete within the step that submits
-// them, unless the member itself holds them back (tools/testing/machines/explore/port_gate.h).
+// them, unless the member's PortGate queues them (tools/testing/machines/explore/port_gate.h).
 explore::ExecutionOptions terms_of(const Setup& setup);
 
 // The maximum number of different folder states that one power failure may leave.  A state machine

@@ -20,8 +20,10 @@
 namespace holdfast::testing::checker {
 
 enum class Report : std::uint8_t {
-  kNote,   // The text is a note from Host::note().
-  kInput,  // {call number}: the call's function has changed its input to the text.
+  kNote,  // The text is a note from Host::note().
+  // {call number}: the user's function for this call has replaced the call's input, and the text is
+  // the new input.
+  kInput,
   kFiles,  // The text says what a disk job did to the files.
   kFound,  // The text says what the files contain at a boot.
   // kBusy is recorded when a step submits its first disk job, and kIdle when all its jobs have
