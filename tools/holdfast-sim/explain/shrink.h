@@ -1,6 +1,7 @@
 #pragma once
 
-// From a failing run to the smallest one that fails in the same way (scenarios/plan/shrink.h).
+// The command `shrink`, which reduces a failing run to the smallest run that still fails in the
+// same way.  The algorithm is in scenarios/plan/shrink.h.
 
 #include <cstdint>
 #include <functional>

@@ -98,7 +98,7 @@ struct Notes {
 struct Report {
   // The title of the report, such as "holdfast-sim sweep wipes".
   std::string name;
-  // Each property of this subject is a test case; never null.
+  // The system under test; never null.  Each of its properties becomes a JUnit test case.
   const scenarios::Subject* subject = &scenarios::log_subject();
   std::string scenario;
   std::string profile;

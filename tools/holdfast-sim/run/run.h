@@ -38,7 +38,7 @@ struct RunCommand {
   // Optional.  The path for an HTML page that shows the first failure
   // (tools/holdfast-sim/picture/picture.h).
   std::string html;
-  // Prints every event of the first failure.
+  // If true, every event of the first failure is printed.
   bool trace = false;
 };
 
