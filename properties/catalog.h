@@ -19,7 +19,7 @@ struct CatalogEntry {
 // Returns all properties, in the order in which their judges are called.
 std::span<const CatalogEntry> catalog();
 
-// Says which faults a run may inject, and therefore which judges are active.
+// Says which faults a simulated run may inject, and therefore which judges check the run.
 enum class Profile : std::uint8_t {
   kBudget,  // Only faults that the protocol promises to survive: all judges are active.
   kBeyond,  // Worse faults too: only judges of properties that still hold are active.

@@ -25,14 +25,14 @@
 
 namespace holdfast::properties {
 
-// Holds all judges of one run; each judge checks one property.  The code that runs the simulation
-// passes in every event in order, and reports boots, crashes and other faults.  The set forwards
-// each event to the judges that subscribed to its kind.
+// Holds all judges of one simulated run.  A judge checks one property against the run's events.
+// The code that runs the simulation passes in every event in order, and reports boots, crashes and
+// other faults.  The set forwards each event to the judges that subscribed to its kind.
 class JudgeSet {
  public:
   explicit JudgeSet(Members members, Profile profile = Profile::kBudget);
 
-  // Not copyable, because the judges hold references to this object's facts.
+  // Not copyable, because the judges hold references to `facts_`, their shared record of the run.
   JudgeSet(const JudgeSet&) = delete;
   JudgeSet& operator=(const JudgeSet&) = delete;
 
@@ -54,8 +54,11 @@ class JudgeSet {
 
   const Facts& facts() const { return facts_; }
 
-  // Returns the judge that is told which operations must complete in the last, fault-free phase of
-  // the run.  This accessor and the following ones return null if the profile disables the judge.
+  // Returns the judge of progress.  The simulation tells this judge which operations must complete
+  // in the last, fault-free phase of the run.
+  //
+  // This accessor and the following ones return null if the constructor's `profile` disables the
+  // judge.  A profile says how severe the run's faults may be (properties/catalog.h).
   Progress* progress() { return progress_; }
 
   // Returns the judge that is told which machines must read the log at the end of the run.
@@ -64,13 +67,14 @@ class JudgeSet {
   // Returns the judge that is told how often the coordinator may change.
   Steady* steady() { return steady_; }
 
-  // Returns the judge that is told how long listeners may follow each other in a cycle.
+  // Returns the judge for listeners, which are nodes that copy the log from another node without
+  // voting.  It limits how long listeners may copy from each other in a cycle.
   Feeds* feeds() { return feeds_; }
 
-  // Returns the judge that is told when a resource limit was exceeded.
+  // Returns the judge to which the simulation reports that a resource limit was exceeded.
   Bounded* bounded() { return bounded_; }
 
-  // Return the judges that are told what the simulated clients observe.
+  // These three return the judges to which the simulation reports what its clients observe.
   Available* available() { return available_; }
 
   Truthful* truthful() { return truthful_; }
@@ -92,7 +96,8 @@ class JudgeSet {
   std::vector<const PropertyInfo*> active_properties() const;
 
  private:
-  // State about truncated positions is discarded once per this many kBegin events.
+  // State about truncated positions is discarded once per this many kBegin events, which report
+  // that the start of a node's log has moved.
   static constexpr std::uint64_t kForgetEvery = 64;
 
   void forget();

@@ -1,6 +1,7 @@
 #pragma once
 
-// The judge that checks that no append enters the log more often than a client called it.
+// A judge checks one property against the events of a simulated run.  This judge checks that no
+// append enters the log more often than a client called it.
 
 #include <optional>
 
@@ -25,7 +26,7 @@ inline constexpr PropertyInfo kExactlyOnce{
 // outcome.  The value may be chosen once for each such call.
 //
 // This judge cannot tell which of two calls with the same bytes and key produced an entry.  The
-// judge once_per_key checks that such calls produce only one entry.
+// judge in once_per_key.h checks that such calls produce only one entry.
 class ExactlyOnce : public Judge {
  public:
   explicit ExactlyOnce(const JudgeContext& context);

@@ -1,6 +1,7 @@
 #pragma once
 
-// The judge that checks that everything clients observed is consistent with a single log.
+// A judge checks one property against the events of a simulated run.  This judge checks that
+// everything clients observed is consistent with a single log.
 
 #include <optional>
 #include <vector>
@@ -23,8 +24,9 @@ inline constexpr PropertyInfo kHistory{
     .reference = "docs/internals/protocol.md 8; Herlihy and Wing, Linearizability",
 };
 
-// Uses only client events, so it checks what a user of the real system could check.  The one
-// exception is that it knows which positions were already in the log before the run.
+// Uses only the events that report clients' calls and their results, so it checks what a user of
+// the real system could check.  The one exception is that it knows which positions were already in
+// the log before the run.
 //
 // This judge cannot detect errors that no client observed.  It does not look for missing entries
 // below the highest position that a client asked to truncate to, nor in a gap of more than 2^20
@@ -41,7 +43,7 @@ class History : public Judge {
   enum class Known : std::uint8_t {
     kNothing,
     kAppend,  // The position holds the append with `Slot::digest`.
-    kOther,   // The position holds no append: it holds a truncate, or a read skipped it.
+    kOther,   // The position holds no append: it holds a truncation, or a read skipped it.
   };
 
   struct Slot {
@@ -89,7 +91,8 @@ class History : public Judge {
   void append_called(const Event& e);
   void append_returned(const Event& e);
   void truncate_returned(const Event& e);
-  // Checks the end of the log that an election or a barrier returned.
+  // Checks the last position of the log, as returned by an election or by Log::Reader::barrier()
+  // (protocol/log.h).
   void end_returned(const Event& e);
   void read_entry(const Event& e);
   void read_returned(const Event& e);

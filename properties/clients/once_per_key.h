@@ -1,6 +1,7 @@
 #pragma once
 
-// The judge that checks that appends with the same idempotency key produce only one entry.
+// A judge checks one property against the events of a simulated run.  This judge checks that
+// appends with the same idempotency key produce only one entry.
 
 #include <optional>
 
@@ -21,8 +22,9 @@ inline constexpr PropertyInfo kOncePerKey{
     .reference = "docs/internals/proofs.md 8, I20",
 };
 
-// This judge ignores appends for which the client gave no key.  It sees keys only as events report
-// them, so it cannot check how a client derives a key from bytes.
+// This judge ignores appends for which the client gave no key.  It compares the numeric keys that
+// events report.  If a client computes such a key from a byte string, the judge does not check that
+// computation.
 class OncePerKey : public Judge {
  public:
   explicit OncePerKey(const JudgeContext& context);

@@ -1,7 +1,8 @@
 #pragma once
 
-// The judge that checks that the order of entries in the log agrees with the order in which clients
-// called and completed their operations.
+// A judge checks one property against the events of a simulated run.  This judge checks that the
+// order of entries in the log agrees with the order in which clients called and completed their
+// operations.
 
 #include <array>
 #include <optional>
@@ -23,9 +24,9 @@ inline constexpr PropertyInfo kRealTimeOrder{
     .reference = "docs/internals/protocol.md 8.1, I15; Herlihy and Wing, Linearizability",
 };
 
-// This judge cannot check the order of operations whose outcome is unknown.  For those it only
-// checks that the value is chosen above all positions acknowledged before the value was first
-// appended.
+// This judge cannot fully check the order of an append whose outcome the client never found out.
+// It notes the highest position that was acknowledged before the first attempt to append the value,
+// and checks only that the value is chosen above that position.
 class RealTimeOrder : public Judge {
  public:
   explicit RealTimeOrder(const JudgeContext& context);

@@ -1,6 +1,7 @@
 #pragma once
 
-// The judge that checks the reasons that a node gives when it refuses a read.
+// A judge checks one property against the events of a simulated run.  This judge checks that a node
+// gives a true reason when it refuses a read.
 
 #include <optional>
 #include <string>
@@ -20,8 +21,9 @@ inline constexpr PropertyInfo kRefusals{
     .reference = "docs/program/cpp.md, Errors",
 };
 
-// This judge cannot tell whether a catch-up, a barrier or a wait that timed out could have
-// succeeded.
+// The calls catchup(), barrier() and await() of Log::Reader (protocol/log.h) wait until a node has
+// enough of the log for a read.  If such a call times out, this judge cannot tell whether it could
+// have succeeded.
 class Refusals : public Judge {
  public:
   explicit Refusals(const JudgeContext& context);
@@ -30,15 +32,16 @@ class Refusals : public Judge {
   void forget_below(Position p) override;
 
  private:
-  // A read, catch-up, barrier or wait that is in progress.
+  // A call of read(), catchup(), barrier() or await() that is in progress.
   struct Call {
     EventKind called{};
     Interval range;
     bool reason_given = false;
   };
 
-  // The sequence numbers of the events in which one node learned each position, last restored its
-  // state, and last reported the status VOTING.  Messages cite them as evidence against a refusal.
+  // Sequence numbers of one node's events, which the message of a violation cites as evidence that
+  // a refusal was wrong.  In these events the node learned each position's chosen value, last
+  // restored its state from disk, and last reported that it may vote.
   struct Said {
     PositionWindow<std::uint64_t> learned;
     std::uint64_t restored = 0;

@@ -1,6 +1,8 @@
 #pragma once
 
-// The judge that checks the timestamps of entries, and that retention removes no entry too early.
+// A judge checks one property against the events of a simulated run.  This judge checks that the
+// timestamps of entries are right, and that retention (automatic truncation by age) removes no
+// entry too early.
 
 #include <cstdint>
 #include <map>
@@ -26,8 +28,9 @@ inline constexpr PropertyInfo kTimes{
 // clients request and what they read.
 //
 // The judge does not apply to runs without simulated clients, or if at least half of the members
-// have wrong clocks.  A timestamp may be too late if one clock is ahead and a fault may have
-// prevented a member from being asked for its time.
+// have wrong clocks.  Members compare their clocks, and a fault can prevent that comparison.  So in
+// a run with faults and a clock that is ahead, the judge tolerates later timestamps
+// (allow_lateness()).
 class Times : public Judge {
  public:
   // The largest error allowed in the timestamp of an entry.
@@ -44,8 +47,8 @@ class Times : public Judge {
   // From now on, timestamps may be too late by `ns` in addition to kErrorMaxNs.
   void allow_lateness(std::int64_t ns) { lateness_ns_ = ns; }
 
-  // Report that a member has received a client's request to limit the age of entries, or to
-  // truncate the log.
+  // These two tell the judge that a member has received a client's request to limit the age of
+  // entries, or to truncate the log.
   void asked_for_age(std::int64_t age_ns);
   void asked_to_truncate(Position to);
 
@@ -69,7 +72,7 @@ class Times : public Judge {
   // The lowest age limit and the highest truncation position that any client has requested.
   std::optional<std::int64_t> age_ns_;
   Position truncated_;
-  // The time of the first append with each key, and the key of each append in progress.
+  // The time of the first append with each idempotency key, and the key of each append in progress.
   std::map<IdempotencyKey, std::int64_t> called_ns_;
   std::map<std::uint64_t, IdempotencyKey> pending_;
   // For each acknowledged entry that is not truncated yet, the time at which its append was called.

@@ -1,7 +1,8 @@
 #pragma once
 
-// The judge that checks that the cluster's status and the coordinator's readiness report correctly
-// whether appends work.
+// A judge checks one property against the events of a simulated run.  This judge checks that two
+// health reports say correctly whether appends work.  The reports are the cluster's status, as an
+// operator sees it, and the readiness probe of the coordinator (the leader).
 
 #include <cstdint>
 #include <optional>
@@ -43,7 +44,8 @@ class Truthful : public Judge {
 
   void allow(std::int64_t bound_ns) { bound_ns_ = bound_ns; }
 
-  // Restarts the measurement.  Call it when the judge does not apply, or the cluster has changed.
+  // Forgets the wrong answers seen so far.  Call it when the judge does not apply, or the cluster
+  // has changed.
   void excuse() { status_ = readiness_ = std::nullopt; }
 
   // Checks the result of one round.  Requires: allow() was called.

@@ -19,9 +19,9 @@
 
 namespace holdfast::properties {
 
-// The member that cast a vote (answered ACCEPT), and the disk that it had at the time.
+// The member that cast a vote (accepted a proposed value), and the disk that it had at the time.
 struct Voter {
-  // The member's index in Members::ids.
+  // The member's index in the list of all members' ids (Members::ids in facts.h).
   std::size_t index = 0;
   // The incarnation of the data directory that holds the vote.
   Incarnation incarnation;
@@ -83,8 +83,9 @@ struct ChosenSlot {
 
   // True once a quorum has accepted a value at one ballot.  `value` is the first such value.
   bool decided = false;
-  // True if the position was already learned in a data directory that existed before the run.  It
-  // counts as chosen although its votes were not observed.
+  // True if a data directory that existed before the simulated run already recorded the position as
+  // learned (known to be chosen).  The position counts as chosen although its votes were not
+  // observed.
   bool inherited = false;
   // True if `value` is known.  Among decided positions, it is false only for an inherited one whose
   // value has not appeared in any event yet.
@@ -100,8 +101,8 @@ struct Decision {
   ValueName value;
 };
 
-// The chosen values, computed only from the members' votes.  Judges use this as the reference for
-// what learners, readers and clients report.
+// The chosen values, computed only from the members' votes.  The judges, which check properties
+// during a run, compare the reports of nodes and clients with these values.
 class ChosenLog {
  public:
   // Requires: 0 < quorum.
@@ -128,7 +129,7 @@ class ChosenLog {
   // Records the value of an inherited position, once an event has shown it.
   void name(Position p, ValueName value);
 
-  // Records that a TRUNCATE was chosen that removes all positions below `to`.
+  // Records that a TRUNCATE was chosen: a log record that removes all positions below `to`.
   void truncated_to(Position to);
 
   const ChosenSlot* find(Position p) const { return slots_.find(p); }
@@ -148,8 +149,8 @@ class ChosenLog {
   // Returns the position below which chosen TRUNCATEs have removed everything.
   Position truncated() const { return truncated_; }
 
-  // Returns the lowest position that is not chosen, starting from where the log began before the
-  // run.
+  // Returns the lowest position that is not chosen.  Positions that were truncated before the run
+  // are ignored.
   Position frontier() const { return frontier_; }
 
   // Returns the position below which forget_below() has discarded all information.

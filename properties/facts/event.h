@@ -29,12 +29,13 @@ struct Event {
   std::span<const std::uint64_t> words;
   std::string_view bytes;
 
-  // Requires: i < words.size().  JudgeSet has already checked that the event has the right number
-  // of words for its kind.
+  // Requires: i < words.size().  Before a judge sees an event, JudgeSet (properties/judge_set.h)
+  // checks that the event has the right number of words for its kind.
   std::uint64_t word(std::size_t i) const { return words[i]; }
 };
 
-// Identifies a log value by its flags (see event_flags()) and its digest.
+// Identifies a log value by its digest and by flags that encode its type (see event_flags() in
+// protocol/model/events.h).
 struct ValueName {
   std::uint64_t flags = 0;
   std::uint64_t digest = 0;
@@ -61,7 +62,7 @@ struct Vote {
 struct Learning {
   Position position;
   ValueName value;
-  // The position to truncate to.  Meaningful only if the value is a TRUNCATE.
+  // The position to truncate to.  Meaningful only if the value is a truncation of the log.
   Position truncate_to;
 
   static Learning of(const Event& e) {
@@ -86,12 +87,13 @@ struct Restoration {
   }
 };
 
-// The decoded words of any k...Returned event except kReadReturned.
+// The decoded words of an event that reports the result of a call, such as kAppendReturned.  Does
+// not apply to kReadReturned.
 struct OpResult {
   std::uint64_t op;
   Outcome outcome;
-  // The position of the operation's entry.  For an election, a catch-up or a barrier, it is the end
-  // of the log.
+  // The position of the operation's entry.  For an election, and for catchup() and barrier() of
+  // Log::Reader (protocol/log.h), it is the last position of the log.
   Position position;
 
   static OpResult of(const Event& e) {

@@ -1,7 +1,7 @@
 #pragma once
 
-// The state of a run that all judges share: the members, what each has reported, and what is
-// chosen.
+// What is known about a simulated run so far: the members, what each has reported, and which values
+// are chosen.  The judges, each of which checks one property of the run, share this information.
 
 #include <array>
 #include <cstdint>
@@ -26,8 +26,8 @@ struct Members {
   std::size_t founders = 0;
   // The minimum number of positions for which an idempotency key is remembered.
   std::uint64_t key_positions = 1 << 16;
-  // The node that runs many independent clients, which read from members over the network; 0 if
-  // there is no such node.
+  // The id of the simulated machine that hosts many independent clients, which read from members
+  // over the network; 0 if there is no such machine.
   NodeId clients{};
 };
 
@@ -37,7 +37,8 @@ class Facts {
  public:
   explicit Facts(Members members);
 
-  // Updates the facts with `e`.  Returns a decision if the event caused a value to be chosen.
+  // Updates this object with the event `e`.  If the event caused a value to be chosen, returns that
+  // value with its position and ballot.
   std::optional<Decision> apply(const Event& e);
 
   void on_boot(NodeId node);
@@ -48,8 +49,8 @@ class Facts {
 
   const ChosenLog& chosen() const { return chosen_; }
 
-  // Returns what the node's events have reported.  A node that is not a member has a view too,
-  // which starts empty.
+  // Returns the node's state as its events have reported it.  This also works for a node that is
+  // not a member, whose state starts empty.
   const ReplicaView& replica(NodeId node) const { return views_[node.value]; }
 
   // Returns the node's index in Members::ids, or nullopt if it is not listed there.
@@ -58,8 +59,9 @@ class Facts {
   // Returns the Voter that describes a vote cast by `node` now.  Requires: `node` is a member.
   Voter voter(NodeId node) const;
 
-  // Returns the first position that the TRUNCATE with this digest keeps, or nullopt if no client
-  // has requested that TRUNCATE and no node has learned it.
+  // A TRUNCATE is a log record that removes all positions below a target position.  Returns the
+  // target of the TRUNCATE with this digest, or nullopt if no client has requested that TRUNCATE
+  // and no node has learned that it is chosen.
   std::optional<Position> truncate_target(std::uint64_t digest) const;
 
   // Returns true during the node's first boot with its original disk.  What that data directory

@@ -1,7 +1,7 @@
 #pragma once
 
-// The base class of all judges.  A judge receives the events of a run and reports violations of one
-// property.
+// The base class of all judges.  A judge receives the events of a simulated run and reports
+// violations of one property.
 
 #include <cstdint>
 #include <span>
@@ -29,15 +29,14 @@ enum class Order : std::uint8_t {
   kTotal,
 };
 
-// Says whether a property is still promised when faults exceed the fault budget, which is what the
-// protocol is designed to survive.  Examples are too many lost disks, bit rot, and stale copies of
-// a disk.
+// Says whether a property is still promised when a run has worse faults than the protocol is
+// designed to survive.  Examples are too many lost disks, bit rot, and stale copies of a disk.
 enum class Beyond : std::uint8_t {
   kHolds,
   kNotPromised,
 };
 
-// Describes one property in the catalog (properties/catalog.h).
+// Describes one property.  properties/catalog.h lists all properties.
 struct PropertyInfo {
   std::string_view name;
   Modality modality = Modality::kAlways;
@@ -52,8 +51,8 @@ struct PropertyInfo {
   std::string_view impact = {};
 };
 
-// The shared facts that a judge reads, and the verdict to which it adds violations.  Both must
-// outlive the judge.
+// `facts` is what is known about the run so far, which all judges share.  `verdict` collects the
+// violations that they find.  Both must outlive the judge.
 struct JudgeContext {
   const Facts& facts;
   Verdict& verdict;
@@ -87,8 +86,8 @@ class Judge {
 
   // These report what the simulator did to the nodes.  A crash ends the node's process.  A wipe
   // erases its disk between two boots.  A storage fault is any error, false result or corruption of
-  // its disk.  Healing starts the last phase of the run, in which only the nodes in `core` (the
-  // healed quorum) run, and no more faults occur.
+  // its disk.  on_heal() starts the last phase of the run, in which only the nodes in `core` run,
+  // and no more faults occur.
   virtual void on_boot(NodeId node);
   virtual void on_crash(NodeId node);
   virtual void on_wipe(NodeId node);
@@ -123,7 +122,7 @@ class Judge {
   JudgeContext context_;
 };
 
-// Format a value or a ballot for the message of a violation.
+// These two format a value or a ballot for the message of a violation.
 std::string show(ValueName value);
 std::string show(Ballot ballot);
 

@@ -45,7 +45,8 @@ class PositionWindow {
   }
 
   // Calls visit(Position, T&) for every slot, including unused slots of allocated chunks.  The
-  // chunks come first, in ascending order, and then the far positions.
+  // chunks come first, in ascending order, and then the distant positions that are stored in the
+  // std::map.
   template <typename Visit>
   void for_each(Visit visit) {
     for (std::size_t c = 0; c < chunks_.size(); ++c) {

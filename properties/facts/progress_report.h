@@ -1,7 +1,7 @@
 #pragma once
 
-// One row of the report that accompanies a liveness failure.  It gives a node's state, the node's
-// last event, and what the node is waiting for.
+// The report that is printed when a simulated run fails to make progress.  Each row gives one
+// node's state, the node's last event, and what the node is waiting for.
 
 #include <cstdint>
 #include <optional>
@@ -18,13 +18,13 @@ struct NodeReport {
   bool live = false;
   std::optional<Status> status;
   Position begin;
-  // The lowest position at or above `begin` that the node has not learned.
+  // The lowest position at or above `begin` whose chosen value the node does not know.
   Position frontier;
   std::string_view last_event;
   std::uint64_t last_seq = 0;
   std::int64_t last_time_ns = 0;
-  // Lists the node's unfinished election, catch-up and client operations (oldest first), or is the
-  // word "nothing".
+  // Lists what the node has begun but not finished: an election, fetching missed entries from other
+  // members, and client operations (oldest first).  Is the word "nothing" if there is no such work.
   std::string waits_for;
 };
 

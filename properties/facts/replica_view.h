@@ -1,6 +1,7 @@
 #pragma once
 
-// The state of one node as the judges reconstruct it from that node's events.
+// The state of one node, reconstructed from the events that the node emits in a simulated run.  The
+// checkers of the log's properties (judge.h) read this state.
 
 #include <cstdint>
 #include <memory>
@@ -60,24 +61,28 @@ struct ReplicaView {
   // How often the node has lost its disk.
   std::uint64_t disks_lost = 0;
 
-  // The status stored on the node's disk, or nullopt if the node has not reported one.
+  // The status stored on the node's disk, which says whether the node may vote.  It is nullopt if
+  // the node has not reported a status.
   std::optional<Status> status;
-  // True if the disk was lost and every boot since then has found the status VOTING.  The disk then
-  // holds an older copy of the data, with which the node must not vote.
+  // True if the node lost its disk, but has found the status VOTING on disk at every boot since
+  // then.  An empty disk would not have that status, so the disk must be an older copy of the lost
+  // one.  The node must not vote with such a disk.
   bool may_be_copy = false;
   Incarnation incarnation;
-  // The highest start of the log that the node has reported or restored since its last wipe.
+  // The first position of the node's log that is not truncated.  This is the highest such position
+  // that the node has reported or restored since its disk was last erased.
   Position begin;
   // The version of the member list stored on the disk.
   std::uint64_t stored_version = 0;
 
-  // True while the node's process runs.  Unlike the fields above, those from here to `open` are
-  // reset by a crash.
+  // True while the node's process runs.  A crash resets this field and the following ones up to
+  // `open`, but not the fields above.
   bool live = false;
   // The version of the member list that the node last reported as in force.
   std::uint64_t version = 0;
-  // The incarnation of each member, by index, as the node has reported knowing it.  Null if the
-  // node knows of no lost disk.
+  // What this node has reported knowing about each member's incarnation, by member index.  An
+  // incarnation is a number that rises when a member loses its disk.  Null if the node knows of no
+  // lost disk.
   std::shared_ptr<const std::vector<Incarnation>> known;
   PositionSet learned;
   std::optional<Ballot> electing;

@@ -1,6 +1,6 @@
 #pragma once
 
-// The result of judging a run: the violations that the judges found.
+// The result of checking a simulated run: the violations of the log's properties that were found.
 
 #include <cstdint>
 #include <map>
@@ -38,7 +38,7 @@ struct CheckSite {
 
 // One violation of a property, with the details needed to understand it.
 struct Violation {
-  // The property's name in the catalog.  The string has static lifetime.
+  // The name of the violated property (see properties/catalog.h).  The string has static lifetime.
   std::string_view property;
   FailureClass failure = FailureClass::kSafety;
   // The sequence number of the event that revealed the violation.

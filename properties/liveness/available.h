@@ -1,6 +1,7 @@
 #pragma once
 
-// The judge that checks that appends succeed while a quorum of members is healthy.
+// A judge checks one property against the events of a simulated run.  This judge checks that
+// appends succeed while a quorum of members is healthy.
 
 #include <cstdint>
 
@@ -35,7 +36,8 @@ class Available : public Judge {
 
   void allow(std::int64_t bound_ns) { bound_ns_ = bound_ns; }
 
-  // Restarts the measurement.  Call it when the judge does not apply, or the cluster has changed.
+  // Restarts the time allowed for the next acknowledged append.  Call it when the judge does not
+  // apply, or the cluster has changed.
   void excuse(std::int64_t now_ns) { since_ns_ = now_ns; }
 
   // Reports a violation if no append was acknowledged within the allowed time.  Requires: allow()

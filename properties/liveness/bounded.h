@@ -1,6 +1,7 @@
 #pragma once
 
-// The judge for limits on resources, such as memory, disk space and queue lengths.
+// A judge checks one property against the events of a simulated run.  This judge checks that the
+// use of resources, such as memory, disk space and queues, stays within its limits.
 
 #include "properties/facts/judge.h"
 
@@ -22,13 +23,14 @@ inline constexpr PropertyInfo kBounded{
 };
 
 // Events do not show the use of resources, so the code that runs the simulation measures it and
-// calls object() when a limit is exceeded.
+// reports an exceeded limit by calling Judge::object().
 //
 // Disks are checked only with the setting judge.disks.  Connections, requests, waiting reads and
 // log output are checked only in runs with simulated clients.  Frames are counted at the end of a
 // run, when every machine has read the log.
 //
-// The only memory that is measured is data waiting to be written (CommitQueue::waiting_bytes()).
+// The only memory that is measured is data waiting to be written to disk
+// (CommitQueue::waiting_bytes()).
 class Bounded : public Judge {
  public:
   explicit Bounded(const JudgeContext& context) : Judge(kBounded, {}, context) {}

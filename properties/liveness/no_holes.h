@@ -1,6 +1,7 @@
 #pragma once
 
-// The judge that checks that a successful read returns exactly the appends chosen in its range.
+// A judge checks one property against the events of a simulated run.  This judge checks that a
+// successful read returns exactly the appends chosen in its range.
 
 #include <array>
 #include <string>
@@ -54,8 +55,9 @@ class NoHoles : public Judge {
   void called(const Event& e);
   void entry(const Event& e);
   void returned(const Event& e);
-  // Checks that the replica has learned everything up to the position that a catch-up, barrier or
-  // wait returned.
+  // The calls catchup(), barrier() and await() of Log::Reader (protocol/log.h) tell their caller up
+  // to which position it may read.  Checks that the replica knows every chosen value up to that
+  // position.
   void promised(const Event& e);
   void check(const Event& e, const Read& read);
   void check_entries(const Event& e, const Read& read);

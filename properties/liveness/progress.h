@@ -1,7 +1,10 @@
 #pragma once
 
-// The judge that checks that the cluster makes progress once faults have stopped.  In the last
-// phase of a run, a set of nodes called the healed quorum (`core` in the code) runs without faults.
+// A judge checks one property against the events of a simulated run.  This judge checks that the
+// cluster makes progress once faults have stopped.
+//
+// In the last phase of a run, a set of nodes called the healed quorum (`core` in the code) runs
+// without faults.
 
 #include <cstdint>
 #include <optional>
@@ -27,14 +30,14 @@ inline constexpr PropertyInfo kProgress{
         "Partial Synchrony",
 };
 
-// The kind of client operation or recovery that must succeed.
+// A goal: the kind of client operation or recovery that must succeed.
 enum class Goal : std::uint8_t {
   kElect,
   kAppend,
   kTruncate,
   kRead,
   kCatchUp,
-  // A recovering member reaches the status VOTING.
+  // A member that is recovering its data becomes able to vote again.
   kVote,
 };
 
@@ -43,16 +46,16 @@ struct Requirement {
   // The node on which the goal must be reached; nullopt means any member of the healed quorum.
   std::optional<NodeId> by;
   // If true, success on a member outside the healed quorum also counts.  With automatic elections,
-  // such a member may still be coordinator, which keeps the healed members from starting an
-  // election.
+  // such a member may still be the coordinator (the leader), which keeps the healed members from
+  // starting an election.
   bool outside = false;
   // The deadline, as a number of events (Event::seq) after the call of Progress::require().
   // Without a deadline, the goal must be reached before the run ends.
   std::optional<std::uint64_t> within_events = {};
 };
 
-// The scenario calls require() for each goal that must be reached in the last phase.  Only
-// operations that are called after that count.
+// The scenario (the code that sets up and drives the run) calls require() for each goal that must
+// be reached in the last phase.  Only operations that are called after that count.
 //
 // This judge cannot detect slowness within the deadline, starvation of a client for which the
 // scenario required nothing, or problems with a healed quorum that no run selects.

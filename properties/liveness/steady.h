@@ -1,6 +1,7 @@
 #pragma once
 
-// The judge that checks that the coordinator changes rarely and is never absent for long.
+// A judge checks one property against the events of a simulated run.  This judge checks that the
+// coordinator (the leader) changes rarely and is never absent for long.
 
 #include <array>
 #include <cstdint>
@@ -21,8 +22,8 @@ inline constexpr PropertyInfo kSteady{
     .reference = "docs/internals/protocol.md 10",
 };
 
-// The limits that a scenario sets.  They apply until faults stop and the last phase of the run
-// begins.
+// The limits that a simulated test sets.  They apply from the start of the run until its last
+// phase, in which no more faults are injected.
 struct SteadyLimits {
   // The maximum number of successful elections; 0 means no limit.
   std::uint64_t elections_max = 0;

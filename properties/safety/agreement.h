@@ -1,6 +1,8 @@
 #pragma once
 
-// The judge that checks that no two different values are chosen or learned at the same position.
+// A judge checks one property against the events of a simulated run.  This judge checks that no two
+// different values are chosen at the same position, or learned there (taken by a node to be
+// chosen).
 
 #include "protocol/model/interval_set.h"
 
@@ -19,12 +21,13 @@ inline constexpr PropertyInfo kAgreement{
     .reference = "docs/internals/proofs.md 2, I9; Paxos Made Simple 2.1 (P2)",
 };
 
-// Works with any interleaving of the nodes' events.  For that reason tombstones (placeholders for
-// truncated values) are checked only at the end of the run.  The judge learned_is_chosen reports a
-// premature tombstone immediately.
+// A node may learn a tombstone, which is a placeholder for a truncated value, only where a chosen
+// truncation covers the position.  This judge checks that only at the end of the run, so that it
+// works with any interleaving of the nodes' events.  The judge in learned_is_chosen.h checks it
+// immediately.
 //
 // This judge cannot detect a wrong value that no member learned and no quorum accepted.  The judge
-// validity checks that a client requested the value.
+// in validity.h checks that a client requested the value.
 class Agreement : public Judge {
  public:
   explicit Agreement(const JudgeContext& context);
@@ -46,8 +49,8 @@ class Agreement : public Judge {
   void tombstone(const Event& e, Position p);
 
   PositionWindow<Agreed> agreed_;
-  // The highest position with a tombstone, and the node and event that reported it.  If a TRUNCATE
-  // covers this position, it covers all other tombstones too.
+  // The highest position with a tombstone, and the node and event that reported it.  If a
+  // truncation covers this position, it covers all other tombstones too.
   std::optional<Position> tombstone_;
   NodeId tombstone_by_;
   std::uint64_t tombstone_seq_ = 0;

@@ -1,7 +1,8 @@
 #pragma once
 
-// The judge that checks that a member stops if two members have learned different values at the
-// same position.
+// A judge checks one property against the events of a simulated run.  This judge checks that a
+// member stops if two members have learned different values at the same position.  To learn a value
+// is to record it as chosen.
 
 #include <cstdint>
 #include <map>
@@ -24,8 +25,9 @@ inline constexpr PropertyInfo kConflict{
 
 // The check is made at the end of the run, and only if watch() was called.
 //
-// A member compares only its most recently learned positions, and only when it hears of a new
-// coordinator.  The scenario must therefore keep the member running and connected at that time.
+// A member looks for such a conflict only when it hears of a new coordinator (leader), and only at
+// the positions that it learned most recently.  The test must therefore keep the member running and
+// connected at that time.
 class Conflict : public Judge {
  public:
   explicit Conflict(const JudgeContext& context)

@@ -1,6 +1,7 @@
 #pragma once
 
-// The judge that checks that an entry acknowledged to a client is never lost or replaced.
+// A judge checks one property against the events of a simulated run.  This judge checks that an
+// entry acknowledged to a client is never lost or replaced.
 
 #include "properties/facts/flat_map.h"
 #include "properties/facts/judge.h"
@@ -18,12 +19,12 @@ inline constexpr PropertyInfo kDurability{
     .reference = "docs/internals/proofs.md 5, I13",
 };
 
-// An entry counts as surviving if a member has learned its position, or if a member voted for its
-// value and has not lost its disk since.
+// An entry counts as surviving if a member has learned that it is chosen, or if a member voted for
+// its value and has not lost its disk since.
 //
-// This judge does not inspect disks.  It may count a copy that is in fact lost; the judge monotonic
-// detects that when the member next starts.  The judges no_holes and history check that the value
-// can be read.
+// This judge does not inspect disks.  It may count a copy that is in fact lost; the judge in
+// monotonic.h detects that when the member next starts.  The judges in
+// properties/liveness/no_holes.h and properties/clients/history.h check that the value can be read.
 class Durability : public Judge {
  public:
   explicit Durability(const JudgeContext& context);

@@ -1,6 +1,7 @@
 #pragma once
 
-// The judge that checks that a newly elected coordinator knows all acknowledged entries.
+// A judge checks one property against the events of a simulated run.  This judge checks that a
+// newly elected coordinator (leader) knows all acknowledged entries.
 
 #include <array>
 #include <optional>
@@ -20,12 +21,12 @@ inline constexpr PropertyInfo kElectionCompleteness{
     .reference = "docs/internals/proofs.md 6, I14",
 };
 
-// The coordinator must know what was acknowledged when elect() was called, not when it returned.
-// During the election, the old coordinator may still acknowledge entries that its quorum accepted
-// earlier.
+// The new coordinator must know what was acknowledged before its election began (the call of
+// elect()), but not what was acknowledged later.  During the election, the old coordinator may
+// still acknowledge entries that its quorum accepted earlier.
 //
-// This judge cannot detect the loss of a value that was chosen but never acknowledged; the judge
-// agreement covers that.
+// This judge cannot detect the loss of a value that was chosen but never acknowledged; the judge in
+// agreement.h covers that.
 class ElectionCompleteness : public Judge {
  public:
   explicit ElectionCompleteness(const JudgeContext& context);
@@ -43,8 +44,8 @@ class ElectionCompleteness : public Judge {
 
   struct Tenure {
     Ballot ballot;
-    // The last position that the coordinator filled (completed with a chosen value) in its
-    // election.
+    // During its election, the coordinator gets a value chosen at every undecided position up to
+    // the end of the log.  This is that end.
     std::optional<Position> end;
     std::uint64_t seq = 0;
   };

@@ -1,7 +1,8 @@
 #pragma once
 
-// The judge for listeners: nodes that follow the log without voting.  Each listener receives the
-// log from one upstream node, which is a member or another listener, so listeners form trees.
+// A judge checks one property against the events of a simulated run.  This judge checks listeners:
+// nodes that follow the log without voting.  Each listener receives the log from one upstream node,
+// which is a member or another listener, so listeners form trees.
 
 #include <cstdint>
 #include <map>
@@ -42,8 +43,9 @@ class Feeds : public Judge {
 
  private:
   struct Listener {
-    // The data directory ids of this listener and of its upstream node.  `upstream` is 0 if the
-    // listener follows a member or has no upstream node.
+    // The random ids of the data directories of this listener and of its upstream node, which
+    // identify the two nodes.  `upstream` is 0 if the listener follows a member or has no upstream
+    // node.
     std::uint64_t self = 0;
     std::uint64_t upstream = 0;
     bool is_fed = false;

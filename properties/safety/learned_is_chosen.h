@@ -1,6 +1,7 @@
 #pragma once
 
-// The judge that checks that a node learns a value only after a quorum has accepted it.
+// A judge checks one property against the events of a simulated run.  This judge checks that a node
+// learns a value (records it as chosen) only after a quorum has accepted it.
 
 #include "properties/facts/judge.h"
 
@@ -17,11 +18,12 @@ inline constexpr PropertyInfo kLearnedIsChosen{
     .reference = "Paxos Made Simple 2.2 (a value is chosen when a quorum accepts one proposal)",
 };
 
-// Compares with the votes that members reported, not with the contents of disks, so the property
-// holds even with more faults than the protocol promises to survive.  It does not apply while a
-// member runs on an older copy of its disk, or to a new log started after all disks were lost.
+// Compares learned values with the votes that members reported, not with the contents of disks, so
+// the property holds even with more faults than the protocol promises to survive.  It does not
+// apply while a member runs on an older copy of its disk, or to a new log started after all disks
+// were lost.
 //
-// This judge cannot tell whether a vote was durable when it was reported.  The judge monotonic
+// This judge cannot tell whether a vote was durable when it was reported.  The judge in monotonic.h
 // checks that when the node next starts.
 class LearnedIsChosen : public Judge {
  public:

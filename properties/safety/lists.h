@@ -1,6 +1,7 @@
 #pragma once
 
-// The judge that checks changes of the member list.
+// A judge checks one property against the events of a simulated run.  This judge checks that the
+// member list (the cluster's configuration) is changed safely.
 
 #include <cstdint>
 #include <map>
@@ -22,8 +23,9 @@ inline constexpr PropertyInfo kLists{
     .reference = "docs/internals/proofs.md 12",
 };
 
-// Checks the rules for writing and using a new member list.  Counting the votes under each list is
-// the job of the shared facts (ChosenLog).
+// Checks the rules for writing and using a new member list.  For example, before a list is written,
+// a quorum must confirm that it has the whole log on disk.  The votes under each list are counted
+// elsewhere (properties/facts/chosen_log.h).
 //
 // If a list is written but never takes effect on any node, this judge checks only the confirmations
 // that preceded the write, not the contents of the list.

@@ -1,6 +1,7 @@
 #pragma once
 
-// The judge that checks that a node never forgets or contradicts its promises and votes.
+// A judge checks one property against the events of a simulated run.  This judge checks that a node
+// never forgets or contradicts its promises and votes.
 
 #include <array>
 #include <map>
@@ -34,9 +35,10 @@ inline constexpr PropertyInfo kMonotonic{
 // with the state that the node restores from disk at each start.  This is the first judge to notice
 // a reply that was sent before its data was synced.
 //
-// It cannot detect data lost by a node that never starts again.  A node may forget that it learned
-// a position if it only reported that from memory, because the value stays chosen anyway.  It must
-// not forget a learned position that it has once restored from disk.
+// It cannot detect data lost by a node that never starts again.  A node has *learned* a position
+// when it knows the value chosen there.  A crash may erase that knowledge, because the value stays
+// chosen anyway.  But once the node has restored that knowledge from disk, the node must never lose
+// it.
 class Monotonic : public Judge {
  public:
   explicit Monotonic(const JudgeContext& context);
@@ -63,8 +65,10 @@ class Monotonic : public Judge {
     bool empty() const { return promised.value == 0; }
   };
 
-  // The sequence numbers of the events in which a node confirmed the highest registered incarnation
-  // of a member, and the highest incarnation that was about to vote.
+  // A member that has lost its disk takes a higher incarnation number.  It registers that number
+  // with the other members, and later announces to them that it is about to vote under that number.
+  // These are the sequence numbers of the events in which a node confirmed a member's highest
+  // registration and highest announcement.
   struct Vouched {
     std::uint64_t registered = 0;
     std::uint64_t voted = 0;
@@ -72,10 +76,11 @@ class Monotonic : public Judge {
 
   struct NodeDisk {
     PositionWindow<Record> records;
-    // The implicit promise, which covers all positions without a record, and the time it was made.
+    // The promise that covers all positions without a record of their own, and the time it was
+    // made.
     Ballot promised;
     std::int64_t promised_ns = 0;
-    // The highest ballot round that the node has used in a message.
+    // The highest round (the counter within a ballot) that the node has used in a message.
     std::uint64_t round = 0;
     // The learned positions that the node has restored from disk.  They must stay on the disk.
     IntervalSet learned;

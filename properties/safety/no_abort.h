@@ -1,6 +1,7 @@
 #pragma once
 
-// The judge that checks that a node does not stop unless its storage has failed.
+// A judge checks one property against the events of a simulated run.  This judge checks that a node
+// does not stop unless its storage has failed.
 
 #include <bitset>
 

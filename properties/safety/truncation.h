@@ -1,6 +1,7 @@
 #pragma once
 
-// The judge that checks truncation.  A node's `begin` is the first position of its log that is not
+// A judge checks one property against the events of a simulated run.  This judge checks that the
+// log is truncated correctly.  A node's `begin` is the first position of its log that is not
 // truncated.
 
 #include <array>
@@ -20,8 +21,8 @@ inline constexpr PropertyInfo kTruncation{
     .reference = "docs/internals/proofs.md 4, I5, I6, I16",
 };
 
-// This judge cannot detect records below `begin` that were not deleted; they only waste space.  It
-// accepts the events of one step of a node in any order.
+// This judge cannot detect records below `begin` that were not deleted; they only waste space.
+// Events that a node emits at the same simulated time may come in any order.
 class Truncation : public Judge {
  public:
   explicit Truncation(const JudgeContext& context);

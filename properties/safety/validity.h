@@ -1,6 +1,7 @@
 #pragma once
 
-// The judge that checks that every value in the log was requested by a client or is a no-op.
+// A judge checks one property against the events of a simulated run.  This judge checks that every
+// value in the log was requested by a client or is a no-op.
 
 #include "properties/facts/flat_map.h"
 #include "properties/facts/judge.h"
@@ -19,7 +20,8 @@ inline constexpr PropertyInfo kValidity{
 };
 
 // Values are compared by their 64-bit digests, so this judge cannot detect a different value with
-// the same digest.  It does not check positions that were in a data directory before the run.
+// the same digest.  It does not check positions that were already on a node's disk when the run
+// began.
 class Validity : public Judge {
  public:
   explicit Validity(const JudgeContext& context);

@@ -1,6 +1,7 @@
 #pragma once
 
-// The judge that checks that every vote is safe, as defined by Lamport's TLA+ specification Voting.
+// A judge checks one property against the events of a simulated run.  This judge checks that every
+// vote is safe, as defined by Lamport's TLA+ specification Voting.
 
 #include <cstdint>
 #include <string>
@@ -22,15 +23,15 @@ inline constexpr PropertyInfo kVoting{
     .reference = "SafeAt and NoneOtherChoosableAt of the module Voting (tlaplus/Examples, Paxos)",
 };
 
-// Follows the specification alongside the members.  A reported promise is the action
-// IncreaseMaxBal, and an ACCEPT is VoteFor.  A member is assumed to be able to cast any vote that
-// its promises do not forbid.  An unsafe vote is therefore detected when it is cast, long before
-// two members learn different values.
+// Maps the members' events to the actions of the specification: a promise is IncreaseMaxBal, and
+// accepting a value is VoteFor.  A member is assumed to be able to cast any vote that its promises
+// do not forbid.  An unsafe vote is therefore detected when it is cast, long before two members
+// learn different values.
 //
-// A vote still counts after its disk is lost, because a proposer may have counted it.  However, it
-// cannot form a quorum with members that knew of the voter's newer incarnation.  A member that
-// becomes VOTING is bound only by the promises on its new disk, not by those of a lost disk, so at
-// that point all earlier votes are checked again.
+// A vote still counts after its disk is lost, because a proposer may have counted it.  A member
+// that loses its disk comes back with a higher incarnation number, and its old vote cannot form a
+// quorum with members that knew that number.  When the member starts to vote again, only the
+// promises on its new disk bind it.  All earlier votes are therefore checked again at that point.
 //
 // This judge cannot see a promise that exists only in memory and was never reported.  Nor can it
 // detect a wrong rule as long as the resulting votes happen to be safe.
@@ -52,7 +53,8 @@ class Voting : public Judge {
   struct Acceptor {
     // The promise for all positions that have no promise of their own.
     Ballot promised;
-    // The ballot of the last election that the member settled.  It is a promise for all positions,
+    // The ballot of the last election whose final phase the member accepted
+    // (PromiseRequest::settles in protocol/model/messages.h).  It is a promise for all positions,
     // including those that have a promise of their own.
     Ballot settled;
     // The members' incarnations as stored on this member's disk, by index; empty if none are

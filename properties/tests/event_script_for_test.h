@@ -1,7 +1,8 @@
 #pragma once
 
-// Lets a test write a sequence of events by hand and see what the judges report.  The class
-// EventScript holds a JudgeSet, and has one method with typed arguments for each common event.
+// Lets a test write a sequence of events by hand and see what the judges (the checkers of the log's
+// properties) report.  The class EventScript holds a JudgeSet, and has one method with typed
+// arguments for each common event.
 
 #include <algorithm>
 #include <cstdint>
@@ -75,7 +76,8 @@ class EventScript {
                           .bytes = bytes});
   }
 
-  // Gives all following events the same time, so that the judges treat them as one step.
+  // Gives all following events the same time, so that the judges treat them as emitted by one run
+  // of a node's event handler.
   void one_step() { frozen_ = seq_ + 1; }
 
   // Advances the time by `time_ns` without any event.
@@ -187,8 +189,8 @@ class EventScript {
       learned(id.value, p, v);
   }
 
-  // Emits a successful append of entry(n) at position `p`, which all members learn.  The
-  // operation's id is also `n`.
+  // Emits a successful append of entry(n) at position `p`, which all members learn to be chosen.
+  // The operation's id is also `n`.
   void append(std::uint64_t n, std::uint64_t p) {
     append_called(1, n, entry(n));
     choose(p, entry(n));
@@ -196,8 +198,8 @@ class EventScript {
     append_returned(1, n, Outcome::kOk, p);
   }
 
-  // Emits a successful TRUNCATE to `to`, which is chosen at position `p` and applied by all
-  // members.
+  // Emits a successful truncation that removes the positions below `to`.  Its log record is chosen
+  // at position `p` and applied by all members.
   void truncate(std::uint64_t op, std::uint64_t to, std::uint64_t p) {
     truncate_called(1, op, to);
     choose(p, Value::truncate({to}));
