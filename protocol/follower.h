@@ -22,8 +22,9 @@
 namespace holdfast {
 
 // Only one fiber of the node may use a Follower at a time.  A Follower sends no messages: it
-// returns only the entries that the member learns anyway, in the background or during a
-// Log::Reader::barrier().  The node must outlive the Follower.
+// returns only the entries that the member has learned (knows to be chosen).  The member learns
+// entries in the background, or during a call of Log::Reader::barrier() (log.h).  The node must
+// outlive the Follower.
 class Follower {
  public:
   // Maximum number of positions that one batch covers.  A batch ends earlier if the total size of
@@ -44,8 +45,9 @@ class Follower {
     // The position at which to continue.  After kTruncated the follower does not move until the
     // caller calls seek(), so that no entry is skipped by accident.
     Position next = {};
-    // Set only for kTruncated: the position of the TRUNCATE record, if the log knows that position.
-    // All remaining entries that were appended before the truncation lie below this position.
+    // Set only for kTruncated.  A truncation is itself a record in the log, and this is that
+    // record's position, if the log knows it.  All remaining entries that were appended before the
+    // truncation lie below this position.
     std::optional<Position> truncated_at = {};
   };
 
@@ -75,8 +77,9 @@ class Follower {
   // The start of the log that the last kTruncated batch reported.  Cleared when seek() moves the
   // follower to that position or beyond.
   std::optional<Position> reported_begin_;
-  // The highest position that seek() has moved the follower back to.  Moving back that far again is
-  // not progress, so the following next() pauses first.
+  // The highest position that seek() has moved the follower back to.  If seek() moves back to this
+  // position or a lower one again, the caller is making no progress, so the following next() pauses
+  // first.
   std::optional<Position> rewound_to_;
   bool must_pause_ = false;
 };

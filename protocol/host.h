@@ -26,9 +26,9 @@ class StateMachine {
   // log.
   virtual void run() = 0;
 
-  // Runs in a fiber that starts when this member becomes the coordinator, and is cancelled when the
-  // member stops being the coordinator.  When it starts, the member has learned all earlier
-  // entries, but run() may not have applied them yet.
+  // Runs in a fiber that starts when this member becomes the coordinator (the leader), and is
+  // cancelled when the member stops being the coordinator.  When it starts, the member's log holds
+  // all entries chosen earlier, but run() may not have applied them yet.
   virtual void lead() {}
 };
 
@@ -43,7 +43,7 @@ class Host {
     virtual ~Watcher() = default;
     virtual void on_note(std::string_view text) = 0;
     // Called on the fiber that called moment().  Does not return if the test crashes the machine at
-    // this crash point.
+    // that point.
     virtual void on_moment(std::string_view name) = 0;
   };
 
@@ -58,7 +58,8 @@ class Host {
 
   OwnFiles& files() { return files_; }
 
-  // Adds a line of text to the traces and pictures of a test run.  Does nothing in production.
+  // Adds a line of text to the trace of a test run, and to the diagram drawn from that trace.  Does
+  // nothing in production.
   void note(std::string_view text) {
     if (watcher_ != nullptr) watcher_->on_note(text);
   }
@@ -70,7 +71,7 @@ class Host {
   }
 
   // Stops the member with the given reason, in the same way as a storage failure does.  A test
-  // reports this as a violation, unless the disk has failed.  Call only from a fiber.
+  // reports this as a failure, unless the disk has failed.  Call only from a fiber.
   [[noreturn]] void stop(std::string reason);
 
   // --- Functions for the code that runs a member.
@@ -85,7 +86,8 @@ class Host {
   Host(const Host&) = delete;
   Host& operator=(const Host&) = delete;
 
-  // Call these from the Node::Callbacks of the same names.
+  // Call each of these from the callback of the same name in Node::Callbacks: when the log is open,
+  // when this member has become the coordinator, and when it has stopped being the coordinator.
   void ready();
   void elected();
   void lost();

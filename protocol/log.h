@@ -1,6 +1,8 @@
 #pragma once
 
 // The application's interface to the log: a Reader of this member's copy, and an exclusive Writer.
+// A member has *learned* a position when it knows the value chosen there.  The *coordinator* is the
+// member that leads.
 //
 // Call these functions only from fibers of the member's own scheduler, because they may wait.  A
 // Node must outlive its Log, readers and writers.
@@ -160,8 +162,8 @@ class Log {
   // start() invalidates all other writers, which notice this at their next write at the latest.
   //
   // If the outcome of a write is kUnknown, the next successful election, at any member, decides
-  // whether the write happened.  After any outcome except kOk and a refused argument (kTooLarge,
-  // kBadTruncate), every further call fails with kNotElected until start() succeeds again.
+  // whether the write happened.  Every failure except a refused argument (kTooLarge, kBadTruncate)
+  // invalidates the writer: further calls fail with kNotElected until start() succeeds again.
   //
   // If the fiber of a call is cancelled, treat the outcome as kUnknown: the entry may be written.
   // The writer stays valid.  If start() itself is cancelled, the writer is not started.
@@ -175,17 +177,19 @@ class Log {
     // Appends an entry.  Several fibers may append at once.  Positions ascend in the order of the
     // calls, however many writes are in flight.
     //
-    // If an entry in the log or in flight has the same key, nothing is appended, and the result is
-    // kOk with the position of that entry, even if its bytes differ.  A key is forgotten when its
-    // entry is truncated, or lies more than NodeOptions::key_positions below the end of the log.
+    // If an entry in the log or in flight has the same idempotency key, nothing is appended, and
+    // the result is kOk with the position of that entry, even if its bytes differ.  A key is
+    // forgotten when its entry is truncated, or lies more than NodeOptions::key_positions below the
+    // end of the log.
     WriteResult append(Payload bytes, IdempotencyKey key = {});
 
     // Like append(), but the caller gives the entry's Unix time in milliseconds, which append()
-    // reads from the machine's clock.  Entries get times only once the log stores a member list
-    // (`holdfast upgrade --finish` writes one).
+    // reads from the machine's clock.  Entries get times only after the list of members has first
+    // been written to the log, for example by `holdfast upgrade --finish`.
     WriteResult append_at(std::uint64_t time_ms, Payload bytes, IdempotencyKey key = {});
 
-    // Removes every position below `to`.  For valid values of `to` see Failure::kBadTruncate.
+    // Removes every position below `to`.  Fails with kBadTruncate if `to` is below the start of the
+    // log, or above the last acknowledged position + 1.
     WriteResult truncate(Position to);
 
    private:
@@ -226,8 +230,8 @@ class Log {
     return Writer(*this, coordinator_.elected() ? coordinator_.term() : 0);
   }
 
-  // From now on, records reads, barriers, catch-ups, appends and truncations with their results as
-  // trace events (protocol/model/events.h), so that the judges of a test can check them.
+  // From now on, records each call of read(), barrier(), catchup(), append() and truncate() with
+  // its result as trace events (protocol/model/events.h), so that a test can check the results.
   // `next_number` supplies a unique number for each recorded call.
   void record_calls(std::function<std::uint64_t()> next_number) {
     calls_.next_number = std::move(next_number);

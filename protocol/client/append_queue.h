@@ -1,9 +1,9 @@
 #pragma once
 
 // Keeps many appends in flight on one connection.  AppendQueue is a state machine without I/O: it
-// decides what to send, where to connect, and when an append has failed.  Its driver does the I/O.
-// AppendStream (real/client/append_stream.h) is the driver for sockets, and documents the
-// guarantees.
+// decides what to send, where to connect, and when an append has failed.  The code that owns the
+// queue, called its driver, does the I/O.  AppendStream (real/client/append_stream.h) is the driver
+// for sockets, and documents the guarantees.
 //
 // Any method except append() may abandon the connection.  The driver must close the connection when
 // is_connected() has become false.
@@ -27,7 +27,7 @@ class AppendQueue {
   AppendQueue(ClientOptions options, Duration patience, Random& random);
 
   // Queues an append.  `done` receives the result and may itself call append().  Requires: no other
-  // entry uses `key`.
+  // entry uses the idempotency key `key`.
   void append(std::string entry, IdempotencyKey key, Done done, Instant now);
 
   std::size_t outstanding() const { return pending_.size(); }
@@ -64,9 +64,9 @@ class AppendQueue {
   // Fails the appends whose deadline has passed.
   void expire(Instant now);
 
-  // Abandons the connection if the member has not replied for ClientOptions::silence while a reply
-  // was due.  First pass all frames that have arrived to on_frame(), because the driver itself may
-  // have been busy for that long.
+  // Abandons the connection if a reply is due and the member has sent none for the timeout
+  // ClientOptions::silence.  Before this call, pass all frames that have arrived to on_frame().
+  // Otherwise a driver that was busy would blame the member for its own delay.
   void abandon_if_unresponsive(Instant now);
 
   // Returns the time at which the queue next has work to do even if no frame arrives.
@@ -103,8 +103,9 @@ class AppendQueue {
   // The largest frame that the member accepts, or nullopt while there is no connection.
   std::optional<std::size_t> frame_bytes_max_;
   std::uint16_t version_ = 0;
-  // The time since which the queue has been waiting for a reply: that of the last reply, or of the
-  // first request sent after it.  Requests that have expired still count as waiting.
+  // The time since which the queue has been waiting for a reply.  This is the time of the last
+  // reply or, if no request was unanswered then, the time of the next request.  A request whose
+  // deadline has passed still counts as unanswered.
   std::optional<Instant> silent_since_;
   // The outstanding appends by request id.  Ids ascend in the order of the calls of append().
   std::map<std::uint64_t, Pending> pending_;

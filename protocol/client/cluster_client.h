@@ -20,7 +20,7 @@ namespace holdfast::protocol_client {
 struct Followed {
   enum class Kind : std::uint8_t {
     kEntries,     // the log has advanced; `entries` is empty if the new positions hold no entries
-    kNothingYet,  // the machine learned nothing new before the timeout
+    kNothingYet,  // the machine received no new chosen entries before the timeout
     kTruncated,   // the requested position was truncated; the log now starts at `begin`
   };
 
@@ -41,13 +41,13 @@ class ClusterClient {
   ClusterClient(const ClusterClient&) = delete;
   ClusterClient& operator=(const ClusterClient&) = delete;
 
-  // Both calls write through the coordinator: they follow redirects and try the members in turn for
-  // up to `patience`.  After kUnknown the entry may be in the log, or may still be added; after any
-  // other error nothing was written.
+  // Both calls write through the coordinator (the leader): they follow redirects and try the
+  // members in turn for up to `patience`.  After kUnknown the entry may be in the log, or may still
+  // be added; after any other error nothing was written.
   //
-  // If the outcome of an append with a key is unknown, the client sends it again with the same key,
-  // and the log holds the entry once (docs/program/cpp.md, Keys).  An append without a key is not
-  // sent again after its outcome became unknown.
+  // If the outcome of an append with an idempotency key is unknown, the client sends it again with
+  // the same key, and the log holds the entry once (docs/program/cpp.md, Keys).  An append without
+  // a key is not sent again after its outcome became unknown.
   ClientResult<Position> append(std::string entry, Duration patience, IdempotencyKey key = {});
   ClientResult<Position> truncate(Position to, Duration patience);
 
@@ -62,9 +62,9 @@ class ClusterClient {
   ClientResult<ListOfMembers> members(NodeId member, Duration patience);
 
   // Returns the next entries starting at `from`, as soon as the member has any.  It waits for new
-  // entries for at most `patience`, and allows ClientOptions::silence in addition for each reply.
-  // After an error, continue at the same position with any member.  The call pauses before it
-  // returns an error or kTruncated, so a loop around it does not spin.
+  // entries for at most `patience`, and each reply may take the timeout ClientOptions::silence
+  // longer.  After an error, continue at the same position with any member.  The call pauses before
+  // it returns an error or kTruncated, so a loop around it does not spin.
   ClientResult<Followed> follow(NodeId member, Position from, Duration patience);
 
   // These overloads ask the machine with the client address `at`, which need not be a member.  A
@@ -74,20 +74,21 @@ class ClusterClient {
   ClientResult<std::optional<Position>> catchup(const Address& at, Duration patience);
   ClientResult<Followed> follow(const Address& at, Position from, Duration patience);
 
-  // Returns the position at which the entries begin that were appended at the Unix time `since_ms`
-  // or later, according to what the machine at `at` has learned.
+  // Returns the position of the first entry that was appended at the Unix time `since_ms` or later,
+  // or a position past the last entry if there is none.  Only the copy of the log on the machine at
+  // `at` is searched.
   ClientResult<Position> find(const Address& at, std::uint64_t since_ms, Duration patience);
 
   // Shows or changes the retention settings, which say how much of the log is kept.  After
   // kUnknown, repeating the call is harmless.
   ClientResult<RetentionReport> retention(const RetentionRequest& request, Duration patience);
 
-  // Asks the machine at `at` for its upstream (the machine from which it learns the log) and its
-  // listeners (the non-voting machines that learn the log from it).
+  // Asks the machine at `at` for its upstream (the machine from which it receives the log) and its
+  // listeners (the non-voting machines that receive the log from it).
   ClientResult<Branch> listeners(const Address& at, Duration patience);
   // Makes the machine at `at` disconnect its listener at `address` and refuse it for one minute.
   ClientResult<Branch> kick_listener(const Address& at, std::string address, Duration patience);
-  // Restricts the listener at `at` to learning the log from the machines in `upstreams`.  An empty
+  // Restricts the listener at `at` to receiving the log from the machines in `upstreams`.  An empty
   // list allows any machine.
   ClientResult<Branch> reset_upstreams(const Address& at,
                                        std::vector<std::string> upstreams,

@@ -10,8 +10,9 @@
 
 namespace holdfast::protocol_client {
 
-// Describes, for people, the disk problem that keeps a member from working well as the coordinator:
-// the disk does not respond or is nearly full.  Returns an empty string if there is no problem.
+// Describes, for people, the disk problem that keeps a member from working well as the coordinator
+// (the leader): the disk does not respond or is nearly full.  Returns an empty string if there is
+// no problem.
 std::string trouble_of(const DiskStatus& disk);
 
 // Returns why a machine with this status can neither serve nor redirect clients, or an empty string

@@ -25,7 +25,7 @@ struct HealthSummary {
   enum class Level : std::uint8_t {
     kWell,
     kAtRisk,   // appends work, or will in a moment, but something needs attention
-    kRefused,  // appends are refused because the coordinator's disk is nearly full
+    kRefused,  // appends are refused because the leader's disk is nearly full
     kStopped,  // appends do not work because fewer than a quorum of members can vote
   };
 
@@ -39,8 +39,8 @@ struct HealthSummary {
 // Returns "well", "at_risk", "refused" or "stopped".
 std::string_view name_of(HealthSummary::Level level);
 
-// Summarizes the status of all members.  The result agrees with health_of() on whether a quorum can
-// vote and whether appends are refused.
+// Summarizes the status of all members.  The result agrees with health_of() (health.h) on whether a
+// quorum can vote and whether appends are refused.
 HealthSummary health_summary_of(std::span<const SeenMember> members);
 
 // Returns the summary that one machine can give from its `own` status, without asking the others.

@@ -1,7 +1,8 @@
 #pragma once
 
-// Messages between clients and members, as plain structs; codec.h encodes them.  A listener is a
-// machine that learns the log but does not vote.
+// Messages between clients and members, as plain structs; codec.h encodes them.  The coordinator is
+// the member that leads.  A machine has *learned* a position when it knows the value chosen there.
+// A listener is a machine that learns the log but does not vote.
 
 #include <cstdint>
 #include <memory>
@@ -22,15 +23,15 @@ namespace holdfast::protocol_client {
 
 // Why a call did not succeed.
 enum class ErrorKind : std::uint8_t {
-  // Errors of writes.  After all except kUnknown nothing was written, and nothing will be.
+  // Errors of writes.  After any of these except kUnknown, nothing was written and nothing will be.
   kNotCoordinator = 1,  // ask the coordinator that the error names, or any other member
   kUnknown = 2,         // the entry may be written now or later; the next election decides
   kLostElection = 3,    // another member is, or wants to become, the coordinator
   kTooFewVoters = 4,    // fewer than a quorum of members can vote
   kNotVoting = 5,       // this member does not vote
   kDeadline = 6,        // no quorum answered in time
-  kTooLarge = 7,        // the entry is larger than entry_bytes_max
-  kBadTruncate = 8,     // `to` is below the log's beginning, or above the acknowledged end + 1
+  kTooLarge = 7,        // the entry is larger than the setting entry_bytes_max allows
+  kBadTruncate = 8,     // `to` is below the log's start, or above the last acked position + 1
 
   // Errors of reads (protocol/model/read_error.h).
   kBadRange = 9,
@@ -42,7 +43,7 @@ enum class ErrorKind : std::uint8_t {
   kNoQuorum = 15,  // fewer than a quorum of voting members answered in time
 
   // Errors of any request.
-  kNotReady = 16,    // the member is opening its directory
+  kNotReady = 16,    // the member is still opening its data directory
   kOverloaded = 17,  // too many requests in progress
   kStopping = 18,    // the member is shutting down
   kBadRequest = 19,  // the request is invalid
@@ -70,7 +71,8 @@ std::string_view error_name(ErrorKind kind);
 
 // One entry of a member list, as it is sent to clients.
 struct ListedClient {
-  // In ListOfMembers::goal, 0 marks a joining machine that has no id yet.
+  // In the target list of a membership change (ListOfMembers::goal), 0 marks a joining machine that
+  // has no id yet.
   NodeId id;
   // The member's addresses for other members and for clients.  An empty string means that the
   // address in the configuration applies.
@@ -136,8 +138,8 @@ struct MembersRequest {};
 struct ChangeMembersRequest {
   enum class Purpose : std::uint8_t {
     kChange = 0,
-    kCancel = 1,         // stop the change in progress once its current step has finished
-    kFinishUpgrade = 2,  // declare that older releases no longer need to understand the log
+    kCancel = 1,         // stop the change after the addition or removal in progress
+    kFinishUpgrade = 2,  // allow the log to use features that older releases cannot read
   };
 
   // The version of the member list that the client saw.  If set, the request is refused when the
@@ -169,8 +171,7 @@ struct ResetUpstreamsRequest {
   std::vector<std::string> upstreams;
 };
 
-// Asks for the position at which the entries begin that were appended at the Unix time `since_ms`
-// or later.
+// Asks for the position of the first entry that was appended at the Unix time `since_ms` or later.
 struct FindRequest {
   std::uint64_t since_ms = 0;
 };
@@ -186,7 +187,7 @@ struct RetentionRequest {
     kSet = 1,       // set the given limits
     kHold = 2,      // add `hold`, or move the hold that has its name
     kRelease = 3,   // remove the hold that has the name of `hold`
-    kCarryOut = 4,  // truncate what is due at `now_ms`; the coordinator sends this to itself
+    kCarryOut = 4,  // apply the limits as of `now_ms`; the coordinator sends this to itself
   };
 
   Purpose purpose = Purpose::kShow;
@@ -335,7 +336,8 @@ struct HandedOver {
 
 // The reply to a MembersRequest or a ChangeMembersRequest.
 struct ListOfMembers {
-  // Increases by one with each step of a change.  Version 0 is the list of the founding members.
+  // Increases by one each time the list is rewritten.  Version 0 lists the members with which the
+  // log began.
   std::uint64_t version = 0;
   std::vector<ListedClient> members{};
   // While a change is under way, the members that the cluster will have after it; otherwise empty.
@@ -360,8 +362,8 @@ struct Branch {
   std::optional<std::string> upstream{};
   // The number of hops from a member to this machine, or 0 if the machine has no upstream.
   std::uint32_t depth = 0;
-  // The staleness of this machine's data: the time since a member in contact with the coordinator
-  // sent it.
+  // The staleness of this machine's data: the time since that data left a member that was in
+  // contact with the coordinator.
   Duration age{};
   // Has the same meaning as MemberStatus::learned.
   std::optional<Position> learned{};
@@ -398,7 +400,8 @@ struct Found {
 // and size data that the coordinator attaches to new entries).
 struct RetentionReport {
   Retention retention{};
-  // True if the upgrade of the cluster is finished, so that new entries get a timestamp.
+  // True if new entries get a timestamp, which is so once an upgrade from an older release has been
+  // declared finished (kFinishUpgrade).
   bool has_times = false;
   Position begin{};
   std::uint64_t bytes = 0;

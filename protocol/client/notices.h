@@ -1,7 +1,7 @@
 #pragma once
 
-// Finds the problems in a Survey of the cluster that need an operator's attention although they do
-// not stop appends.
+// Examines a Survey, which holds the status of all machines of a cluster (survey.h).  Finds the
+// problems that need an operator's attention although they do not stop appends.
 
 #include <cstdint>
 #include <optional>
@@ -30,8 +30,9 @@ std::string version_of(const MemberStatus& status);
 // result is negative if the certificate has expired, and nullopt if the member has none.
 std::optional<std::int64_t> certificate_seconds_left(const MemberStatus& status);
 
-// Describes the listener's problem, such as "is 12000 positions behind (it has 24% of the log)".
-// Returns an empty string if it has no problem.
+// Describes the problem of a listener (a machine that copies the log but does not vote), such as
+// "is 12000 positions behind (it has 24% of the log)".  Returns an empty string if it has no
+// problem.
 std::string trouble_of(const Survey& found, const Survey::Listener& listener);
 
 // Describes how the clock `one` differs from `other`, such as "5 s ahead of" or "3 min behind".

@@ -40,13 +40,13 @@ struct ClientOptions {
   // key is never sent twice; it waits until the deadline of its call.
   Duration silence = Duration::seconds(3);
 
-  // The pause before the next attempt after a temporary refusal: a random time between half of
-  // this and all of it.
+  // The pause before the next attempt after a temporary refusal.  The actual pause is random,
+  // between half of this value and the full value.
   Duration pause = Duration::milliseconds(100);
 
   // If true, the client talks only to the addresses in `members`, and those machines forward its
-  // writes to the coordinator.  This is for clients behind a tunnel or a load balancer.  An entry
-  // of `members` may then have the id 0, which accepts any machine.
+  // writes to the coordinator (the leader).  This is for clients behind a tunnel or a load
+  // balancer.  An entry of `members` may then have the id 0, which accepts any machine.
   bool forward = false;
 
   // Filled in by the client itself: the original `members`, saved when the client first adopts a

@@ -10,9 +10,10 @@
 
 namespace holdfast::protocol_client {
 
-// Returns the client address of a randomly chosen member or listener (non-voting machine).  All
-// machines are about equally likely, but the coordinator is chosen only if there is no other.  If
-// no machine is found, returns the error from the last member that was asked.
+// Returns the address at which a randomly chosen member or listener (non-voting machine) serves
+// clients.  All machines are about equally likely, but the coordinator (the leader) is chosen only
+// if there is no other.  `patience` is a timeout.  If no machine is found, returns the error from
+// the last member that was asked.
 ClientResult<Address> choose_reader(ClusterClient& client, Duration patience);
 
 }  // namespace holdfast::protocol_client

@@ -17,8 +17,8 @@ namespace holdfast::protocol_client {
 bool is_temporary_error(ErrorKind kind);
 
 // Returns the index in `options.members` of the member to try after the one at index `target`
-// failed with `why`.  This is the same member if it is overloaded, else the coordinator that the
-// error names, else the next member in the list.
+// failed with `why`.  This is the same member if it is overloaded, else the coordinator (leader)
+// that the error names, else the next member in the list.
 std::size_t next_target(const ClientOptions& options, std::size_t target, const Failed& why);
 
 // Replaces `options.members` with a `list` received from a member.  An entry without a client
@@ -45,12 +45,13 @@ class Route {
 
   const ClientOptions& options() const { return options_; }
 
-  // Returns the member that gets the next write.  If the last attempt at its listed address failed,
-  // the result has its originally configured address.
+  // Returns the member that gets the next write.  The result normally has the address from the
+  // cluster's member list.  If the last attempt at that address failed, it has the address from the
+  // client's original configuration.
   const ClientOptions::Member& target() const;
 
-  // Adopts `list` as follow_list() does, and keeps the target unless it has left the cluster.  With
-  // ClientOptions::forward, it does nothing and returns false.
+  // Adopts `list` as follow_list() does, and keeps the target unless it has left the cluster.  If
+  // ClientOptions::forward is set, it does nothing and returns false.
   bool follow(const std::vector<ListedClient>& list);
 
   // Reports that the target refused or did not answer, and that this is failure number `refusals`
@@ -61,7 +62,7 @@ class Route {
   ClientOptions options_;
   // The index of the target in `options_.members`.
   std::size_t target_ = 0;
-  // The members that did not answer at their listed addresses.
+  // The members that did not answer at their addresses from the cluster's member list.
   std::set<NodeId> silent_;
 };
 

@@ -1,6 +1,7 @@
 #pragma once
 
-// Chooses the next coordinator when an operator asks for a hand-over without naming a member.
+// Chooses the next coordinator (leader) when an operator asks the current one to step down without
+// naming a successor.
 
 #include <optional>
 #include <vector>
@@ -11,7 +12,7 @@ namespace holdfast::protocol_client {
 
 // Asks the members for their status and picks a voting member that is neither `leaving` nor the
 // coordinator.  It prefers members whose disk responds and has space, then the earliest in
-// `preference`, then the one that has learned most of the log.  Returns nullopt if no suitable
+// `preference`, then the one that has most of the chosen entries.  Returns nullopt if no suitable
 // member answered.  The call blocks, and waits briefly for each host that does not respond.
 std::optional<NodeId> choose_successor(ClusterClient& client,
                                        const std::vector<NodeId>& preference,

@@ -1,6 +1,6 @@
 #pragma once
 
-// Collects the status of all members and listeners (the non-voting machines that learn the log from
+// Collects the status of all members and listeners (the non-voting machines that copy the log from
 // them).  Used by `holdfast status`, `holdfast doctor` and the status page.
 
 #include <cstddef>
@@ -29,7 +29,8 @@ struct Survey {
   struct Row {
     ClientOptions::Member member;
     ClientResult<MemberStatus> status;
-    // The number of positions by which this member is behind the member that has learned most.
+    // The number of positions by which this member is behind the most advanced member.  A machine's
+    // progress is how much of the log it has *learned*, that is, knows to be chosen.
     std::uint64_t lag = 0;
     // Unset if the member does not answer or runs release 0.1.0.
     std::optional<ClockReading> clock{};
@@ -50,7 +51,7 @@ struct Survey {
   // One row for each current member or, if no member answers, for each member in the configuration.
   std::vector<Row> rows;
   // The listeners in depth-first order: each is followed by those that learn from it.  A listener
-  // that has stopped polling its upstream is missing from the list.
+  // that has stopped asking for new entries is missing from the list.
   std::vector<Listener> listeners;
   // True if the survey ran out of time or reached its size limit, so that more listeners may exist.
   bool has_more_listeners = false;

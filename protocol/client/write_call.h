@@ -1,7 +1,8 @@
 #pragma once
 
-// The retry logic for one request to the coordinator, as a state machine without I/O.  It decides
-// which member to ask and for how long, whether to try again, and which error to report in the end.
+// The retry logic for one request to the coordinator (the leader), as a state machine without I/O.
+// It decides which member to ask and for how long, whether to try again, and which error to report
+// in the end.
 
 #include <cstddef>
 #include <map>
@@ -17,7 +18,8 @@ class WriteCall {
   // `route` must outlive this object.
   WriteCall(Route& route, const Request& request, Instant deadline);
 
-  // Returns the timeout for an attempt that is sent to the route's target at the time `now`.
+  // Returns the timeout for an attempt that starts at the time `now` and goes to the member
+  // Route::target() (route.h).
   Duration patience(Instant now) const;
 
   // Reports a failed attempt.  Returns the time of the next attempt, or the call's final error.
@@ -36,8 +38,8 @@ class WriteCall {
   const bool is_retention_;
   std::size_t attempts_ = 0;
   std::optional<Failed> unknown_;
-  // The most recent informative failure.  A connection attempt that only ran into the deadline does
-  // not replace it.
+  // The most recent failure, kept to explain the call's final error.  A connection attempt that
+  // failed only because the call's deadline passed does not replace it.
   std::optional<Failed> reason_;
   std::map<NodeId, std::string> last_of_;
 };

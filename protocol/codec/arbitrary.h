@@ -260,8 +260,9 @@ inline Message pick_message(std::size_t kind) {
     case 6:
       return pick_fetch_reply();
     case 7:
-      // The incarnation number is made odd, and so never 0, because 0 would mean that the request
-      // registers no incarnation.
+      // A recovering member may announce its incarnation (the generation number of its disk) in
+      // this request.  The number is made odd so that it is never 0, which would mean no
+      // announcement.
       if (pick_bool()) return RecoverRequest{};
       return RecoverRequest{Incarnation{static_cast<std::uint16_t>(pick_number() | 1)},
                             pick_bool()};

@@ -1,8 +1,8 @@
 #pragma once
 
 // Codec converts messages and stored records to bytes and back; no other code does so.  The format
-// is Protocol Buffers: log.proto is the Mesos schema plus holdfast's own fields, and wire.proto
-// defines the messages.
+// is Protocol Buffers: log.proto is the schema of the Apache Mesos replicated log plus holdfast's
+// own fields, and wire.proto defines the messages.
 //
 // A decoder returns an error with a reason for any input that it does not understand.  It never
 // guesses and never aborts.
@@ -34,9 +34,10 @@ struct LegacyPromise {
 
 using Record = std::variant<Metadata, Action, LegacyPromise>;
 
-// Extra fields in the stored record of an action (docs/internals/storage.md).  When an accepted
-// value turns out to be chosen, its record is not written again.  Instead, a record at a higher
-// position says that the lower records are learned.
+// Extra fields in the stored record of an action (docs/internals/storage.md).  An action is a
+// replica's state for one log position: its promise and its accepted value.  When an accepted value
+// turns out to be chosen, its record is not written again.  Instead, a record at a higher position
+// says that the lower records are *learned*, that is, known to be chosen.
 struct RecordMark {
   // All records at positions below this one hold learned values, except those with `alone` set.  It
   // is at most the action's position plus one.
@@ -55,25 +56,26 @@ class Codec {
   ~Codec();
 
   // Returns a frame that consists of an 8-byte checksum (XXH3-64, little endian) of the serialized
-  // envelope, followed by that envelope.
+  // envelope (a message with its header), followed by that envelope.
   Frame encode(const Envelope& envelope);
 
   // Verifies the checksum, then decodes the envelope.  Payloads are copied out of `frame`.
   tl::expected<Envelope, CodecError> decode(std::string_view frame);
 
-  // Encode and decode, in the same way, the messages exchanged with machines that have no vote.
+  // These two encode and decode, in the same way, the messages exchanged with machines that have no
+  // vote.
   Frame encode(const LineMessage& message);
   tl::expected<LineMessage, CodecError> decode_line(std::string_view frame);
 
-  // Encode a record as the value of a LevelDB entry.  The contents of `out` are replaced, and its
-  // capacity is reused.
+  // These two encode a record as the value of a LevelDB entry.  The contents of `out` are replaced,
+  // and its capacity is reused.
   void encode_record(const Action& action, std::string& out, const RecordMark& mark = {});
   void encode_record(const Metadata& metadata, std::string& out);
 
-  // Decodes a record, and verifies the checksum of an append's payload if there is one.  If a Mesos
-  // record has `performed` above `promised`, then `promised` is raised to `performed`, which is
-  // always safe.  If `mark` is not null and the record is an action, `*mark` receives the record's
-  // RecordMark.
+  // Decodes a record, and verifies the checksum of an append's payload if there is one.  In a
+  // record that Mesos wrote, the accepted ballot (`performed`) may exceed the promised ballot.  The
+  // promise is then raised to the accepted ballot, which is always safe.  If `mark` is not null and
+  // the record is an action, `*mark` receives the record's RecordMark.
   tl::expected<Record, CodecError> decode_record(std::string_view bytes,
                                                  RecordMark* mark = nullptr);
 

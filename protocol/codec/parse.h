@@ -19,10 +19,13 @@ enum class Payloads : std::uint8_t {
   kDrop,  // Return an empty payload instead.
 };
 
-// Where the input comes from, which determines how strictly an action is checked.
+// Where the input comes from.  This determines how strictly an Action (a replica's promise and
+// accepted value for one log position) is checked.
 enum class Origin : std::uint8_t {
   kMember,  // A network frame, which holdfast wrote.
-  kDisk,  // A stored record, possibly from Mesos, which accepts a write without raising `promised`.
+  // A stored record.  The Apache Mesos log may have written it, and in that log's records the
+  // accepted ballot may exceed the promised ballot.
+  kDisk,
 };
 
 // Every parse function returns false at the first error, and take_text() then returns the error

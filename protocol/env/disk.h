@@ -9,9 +9,9 @@
 
 namespace holdfast {
 
-// Selects the queue in which a job waits.  The jobs of one lane run one after the other, in the
-// order of submission.  The lanes do not wait for each other, so bulk work cannot delay the writes
-// that store votes.
+// A lane is a queue in which jobs wait.  The jobs of one lane run one after the other, in the order
+// of submission.  The lanes do not wait for each other, so bulk work cannot delay the writes that
+// store votes.
 enum class Lane : std::uint8_t {
   kCommit,  // For synced writes, and for opening the store.
   kBulk,    // For reads, deletions and compaction.

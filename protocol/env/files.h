@@ -1,7 +1,7 @@
 #pragma once
 
-// The interface to a machine's file system.  All code that decides how the database writes to the
-// disk is built on this interface, so production and the simulator share that code.
+// The interface to a machine's file system.  The storage engine (LevelDB) reaches the disk only
+// through this interface, so production and the simulator run the same storage code.
 //
 // Calls return an errno value, or 0 for success.  A call that fails may have had a partial effect.
 // Paths are absolute, or relative to the process's working directory.  In production, any thread
@@ -85,8 +85,7 @@ class Files {
   // Runs `work` in the background, after all work that was scheduled before.
   virtual void schedule(void (*work)(void*), void* argument) = 0;
 
-  // Sleeps for `time`.  Used to slow down a caller that writes faster than the background work can
-  // follow.
+  // Sleeps for `time`.  Used to slow down a writer when the background work cannot keep up with it.
   virtual void pause(Duration time) = 0;
 };
 

@@ -1,8 +1,9 @@
 #pragma once
 
-// The project's two hash functions: hash_bytes() hashes bytes to 64 bits, and mix() combines two
-// numbers, for deriving random numbers from keys and for rolling fingerprints.  The results are
-// stored in files and sent over the network, so neither function may ever change.
+// The project's two hash functions.  hash_bytes() hashes bytes to 64 bits.  mix() combines two
+// numbers into one, and is used to derive pseudo-random numbers and to hash a sequence one number
+// at a time.  The results are stored in files and sent over the network, so neither function may
+// ever change.
 
 #include <cstdint>
 #include <string_view>

@@ -17,8 +17,8 @@ using Frame = std::shared_ptr<const std::string>;
 //
 // A frame may be lost, delayed without bound, duplicated, reordered or corrupted.  It may have been
 // sent by a process that ended long ago.  Frames arrive through Process::on_frame.  The network
-// does not tell the receiver who sent a frame: the sender is named in the Envelope inside the
-// frame, which the protocol checks.
+// does not tell the receiver who sent a frame: the frame's own header names the sender, and the
+// receiver checks that header.
 class Network {
  public:
   virtual ~Network() = default;

@@ -1,7 +1,8 @@
 #pragma once
 
-// The interface for connections to and from machines that have no vote, such as listeners and
-// machines that are about to join.  Members talk to each other through Network instead.
+// The interface for connections to and from machines that have no vote, such as machines that only
+// keep a copy of the log or are about to join.  Members talk to each other through Network
+// (network.h) instead.
 
 #include <compare>
 #include <cstdint>

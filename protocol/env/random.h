@@ -17,7 +17,7 @@ enum class RandomStream : std::uint8_t {
   kBackoff = 2,     // How long to wait before a retry.
   kPeerChoice = 3,  // Which peer to ask first.
   kWorkload = 4,    // What an application on the node does next.
-  kElection = 5,    // How long to wait before running for coordinator.
+  kElection = 5,    // How long to wait before starting an election.
   kRecovery = 6,    // How long to wait before asking other machines for their status again.
 };
 

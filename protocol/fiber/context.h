@@ -49,7 +49,7 @@ class Context {
 
   // Returns the stack address at which the last switch saved the registers: those of this context
   // if it is suspended, or those of the caller of resume() if it is running (see
-  // FiberInfo::put_away).  Returns null if the context is not alive.
+  // FiberInfo::put_away in fiber.h).  Returns null if the context is not alive.
   const void* put_away() const;
 
   // Switches back to the caller of resume().  Requires: the caller runs in this context.

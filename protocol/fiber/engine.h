@@ -74,11 +74,12 @@ struct FiberState : Timer {
   StateName history_before_turn;
   bool turn_in_vain = false;
   std::weak_ptr<FiberState> parent;
-  // The innermost StackNote or NotedWait on this fiber's stack, or null.
+  // The innermost StackNote or NotedWait on this fiber's stack, or null.  These objects declare
+  // which local variables the model checker must hash (stack_note.h).
   StackNoteBase* note = nullptr;
 
-  // The value of `history` during a NotedWait, when the fiber's state is hashed from its stack
-  // notes alone.
+  // The value of `history` while a NotedWait exists.  The fiber's hash then covers only the
+  // variables that its StackNotes declare.
   static constexpr StateName kNoted{};
 };
 
@@ -174,8 +175,8 @@ class Engine {
   bool small_stacks_ = false;
 
   const StateWatch* watch_ = nullptr;
-  // Used only while states are hashed: the hash that begin_step() computed, and the number of calls
-  // of moment() since then.
+  // Used only while the model checker hashes states: the hash that begin_step() computed, and the
+  // number of calls of moment() since then.  scheduler.h describes both functions.
   StateName step_;
   std::uint64_t moments_ = 0;
 };

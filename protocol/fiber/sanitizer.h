@@ -3,7 +3,7 @@
 // Tells AddressSanitizer about the stacks that fibers switch between.
 //
 // The sanitizer's functions are weak references, which are null in a program without the sanitizer.
-// So a user can sanitize a program that links our libraries as they are installed.
+// So a user can build a program with the sanitizer without rebuilding holdfast's libraries.
 
 #include <cstddef>
 #include <span>

@@ -93,8 +93,9 @@ class Scheduler {
   // Call before the node handles an event, such as a frame or an alarm.  `input` is a hash of that
   // event.
   void begin_step(const StateName& input);
-  // Returns a hash that stands for everything that a closure created at this point could capture.
-  // Used for callbacks that are stored outside the stacks of fibers.
+  // Returns a hash that identifies the current point of execution, and with it all values that a
+  // closure created here could capture.  A closure cannot be hashed directly, so code that stores a
+  // callback outside a fiber's stack hashes this result in its place.
   StateName moment();
   // Declares that nothing on the calling fiber's stack affects what it does after its next wait.
   // The fiber's hash is reset to that of `site`, a label that distinguishes this call site from

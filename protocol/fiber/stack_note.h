@@ -1,8 +1,9 @@
 #pragma once
 
-// Stack notes let a function declare which of its local variables matter, so that the model checker
-// can hash a waiting fiber by those values instead of by the fiber's whole history (state_watch.h).
-// More states then compare equal.
+// The model checker hashes states to recognise those that it has already explored.  By default it
+// hashes a waiting fiber by its history: everything that the fiber has seen since it started
+// (state_watch.h).  With a stack note, a function declares which of its local variables matter, so
+// that only those values are hashed.  More states then compare equal.
 //
 //   const StackNote note(scheduler, "write", [&](StateHash& hash) { hash.add(ballot); });
 //   ...
@@ -49,11 +50,11 @@ class StackNoteBase {
 
 }  // namespace internal
 
-// Declares the values on the fiber's stack between the enclosing note and this one.  The outermost
-// note covers everything from the fiber's body on, including the body's captures.  `add` must hash
-// every value in that part of the stack that affects what happens after a wait, including values
-// that other fibers or reply handlers write.  `add` is called each time the waiting fiber is
-// hashed, so it sees the current values.
+// Notes nest as function calls do.  Each note covers the part of the fiber's stack between the
+// enclosing note and itself.  The outermost note covers everything from the fiber's body on,
+// including the body's captures.  `add` must hash every value in that part of the stack that
+// affects what happens after a wait, including values that other fibers or reply handlers write.
+// `add` is called each time the waiting fiber is hashed, so it sees the current values.
 template <typename Add>
 class StackNote final : private internal::StackNoteBase {
  public:
@@ -69,9 +70,8 @@ class StackNote final : private internal::StackNoteBase {
 };
 
 // While this object exists, the waiting fiber is hashed from `site` and the enclosing StackNotes
-// alone, and its history is ignored.  Requires: the notes cover every relevant value on the stack,
-// from the fiber's body to here, and they identify the place that each of those functions has
-// reached.
+// alone, and its history is ignored.  Requires: the notes cover every relevant value on the stack.
+// They must also identify how far each function on the stack has run.
 class NotedWait final : private internal::StackNoteBase {
  public:
   // Construct only inside a fiber.

@@ -5,13 +5,13 @@
 // What a fiber does next depends on the contents of its stack, which cannot be hashed directly.
 // But those contents are determined by the state in which the fiber started and by the state that
 // it saw each time it resumed.  So each fiber carries a running hash of that history.  A parent
-// fiber's hash also includes each run of the fibers that it spawned, because they may write to its
-// local variables.  A run in which a fiber only finds that its condition is still false
-// (Event::await) is left out.
+// fiber's hash also includes each resumption of the fibers that it spawned, because they may write
+// to its local variables.  A resumption is left out if the fiber only finds that the condition that
+// it waits for is still false (Event::await).
 //
 // Much of a fiber's history no longer affects its behaviour.  Its functions can therefore declare
-// which values on the stack matter (StackNote, NotedWait), or that none do (Scheduler::rest).  The
-// fiber is then hashed by those declarations, and its earlier history is dropped.
+// which values on the stack matter (stack_note.h), or that none do (Scheduler::rest).  The fiber is
+// then hashed by those declarations, and its earlier history is dropped.
 
 #include "protocol/env/state_hash.h"
 

@@ -30,9 +30,10 @@ inline constexpr std::uint16_t kProvenVersion = 2;
 // machines that are not members.
 inline constexpr std::uint16_t kListsVersion = 3;
 
-// Versions of the protocol between clients and members.  kClientVersion is the newest.
-// kDiskStatusVersion added the state of the disk to a member's status.  kMembersVersion added
-// everything else that release 0.1.0 lacks.
+// Versions of the protocol between clients and members.  kClientVersion is the newest.  From
+// kDiskStatusVersion on, a member's status includes the state of its disk.  From kMembersVersion
+// on, all other features that are newer than release 0.1.0 are supported, such as membership
+// changes.
 inline constexpr std::uint16_t kClientVersion = 4;
 inline constexpr std::uint16_t kDiskStatusVersion = 3;
 inline constexpr std::uint16_t kMembersVersion = 4;
@@ -43,12 +44,13 @@ inline constexpr std::size_t kHelloBytesMax = 64;
 enum class Party : std::uint8_t {
   kMember = 1,
   kClient = 2,
-  kNonVoter = 3,  // on the members' port: a listener (non-voting machine), or a member calling one
+  kNonVoter = 3,  // on the members' port: a non-voting machine, or a member that calls one
 };
 
-// The first frame of a connection.  It does not contain the member's incarnation, because a member
-// that recovers gets a new incarnation while its connections stay open.  The envelope of every
-// message carries the incarnation instead (protocol/codec/wire.proto).
+// The first frame of a connection.  It does not contain the member's incarnation (a number that
+// rises when the member recovers from a lost disk), because that number can change while the
+// connection stays open.  The header of every message carries the incarnation instead
+// (protocol/codec/wire.proto).
 struct Hello {
   Party party = Party::kMember;
   // The range of protocol versions that the caller supports.

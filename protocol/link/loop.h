@@ -33,8 +33,8 @@ class Loop {
   virtual void post(std::function<void()> task) = 0;
 
   // Runs `task` at the end of the current iteration of the loop: after all pending events (or a
-  // large batch of them) have been handled, and before the loop waits again.  Use it to do work
-  // only once that several callbacks ask for.
+  // large batch of them) have been handled, and before the loop waits again.  If several callbacks
+  // need the same work, deferring it lets the work be done once for all of them.
   virtual void defer(std::function<void()> task) = 0;
 
   // Creates an alarm that calls `fired`.  The callback may destroy the Timer that owns the alarm.

@@ -32,15 +32,16 @@ struct MemberAddress {
 };
 
 struct NetworkOptions {
-  // The hello (hello.h) that this member sends.  Its receiver is filled in for each connection.
+  // The hello, which is the first frame of a connection (hello.h), that this member sends.  Its
+  // receiver is filled in for each connection.
   Hello hello;
   // All members, plus this machine even if it is not a member.  This machine listens at the address
   // in its own entry.
   std::vector<MemberAddress> members;
   // If set, this machine listens here instead of at its address in `members`.
   std::optional<Address> listen{};
-  // If true, this machine does not connect to the members until follow() reports that it is a
-  // member.
+  // If true, this machine does not connect to the members until Mesh::follow() is given a member
+  // list that includes this machine.
   bool is_newcomer = false;
 
   Connection::Limits limits{.frame_bytes_max = 16 << 20, .queue_bytes_max = 64 << 20};
@@ -49,12 +50,12 @@ struct NetworkOptions {
   // implementation reads this field.
   std::shared_ptr<real::Tls> tls;
 
-  // The initial and the maximum pause between two attempts to connect to a member.  The actual
-  // pause is random, between half of the current value and all of it.
+  // The initial and the maximum limit on the pause between two attempts to connect to a member.
+  // The actual pause is random, between half of the current limit and the full limit.
   Duration reconnect_min = Duration::milliseconds(50);
   Duration reconnect_max = Duration::seconds(2);
-  // A connection attempt is abandoned if no welcome has arrived within this time.  The kernel alone
-  // would wait for minutes when packets are lost.
+  // A connection attempt is abandoned if no reply to the hello has arrived within this time.  The
+  // kernel alone would wait for minutes when packets are lost.
   Duration call_deadline = Duration::seconds(5);
 
   // An incoming connection must send its hello within `hello_deadline`.  At most `pending_max`
@@ -65,7 +66,7 @@ struct NetworkOptions {
   // Returns the kind of a frame, for NetworkCounters::by_kind.  If unset, frames are not counted by
   // kind.
   std::function<std::size_t(std::string_view frame)> kind_of;
-  // Returns the first wire version that supports a kind of frame.  Such frames are dropped on
+  // Returns the first protocol version that supports a kind of frame.  Such frames are dropped on
   // connections with an older version.  If unset, every version supports every frame.
   std::function<std::uint16_t(std::size_t kind)> version_of = {};
 };
@@ -87,7 +88,7 @@ struct NetworkCounters : FrameCounts {
 // The state of the outgoing connection to one member.
 struct LinkState {
   bool up = false;
-  // The wire version of the connection, or 0 while there is no connection.
+  // The protocol version of the connection, or 0 while there is no connection.
   std::uint16_t version = 0;
   // The memory used by the frames that wait to be sent to the member.
   std::size_t queued_bytes = 0;
@@ -140,8 +141,8 @@ class Mesh : public Network {
   void send(NodeId to, Frame frame) override;
 
   // Switches to a new member list.  Connections to and from removed members stay allowed, so that
-  // those members learn of their removal.  `founders` is the digest of the founding member list,
-  // which identifies the log in hellos.
+  // those members learn of their removal.  `founders` is the digest of the member list with which
+  // the log began.  Hellos carry that digest to identify the log.
   void follow(const std::vector<MemberAddress>& members, std::uint64_t founders);
 
   NonVoterNetwork& lines() { return lines_; }
@@ -153,7 +154,7 @@ class Mesh : public Network {
   // Returns the number of members to which an outgoing connection is established.
   std::size_t connected() const;
 
-  // Returns the wire version of each connected member.
+  // Returns the protocol version of the connection to each connected member.
   std::map<NodeId, std::uint16_t> versions() const;
 
   // Returns the state of the outgoing connection to every other member.

@@ -15,7 +15,8 @@ namespace protocol_link {
 class Timer;
 }  // namespace protocol_link
 
-// The fiber library also has a Timer and a Channel.  The declarations below hide those two classes.
+// protocol/fiber also has classes named Timer and Channel.  Inside the following namespaces, the
+// declarations of Timer and Channel hide those two classes.
 namespace protocol_client {
 using namespace protocol_link;
 using protocol_link::Timer;

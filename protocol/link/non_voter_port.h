@@ -1,7 +1,7 @@
 #pragma once
 
-// Connections that have a non-voting machine, such as a listener, at one end or both.  They use the
-// same TCP port as the connections between members.
+// Connections that have a non-voting machine at one end or both, such as a machine that only keeps
+// a copy of the log.  They use the same TCP port as the connections between members.
 
 #include <cstddef>
 #include <cstdint>
@@ -21,8 +21,8 @@ namespace holdfast::protocol_link {
 
 struct NetworkOptions;
 
-// Implements the NonVoterNetwork interface.  Each `line` parameter identifies one connection,
-// either opened by this machine or accepted from another one.
+// Implements the interface in protocol/env/non_voter_network.h.  Each `line` parameter identifies
+// one connection, either opened by this machine or accepted from another one.
 class NonVoterPort final : public NonVoterNetwork {
  public:
   // Maximum number of incoming connections at the same time.
@@ -42,9 +42,9 @@ class NonVoterPort final : public NonVoterNetwork {
   void send(ConnectionId line, Frame frame) override;
   void hang_up(ConnectionId line) override;
 
-  // Registers an incoming connection whose hello was accepted, and returns its id.  The caller of
-  // this function must then report each frame to heard() and the end of the connection to lost().
-  // Returns nullopt if there are already kCallersMax incoming connections.
+  // Registers an incoming connection whose handshake (hello.h) has succeeded, and returns its id.
+  // The caller of this function must then report each frame to heard() and the end of the
+  // connection to lost().  Returns nullopt if there are already kCallersMax incoming connections.
   std::optional<ConnectionId> take(ConnectionPtr connection);
 
   void heard(ConnectionId line, const Frame& frame) { callbacks_.deliver(line, frame); }

@@ -1,8 +1,8 @@
 #pragma once
 
-// Logs the connections that one listening port refuses, with a rate limit: one line per minute for
-// each host and reason, including the number of suppressed lines.  If a host stops connecting, its
-// suppressed lines are reported once their minute has ended.
+// Logs the connections that one listening port refuses.  For each remote host and reason, at most
+// one line per minute is written, and that line says how many lines were suppressed.  If a host
+// stops connecting, the last such count is logged when the minute ends.
 
 #include <cstdint>
 #include <string>
@@ -18,8 +18,8 @@ namespace holdfast::protocol_link {
 // Use it only on the event loop's thread.
 class RefusalLog {
  public:
-  // `port` is the name of the port in log lines, such as "members".  `loop` and `journal` must
-  // outlive this object.
+  // `port` is the name of the port in log lines, such as "members".  `journal` is the diagnostic
+  // log that receives the lines.  `loop` and `journal` must outlive this object.
   RefusalLog(Loop& loop,
              Journal& journal,
              std::string port,

@@ -4,8 +4,8 @@
 // the requested members, which are called the *goal*. A *newcomer* is a machine in the goal that is
 // not a member yet.
 //
-// The goal is stored in the replicated member list, so any coordinator can continue a change that
-// another one began.  Nothing is written until every newcomer has answered.
+// The goal is stored in the replicated member list, so any coordinator (leader) can continue a
+// change that another one began.  Nothing is written until every newcomer has answered.
 
 #include <cstdint>
 #include <functional>
@@ -51,14 +51,14 @@ class Changer {
                       Duration patience,
                       OpenGoal open = OpenGoal::kStays);
 
-  // A function that modifies the retention settings.  It returns an empty string on success, or the
-  // reason why it refuses.
+  // A function that modifies the retention settings, which limit the age and size of the log.  It
+  // returns an empty string on success, or the reason why it refuses.
   using Edit = std::function<std::string(Retention&)>;
 
-  // Applies `edit` to the retention settings, by writing a member list with the same members and
-  // goal.  During a membership change, this happens between two of the change's writes.  Fails with
-  // kBadMembers if `edit` refuses.  Call only from a fiber, on the coordinator.  Requires: the log
-  // already stores a member list.
+  // Applies `edit` to the retention settings.  They are stored in the member list, so this writes a
+  // new list with the same members and goal.  During a membership change, this happens between two
+  // of the change's writes.  Fails with kBadMembers if `edit` refuses.  Call only from a fiber, on
+  // the coordinator.  Requires: the log already stores a member list.
   ChangeResult change_retention(const Edit& edit, Instant deadline);
 
   // The background loop that continues an unfinished change while this member is the coordinator.

@@ -1,13 +1,13 @@
 #pragma once
 
-// Feeds sends the log to listeners, which are machines that keep a copy of the log but do not vote.
-// The sending machine is a member or is itself a listener, so listeners form trees whose roots are
-// the members other than the coordinator.
+// The class Feeds sends the log to listeners, which are machines that keep a copy of the log but do
+// not vote.  The sending machine is a member or is itself a listener, so listeners form trees whose
+// roots are the members other than the coordinator (the leader).
 //
 // A listener uses long polling, with one request for the next entries outstanding at a time.  The
 // request is answered as soon as there are entries, or after a timeout, so that each side knows
-// that the other is alive.  Each request also renews the listener's registration.  There are no
-// other messages.
+// that the other is alive.  Each request also keeps the listener on the sender's list of listeners.
+// There are no other messages.
 
 #include <cstddef>
 #include <cstdint>
@@ -61,8 +61,9 @@ class Feeds {
   // listener has this address.
   bool kick(std::string_view address);
 
-  // Returns the staleness of this machine's copy of the log: the time since a member that was in
-  // contact with the coordinator supplied the latest information.
+  // Returns the staleness of this machine's copy of the log.  Updates start at a member that is in
+  // contact with the coordinator, and travel down the tree.  The result is the age of the latest
+  // update received here, counted from when it left that member.
   Duration age() const;
 
   // Hashes all state that affects future behaviour, so that the model checker can compare states.

@@ -4,10 +4,12 @@
 // joined yet or a member that was removed.
 //
 // The listener receives the log by long polling (feeds.h) from one other machine, its *upstream*.
-// To find an upstream, it asks the members in random order, then the listeners that they name in
-// their refusals, and so on, so that the trees of listeners fill from the top.  If all refuse, it
-// asks the members again with FeedRequest::last_resort set, and then the coordinator accepts it
-// too.
+// Listeners thus form trees whose roots are members.
+//
+// To find an upstream, the listener asks the members in random order.  A machine that refuses names
+// its own listeners, which are asked next, so the trees fill from the top.  The coordinator (the
+// leader) normally refuses.  If all machines refuse, the listener asks the members again with
+// FeedRequest::last_resort set, and then the coordinator accepts too.
 
 #include <cstddef>
 #include <cstdint>
@@ -59,11 +61,11 @@ class Listener {
   // Returns true if any upstream has accepted this listener since the process started.
   bool was_fed() const { return listens() && was_fed_; }
 
-  // Returns the chain of listeners between a member and this one, from the latest FeedReply.
+  // Returns the chain of listeners between a member and this one, as the upstream last reported it.
   const std::vector<DirectoryId>& path() const { return path_; }
 
-  // Returns the time at which a member that was in contact with the coordinator supplied the latest
-  // information that this listener has received.
+  // Returns the time at which the latest update that this listener received left the member at the
+  // root of its tree, while that member was in contact with the coordinator.
   Instant heard() const { return heard_; }
 
   // Says in words why the machine that was asked last does not serve this listener.  Empty if there
@@ -90,7 +92,8 @@ class Listener {
   std::vector<std::string> round_;
   std::size_t next_ = 0;
   bool last_resort_ = false;
-  // The time at which the listener leaves an upstream of last resort to look for a better one.
+  // If the upstream accepted only because FeedRequest::last_resort was set: the time at which the
+  // listener leaves it to look for a better one.
   Instant stays_until_ = Instant::never();
   // The connection to the upstream, or 0 if there is none.
   ConnectionId line_;
@@ -105,7 +108,8 @@ class Listener {
   // known to be chosen.
   std::uint64_t behind_ = 0;
   std::vector<DirectoryId> path_;
-  // The upstream and the depth in the last kListening trace event.
+  // The upstream, and the number of hops from a member, that this listener last reported in a trace
+  // event (kListening).
   DirectoryId noted_upstream_;
   std::uint64_t noted_depth_ = 0;
   Instant heard_;

@@ -1,7 +1,8 @@
 #pragma once
 
 // Supports linearizable reads on a listener (a machine without a vote).  The listener asks a member
-// to run Log::Reader::barrier() and to return the position up to which the read must go.
+// to run Log::Reader::barrier() (protocol/log.h), which returns a position at or above every write
+// acknowledged so far.  A read up to that position is linearizable.
 
 #include <map>
 #include <optional>

@@ -1,9 +1,9 @@
 #pragma once
 
-// Lets the coordinator track the newcomers of a membership change: the machines that are in the
-// change's goal (the requested members) but are not members yet.  The coordinator connects to each
-// newcomer at its address to ask for its progress.  Until they join, newcomers receive the log as
-// listeners.
+// Lets the coordinator (the leader) track the newcomers of a membership change: the machines that
+// are in the change's goal (the requested members) but are not members yet.  The coordinator
+// connects to each newcomer at its address to ask for its progress.  Until they join, newcomers
+// copy the log without voting (listener.h).
 
 #include <cstdint>
 #include <map>
@@ -25,10 +25,10 @@ class Newcomers {
         non_voter_channel_(non_voter_channel),
         heard_(wiring.scheduler) {}
 
-  // Polls the newcomers in `list.goal`, and returns their status.  Returns when each newcomer has
-  // either learned all that this member has now or is found unable to join, and at the latest after
-  // the timeout `patience`.  If the goal has no directory id for a newcomer yet, the id from the
-  // newcomer's reply is filled in.  Call only from a fiber.
+  // Polls the newcomers in `list.goal`, and returns their status.  Waits until each newcomer has
+  // caught up with this member's current log or is found unable to join, but at most for the
+  // timeout `patience`.  The goal identifies each newcomer's data directory by a random id; if that
+  // id is still missing, it is filled in from the newcomer's reply.  Call only from a fiber.
   std::vector<MachineStatus> look(MemberList& list, Duration patience);
 
   // Sends the current member list to the newcomers.  Call when the members have changed, so that a
@@ -49,7 +49,8 @@ class Newcomers {
   struct NewcomerState {
     NodeId id;
     ConnectionId line;
-    // The newcomer's latest reply, if it was given under the current member list.
+    // The newcomer's latest reply, if the newcomer had the current version of the member list when
+    // it replied.
     std::optional<StandingReply> reply;
     // The reason why the last connection ended.
     std::string ended;

@@ -1,8 +1,8 @@
 #pragma once
 
-// The interface through which the port conformance suite (port_conformance.h) runs its test
-// processes in a world.  A world is one implementation of the clock, network, disk and other ports,
-// either simulated or real.
+// The interface through which the test suite in port_conformance.h runs its test processes in a
+// *world*.  A world is one implementation, simulated or real, of the interfaces through which nodes
+// use the clock, network, disk and so on.  These interfaces are called ports.
 
 #include <cstdint>
 #include <functional>
@@ -36,8 +36,9 @@ class PortsHarness {
   // Returns the path of a directory that exists on the disk of `node`.
   virtual std::string directory(NodeId node) = 0;
 
-  // Called from a disk job in the queue for bulk work (Lane::kBulk).  In a world where a job's
-  // duration depends on its work, this must keep that queue busy for a few milliseconds.
+  // Called from a disk job in the disk's queue for bulk work (Lane::kBulk in protocol/env/disk.h).
+  // If disk jobs in this world take as long as the code that they run, this call must take a few
+  // milliseconds, to keep that queue busy.
   virtual void linger() = 0;
 
   // Returns true if this kind of world is deterministic: two worlds that are set up alike and run

@@ -1,8 +1,9 @@
 #pragma once
 
-// The test suite that every implementation of the ports (clock, network, disk, randomness and
-// tracer) must pass, whether simulated or real.  Such an implementation is called a world.  A step
-// is one call into a node (protocol/env/process.h).
+// A node reaches its environment through interfaces called ports: clock, network, disk, randomness
+// and tracer.  Every implementation of the ports, simulated or real, must pass this test suite.
+// Such an implementation is called a world.  A step is one call into a node
+// (protocol/env/process.h).
 //
 // To run the suite on a world, write a PortsHarness for the world, include this header in ONE
 // source file of a test program, and add this line there, in namespace holdfast::conformance:
@@ -36,7 +37,8 @@ inline constexpr Duration kShort = Duration::milliseconds(10);
 
 class PortConformance : public ::testing::TestWithParam<HarnessFactory> {
  protected:
-  // Boots one node per script, and runs the world until it is idle.
+  // Boots one node per script (a set of callbacks, see scripted_node.h), and runs the world until
+  // it is idle.
   void play(std::vector<Script> scripts) {
     harness_ = GetParam()();
     nodes_.clear();

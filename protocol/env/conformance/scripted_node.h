@@ -1,8 +1,9 @@
 #pragma once
 
-// The test process of the port conformance suite.  A ScriptedNode runs the callbacks that a test
-// gives it, and checks the rules that hold for every step.  A step is one call into the node, such
-// as the delivery of a frame (protocol/env/process.h).
+// The node used by port_conformance.h, the test suite for implementations of a node's clock,
+// network and disk.  A ScriptedNode runs the callbacks that a test gives it, and checks the rules
+// that hold for every step.  A step is one call into the node, such as the delivery of a frame
+// (protocol/env/process.h).
 
 #include <cstdint>
 #include <functional>
