@@ -1,7 +1,8 @@
 #pragma once
 
-// Node is one member of a log, assembled from ports (clock, network, disk and so on) and a store.
-// The same class runs in the simulator, in the model checker and in production.
+// Node is one member of a log, assembled from ports (the interfaces to the clock, network, disk and
+// so on) and a store.  The same class runs in the simulator, in the model checker and in
+// production.
 //
 // A node runs in steps.  A step is one call into the node, such as the delivery of a frame, and
 // lasts until all fibers of the node wait (protocol/env/process.h).  docs/internals/protocol.md
@@ -97,7 +98,7 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // The current voting members.
   const Members& members() const { return members_; }
 
-  // The replica's in-memory view of its log, for the judges of tests and for status pages.
+  // The replica's in-memory view of its log, for invariant checks in tests and for status pages.
   const LogImage& image() const { return replica_.image(); }
 
   bool coordinating() const { return coordinator_.elected(); }
@@ -106,7 +107,7 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // pages.
   std::optional<NodeId> coordinator() const { return elector_.coordinator(); }
 
-  // The number of bytes that wait in memory behind a write that the disk has not finished.
+  // The number of bytes that are queued in memory until the disk finishes its current write.
   std::size_t unwritten_bytes() const { return replica_.unwritten_bytes(); }
 
   // Reports what this member is waiting for before it can vote.
@@ -184,8 +185,8 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   bool is_open() const { return is_ready() || state_ == State::kAsking; }
 
   // Turns on state hashing, which is slow and which the model checker needs to compare states.
-  // Call before start().  `outside` must hash all state outside this node that the application's
-  // fibers and the disk jobs can see.
+  // Call before start().  `outside` must hash all state that is outside this node but visible to
+  // the application's fibers or to the disk jobs.
   void watch_states(std::function<void(StateHash&)> outside);
   // With state hashing on, call this before every step after start().  `input` is a hash of the
   // event that the node is about to receive.
@@ -194,8 +195,8 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // the same way.  Call only between steps, and only after watch_states().
   StateName state_name() const;
   // Returns true if delivering `frame` would change nothing and cause no reply, now or at any later
-  // time, even after a restart.  `losses` says what crashes may still destroy.  Returns false when
-  // in doubt.
+  // time, even after a restart.  `losses` says whether members may still lose their memory or their
+  // disks in this run of the model checker.  Returns false when in doubt.
   bool deaf_to(const Frame& frame, Losses losses) const;
 
  private:
@@ -290,7 +291,8 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   Changer changer_;
   Recovery recovery_;
   MemberBarrier member_barrier_;
-  // The number of barrier requests from listeners that this member is currently serving.
+  // The number of BarrierRequests (protocol/model/non_voter_messages.h) that this member is
+  // currently serving.  Listeners send them for linearizable reads.
   std::size_t barriers_ = 0;
   Log log_;
   // The term last reported to the application through Callbacks::elected; 0 if there is none or it
@@ -302,7 +304,7 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   std::deque<std::pair<RequestId, Message>> own_answers_;
 };
 
-// Returns the batch that turns an empty data directory into that of a VOTING member.  It is written
+// Returns the writes that turn an empty data directory into that of a VOTING member.  They are made
 // once, on an operator's explicit command.  The log starts at `first`: every position below counts
 // as truncated.
 WriteBatch initial_batch(const NodeOptions& options, Position first);

@@ -1,7 +1,8 @@
 #pragma once
 
 // Gives a user's state machine files in a folder of its own.  Each call runs as one job on the
-// member's disk port: the calling fiber waits, while the rest of the member keeps running.
+// member's Disk (protocol/env/disk.h): the calling fiber waits, while the rest of the member keeps
+// running.
 //
 // The files behave as on Linux.  A file's contents survive a power loss once the file is synced,
 // and its name survives once the folder is synced.  Until then, a power loss may leave the file

@@ -43,8 +43,8 @@ class NonVoterChannel {
   enum class Attachment : std::uint8_t { kNothing, kMembers };
   void say(ConnectionId line, LineBody body, Attachment telling = Attachment::kNothing);
 
-  // Decodes `frame`.  If the frame is damaged or belongs to another log, records a coverage point
-  // and returns nullopt.
+  // Decodes `frame`.  If the frame is damaged or belongs to another log, returns nullopt, and tells
+  // the tracer so that tests can count the case (protocol/model/points.h).
   std::optional<LineMessage> accept(const Frame& frame);
 
   // Hashes all state that affects future behaviour, so that the model checker can compare states.

@@ -38,8 +38,8 @@ struct IdempotencyKey {
 using EntryFields = std::tuple<Position, Payload, IdempotencyKey>;
 
 // The time and cumulative size that the coordinator attaches to an entry, for readers and for
-// retention.  No decision of the protocol depends on them.  Neither number decreases along the log,
-// so positions can be searched by either.
+// retention (automatic truncation by age or size).  No decision of the protocol depends on them.
+// Neither number decreases along the log, so positions can be searched by either.
 struct Stamp {
   // Unix time in milliseconds, or 0 if the entry has no stamp.
   std::uint64_t time_ms = 0;
@@ -74,8 +74,8 @@ struct Value {
 
   // For kNop only.  A tombstone marks that this position and all lower ones have been truncated.
   bool tombstone = false;
-  // For tombstones only: the position of the TRUNCATE that caused the truncation.  A tombstone
-  // written by Mesos does not have it.
+  // For tombstones only: the position of the kTruncate value that caused the truncation.  A
+  // tombstone written by the Apache Mesos log, whose files holdfast can read, does not have it.
   std::optional<Position> begin_at;
   // For a kNop that is not a tombstone: if set, the log's new member list, valid from this position
   // on.
@@ -111,9 +111,9 @@ struct Value {
   std::size_t size() const { return bytes ? bytes->size() : list ? list->size() : 0; }
 };
 
-// Everything that a replica knows about one position.
-// Invariants: performed <= promised unless the action is learned; `performed` is non-zero exactly
-// if there is a value; a learned action has a value.
+// Everything that a replica knows about one position.  Invariants: performed <= promised unless the
+// action is `learned` (see below); `performed` is non-zero exactly if there is a value; a learned
+// action has a value.
 struct Action {
   Position position;
   // The replica accepts no write with a lower ballot at this position.
@@ -127,7 +127,7 @@ struct Action {
   bool operator==(const Action&) const = default;
 };
 
-// If `action` is a learned TRUNCATE or tombstone, returns the first position that it keeps.
+// If `action` is a learned kTruncate value or tombstone, returns the first position that it keeps.
 // Returns nullopt if the action truncates nothing.
 std::optional<Position> begin_from(const Action& action);
 

@@ -6,12 +6,16 @@
 // types of the words from here.
 //
 // A new event needs a row below and a list of its words in protocol/model/events.cc.  It may also
-// get a line in the members' log output (real/member/event_text.cc), a sentence in golden traces
-// (scenarios/script/trace.cc), and a group in pictures of runs
-// (tools/holdfast-sim/picture/recorder.cc).
+// get a line in the members' log output (real/member/event_text.cc), a sentence in the expected
+// traces of scripted tests (scenarios/script/trace.cc), and a group in the diagrams of simulated
+// runs (tools/holdfast-sim/picture/recorder.cc).
 //
 // An event described as "a replica answered" is recorded when the answer is sent.  At that time the
 // replica believes that the effect of the request is durable.
+//
+// A position is *learned* when a replica knows its chosen value.  A *listener* is a machine that
+// keeps a copy of the log but does not vote.  An *incarnation* numbers the disks of a member; after
+// losing a disk, the member *registers* a higher incarnation with the other members.
 
 #include <cstddef>
 #include <cstdint>
@@ -78,7 +82,7 @@ inline constexpr EventWord kEventWords[] = {
 };
 
 // Each row has an event's enumerator, number and name.  The event's words are listed in
-// protocol/model/events.cc.  Recordings store the numbers, so never reuse a number.
+// protocol/model/events.cc.  Recorded runs store the numbers, so never reuse a number.
 #define HOLDFAST_EVENTS(X)                                                                      \
   /* The process has started. */                                                                \
   X(kBooted, 1, "booted")                                                                       \
@@ -167,8 +171,9 @@ inline constexpr EventWord kEventWords[] = {
   X(kBarrierReturned, 53, "barrier_returned")                                                   \
   X(kAwaitCalled, 54, "await_called")                                                           \
   X(kAwaitReturned, 55, "await_returned")                                                       \
-  /* Events in tests of a user's state machine (protocol/host.h): a call, its answer, a note    \
-     and a crash point.  The event's bytes hold the text. */                                    \
+  /* Events in tests of a user's state machine (protocol/host.h): a call to it, its answer, a   \
+     note for the trace, and a place in its code at which the simulator may crash the member.   \
+     The event's bytes hold the text. */                                                        \
   X(kAsked, 56, "asked")                                                                        \
   X(kAnswered, 57, "answered")                                                                  \
   X(kNoted, 58, "noted")                                                                        \
@@ -200,8 +205,8 @@ const EventInfo* find_event(EventKind kind);
 std::string_view event_name(EventKind kind);
 
 // Packs the properties of a value into one word.  Bit 0 is set if the value is learned, bit 1 if it
-// is a tombstone, and bit 2 if it holds a member list.  Bits 8 to 15 hold the ValueType.  A word of
-// 0 means that there is no value.
+// is a tombstone (a marker of a truncation), and bit 2 if it holds a member list.  Bits 8 to 15
+// hold the ValueType.  A word of 0 means that there is no value.
 inline std::uint64_t event_flags(const Value& value, bool learned) {
   return (learned ? 1u : 0u) | (value.tombstone ? 2u : 0u) | (value.list ? 4u : 0u) |
          static_cast<std::uint64_t>(value.type) << 8;

@@ -10,8 +10,8 @@ namespace holdfast {
 
 // The highest known incarnation numbers of each member (docs/internals/protocol.md, 9).  An
 // incarnation numbers the data directories of a member: it is 0 at first, and rises when the member
-// replaces a lost disk.  A member that is not listed has the numbers 0.  The numbers never
-// decrease.
+// replaces a lost disk.  A member that is not listed has 0 for both numbers of Entry.  The numbers
+// never decrease.
 class Incarnations {
  public:
   struct Entry {

@@ -24,10 +24,12 @@ struct DirectoryId {
 };
 
 struct ListedMember {
-  // May be 0 only in MemberList::goal, where it means that give_ids() will assign an id.
+  // May be 0 only in MemberList::goal, where it means that give_ids()
+  // (protocol/paxos/member_steps.h) will assign an id.
   NodeId id;
-  // The first incarnation (the number of a data directory under one id) that belongs to this
-  // member.  Lower incarnations belong to earlier members that had the same id.
+  // The first incarnation that belongs to this member.  An incarnation numbers the data directories
+  // that have been used under one member id.  Lower incarnations belong to earlier members that had
+  // the same id.
   Incarnation first_life;
   DirectoryId directory;
   // The addresses at which other members and clients reach this member.  If an address is empty,
@@ -43,7 +45,7 @@ struct ListedMember {
 };
 
 // The retention settings, which say which entries the log must keep (docs/operate/retention.md).
-// The protocol only stores and replicates them; holdfastd does the truncating.
+// The protocol only stores and replicates them; the server, holdfastd, does the truncating.
 struct Retention {
   static constexpr std::size_t kHoldsMax = 256;
   static constexpr std::size_t kNameBytesMax = 64;
@@ -79,7 +81,8 @@ struct MemberList {
   // The target members of a membership change that is in progress.  Empty if there is no such
   // change.
   std::vector<ListedMember> goal;
-  // The incarnation numbers that members had registered when this list was written.
+  // The highest incarnation that each member had announced to the others when this list was written
+  // (protocol/model/incarnations.h).
   Incarnations known;
   // The digest of the list of founders.  It identifies the log in messages and data directories.
   std::uint64_t founders = 0;

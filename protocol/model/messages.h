@@ -5,7 +5,9 @@
 // docs/internals/protocol.md defines the terms.  In short: an *action* is a replica's record for
 // one position.  An *explicit* promise is a Paxos promise for one position, and an *implicit*
 // promise covers all positions that have no record.  An *incarnation* numbers the data directories
-// of a member, and rises when the member replaces a lost disk.
+// of a member, and rises when the member replaces a lost disk.  The member then *registers* the new
+// number with the other members.  An action is *learned* when the replica knows that its value is
+// chosen.  A *boot* is one run of a member's process.
 
 #include <cstdint>
 #include <optional>
@@ -23,16 +25,16 @@ namespace holdfast {
 enum class Answer : std::uint8_t {
   kAccept = 1,
   kReject = 2,     // The replica has promised a higher ballot.
-  kIgnored = 3,    // The replica is not VOTING.  This counts neither for nor against the request.
+  kIgnored = 3,    // The replica's Status is not VOTING.  This is neither a yes nor a no.
   kTruncated = 4,  // The position is truncated.  This counts neither for nor against the request.
 };
 
 // The first position of a replica's log that is not truncated, and the position of the TRUNCATE
-// that made it the first.
+// entry that made it the first.
 struct Begin {
   Position position;
-  // Absent if the log was never truncated, or only by Mesos records, which do not store this
-  // position.
+  // Absent if the log was never truncated, or only by records that the Apache Mesos log wrote,
+  // which do not store this position.
   std::optional<Position> made_at;
 
   auto operator<=>(const Begin&) const = default;
@@ -46,7 +48,8 @@ struct PromiseRequest {
   // Allowed only without `position`.  It is set in the last phase of an election ("settling"), when
   // the candidate has learned everything up to this position.  The request asks the replica to
   // repeat its promise and to store the pair (ballot, settles).  An ACCEPT means that this pair is
-  // durable, and that no higher ballot had touched any position above `settles`.
+  // durable.  It also means that no position above `settles` was decided or promised to a higher
+  // ballot at this replica.
   std::optional<Position> settles{};
   // Allowed only with `settles`.  It is set before the coordinator writes a new member list.  An
   // ACCEPT then also means that every position up to `settles` is learned or truncated on the
@@ -93,9 +96,9 @@ struct WriteReply {
   // request.
   Ballot ballot;
   Position position;
-  // Set only for kAccept, if the replica has already learned this action for the position under a
-  // different ballot than the request's.  The write was then not performed, and the reply is not a
-  // vote.
+  // Set only for kAccept, and only if the replica has already learned the position under a
+  // different ballot than the request's.  It holds the learned action.  The write was then not
+  // performed, and the reply is not a vote.
   std::optional<Action> learned;
   // For kTruncated only: the start of the replica's log.
   Begin begin;
@@ -196,7 +199,8 @@ struct CloseRequest {
   Position upto;
 };
 
-// A voting member announces how far its data directory has durably advanced.  Has no reply.
+// A voting member announces its *watermark*, which says how far the durable contents of its data
+// directory have advanced (protocol/model/watermark.h).  Has no reply.
 struct WatermarkNotice {
   Watermark watermark;
 };

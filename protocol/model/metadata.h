@@ -12,7 +12,7 @@
 namespace holdfast {
 
 // The one record in a replica's data directory that does not belong to a log position.  A directory
-// written by Mesos has only the first two fields, and the others are then zero.
+// written by the Apache Mesos log has only the first two fields, and the others are then zero.
 struct Metadata {
   Status status = Status::kEmpty;
   // The ballot of the highest implicit promise.  An implicit promise is a Paxos promise for all
@@ -30,8 +30,9 @@ struct Metadata {
   // Numbers the data directories of this member: 0 for the first, and higher after each recovery
   // from a lost disk.
   Incarnation incarnation;
-  // The incarnations that members have registered with this replica, and those that it copied from
-  // other members during its own recovery.
+  // The highest incarnation that each member has announced to this replica
+  // (protocol/model/incarnations.h).  It includes the numbers that this replica copied from other
+  // members during its own recovery.
   Incarnations known;
 
   // The ballot and the log end of the latest election that this replica confirmed in the election's
@@ -49,11 +50,13 @@ struct Metadata {
   // The addresses from which this machine must receive the log while it is a listener (a machine
   // without a vote).  If empty, the machine chooses a source itself.
   std::vector<std::string> upstreams{};
-  // The watermarks (see watermark.h) that the other members have announced.  They are stored only
-  // if `list` is set, because release 0.1.0 would refuse the record.
+  // How far the disks of the other members have advanced, as those members announced it
+  // (protocol/model/watermark.h).  The watermarks are stored only if `list` is set.  A record
+  // without a list must stay readable by release 0.1.0, which would refuse this field.
   Watermarks watermarks{};
 
-  // This replica has never used a ballot with a round above this number.
+  // This replica has never used a ballot with a round above this number.  The round is the counter
+  // in the high bits of a Ballot.
   std::uint64_t rounds_reserved = 0;
 
   bool operator==(const Metadata&) const = default;

@@ -57,8 +57,8 @@ struct FeedReply {
   // The chain of listeners through which the entries came, from the one whose upstream is a member
   // to the sender of this reply.  Empty if the sender is a member.
   std::vector<DirectoryId> path{};
-  // The staleness of the reply: the time since a member that was in contact with the coordinator
-  // supplied this information.
+  // The staleness of the reply.  Its information comes from a member that was in contact with the
+  // coordinator, and `age` is the time since that member supplied it.
   Duration age{};
   // Set in a refusal: the addresses of the sender's own listeners, which the refused listener may
   // try instead.
@@ -89,8 +89,8 @@ struct StandingReply {
   bool operator==(const StandingReply&) const = default;
 };
 
-// A listener asks a member for a position that covers every entry acknowledged to any client before
-// this request.  The listener needs that position for a linearizable read.
+// A listener asks a member for a position that is at or above every entry that was acknowledged to
+// any client before this request.  The listener needs that position for a linearizable read.
 struct BarrierRequest {
   bool operator==(const BarrierRequest&) const = default;
 };

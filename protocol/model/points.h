@@ -1,8 +1,8 @@
 #pragma once
 
 // The catalogue of coverage points: rare code paths in the protocol and the storage that a good
-// test run must reach.  A test run of the length used in CI fails if it misses a point, unless that
-// point is marked as rare.
+// test run must reach.  The simulator counts how often each point is reached.  A batch of simulated
+// runs of the size used in CI fails if it misses a point, unless that point is marked as rare.
 
 #include <cstdint>
 #include <span>
@@ -12,7 +12,9 @@
 
 namespace holdfast {
 
-// Each row has the point's enumerator, its description, and whether it is marked as rare.
+// Each row has the point's enumerator, its description, and whether it is marked as rare.  A
+// description starts with the component or activity that contains the point;
+// docs/reference/glossary.md defines the terms.
 #define HOLDFAST_POINTS(X)                                                                        \
   X(kFillNop, "fill: no member has a value, so a NOP is written", false)                          \
   X(kFillAdopts, "fill: adopts the value of the highest ballot", false)                           \

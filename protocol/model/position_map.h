@@ -14,9 +14,10 @@
 namespace holdfast {
 
 // A map from log positions to values, optimised for values that are mostly inserted and erased in
-// the order of their positions.  It stores pages of sixteen consecutive positions, so it needs an
-// eighth of the allocations and a fraction of the comparisons of a std::map, but an isolated value
-// occupies a whole page.  The address of a value is stable until the value is erased.
+// the order of their positions.  It stores pages of sixteen consecutive positions.  Compared with a
+// std::map, it needs an eighth of the allocations and far fewer comparisons.  The drawback is that
+// an isolated value occupies a whole page.  The address of a value is stable until the value is
+// erased.
 template <typename T>
 class PositionMap {
  public:

@@ -8,8 +8,8 @@
 namespace holdfast {
 
 // The arithmetic of majority quorums for a given number of members.  All protocol code uses this
-// class.  The judges (the checkers in tests) deliberately do their own counting, so that they would
-// find a bug here.
+// class.  The code that checks invariants in tests deliberately does its own counting, so that it
+// would find a bug here.
 class Quorum {
  public:
   // The result of a vote: still undecided, won, or lost.
@@ -46,8 +46,8 @@ class Quorum {
   // members.
   constexpr bool survives_a_loss() const { return reached(members_ - 1); }
 
-  // Returns how many other members a member must ask to be sure that it reaches at least one member
-  // of every quorum that does not include itself.
+  // Returns the number of other members that a member must ask so that they overlap every quorum
+  // that consists only of other members.
   constexpr std::size_t witnesses() const { return size() - 1; }
 
  private:

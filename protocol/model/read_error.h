@@ -1,7 +1,7 @@
 #pragma once
 
-// The error of a failed read, or of a call such as catchup() or barrier() that determines how far a
-// read may go (see Log::Reader).
+// The error of a failed call of Log::Reader (protocol/log.h).  The call is either read(), or a call
+// such as catchup() or barrier() that determines up to which position the log can be read.
 
 #include <cstdint>
 #include <string>
@@ -13,16 +13,16 @@ namespace holdfast {
 
 struct ReadError {
   enum class Kind : std::uint8_t {
-    // Errors of read().
+    // Errors of read(from, to).
     kBadRange,   // `to` is below `from`.
-    kTruncated,  // `from` is below beginning(), or the log was truncated past it during the read.
-    kPastEnd,    // `to` is above ending().
+    kTruncated,  // `from` is below Log::Reader::beginning(), or was truncated during the read.
+    kPastEnd,    // `to` is above Log::Reader::ending().
     kPending,    // A position is written, but not yet known to be chosen.
-    kMissing,    // This member has no record for a position.  Catch up first.
+    kMissing,    // This member has no record for a position.  Call catchup() first.
     // Errors of calls that ask other members.
     kNotVoting,    // This member does not vote, and cannot tell what is chosen.
-    kNoQuorum,     // Fewer than a quorum of VOTING members answered in time.
-    kNotCaughtUp,  // This member did not learn all requested positions in time.
+    kNoQuorum,     // Fewer than a quorum of voting members answered in time.
+    kNotCaughtUp,  // This member did not obtain all requested entries in time.
   };
 
   Kind kind;

@@ -1,7 +1,8 @@
 #pragma once
 
 // The interface between a replica and its stable storage.  Every call blocks, so it may be made
-// only inside a Disk job.
+// only inside a job that was submitted to the Disk (protocol/env/disk.h).  A position and its
+// record are *learned* when the replica knows that the value there is chosen.
 
 #include <cstdint>
 #include <optional>
@@ -76,8 +77,8 @@ struct WriteBatch {
   // Complete records, at most one per position.  Each replaces the stored record of its position.
   std::vector<Action> actions;
   // A hint that the batch holds many consecutive records whose positions are far below those of
-  // other batches.  A store with sorted files can put them into separate files, which then need no
-  // merging.
+  // other batches, as when a member fetches old entries.  A store that keeps sorted files, such as
+  // LevelDB, can put these records into files of their own, which then need no merging.
   bool apart = false;
 
   bool empty() const { return !metadata && actions.empty(); }
@@ -100,9 +101,8 @@ class ReplicaStore {
   // call, either the whole batch or none of it is stored.
   virtual StoreResult<void> write(const WriteBatch& batch) = 0;
 
-  // Returns the records stored in [from, to], in ascending order.  Stops after the record with
-  // which the total size of the values reaches `bytes_max`, but returns at least one record if the
-  // range has any.
+  // Returns the records stored in [from, to], in ascending order.  Stops as soon as the total size
+  // of the returned values reaches `bytes_max`.  Returns at least one record if the range has any.
   virtual StoreResult<std::vector<Action>> read(Position from,
                                                 Position to,
                                                 std::size_t bytes_max) = 0;

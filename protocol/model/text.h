@@ -18,8 +18,8 @@ std::string_view status_name(Status status);
 
 enum class Letters : std::uint8_t { kLower, kUpper };
 
-// Returns a name such as "append" or "APPEND".  Returns an empty string for an invalid type, such
-// as the 0 in the flags of a trace event that has no value.
+// Returns a name such as "append" or "APPEND".  Returns an empty string for an invalid type.  An
+// example is the type 0, with which a trace event says that there is no value.
 std::string_view type_name(ValueType type, Letters letters);
 
 enum class BallotText : std::uint8_t {
@@ -27,10 +27,13 @@ enum class BallotText : std::uint8_t {
   kShort,  // "3.1": like kFull, but an incarnation of 0 is left out.
 };
 
-// A ballot written by Mesos is printed as a plain number in both formats.
+// The Apache Mesos log uses plain counters as ballots.  Such a ballot, read from a Mesos directory,
+// is printed as a plain number in both formats.
 std::string ballot_text(Ballot ballot, BallotText as = BallotText::kFull);
 
-// The formats of value_text(), each with examples.
+// The formats of value_text(), each with examples.  A tombstone is a no-op that marks a truncation.
+// In "begin made at 3" and "begin_at=3", 3 is the position of the entry that ordered the
+// truncation.
 enum class ValueText : std::uint8_t {
   kDigest,  // "append 5d0e0c1a of 5 bytes", "truncate to 4", "tombstone, begin made at 3", "nop"
   kBytes,   // `append "hello"`, "truncate to=4", "tombstone", "nop"; for short entries

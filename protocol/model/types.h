@@ -31,9 +31,10 @@ struct Position {
 };
 
 // A Paxos proposal number.  0 is below every ballot that a proposer uses.  From the high bits down,
-// a ballot holds the round (40 bits), the proposer's incarnation (16 bits) and the proposer's id (8
-// bits).  The two lower parts exist to make the ballots of different proposers distinct.  A ballot
-// that Mesos left on disk is a small plain counter instead.
+// a ballot holds the round (40 bits), the proposer's Incarnation (see below; 16 bits) and the
+// proposer's id (8 bits).  The two lower parts exist to make the ballots of different proposers
+// distinct.  A ballot in a data directory written by the Apache Mesos log is a small plain counter
+// instead.
 struct Ballot {
   std::uint64_t value = 0;
 
@@ -58,8 +59,9 @@ struct Incarnation {
   constexpr auto operator<=>(const Incarnation&) const = default;
 };
 
-// A random number drawn at every boot, which distinguishes replies to this process from replies to
-// an earlier process of the same member.  0 means no boot.
+// A random number drawn at every boot (start of a member's process).  It distinguishes replies to
+// this process from replies to an earlier process of the same member.  0 means that the number is
+// not set.
 struct BootNonce {
   std::uint64_t value = 0;
 

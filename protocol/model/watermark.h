@@ -19,8 +19,8 @@ struct Watermark {
   // The highest position that has any record.
   Position end;
 
-  // Returns true if this watermark is behind `other`, so that a healthy directory which has reached
-  // `other` can never show this watermark afterwards.
+  // Returns true if this watermark is behind `other`.  A directory that has once reached `other`
+  // can then show this watermark only if it has lost data.
   bool is_below(const Watermark& other) const {
     if (incarnation != other.incarnation) return incarnation < other.incarnation;
     return promised < other.promised || end < other.end;

@@ -6,13 +6,13 @@
 
 namespace holdfast {
 
-// Generates all Paxos ballots of a replica, whether for elections, for deciding single positions or
-// for readers (docs/operate/mesos.md, D4).
+// Generates all Paxos ballots of a replica, both for elections and for Paxos at single positions
+// (difference D4 in docs/operate/mesos.md).
 //
 // Each ballot is generated once and used for one attempt; only a resent message repeats it.  A
-// ballot's round number is durable before the first message carries it.  To save disk writes,
-// rounds are reserved in blocks, and after a restart the replica continues above the last reserved
-// block.
+// ballot's round (the counter in its high bits) is durable before the first message carries it.  To
+// save disk writes, rounds are reserved in blocks, and after a restart the replica continues above
+// the last reserved block.
 class Ballots {
  public:
   Ballots(const NodeOptions& options, Replica& replica) : options_(options), replica_(replica) {}

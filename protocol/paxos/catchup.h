@@ -1,9 +1,10 @@
 #pragma once
 
-// CatchUp makes a replica learn the positions that it has missed.  It first fetches the values that
-// other members have learned, several ranges at a time, which is read-only and needs no ballot.  It
-// runs Paxos only for positions that no answering member has learned.  It skips a truncated prefix
-// of the log all at once (docs/operate/mesos.md, D8 and D11).
+// CatchUp makes a replica learn (obtain the chosen values of) the positions that it has missed.  It
+// first fetches the values that other members have learned, several ranges at a time, which is
+// read-only and needs no ballot.  It runs Paxos only for positions that no answering member has
+// learned.  It skips a truncated prefix of the log all at once (differences D8 and D11 in
+// docs/operate/mesos.md).
 
 #include <cstdint>
 #include <optional>
@@ -25,9 +26,9 @@ class CatchUp {
   // truncation is durable.  Returns false if `patience` runs out first or, with kFetch, if no
   // member could supply a missing position.  Call only from a fiber.
   //
-  // Requires: kFetchFill may go beyond the positions known to be chosen only during an election of
-  // this member, or during a recovery that finds no coordinator to decide those positions.  No
-  // other caller may run ballots there.
+  // Requires: with kFetchFill, all positions up to `to` are known to be chosen.  Only two callers
+  // are exempt: an election of this member, and a recovery from a lost disk that finds no
+  // coordinator to decide those positions.
   bool complete(Position to, Means means, const RetryLimit& patience);
 
   // Learns the contents of `reply`, which answers `request`.  Returns false if the reply contained

@@ -3,7 +3,9 @@
 // The coordinator is the multi-Paxos leader of a log.  It is elected once, when a quorum promises
 // its ballot for all empty positions (an *implicit promise*).  It then writes each position in one
 // round trip.  The writes in flight form its *window*, which holds at most NodeOptions::window
-// positions.  A *term* lasts from an election until the coordinator steps down.
+// positions.  A *term* lasts from an election until the coordinator steps down.  A position is
+// *learned* when this member knows its chosen value.  The *writer* is the Log::Writer
+// (protocol/log.h) through which the application calls this class.
 //
 //              elect()                      a quorum promised, and the log is learned
 //    kIdle --------------> kElecting ------------------------------------> kElected
@@ -13,11 +15,12 @@
 //
 // The coordinator steps down when a write is refused, times out or hits a truncated position, when
 // its own replica promises a higher ballot, when another proposer decides a position in the window,
-// when the writer is restarted, when it hands over, or when no quorum answers it.
+// when the writer is restarted, when it hands its role over to another member, or when no quorum
+// answers it.
 //
 // Only ballots prevent a deposed coordinator from writing; clocks play no part in that.  The
 // coordinator steps down whenever it is in doubt.  The outcome of its writes in flight is then
-// reported as unknown, and only the next election decides them.  See D3 and D5 in
+// reported as unknown, and only the next election decides them.  See the differences D3 and D5 in
 // docs/operate/mesos.md.
 
 #include <algorithm>
@@ -49,12 +52,12 @@ enum class Failure : std::uint8_t {
   // Failures of writes.
   kNotElected,   // The writer has not won an election, or its term has ended.
   kTooLarge,     // The entry exceeds NodeOptions::entry_bytes_max.
-  kBadTruncate,  // `to` is below the start of the log, or above the last acknowledged position + 1.
+  kBadTruncate,  // truncate(): `to` is below the log's start or above acknowledged() + 1.
   // Failures of writes that are also reasons for the end of a term.
   kHigherPair,  // A message showed that there is a coordinator with a higher ballot.
   kTruncated,   // A member has already truncated a position in the window.
   kLearned,     // Another coordinator decided a position in the window.
-  kRestarted,   // The writer was started again.
+  kRestarted,   // Log::Writer::start() was called again.
   // Failures that occur when the members elect a coordinator automatically
   // (protocol/paxos/elector.h).
   kUnreachable,  // No quorum answered this coordinator's heartbeats for an election timeout.
@@ -118,7 +121,8 @@ class Coordinator {
   // Appends an entry, and waits until it is chosen and all earlier entries are acknowledged.
   // Positions rise in the order of the calls.  If an entry with the same key is in the log or in
   // flight, appends nothing and returns the position of that entry.  `time_ms` is the Unix time for
-  // the entry's Stamp, or 0 if the caller has no clock.  Call only from a fiber.
+  // the entry's Stamp (protocol/model/action.h), or 0 if the caller has no clock.  Call only from a
+  // fiber.
   WriteResult append(std::uint64_t term,
                      Payload bytes,
                      IdempotencyKey key,
@@ -170,7 +174,7 @@ class Coordinator {
   ChangeResult change_members(MemberList next, const std::vector<NodeId>& required);
 
   // Call when another component has just broadcast a message.  Every message says which positions
-  // are chosen, so the next ChosenNotice can wait.
+  // are chosen, so the next ChosenNotice, a message that says only that, can wait.
   void note_broadcast() { last_broadcast_ = w_.scheduler.now(); }
 
   // Returns the last acknowledged position, which initially is the end of the log that the election
@@ -301,14 +305,16 @@ class Coordinator {
   // The writes in the window and in the queue that have an idempotency key.
   std::map<IdempotencyKey, std::shared_ptr<Pending>> keyed_;
   Instant last_broadcast_;
-  // The total time that drive() has slept, counted in multiples of poll_interval() instead of read
-  // from the clock.  This way a clock jump or a paused process does not make writes time out.
+  // The total time that drive() has slept, counted by adding poll_interval() for each sleep,
+  // without reading the clock.  This way a clock jump or a paused process does not make writes time
+  // out.
   Duration waited_;
   bool retiring_ = false;
   // True while a new member list is being prepared or written.  No other write may enter the window
   // then.
   bool changing_ = false;
-  // True while a member list that this coordinator itself got chosen is taking effect.
+  // True while this coordinator puts into effect a member list that it proposed itself and that was
+  // chosen.
   bool decided_list_ = false;
   Event work_;
   // Notified when the window has become empty, and when a term has ended.

@@ -73,14 +73,15 @@ class Elector {
   void set_short_of_space(bool is_short) { short_of_space_ = is_short; }
 
   // For a coordinator that should hand over because of its disk: returns true if another member is
-  // ready to take over, or if the others have not yet had time to report that they are.
+  // ready to take over, or if too few heartbeats have been sent to tell whether one is ready.
   bool has_successor() const { return beats_ < kBeatsToAnswer || fittest_other(); }
 
   // Handlers for incoming messages.  `asker` is always another member.
   void on_heartbeat(const Asker& asker, const Heartbeat& heartbeat);
   void on_canvass(const Asker& asker);
   void on_hand_over(const HandOver& message);
-  // Call when a write or a ChosenNotice has arrived from the elected coordinator of `ballot`.
+  // Call when a write or a ChosenNotice (a message that says which positions are chosen) has
+  // arrived from the elected coordinator of `ballot`.
   void on_coordinator_frame(NodeId from, Ballot ballot);
   void on_implicit_promise(Ballot ballot);
 

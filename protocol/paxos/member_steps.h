@@ -23,8 +23,8 @@ bool is_same(const ListedMember& a, const ListedMember& b);
 struct MachineStatus {
   NodeId id;
   DirectoryId directory;
-  // True for a member that votes, and for a newcomer that has never voted, has caught up with the
-  // log, and has answered under the current member list.
+  // For a member: true if it votes.  For a newcomer: true if it has never voted, has caught up with
+  // the log, and knew the current member list when it answered.
   bool ready = false;
   // True if the machine does not answer.  A member counts as silent after several election
   // timeouts.
@@ -50,9 +50,9 @@ struct MemberStep {
 };
 
 // Assigns an id to each newcomer in the goal that has none.  It picks the lowest id that no member
-// has ever had or, failing that, the free id that was used least.  It avoids used ids because a
-// removed member that is still running would receive the connections meant for the newcomer.
-// Returns false if there are too few free ids.
+// has ever had or, failing that, the free id that has been used least often.  It avoids used ids
+// because a removed member that is still running would receive the connections meant for the
+// newcomer.  Returns false if there are too few free ids.
 bool give_ids(MemberList& list);
 
 // Returns the next step from the list `now` towards its goal, for the coordinator `self`.  Silent
@@ -70,8 +70,8 @@ std::string missing_newcomer(const MemberList& now, const std::vector<MachineSta
 // Sets the incarnation numbers (which distinguish the data directories used under one id) in the
 // list `next` before it is written.  A joining member gets its first incarnation, and the number of
 // a leaving member is raised so that its directory can never vote again.  Both numbers are above
-// every number ever registered for that id.  `seen` holds the numbers that the coordinator has
-// heard of.
+// every number that a machine with that id has ever announced to the members.  `seen` holds the
+// numbers that the coordinator has heard of.
 void seal(MemberList& next, const MemberList& before, const Incarnations& seen);
 
 }  // namespace holdfast

@@ -1,8 +1,10 @@
 #pragma once
 
 // The proposer's side of Paxos (Lamport, "Paxos Made Simple", section 2.2), as straight-line code.
-// promise() is phase 1, write() is phase 2, and fill() repeats both until a position is learned.
-// The class also sends the status and fetch requests that recovery and catch-up need.
+// promise() is phase 1, write() is phase 2, and fill() repeats both until a position is *learned*,
+// which means that this replica knows its chosen value.  The class also sends the requests for
+// other members' statuses and learned values, which a member needs when it has lost its disk or has
+// fallen behind.
 //
 // An *explicit* promise is for one position, and an *implicit* promise is for all positions that
 // have no record.  An incarnation numbers the data directories of a member: it is 0 at first, and
@@ -41,7 +43,7 @@ struct PromiseOutcome {
   // For kRejected: the highest ballot in the rejections.
   Ballot ballot;
   // For kAccepted of an explicit promise: the vote with the highest ballot among the replies, if
-  // any.  For kLearned: the learned action.
+  // any.  For kLearned: the record with the chosen value.
   std::optional<Action> action;
   // For kAccepted of an implicit promise: the highest end of the log among the replies.
   Position end;
@@ -90,17 +92,17 @@ class Proposer {
   WriteOutcome write(Ballot ballot, Position position, const Value& value, Instant deadline);
 
   // Runs the last phase of an election, after every position up to `end` is learned.  kAccepted
-  // means that a quorum has durably recorded that votes with ballots below `ballot` at positions
-  // above `end` are void.  Call only from a fiber.
+  // means that a quorum has durably recorded `ballot` and `end`.  From then on, proposers disregard
+  // any vote above `end` that has a lower ballot.  Call only from a fiber.
   PromiseOutcome settle(Ballot ballot, Position end, Instant deadline);
 
   // An additional condition on the members that accepted.  It is checked only once they form a
   // quorum.
   using Suffice = std::function<bool(const std::vector<NodeId>& accepted)>;
 
-  // Like settle(), but used before a new member list is written.  kAccepted means that a quorum
-  // which also satisfies `suffice` has every position up to `upto` on disk.  Call only from a
-  // fiber.
+  // Like settle(), but used before a new member list is written.  kAccepted means that a quorum has
+  // every position up to `upto` on disk, and that `suffice` returned true for those members.  Call
+  // only from a fiber.
   PromiseOutcome confirm(Ballot ballot, Position upto, const Suffice& suffice, Instant deadline);
 
   // Runs Paxos at `position` until this replica has learned the position or has truncated it.
@@ -112,8 +114,8 @@ class Proposer {
     NodeId member;
     BootNonce boot;
     Incarnation incarnation;
-    // The highest incarnation of the *asking* member that has told the answering member that it is
-    // about to vote.
+    // The answering member remembers which incarnations of the *asking* member have announced that
+    // they are about to vote.  This is the highest of them.
     Incarnation knows_voting;
     RecoverReply reply;
   };
@@ -122,7 +124,7 @@ class Proposer {
 
   // Selects which replies collect_statuses() accepts.
   enum class Witnesses : std::uint8_t {
-    kCounted,  // Apply the rule for votes, which ignores an outdated incarnation of a member.
+    kCounted,  // As for votes, ignore a reply from an outdated incarnation of a member.
     kAny,      // Also accept replies from members for which a higher incarnation is known.
   };
 

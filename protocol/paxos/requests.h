@@ -18,8 +18,9 @@
 
 namespace holdfast {
 
-// The sender of a reply: its member id, its boot and its incarnation.  `knows_voting` is the
-// highest incarnation of the *requesting* member that the sender knows to have announced that it
+// The sender of a reply: its member id, the random number that identifies the current run of its
+// process (`boot`), and its incarnation.  `knows_voting` is about the *requesting* member: it is
+// the highest incarnation of that member which, as far as the sender knows, has announced that it
 // will vote.
 struct ReplySender {
   NodeId node;
@@ -29,7 +30,8 @@ struct ReplySender {
 };
 
 // The requests that this process has opened and not yet closed.  A reply goes to the handler of its
-// own request or is dropped.  It is never counted for another request (docs/operate/mesos.md, D6).
+// own request or is dropped.  It is never counted for another request (difference D6 in
+// docs/operate/mesos.md).
 class Requests {
  public:
   using Sink = std::function<void(const ReplySender& from, Message& reply)>;
@@ -43,8 +45,8 @@ class Requests {
   explicit Requests(Tracer& tracer) : tracer_(tracer) {}
 
   // Opens a request.  `sink` is called for every reply until close().  A request without `ended`
-  // stays open when the member list changes, which suits requests for facts that are true under any
-  // list, such as learned values.
+  // stays open when the member list changes, which suits requests whose answers are true under any
+  // list, such as requests for chosen values.
   RequestId open(Sink sink, Forget forget, Ended ended = nullptr) {
     const RequestId id{++last_};
     open_.emplace(

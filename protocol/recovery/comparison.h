@@ -1,7 +1,7 @@
 #pragma once
 
-// Detects diverged logs: positions at which other members have learned a different value than this
-// member.
+// Detects diverged logs: positions at which other members have learned (recorded as chosen) a
+// different value than this member.
 //
 // The protocol prevents divergence as long as every disk keeps what was synced.  A disk that is
 // replaced by an older copy breaks that assumption, and this goes unnoticed while the members that
@@ -9,8 +9,8 @@
 // on.  So it is enough to compare the last few positions that both have, once for each new
 // coordinator.
 //
-// A member stops if its log differs and no quorum shares its version.  The other members continue,
-// and their version is the log from then on.
+// A member stops if its log differs and fewer than a quorum of members have the same values as it
+// has.  The other members continue, and their values are the log from then on.
 
 #include <vector>
 
@@ -39,7 +39,8 @@ class Comparison {
 
   Result compare_often(Position first, Position last);
   Result compare(Position first, Position last);
-  // Compares this member's actions, `own`, with the actions in the replies of the other members.
+  // Compares this member's log records, `own`, with the records in the replies of the other
+  // members.
   Result judge(const std::vector<Action>& own, const std::vector<FetchReply>& others);
 
   Proposer::Wiring w_;

@@ -5,12 +5,13 @@
 // q is the size of a quorum.
 //
 // A lost disk takes the member's promises and votes with it, so the member must return as a
-// different acceptor.  It takes a new *incarnation* number k, one above every number that q other
-// members know for it.  It votes only after these three stages:
+// different acceptor.  An *incarnation* number tells these acceptors apart.  The member asks q
+// other members for the highest number that they know for it, and takes the next number, k.  It
+// votes only after these three stages:
 //   1. Registration: q other VOTING members have made k durable, and so no longer count votes of
 //      its earlier incarnations.
-//   2. It has learned every position that those members may have voted on together with its
-//      earlier incarnations.
+//   2. It has learned the chosen value of every position at which those members may have voted
+//      together with its earlier incarnations.
 //   3. Confirmation: q other members have durably recorded that k is about to vote.  This
 //      distinguishes an incarnation that votes from one that was lost after it began to register.
 //
@@ -22,9 +23,9 @@
 //   RECOVERING -> VOTING      the three stages above are complete
 //   VOTING     -> RECOVERING  more than n - q others know a later incarnation that voted
 //
-// A VOTING member is *outnumbered* if another member knows a higher incarnation for its id.  If
-// q - 1 others know of no later incarnation that voted, the member keeps voting, under a new number
-// above all known ones.
+// A VOTING member is *outnumbered* if another member knows a higher incarnation for its id.  The
+// member then asks the others whether a later incarnation has voted.  If q - 1 of them know of
+// none, the member keeps voting, under a new number above all known ones.
 
 #include <cstddef>
 #include <cstdint>
@@ -102,9 +103,9 @@ class Recovery {
   using PeerStatus = Proposer::PeerStatus;
   using PeerStatuses = std::vector<PeerStatus>;
 
-  // Whether the data directory belongs to the latest incarnation of this member that may have
-  // voted, as opposed to being an old copy.  No later incarnation can arise while this process
-  // runs, so kYes stays true once it is established.
+  // Whether the data directory is current.  It is an old copy (kNo) if a later incarnation of this
+  // member may have voted.  No later incarnation can arise while this process runs, so kYes stays
+  // true once it is established.
   enum class Current : std::uint8_t { kUnknown, kYes, kNo };
 
   bool outnumbered() const;
@@ -148,15 +149,15 @@ class Recovery {
   // The version of the member list when the current attempt began.
   std::uint64_t version_ = 0;
   Current current_ = Current::kUnknown;
-  // True once q other members have confirmed, during this boot, that they know the incarnation
-  // under which this member votes.
+  // True once q other members have confirmed, since this process started, that they know the
+  // incarnation under which this member votes.
   bool announced_ = false;
   // The new incarnation under which an outnumbered member will keep voting once enough others have
   // registered it.
   Incarnation next_;
   RecoveryReport report_;
-  // If the member is outnumbered this many times in one boot, a second process must be using the
-  // same id, and the member stops.
+  // If the member is outnumbered this many times in one run of its process, a second process must
+  // be using the same id, and the member stops.
   static constexpr unsigned kOutnumberedMax = 8;
   unsigned outnumbered_times_ = 0;
 };

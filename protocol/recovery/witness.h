@@ -3,10 +3,10 @@
 // Detects, before a member votes, that its data directory was replaced by an older copy.
 //
 // Every voting member announces its *watermark*, which says how far its directory has advanced, and
-// the other members remember it.  A starting member asks the others for its remembered watermark,
-// and takes no part in the protocol until all have answered or NodeOptions::witness_deadline has
-// passed.  If a remembered watermark is ahead of the directory, the member recovers as if it had
-// lost its disk (docs/internals/protocol.md, 9.2).
+// the other members remember it.  A starting member asks the others which watermark they remember
+// for it.  It takes no part in the protocol until all have answered or
+// NodeOptions::witness_deadline has passed.  If a remembered watermark is ahead of the directory,
+// the member recovers as if it had lost its disk (docs/internals/protocol.md, 9.2).
 
 #include <optional>
 #include <set>
@@ -34,7 +34,7 @@ class Witness {
   // Run it in its own fiber.
   void announce();
 
-  // Call with every envelope from another member, whatever the version of its member list.  Returns
+  // Call with every message from another member, whatever the version of its member list.  Returns
   // true if the message was meant for this class and needs no further handling.
   bool hear(const Envelope& envelope);
 

@@ -6,15 +6,16 @@
 //
 // Nothing here waits, reads a clock, uses randomness or touches a disk, so the replica, the model
 // checker and a fuzzer can call the same code.  The caller has two obligations.  It must handle the
-// requests for one position one at a time.  And it may send a reply other than REJECT and IGNORED
-// only once all state from which the reply was computed is durable.
+// requests for one position one at a time.  And before it sends a reply, all state from which the
+// reply was computed must be durable.  Only the replies REJECT and IGNORED (which a replica without
+// a vote gives) may be sent earlier.
 //
-// The names are those of the Mesos log: a promise is phase 1, a write is phase 2, and a learned
-// value is one known to be chosen.  An implicit promise is a Paxos promise for all positions that
-// have no record yet.  To *settle* is the last phase of an election, in which acceptors store the
-// new coordinator's ballot and the end of its log (PromiseRequest::settles).  "PMS" is Lamport,
-// "Paxos Made Simple".  The differences from Mesos, D1, D4, D6 and D11, are listed in
-// docs/operate/mesos.md.
+// The names are those of the Apache Mesos replicated log: a promise is phase 1, a write is phase 2,
+// and a learned value is one known to be chosen.  An action is the acceptor's record for one
+// position.  An implicit promise is a Paxos promise for all positions that have no record yet.  To
+// *settle* is the last phase of an election, in which acceptors store the new coordinator's ballot
+// and the end of its log (PromiseRequest::settles).  "PMS" is Lamport, "Paxos Made Simple".  The
+// differences from Mesos, D1, D4, D6 and D11, are listed in docs/operate/mesos.md.
 
 #include <optional>
 
@@ -52,7 +53,7 @@ struct PromiseStep {
   PromiseReply reply;
   // The ballot of an implicit promise to persist.
   std::optional<Ballot> promised;
-  // The ballot and the end of a settling election, to persist.
+  // The ballot and the log end from a request to settle, to persist.
   std::optional<ChosenUpto> settled;
   // A record to persist.
   std::optional<Action> record;
@@ -71,10 +72,10 @@ struct WriteStep {
 // never reused (D4), so a request with the ballot already promised is a resend, and is answered
 // from the current state.
 //
-// A request to settle is also rejected if `view.overtaken` is set.  Accepting it means that every
-// later reply of this acceptor can carry the settled ballot and end, and that lower ballots are
-// rejected at every position (docs/internals/protocol.md, 4).  A request with `whole` set is
-// IGNORED by an acceptor that lacks an entry.
+// A request to settle is also rejected if `view.overtaken` is set.  After accepting it, the
+// acceptor can report the request's ballot and log end in every later reply, and rejects lower
+// ballots at every position (docs/internals/protocol.md, 4).  A request with `whole` set is IGNORED
+// by an acceptor that lacks an entry.
 [[nodiscard]] PromiseStep on_promise(const AcceptorView& view, const PromiseRequest& request);
 
 // Returns true if an acceptor with this status votes on writes.  If not, it answers every write

@@ -20,9 +20,9 @@ namespace holdfast {
 // A change is *staged* when it has been applied in memory and queued here.  All changes that are
 // staged while a batch is being synced form the next batch.
 //
-// Learned records can be staged *lazily*: they join the next batch, but do not start one.  They do
-// start a batch once there are many of them, because a replica that only learns would otherwise
-// keep the log in memory and forget it at a restart.
+// Learned records (those whose value is known to be chosen) can be staged *lazily*: they join the
+// next batch, but do not start one.  They do start a batch once there are many of them, because a
+// replica that only learns would otherwise keep the log in memory and forget it at a restart.
 //
 // Records that a voting member fetches to catch up can be staged *apart*: they collect in a
 // separate buffer, to be written in large pieces, and so may miss several batches.  Only learned
@@ -107,13 +107,13 @@ class CommitQueue {
  private:
   struct Job {
     WriteBatch batch;
-    // The records that were staged apart.  They are written after `batch`, because `batch` may only
-    // mark earlier votes as learned, and the store records such marks in the same range of
-    // positions as these records.
+    // The records that were staged apart.  They are written after `batch`.  The reason is that
+    // `batch` may do no more than mark earlier votes as learned, and the store keeps such marks in
+    // the same range of positions as these records.
     WriteBatch apart;
     std::optional<StoreError> error;
-    // True once the store has written the batch.  The canary (a deliberately faulty disk in tests)
-    // reports completion before that, and then the job still needs the batch.
+    // True once the store has written the batch.  A deliberately faulty disk in tests reports
+    // completion before that, so the batch's memory may be reused only if this is true.
     bool written = false;
   };
 
@@ -157,8 +157,8 @@ class CommitQueue {
   bool wanted_ = false;
   bool in_flight_ = false;
   bool dead_ = false;
-  // The number of the batch that is being collected.  The batch being written, if any, is next_ -
-  // 1.
+  // The number of the batch that is being collected.  The batch being written, if any, has the
+  // number before it.
   Sequence next_ = 1;
   Sequence durable_ = 0;
   // The delayed effects, in the order of their batch numbers.

@@ -25,7 +25,8 @@ class DurableWatermark {
   // Updates the watermark after `durable` has been written to the disk.
   void raise(const WriteBatch& durable);
 
-  // Empty while the status on the disk is not VOTING.
+  // Returns the watermark, or nullopt while the disk does not record the replica as a voting
+  // member.
   const std::optional<Watermark>& value() const { return watermark_; }
 
   // Notified each time the watermark rises.

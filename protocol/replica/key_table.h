@@ -12,12 +12,13 @@
 
 namespace holdfast {
 
-// Remembers at least the keys in the `positions` highest positions added, in whatever order they
-// are added.  An older key is remembered until its slot is needed.  Once the first key is added,
-// the table occupies 40 to 56 bytes for each of the `positions`.  Every call takes constant time.
+// With N as the constructor's argument `positions`, the table remembers at least the keys of the
+// last N log positions, counted back from the highest position added.  The order of the add() calls
+// does not matter.  An older key is remembered until its slot is needed.  Once the first key is
+// added, the table occupies 40 * N to 56 * N bytes.  Every call takes constant time.
 //
-// Only learned entries are added, so replicas that have learned the same entries have the same
-// keys.
+// Only learned entries (those known to be chosen) are added, so replicas that have learned the same
+// entries have the same keys.
 class KeyTable {
  public:
   // Requires: 1 <= positions <= 2^30.

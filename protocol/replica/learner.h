@@ -1,7 +1,9 @@
 #pragma once
 
 // The learner's side of Paxos, as pure functions: they decide what a replica does when it is told
-// that a value is chosen.  `begin` is the first position of the log that is not truncated.
+// that a value is chosen.  `begin` is the first position of the log that is not truncated.  An
+// *action* is a replica's record for one position, and it is *learned* once its value is known to
+// be chosen.
 
 #include <cstdint>
 #include <optional>
@@ -18,10 +20,10 @@ struct LearnerView {
 
 enum class LearnStep : std::uint8_t {
   // Drop the action, because its position is truncated.  Storing it would bring back a deleted
-  // record (docs/operate/mesos.md, D10).
+  // record (difference D10 in docs/operate/mesos.md).
   kDrop,
   kKnown,  // Do nothing, because the position is already learned, and a chosen value never changes.
-  kStore,  // Learn the action.  Writing it to disk may wait for the next commit.
+  kStore,  // Learn the action.  It may be written later, with the next batch of disk writes.
   // Like kStore, but the action truncates the log.  It must be durable before the new `begin`
   // becomes visible.
   kStoreBegin,

@@ -48,7 +48,7 @@ class LogImage {
   std::optional<Position> end() const { return end_; }
 
   // Returns the end that the acceptor reports in its replies.  An empty log reports 0, so that the
-  // first coordinator fills position 0 with a NOP.
+  // first coordinator writes a no-op at position 0.
   Position voting_end() const { return end_.value_or(Position{0}); }
 
   bool learned(Position p) const { return learned_.contains(p); }
@@ -85,7 +85,7 @@ class LogImage {
   // Stores a promise or a vote.  Requires: the record is not learned, and record.position >= begin.
   void put(const Action& record);
 
-  // Stores a learned action.  Requires: action.learned, action.position >= begin, and the position
+  // Stores a learned record.  Requires: action.learned, action.position >= begin, and the position
   // is not learned yet.
   void learn(const Action& action);
 

@@ -1,8 +1,9 @@
 #pragma once
 
 // Helps to explain a mismatch of member lists to an operator.  Data directories and messages
-// identify a member list only by its digest (Membership::digest).  This code finds the list behind
-// a digest by trying lists similar to a known one, which usually works for an edited configuration.
+// identify a member list only by its digest (Membership::digest).  find_members() finds the list
+// that has a given digest by trying lists similar to a known one.  That usually succeeds if the
+// mismatch comes from an edit of the configuration file.
 
 #include <cstdint>
 #include <optional>

@@ -22,8 +22,8 @@ namespace holdfast {
 
 // Selects what starts an election.  All members of a log must use the same value.
 enum class Elections : std::uint8_t {
-  kByApplication,  // The application on the member does, by calling Log::Writer::start().
-  kByElector,      // The member does so automatically (protocol/paxos/elector.h).
+  kByApplication,  // The application starts elections, by calling Log::Writer::start().
+  kByElector,      // The member starts them automatically (protocol/paxos/elector.h).
 };
 
 // Whether members with empty data directories may initialise a new log without an operator's
@@ -44,11 +44,12 @@ struct NodeOptions {
   std::uint64_t cluster = 1;
   std::uint64_t log = 1;
   NodeId self;
-  // The members that founded the log.
+  // The members with which the log was first configured.
   Membership membership{{NodeId{1}}};
-  // True if this machine is not one of the founders.  A newcomer keeps up with the log, and votes
-  // once a membership change adds it.  `self` may be 0: the machine then learns its id when it is
-  // about to join (Node::Callbacks::invited), and must be restarted with that id.
+  // True if this machine is a newcomer, which means that it is not in `membership`.  A newcomer
+  // keeps up with the log, and votes once a membership change adds it.  `self` may be 0: the
+  // machine then learns its id when it is about to join (Node::Callbacks::invited), and must be
+  // restarted with that id.
   bool newcomer = false;
   // The addresses at which other machines, clients, browsers and gRPC clients reach this machine.
   // A newcomer must set `address`.
@@ -99,8 +100,8 @@ struct NodeOptions {
   std::size_t fetches_in_flight = 4;
 
   // A voting member that catches up buffers this many bytes of fetched entries, and writes them as
-  // one separate batch (WriteBatch::apart).  With 0, fetched entries are written together with the
-  // member's votes as they arrive.
+  // one separate batch (WriteBatch::apart).  With 0, fetched entries are written as soon as they
+  // arrive, in the same batches as the member's votes.
   std::size_t fetched_apart_bytes = 0;
 
   // The maximum number of listeners (machines without a vote) that receive the log directly from
@@ -110,9 +111,9 @@ struct NodeOptions {
   // The maximum number of missing positions for which a proposer runs Paxos in parallel.
   std::size_t fills_in_flight = 8;
 
-  // With kOn, an EMPTY member becomes VOTING by itself once every member reports that it is EMPTY.
-  // With kOff, an operator must initialise the log on every member, so the loss of all disks at
-  // once is never mistaken for a first start.
+  // With kOn, a member with an empty data directory starts to vote by itself once every member
+  // reports an empty directory.  With kOff, an operator must initialise the log on every member, so
+  // the loss of all disks at once is never mistaken for a first start.
   AutoInitialise auto_initialise = AutoInitialise::kOff;
 
   Comparisons comparisons = Comparisons::kOff;
@@ -138,7 +139,8 @@ struct NodeOptions {
   // The maximum number of records that one disk job deletes after a truncation.
   std::size_t erase_records_max = 256;
 
-  // The number of ballot rounds that one disk write reserves.
+  // A member records on disk which ballot rounds (the counters in its ballots) it may have used, so
+  // that it never reuses one after a restart.  One disk write reserves this many rounds.
   std::uint64_t rounds_per_reservation = 16;
 
   // The maximum number of requests for which a replica reads from its disk at the same time.
@@ -148,11 +150,12 @@ struct NodeOptions {
   Elections elections = Elections::kByApplication;
 
   // Used only with Elections::kByElector.  The coordinator sends a heartbeat every
-  // `heartbeat_interval`.  A member that hears no coordinator for `election_timeout`, counted in
-  // whole intervals, runs for coordinator after a further random wait of up to `election_timeout`.
-  // If its connection to the coordinator has ended, it waits only up to an eighth of the timeout.
-  // The timeout must be much longer than a round trip, and than any pause of a process that should
-  // not cause a change of coordinator.
+  // `heartbeat_interval`.  A member suspects a failure when it hears no coordinator for
+  // `election_timeout`, counted in whole intervals.  It then waits for a random time of up to
+  // `election_timeout`, and starts an election.  If its connection to the coordinator has ended, it
+  // waits only up to an eighth of the timeout.  The timeout must be much longer than a round trip.
+  // It must also be much longer than any process pause that the cluster should tolerate without
+  // changing its coordinator.
   Duration heartbeat_interval = Duration::milliseconds(100);
   Duration election_timeout = Duration::seconds(1);
 
@@ -168,12 +171,12 @@ struct NodeOptions {
   // are valid.
   std::string invalid() const;
 
-  // Returns the options that a member actually runs with if its configuration file gives these
-  // options: `key_positions` is fixed at its maximum.  Configuration files may differ between
-  // members, so no setting in them may affect the meaning of the log.
+  // Returns a copy of these options with `key_positions` at its maximum.  A member that is started
+  // from a configuration file runs with this copy.  Configuration files may differ between members,
+  // so no setting in them may affect the meaning of the log.
   NodeOptions as_deployed() const;
 
-  // settings() returns the catalogue of all fields that can be set by name.  It is defined in
+  // settings() returns a description of all fields that can be set by name.  It is defined in
   // options.cc.
   struct Setting;
   static std::span<const Setting> settings();

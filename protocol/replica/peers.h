@@ -4,7 +4,9 @@
 // them.
 //
 // An incarnation numbers the data directories of a member: it is 0 at first, and rises when the
-// member replaces a lost disk.
+// member replaces a lost disk.  The member then *registers* the new number with the other members.
+// A *boot* is one run of a member's process.  A *frame* is an encoded Envelope, which is a message
+// with its header fields.
 
 #include <cstdint>
 #include <functional>
@@ -49,8 +51,8 @@ class Peers {
   void set_incarnation(Incarnation incarnation) { incarnation_ = incarnation; }
 
   // Sets the incarnations that members have registered with this member.  They are sent in every
-  // envelope, except for numbers of removed members that the current member list already contains.
-  // Call this again whenever the member list changes.
+  // envelope.  The number of a removed member is left out if the current member list already
+  // records that number.  Call this again whenever the member list changes.
   void set_known(const Incarnations& known);
 
   // Returns the highest incarnation of each member that this process has heard of from any source.
@@ -85,11 +87,11 @@ class Peers {
   // that list.
   void settle_lists(const Envelope& envelope);
 
-  // Decodes and checks a frame.  Records a coverage point and returns nullopt if the frame is
-  // damaged, belongs to another log, does not come from another member, replies to an earlier boot
-  // of this member, or is a vote of an outdated incarnation (whose sender is then told that it is
-  // outdated).  A RecoverReply of an outdated incarnation is returned nevertheless, so the code
-  // that requested it must check counts().
+  // Decodes and checks a frame.  Returns nullopt, and reports the reason to the tracer, if the
+  // frame is damaged, belongs to another log, does not come from another member, replies to an
+  // earlier boot of this member, or is a vote of an outdated incarnation (whose sender is then told
+  // that it is outdated).  A RecoverReply (a member's status) from an outdated incarnation is
+  // returned nevertheless, so the code that requested it must check counts().
   std::optional<Envelope> accept(const Frame& frame);
 
   // Hashes all state that affects future behaviour, so that the model checker can compare states.

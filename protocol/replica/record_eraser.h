@@ -34,26 +34,26 @@ class RecordEraser {
 
   explicit RecordEraser(Wiring wiring);
 
-  // Starts the fiber that deletes records.  Call it once, after the image is restored.  `first` is
-  // the lowest position that the store holds, if it holds any.
+  // Starts the fiber that deletes records.  Call it once, after Wiring::image has been loaded from
+  // the store.  `first` is the lowest position that the store holds, if it holds any.
   void start(std::optional<Position> first);
 
   // Reports that `begin` is the durable beginning of the log, so the records below it may be
   // deleted.
   void erase_below(const Begin& begin);
 
-  // Hashes all state that affects future behaviour (protocol/node_state.cc).
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
  private:
   void run();
 
   const Wiring wiring_;
-  // The records below this position are garbage.
+  // The records below this position are truncated, and are to be deleted.
   Position bound_;
-  // True if the store may still hold garbage that no disk job is deleting yet.
+  // True if the store may still hold truncated records that no disk job is deleting yet.
   bool is_pending_ = false;
-  // Wakes the fiber when there is more garbage, and when a disk job ends.
+  // Wakes the fiber when more records are truncated, and when a disk job ends.
   Event wake_;
 };
 

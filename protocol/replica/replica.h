@@ -10,11 +10,16 @@
 //   fetch             -             nothing, because a learned entry never changes
 //   recover           -             all earlier changes, and the incarnation that it registers
 //
-// That a position is learned is written with a later commit.  The exceptions are a TRUNCATE and a
-// tombstone, which are synced before the beginning of the log moves.
+// A position is *learned* when the replica knows its chosen value.  Changes are first *staged*
+// (applied in memory and queued), and then written and synced in batches called *commits*.  A
+// learned record may wait for a later commit.  The exception is a record that truncates the log,
+// which is synced before the beginning of the log moves.
 //
-// A request is served within the step that delivered it.  If it needs a record that is only on the
-// disk, a fiber reads that record first.
+// An *incarnation* numbers the data directories of a member.  After losing its disk, a member
+// *registers* a higher incarnation with the other members.
+//
+// A request is served within the *step* (one run of the node's event handler) that delivered it.
+// If it needs a record that is only on the disk, a fiber reads that record first.
 
 #include <cstdint>
 #include <functional>
@@ -96,8 +101,9 @@ class Replica {
   void on_recover(const Asker& asker, const RecoverRequest& request);
 
   // on_learned() and on_chosen() handle notices, which get no reply.  The source is kTold if
-  // another member sent the entry unasked.  It is kFetched if a catch-up of this member fetched the
-  // entry; that catch-up must call end_catch_up() when it is over.
+  // another member sent the entry unasked.  It is kFetched if this member's CatchUp
+  // (protocol/paxos/catchup.h) fetched the entry; CatchUp must call end_catch_up() when it has
+  // finished.
   enum class Source : std::uint8_t { kTold, kFetched };
   void on_learned(const Action& action, Source source = Source::kTold);
   void on_chosen(const ChosenUpto& chosen);
@@ -107,7 +113,8 @@ class Replica {
   void on_truncated(const Begin& begin);
 
   // Stores the digest of the log's founding members, which another machine of this log has sent.  A
-  // newcomer needs this, because its configuration may not name the founders.
+  // newcomer (a machine that joins an existing log) needs this, because its configuration may not
+  // name the founders.
   void hear_founders(std::uint64_t digest) { membership_.hear_founders(digest); }
 
   // Puts `list` into effect at once, if it is newer than the present list.  No reply that counts
@@ -118,8 +125,8 @@ class Replica {
   // without a vote (Metadata::upstreams).
   void keep_upstreams(std::vector<std::string> upstreams);
 
-  // Stores the watermarks of the other members (Metadata::watermarks).  Does nothing if the
-  // directory's format has no place for them.
+  // Stores the watermarks of the other members, which say how far their disks have advanced
+  // (Metadata::watermarks).  Does nothing if the directory's format has no place for them.
   void keep_watermarks(const Watermarks& watermarks);
 
   // The watermark of this replica's disk, which says how far its durable contents have advanced
@@ -144,7 +151,7 @@ class Replica {
   // True if knows() holds for every position up to and including `p`.
   bool knows_all_to(Position p, Losses losses) const;
 
-  // Hashes all state that affects future behaviour (protocol/node_state.cc).
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
   // True while a record that moves the beginning of the log is being written.  Until it is durable,
@@ -155,8 +162,8 @@ class Replica {
   // members (protocol/recovery/comparison.h).
   void give_up(Position parted);
 
-  // True if more than NodeOptions::unwritten_bytes_max waits for the disk.  The member then ignores
-  // requests from other members that would add to it.
+  // True if more than NodeOptions::unwritten_bytes_max bytes are waiting to be written.  The member
+  // then ignores those requests from other members that would need further writes.
   bool overloaded() const { return unwritten_bytes() > options_.unwritten_bytes_max; }
 
   std::size_t unwritten_bytes() const { return commits_.waiting_bytes(); }
@@ -181,8 +188,8 @@ class Replica {
 
   LearnedRange read_learned(Position from, Position to, std::size_t bytes_max);
 
-  // Blocks the calling fiber while too much waits for the disk, so that a catch-up does not collect
-  // the whole log in memory.  Returns false if `deadline` passes first.
+  // Blocks the calling fiber while too many bytes are waiting to be written, so that a catch-up
+  // does not collect the whole log in memory.  Returns false if `deadline` passes first.
   bool make_room(Instant deadline);
 
   // Reports that a catch-up is over.  The entries that it fetched are written with the next commit.
@@ -191,8 +198,9 @@ class Replica {
   // Writes the learned entries to the disk now, instead of waiting for the next commit.
   void write_learned() { commits_.hurry(); }
 
-  // Blocks the calling fiber until it is durable that all ballot rounds up to `round` are used, so
-  // that no restart can use them again.
+  // Durably marks all ballot rounds (the counters in ballots) up to `round` as used, so that the
+  // member cannot use them again after a restart.  Blocks the calling fiber until the mark is on
+  // disk.
   void reserve_rounds(std::uint64_t round);
 
   // The following functions change the replica's status (docs/internals/protocol.md, 9).  Each
@@ -205,8 +213,8 @@ class Replica {
   // Starts or restarts recovery, with `incarnation` as the directory's incarnation number.
   // Requires: `incarnation` is not below the present one.
   void become_recovering(Incarnation incarnation);
-  // Handles the discovery that the directory is an older copy.  The replica starts to recover, and
-  // never votes under its present incarnation again.
+  // Handles the discovery that the directory was replaced by an older copy of itself.  The replica
+  // starts to recover, and never votes under its present incarnation again.
   void disown();
   // Gives a VOTING replica that has lost no data a higher incarnation, which the other members have
   // already registered.

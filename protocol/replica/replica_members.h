@@ -17,7 +17,7 @@ namespace holdfast {
 
 class ReplicaMembers {
  public:
-  // The references must outlive this object.  Only the metadata of the log image is used.
+  // The references must outlive this object.  Only the metadata of `image` is used.
   struct Wiring {
     const NodeOptions& options;
     Ports ports;
@@ -30,13 +30,13 @@ class ReplicaMembers {
   explicit ReplicaMembers(const Wiring& wiring);
 
   // has_membership() returns true if this data directory votes under its member id, or may do so
-  // after a recovery.  Replica has functions with the same names as these two, and describes them
-  // in full.
+  // after a recovery.  hear_founders() stores the digest of the log's initial member list, which
+  // another machine has sent.
   bool has_membership() const;
   void hear_founders(std::uint64_t digest);
 
-  // Puts a chosen list into effect, and stages it for the disk.  Returns false, and does nothing,
-  // if the list is null, is not newer than the present one, or belongs to another log.
+  // Puts a chosen list into effect, and queues it to be written to disk.  Returns false, and does
+  // nothing, if the list is null, is not newer than the present one, or belongs to another log.
   bool take_over(const MemberListPtr& list);
 
   // True if this data directory has never voted, and the present member list names exactly this
@@ -49,9 +49,9 @@ class ReplicaMembers {
   // Returns a new random id for a data directory; never zero.
   DirectoryId draw_directory();
 
-  // These write a trace event for the judges of a test: the replica's status, the present member
-  // list, and the incarnation (the number of the data directory) that the replica knows for each
-  // member.
+  // These functions write trace events, which tests use to check invariants.  The events hold,
+  // respectively, the replica's status, the present member list, and the incarnation (the number of
+  // the data directory) that the replica knows for each member.
   void record_status();
   void record_list();
   void record_known();

@@ -29,7 +29,8 @@ class ToyStore final : public ReplicaStore {
  public:
   explicit ToyStore(ToyImage& image) : image_(image) {}
 
-  // Writes `batch` directly, as the operator's command that initialises a member does.
+  // Stores `batch` without adding it to ToyImage::batches, and ignores ToyImage::fail_write.  Tests
+  // use this to initialise a member's disk.
   void seed(const WriteBatch& batch) { apply(batch); }
 
   StoreResult<Restored> open() override {

@@ -4,9 +4,11 @@
 // them before the change starts.  A wrong address in the list cuts a member off, and the cluster
 // may then lack the quorum that it needs to correct the address.
 //
-// The machine that is added or moved must answer at its member address and at its client address.
-// In some networks members cannot reach client addresses at all.  So if no other member answers at
-// its client address either, it is enough that the machine's own configuration names the address.
+// The machine that is added or moved must answer at both of its addresses: the one for other
+// members and the one for clients.  In some networks members cannot reach client addresses at all.
+// The guard assumes such a network if none of the other members can be reached at their client
+// addresses either.  It then accepts the client address if the machine's own configuration names
+// that address.
 
 #include <cstdint>
 #include <functional>
@@ -32,15 +34,15 @@ class AddressGuard {
   ~AddressGuard();
 
   // Passes the request on to `next`, unless it is a change of members with an address that fails
-  // the check.  Such a change is answered with kNewcomerWaits if no machine answered at the address
-  // in time, and with kChangeRefused if the wrong machine answered.
+  // the check.  Such a change is answered with the error kNewcomerWaits if no machine answered at
+  // the address in time, and with kChangeRefused if the wrong machine answered.
   void handle(Request request, Dispatcher::Reply reply);
 
  private:
   class Check;
 
-  // Wraps `reply`, so that a member list in the response says which address a running check is
-  // waiting for.
+  // Wraps `reply`.  If the response lists the members while a check is in progress, the wrapper
+  // adds which address the check is waiting for.
   Dispatcher::Reply with_check_status(Dispatcher::Reply reply) const;
 
   const Node& node_;

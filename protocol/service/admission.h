@@ -21,7 +21,8 @@ class Admission {
   using Reply = std::function<void(Response)>;
   using Handle = std::function<void(Request, Reply)>;
 
-  // `loop` and `journal` must outlive this object.  `next` receives the requests that are allowed.
+  // `loop` and `journal` (the log of messages for operators) must outlive this object.  `next`
+  // receives the requests that are allowed.
   Admission(Loop& loop, Journal& journal, std::optional<Roles> roles, Handle next);
 
   void handle(Request request, Reply reply);

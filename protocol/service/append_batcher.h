@@ -1,7 +1,7 @@
 #pragma once
 
-// Holds appends back for a moment, so that several of them share one frame and one disk sync.
-// BatchPolicy (batch_policy.h) decides how long the appends wait.
+// Holds appends back for a moment, so that several of them share one network message and one disk
+// sync.  BatchPolicy (batch_policy.h) decides how long the appends wait.
 
 #include <cstddef>
 #include <functional>

@@ -19,8 +19,9 @@ namespace holdfast::protocol_service {
 struct BallastSizes {
   std::uint64_t bytes = 32 << 20;
 
-  // The size of the ballast where the disk has room for it.  One LevelDB compaction copies up to
-  // five memtables, and needs space for the copies.
+  // The size of the ballast if the disk has enough room; otherwise its size is `bytes`.  The larger
+  // size helps because one compaction of the store, LevelDB, copies up to five memtables, and needs
+  // space for the copies.
   constexpr std::uint64_t bytes_max() const { return 2 * bytes; }
 
   // The ballast is deleted when fewer bytes than this are free.
@@ -36,8 +37,8 @@ class BallastKeeper {
   // Returns 0 or an errno.
   using Allocate = std::function<int(const std::string& path, std::uint64_t bytes)>;
 
-  // `files` and `journal` must outlive the keeper.  If an earlier process left a file at `path`,
-  // the keeper takes that file as its ballast.
+  // `files` and `journal` (the log of messages for operators) must outlive the keeper.  If an
+  // earlier process left a file at `path`, the keeper takes that file as its ballast.
   BallastKeeper(
       Files& files, Allocate allocate, std::string path, Journal& journal, BallastSizes sizes = {});
 
@@ -46,7 +47,8 @@ class BallastKeeper {
   // ballast is kept for votes and truncations.
   std::uint64_t balance(std::uint64_t free);
 
-  // Deletes the ballast, if there is one, of the data directory whose store contains `file`.
+  // Deletes the ballast of a data directory, if it has one.  `file` is the path of any file of the
+  // LevelDB store in that directory.
   static void give_up(Files& files, const std::string& file, BallastSizes sizes = {});
 
   bool is_there() const { return bytes_ > 0; }
@@ -61,7 +63,8 @@ class BallastKeeper {
   const BallastSizes sizes_;
   // The size of the ballast file; 0 if there is no such file.
   std::uint64_t bytes_;
-  // The bytes that this process freed by deleting the ballast, since the ballast last existed.
+  // The bytes that this process freed by deleting the ballast.  The count returns to 0 when the
+  // ballast is created again.
   std::uint64_t given_back_ = 0;
   // True if creating or deleting the file has failed.
   bool cannot_ = false;

@@ -1,11 +1,12 @@
 #pragma once
 
 // Decides how long appends wait for further appends, so that they can be written as one batch.  The
-// frame and the disk sync at each member cost about the same for one entry as for fifty.
+// network message and the disk sync at each member cost about the same for one entry as for fifty.
 //
-// Clients that were answered together send their next appends shortly after each other.  So a batch
-// waits until it has most of the appends that were recently in progress at once, but no longer than
-// those would take to arrive.  A single client never waits.
+// Clients that were answered together send their next appends shortly after each other.  So the
+// policy *expects* as many appends as were recently in progress at the same time.  A batch starts
+// when it has 70% of that number, or when it has waited for wait_max().  A single client that sends
+// one append at a time never waits.
 
 #include <algorithm>
 #include <array>
@@ -19,7 +20,7 @@ namespace holdfast::protocol_service {
 
 class BatchPolicy {
  public:
-  // A batch of this size never waits, because the cost of a frame and a sync is small for each of
+  // A batch of this size never waits, because the cost of a message and a sync is small for each of
   // its appends.
   static constexpr std::size_t kEnough = 64;
   static constexpr Duration kWaitMax = Duration::milliseconds(2);
@@ -45,9 +46,9 @@ class BatchPolicy {
  private:
   std::size_t expected() const { return std::ranges::max(most_); }
 
-  // The highest number given to note() since the last batch started, and in the two periods before.
-  // Three periods are kept because two groups of clients may take turns, so that one period does
-  // not show all clients.
+  // The highest number given to note() in each of the last three periods, newest first.  A period
+  // lasts from the start of one batch to the start of the next.  One period is not enough, because
+  // two groups of clients may take turns.
   std::array<std::size_t, 3> most_{};
 };
 

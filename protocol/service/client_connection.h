@@ -27,7 +27,8 @@ class ClientConnection {
     Dial dial;
     // Returns the client address of a member, or "" if that address is not known.
     std::function<std::string(NodeId)> address_of;
-    // The first message on each connection.  The connection fills in the receiver.
+    // The first message on each connection, which identifies both ends.  ClientConnection fills in
+    // the id of the receiver.
     Hello hello;
     Connection::Limits limits;
     // How long to wait for the other member to answer the hello.
@@ -57,7 +58,7 @@ class ClientConnection {
 
   // Returns true if the request was sent, and false if the send queue is full; try again later
   // then.  Returns an error if the other member could not accept the request, because the request
-  // is too large or too new for it.  Requires: is_up().
+  // is too large or needs a newer protocol version than that member has.  Requires: is_up().
   tl::expected<bool, Failed> send(const Request& request);
 
  private:

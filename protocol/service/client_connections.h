@@ -21,8 +21,9 @@
 namespace holdfast::protocol_service {
 
 struct ClientConnectionsOptions {
-  // The identity against which a client's hello (its first frame) is checked.  Its `party` must be
-  // kClient, and its `sender` must be this member.
+  // A client's first frame is a *hello*, which says which cluster and member the client wants to
+  // reach.  It is checked against this value.  Here `party` must be kClient, and `sender` must be
+  // this member.
   Hello hello;
   Connection::Limits limits{.frame_bytes_max = 2 << 20, .queue_bytes_max = 16 << 20};
   // A new connection is pending until it sends its hello, and is closed if that takes longer than
@@ -30,9 +31,8 @@ struct ClientConnectionsOptions {
   // oldest.
   Duration hello_deadline = Duration::seconds(5);
   std::size_t pending_max = 64;
-  // The maximum number of established connections.  Clients that only read never get the last
-  // eighth of them, because any member may become the coordinator, and writers must be able to
-  // reach it then.
+  // The maximum number of established connections.  Clients that only read may use at most seven
+  // eighths of them.  The rest is kept for writers, because any member may become the coordinator.
   std::size_t connections_max = 1024;
   // The maximum number of unanswered requests on one connection.  At this limit, the member stops
   // reading from that connection.
@@ -45,7 +45,7 @@ class ClientConnections {
   using Reply = std::function<void(const Response&)>;
   using Handle = std::function<void(Request, Reply)>;
 
-  // `loop` and `journal` must outlive this object.
+  // `loop` and `journal` (the log of messages for operators) must outlive this object.
   ClientConnections(Loop& loop, Journal& journal, ClientConnectionsOptions options, Handle handle);
   ~ClientConnections();
 
@@ -56,7 +56,8 @@ class ClientConnections {
   // be kHelloBytesMax.
   void accept(ConnectionPtr connection);
 
-  // From now on, new requests are answered with kStopping.  Requests in progress may still finish.
+  // After this call, new requests are answered with the error kStopping.  Requests in progress may
+  // still finish.
   void wind_down();
 
   // The number of requests that wait for their responses.
@@ -86,8 +87,8 @@ class ClientConnections {
   bool has_place_for(Caller& caller, const Request& request);
   void deliver(std::uint64_t number, const Response& response);
   void make_room_for_pending();
-  // Decides whether the connection with this number is accepted, given its hello.  After kWelcome
-  // the connection is established.
+  // Decides whether the connection with this number is accepted, given its hello.  If the result is
+  // kWelcome, the connection is established.
   Verdict admit(std::uint64_t number, const std::optional<Hello>& hello);
   void drop(std::uint64_t number);
 

@@ -23,7 +23,7 @@ namespace holdfast::protocol_service {
 
 class ClockReadings {
  public:
-  // The time that an entry gets is at most this many milliseconds behind the true time.
+  // The timestamp of a log entry is at most this many milliseconds behind the true time.
   static constexpr std::uint64_t kErrorMaxMs = 1000;
 
   // The steady clock and the wall clock of this machine, read at the same moment.
@@ -47,18 +47,18 @@ class ClockReadings {
   bool note(NodeId member, std::uint64_t shown_ms, Instant asked, Now now);
 
   // Discards the readings that can no longer be trusted, and returns the members that they came
-  // from.  A stored reading is advanced with this machine's steady clock.  If this machine's wall
-  // clock has moved by a different amount, the machine may have been suspended, and the reading
-  // would be wrong.
+  // from.  A stored reading is advanced with this machine's steady clock.  It is discarded if this
+  // machine's wall clock and steady clock have since moved by different amounts, because the
+  // machine may have been suspended.
   std::vector<NodeId> forget_outdated(Now now);
 
   // Returns the interval that contains the true time, or nothing if fewer than a quorum of
   // `members` have a reading.
   std::optional<Bounds> bounds(const Configuration& members, Now now) const;
 
-  // Returns the time for a new entry.  If the clocks disagree, it prefers a late time, because
-  // retention would remove an entry with an early time too soon.  If there are too few readings for
-  // bounds(), it returns the highest reading.
+  // Returns the timestamp for a new log entry.  If the clocks disagree, it prefers a late time,
+  // because old entries are deleted by age, and an entry with an early time would be deleted too
+  // soon.  If there are too few readings for bounds(), it returns the highest reading.
   std::uint64_t time_for_entry(const Configuration& members, Now now) const;
 
  private:
@@ -68,8 +68,8 @@ class ClockReadings {
     Now answered;
   };
 
-  // Returns, for each member with a reading and for this machine, the interval in which its clock
-  // is now.
+  // Returns, for each member with a reading and for this machine, an interval that contains the
+  // time which that clock shows at `now`.
   std::vector<Bounds> clocks_of(const Configuration& members, Now now) const;
 
   const NodeId self_;

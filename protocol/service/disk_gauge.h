@@ -17,18 +17,19 @@ namespace holdfast::protocol_service {
 
 class DiskGauge {
  public:
-  // Returns the bytes that this user may still write, or nothing if that cannot be determined.
+  // Returns the bytes that the process's user account may still write, or nothing if that cannot be
+  // determined.
   using FreeBytes = std::function<std::optional<std::uint64_t>()>;
 
-  // `loop` and `journal` must outlive the gauge.  Space is low when fewer than `reserve` bytes are
-  // free, so it is never low if `reserve` is 0.
+  // `loop` and `journal` (the log of messages for operators) must outlive the gauge.  Space is low
+  // when fewer than `reserve` bytes are free, so it is never low if `reserve` is 0.
   DiskGauge(Loop& loop, Journal& journal, std::uint64_t reserve, FreeBytes free_bytes);
 
   static constexpr Duration kSilence = Duration::seconds(5);
 
-  // Makes each check call `ask`, which returns how long the oldest unfinished commit has waited for
-  // the disk.  From `limit` on, the disk is reported as silent, which means that it does not
-  // respond.
+  // Makes each check call `ask`, which returns how long the oldest unfinished write has waited for
+  // the disk.  If that time reaches `limit`, the disk is reported as silent, which means that it
+  // does not respond.
   void watch_silence(std::function<Duration()> ask, Duration limit = kSilence) {
     ask_silence_ = std::move(ask);
     silence_limit_ = limit;

@@ -1,9 +1,12 @@
 #pragma once
 
-// Starts the requests of clients on a member's node, where RequestHandler answers each on a fiber.
-// The dispatcher limits the number of requests in progress, refuses those that the member cannot
-// serve at present, and starts the others in groups.  Appends first wait in an AppendBatcher, and
-// reads of future positions in WaitingReads.
+// Starts the requests of clients on a member's Node (protocol/node.h), where RequestHandler answers
+// each on a fiber.  The dispatcher limits the number of requests in progress, refuses those that
+// the member cannot serve at present, and starts the others in groups.  Appends first wait in an
+// AppendBatcher, and reads of future positions in WaitingReads.
+//
+// A *step* is one call into the node, which lasts until all of the node's fibers wait.  A position
+// is *learned* when this member knows its chosen value.
 
 #include <cstddef>
 #include <functional>
@@ -40,8 +43,8 @@ class Dispatcher {
     RequestHandler::Limits answers = {};
     // The maximum number of reads that wait for a position which is not learned yet.
     std::size_t awaiting_max = 4096;
-    // While this gauge reports low space and no other member can take over, appends are refused.
-    // Null if the disk is not watched.
+    // While this gauge reports low space and no other member can take over as coordinator, appends
+    // are refused.  Null if the disk is not watched.
     const DiskGauge* disk = nullptr;
     // These two are passed on to RequestHandler::Host, which describes them.
     std::vector<ListedMember> founders = {};
@@ -54,16 +57,18 @@ class Dispatcher {
 
     // Runs `body` as one step of the node.
     std::function<void(const Body& body)> step;
-    // Returns the members to which this one is connected, each with its wire version.
+    // Returns the members to which this one is connected, each with the version of the network
+    // protocol that it speaks.
     std::function<std::map<NodeId, std::uint16_t>()> connected;
-    // Writes starting requests to a recording.  If set, it is called inside the step that starts
-    // them, and must call `begin`.  It may be left empty.
+    // An optional hook that records the requests that are about to start, so that the member's run
+    // can be replayed.  It is called inside the step that starts them, and must call `begin`, which
+    // starts them.
     std::function<void(std::vector<StartingRequest>&,
                        std::optional<std::uint64_t> wanted_bytes,
                        const Body& begin)>
         record = {};
     // Returns the machine's wall clock in Unix milliseconds.  If it is left empty, entries get no
-    // time.
+    // timestamp.
     std::function<std::uint64_t()> wall_ms = {};
   };
 
@@ -95,9 +100,9 @@ class Dispatcher {
 
   bool has_times() const { return handler_.has_times(); }
 
-  // New entries get their time from this source, or from the machine's clock if no source is set.
-  // While the source returns nothing, a coordinator keeps appends waiting.  Call on_time() when the
-  // source may know the time again.
+  // New entries get their timestamp from this source, or from the machine's clock if no source is
+  // set.  While the source returns nothing, a coordinator keeps appends waiting.  Call on_time()
+  // when the source may know the time again.
   using TimeSource = std::function<std::optional<std::uint64_t>()>;
 
   void take_time_from(TimeSource source) { time_source_ = std::move(source); }
@@ -105,8 +110,8 @@ class Dispatcher {
   void on_time();
 
   // Handles a request, and calls `reply` once.  Must not be called inside a step.  All requests
-  // that arrive in one turn of the loop start in one step, so that their writes share a disk sync.
-  // Appends may wait a moment longer for further appends.
+  // that arrive in one iteration of the event loop start in one step, so that their writes share a
+  // disk sync.  Appends may wait a moment longer for further appends.
   void handle(Request request, Reply reply);
 
  private:
@@ -129,7 +134,7 @@ class Dispatcher {
   Log::Reader reader_;
   // The number of requests that have started or are queued to start, and are not answered yet.
   std::size_t requests_ = 0;
-  // The requests other than appends that start at the end of this turn of the loop.
+  // The requests other than appends that start at the end of this iteration of the event loop.
   std::vector<PendingRequest> queued_;
   bool turn_set_ = false;
   AppendBatcher batcher_;

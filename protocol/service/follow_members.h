@@ -13,7 +13,7 @@ std::vector<MemberAddress> listed_members(const Node& node);
 
 // Makes `mesh`, which manages the connections between members, connect to the members in the node's
 // present list.  A member without an address in the list is reached at its configured address.
-// Call this from the node's callbacks `opened`, `ready` and `members`.
+// Call this from the callbacks `opened`, `ready` and `members` of Node::Callbacks.
 void follow_members(const Node& node, Mesh& mesh);
 
 }  // namespace holdfast::protocol_service

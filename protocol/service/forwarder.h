@@ -4,13 +4,14 @@
 // redirects.
 //
 // Writes that succeed are in the log in the order in which they arrived here.  Three rules ensure
-// this: all writes go to one member at a time; the next member gets nothing until the previous one
-// has answered them all; and a refused write is sent again only if no later write may have been
-// written.  A write whose outcome is unknown is never sent again; its client decides what to do.  A
-// forwarded write is not forwarded a second time, so there are no cycles.
+// this: all writes go to one member at a time; when that target changes, the new target gets
+// nothing until the old one has answered all its writes; and a refused write is sent again only if
+// no later write may have been written.  A write whose outcome is unknown is never sent again; its
+// client decides what to do.  A forwarded write is not forwarded a second time, so there are no
+// cycles.
 //
-// A listener is not told who the coordinator is.  It tries the members in turn, and follows their
-// redirects.
+// A listener (a machine that keeps a copy of the log but does not vote) is not told who the
+// coordinator is.  It tries the members in turn, and follows their redirects.
 
 #include <cstddef>
 #include <cstdint>
@@ -41,8 +42,8 @@ class Forwarder {
   void handle(Request request, Dispatcher::Reply reply);
 
   // The coordinator grants a listener the rights of a member.  So a listener that does not check
-  // the roles of its clients must not write on their behalf.  While `checks_roles` returns false, a
-  // listener redirects such clients to the coordinator instead.
+  // the roles (access rights) of its clients must not write on their behalf.  While `checks_roles`
+  // returns false, a listener redirects writing clients to the coordinator instead.
   void set_role_check(std::function<bool()> checks_roles) {
     checks_roles_ = std::move(checks_roles);
   }
@@ -102,17 +103,18 @@ class Forwarder {
   // answered.
   bool is_refused_ = false;
   Instant resume_at_;
-  // The member to which writes go.  0 stands for this member's own dispatcher; its own id cannot
-  // serve for that, because the id of a removed member may belong to another machine.
+  // The member to which writes go.  0 stands for this member's own dispatcher.  This member's id is
+  // not used for that purpose: if this member was removed, its id may belong to another machine.
   NodeId target_;
   // On a listener, the member that is presumed to be the coordinator.
   NodeId guess_;
   std::unique_ptr<ClientConnection> connection_;
-  // When the target last responded, or when it was sent a write while none was unanswered.
+  // Since when the target has been silent: the time of its last response or, if later, the time at
+  // which it was sent a write while no other write was unanswered.
   Instant heard_at_;
-  // The same as `heard_at_`, but writes that have timed out here still count as unanswered.
-  // `responses_due_` is the number of responses that are outstanding on the connection in this
-  // sense.
+  // Like `heard_at_`, except that a write counts as unanswered until the target responds, even if
+  // the write has already timed out in this forwarder.  `responses_due_` is the number of such
+  // unanswered writes on the connection.
   Instant silent_since_;
   std::size_t responses_due_ = 0;
   // For the present series of failed attempts to connect: when the first and the last attempt

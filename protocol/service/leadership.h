@@ -1,8 +1,8 @@
 #pragma once
 
 // Decides where a client's write goes.  If this member is the coordinator, it writes itself;
-// otherwise it redirects the client to the coordinator.  This class starts no elections: the node's
-// elector does that.
+// otherwise it redirects the client to the coordinator.  This class starts no elections: class
+// Elector (protocol/paxos/elector.h) does that.
 
 #include <cstdint>
 #include <optional>
@@ -20,12 +20,12 @@ class Leadership {
 
   // Blocks the calling fiber until there is a coordinator, or until `deadline`.  Returns nothing if
   // this member is the coordinator, and otherwise the error for the client.  Blocked calls return
-  // in the order in which they were made, so that the appends of a stream keep their order across
-  // an election.
+  // in the order in which they were made, so that the pipelined appends of a client keep their
+  // order across an election.
   std::optional<Failed> lead(Instant deadline);
 
-  // Returns a writer for the present term.  Requires: lead() has succeeded for the request that
-  // will be written.
+  // Returns a writer for this member's present term as coordinator.  Requires: lead() has succeeded
+  // for the request that will be written.
   Log::Writer writer() { return node_.log().current_writer(); }
 
   // Blocks the calling fiber until this member knows of a coordinator.  Returns false if `deadline`

@@ -1,10 +1,11 @@
 #pragma once
 
 // Reads the wall clocks of the other members, through their client addresses, and gives the
-// dispatcher the time for new entries (docs/operate/retention.md, Clocks).
+// Dispatcher, which starts clients' appends, the timestamps for new log entries
+// (docs/operate/retention.md, Clocks).
 //
-// Once the log's entries carry times, every member does this, so that a newly elected coordinator
-// already has readings.
+// If the log's entries carry timestamps, every member reads the clocks, and not only the
+// coordinator.  This way a newly elected coordinator already has readings.
 
 #include <cstdint>
 #include <map>
@@ -61,11 +62,12 @@ class QuorumClock {
   const Duration interval_;
   ClockReadings readings_;
   std::map<NodeId, ClockRequest> requests_;
-  // The other members that either have a reading or were waited for long enough.  Unless the clocks
-  // of a quorum agree, appends wait until all other members are in this set.
+  // The other members whose clocks have been read, or for whose answers this member has stopped
+  // waiting.  Unless the clocks of a quorum agree, appends wait until all other members are in this
+  // set.
   std::set<NodeId> settled_;
-  // The number of timer ticks for which appends have waited.  Only ticks with a known coordinator
-  // count, because a quorum was up then.
+  // The number of timer ticks for which appends have waited.  A tick counts only while a
+  // coordinator is known, because only then is a quorum known to be running and able to answer.
   int ticks_waited_ = 0;
   // True while appends wait for readings, and the timer therefore ticks at a shorter interval.
   bool is_polling_fast_ = false;

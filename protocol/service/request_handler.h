@@ -1,8 +1,8 @@
 #pragma once
 
 // Computes a member's response to each client request, on a fiber of its node.  The response
-// depends only on the node, the request and what `Host` returns.  So replaying a recording gives
-// the same responses.
+// depends only on the node, the request and what `Host` returns.  So a replay of the member's
+// recorded inputs gives the same responses.
 
 #include <cstddef>
 #include <cstdint>
@@ -41,8 +41,8 @@ class RequestHandler {
   struct Limits {
     // The maximum number of reads in progress.  Each of them holds several entries in memory.
     std::size_t reads_max = 8;
-    // The response to a read holds about this many bytes of entries at most, but always at least
-    // one entry.
+    // The approximate limit on the bytes of entries in the response to a read.  The first entry is
+    // included even if it is larger.
     std::size_t page_bytes = 1 << 20;
     std::size_t page_positions = 4096;
   };
@@ -50,16 +50,17 @@ class RequestHandler {
   struct Host {
     // Returns the number of other members to which this member is connected.
     std::function<std::uint32_t()> connected;
-    // While disk space is low, returns the number of bytes that must be free.  Otherwise returns
-    // nothing.
+    // While disk space is low, returns the number of bytes that must be free for space to stop
+    // counting as low.  Otherwise returns nothing.
     std::function<std::optional<std::uint64_t>()> wanted_bytes;
     // Returns the state of the disk for status responses.  It may be left empty if the disk is not
     // watched.
     std::function<std::optional<DiskStatus>()> disk = {};
-    // The members that founded the log, with the addresses from this member's configuration.
+    // The *founders*, the members with which the log was first configured, with the addresses from
+    // this member's configuration.
     std::vector<ListedMember> founders = {};
-    // Adds to a status what only the process knows: its version, its certificate's expiry and its
-    // clock.  It may be left empty.
+    // Fills in the fields of a status response that the node does not know: the program's version,
+    // the expiry of its certificate, and the wall clock.  It may be left empty.
     std::function<void(MemberStatus&)> describe = {};
   };
 
@@ -70,7 +71,8 @@ class RequestHandler {
   // Must be called when this member becomes the coordinator or stops being it.
   void on_term() { leadership_.on_term(); }
 
-  // Starts a fiber for each request.  Must be called inside a step of the node.
+  // Starts a fiber for each request.  Must be called inside a step of the node, that is, while the
+  // node handles an event (see Node::act()).
   void begin(std::vector<StartingRequest> starting);
 
   MemberStatus status() const;

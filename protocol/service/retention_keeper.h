@@ -1,11 +1,11 @@
 #pragma once
 
-// Truncates the log according to its retention limits, while this member is the coordinator
-// (docs/operate/retention.md).
+// Truncates the log according to its retention limits (a maximum age and size), while this member
+// is the coordinator (docs/operate/retention.md).
 //
 // One wrong clock must not empty the log.  So the keeper owns a QuorumClock, which gives new
-// entries their times, and it removes entries for their age only by a time that the clocks of a
-// quorum have reached.
+// entries their timestamps.  The keeper removes an entry for its age only if the entry is too old
+// by the clocks of a quorum of members.
 
 #include <cstdint>
 #include <optional>

@@ -1,8 +1,8 @@
 #pragma once
 
-// Builds and connects the objects with which a member serves its clients.  holdfastd and the
-// simulator both use this class, so the simulator tests the wiring that runs in production.  Each
-// of the two supplies only its ports (Host) and its Settings.
+// Builds and connects the objects with which a member serves its clients.  The server program,
+// holdfastd, and the simulator both use this class, so the simulator tests the wiring that runs in
+// production.  Each of the two supplies only its access to the machine (Host) and its Settings.
 //
 // A request passes these objects in turn; each may answer it instead of passing it on:
 //
@@ -10,6 +10,9 @@
 //   AddressGuard    checks the addresses in a change of members
 //   Forwarder       sends a write to the coordinator, if the client asked for that
 //   Dispatcher      starts the request on the node
+//
+// A *step* is one call into the Node, which lasts until all of the node's fibers wait.  An
+// *endpoint* is a network address at which the member accepts clients.
 
 #include <cstddef>
 #include <cstdint>
@@ -44,7 +47,7 @@ class Server {
     Dial dial;
     // Returns the free space on the file system of the data directory.
     DiskGauge::FreeBytes free_bytes;
-    // Returns how long the oldest unfinished commit has been waiting for the disk.
+    // Returns how long the oldest unfinished write has been waiting for the disk.
     std::function<Duration()> commit_waits;
     // Calls Node::set_short_of_space() in a step of the node.
     std::function<void(bool)> set_short_of_space;
@@ -76,9 +79,10 @@ class Server {
     Duration call_deadline = ClientConnection::kCallDeadline;
     // The disk counts as nearly full when fewer bytes than this are free.
     std::uint64_t disk_reserve_bytes = 0;
-    // The disk counts as unresponsive when a commit has waited for this long.
+    // The disk counts as unresponsive when a write has waited for this long.
     Duration disk_silence = DiskGauge::kSilence;
-    // The time between two checks of the retention limits and of the members' clocks.
+    // The time between two checks of the retention limits (the log's maximum age and size) and of
+    // the members' clocks.
     Duration retention_interval = RetentionKeeper::kInterval;
     // Returns a member's client address as this member's configuration has it, or "" if it has
     // none.  This address is tried when the one in the member list does not answer.
@@ -99,7 +103,7 @@ class Server {
   // The host calls this when the member becomes the coordinator or stops being it.
   void on_term() { dispatcher_.on_term(); }
 
-  // The host calls this when the member has learned a position.
+  // The host calls this when the member has learned the chosen value of a position.
   void on_learned() { dispatcher_.on_learned(); }
 
   // Tells the node whether it should leave coordinating to another member, because its disk is
@@ -107,7 +111,7 @@ class Server {
   // the disk; the host calls it after each check of the certificates.
   void update_fitness();
 
-  // True if the member can serve clients.  This is what /readyz reports.
+  // True if the member can serve clients.  This is what the HTTP health check /readyz reports.
   bool is_ready() const;
 
   // Starts an orderly shutdown (shutdown.h).  Call it at most once, outside a step of the node.
@@ -121,7 +125,7 @@ class Server {
   // Replaces the roles, also for clients that are already connected.
   void set_roles(std::optional<Roles> roles) { admission_.set_roles(std::move(roles)); }
 
-  // The parts of the server, for status pages, metrics and judges.
+  // The parts of the server, for status pages, metrics and invariant checks in tests.
   const Dispatcher& dispatcher() const { return dispatcher_; }
 
   const DiskGauge& disk() const { return disk_; }

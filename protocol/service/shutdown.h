@@ -19,7 +19,8 @@ namespace holdfast::protocol_service {
 
 class Shutdown {
  public:
-  // Access to all endpoints at which clients connect, taken together.
+  // Functions that act on all of the member's endpoints (the network addresses at which clients
+  // connect) together.
   struct Endpoints {
     std::function<void(Request, Dispatcher::Reply)> handle;
     // Makes the endpoints refuse all new requests.
@@ -31,7 +32,8 @@ class Shutdown {
   // The references must outlive this object, and the node's fibers must end before it is destroyed.
   Shutdown(Loop& loop, const Node& node, const Dispatcher& dispatcher, Endpoints endpoints);
 
-  // Starts the shutdown.  Call it at most once, and not inside a step of the node.
+  // Starts the shutdown.  Call it at most once, and not from code that the node is running, such as
+  // a fiber or a callback.
   void begin();
 
   // True once the shutdown is complete and the process may exit.

@@ -17,7 +17,7 @@ namespace holdfast::protocol_service {
 
 struct LearnedLog {
   Position begin;
-  // The first position that is not learned.
+  // The first position whose chosen value this member does not know.
   Position end;
   // The stamp of the last entry that has one.
   Stamp last;
@@ -29,9 +29,10 @@ struct LearnedLog {
 // `since_ms`.
 ReadResult<Position> find_since(const LearnedLog& log, std::uint64_t since_ms);
 
-// plan_retention() computes what `retention` would remove at the Unix time `now_ms`.  If `now_ms`
-// is 0, no entry is removed for its age.  A truncation is due only when a limit is exceeded by
-// 1/kRetentionSlack, so that each truncation removes many entries.
+// plan_retention() computes which entries the limits in `retention` would remove at the Unix time
+// `now_ms`.  If `now_ms` is 0, no entry is removed for its age.  A truncation is due only when the
+// age or size limit is exceeded by 1/kRetentionSlack of that limit, so that each truncation removes
+// many entries.
 inline constexpr std::uint64_t kRetentionSlack = 64;
 ReadResult<RetentionReport> plan_retention(const LearnedLog& log,
                                            const Retention& retention,

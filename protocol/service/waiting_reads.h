@@ -1,7 +1,8 @@
 #pragma once
 
 // Keeps the reads that wait for a position which this member has not learned yet
-// (ReadRequest::await).  A read that waits here needs no fiber, and so no stack.
+// (ReadRequest::await).  A position is *learned* when the member knows its chosen value.  A read
+// that waits here needs no fiber, and so no stack.
 
 #include <cstddef>
 #include <functional>
@@ -31,13 +32,13 @@ class WaitingReads {
   // True if `request` is a read that awaits a position which is not learned yet.
   bool must_wait(const Request& request) const;
 
-  // Keeps the read until its position is learned.  The read is answered with kOverloaded if too
-  // many reads wait already, and with kNotCaughtUp if its timeout passes first.
-  // Requires: must_wait(read.request).
+  // Keeps the read until its position is learned.  The read is answered with the error kOverloaded
+  // if too many reads wait already, and with kNotCaughtUp if its timeout passes first.  Requires:
+  // must_wait(read.request).
   void add(PendingRequest read);
 
-  // Reports that the member has learned a position.  May be called inside a step of the node: the
-  // reads are resumed later, from the loop.
+  // Reports that the member has learned a position.  May be called while the Node is handling an
+  // event, because the reads are resumed later, from the event loop.
   void on_learned();
 
   std::size_t size() const { return reads_.size(); }

@@ -1,7 +1,7 @@
 #pragma once
 
-// Translates an operator's request to add, remove or move members into the member list that the
-// change should reach.
+// Translates an operator's request to add or remove members, or to change their addresses.  The
+// result is the member list that the log should have after the change.
 
 #include <string>
 #include <vector>

@@ -1,8 +1,9 @@
 #pragma once
 
-// For tests only: a cluster of members on minimal fake ports, with one thread and virtual time.  A
-// test may drop, hold, duplicate and release individual messages, and may stall disks.  All other
-// messages are delivered after one millisecond, in the order in which they were sent.
+// For tests only: a cluster of members with minimal fakes of the clock, network and disk, with one
+// thread and virtual time.  A test may drop or duplicate individual messages, may hold them back
+// and release them later, and may stall disks.  All other messages are delivered after one
+// millisecond, in the order in which they were sent.
 
 #include <cstdint>
 #include <deque>
@@ -58,8 +59,8 @@ struct Said {
 };
 
 // Collects the trace events of all members, and checks the essential safety property: no two
-// members learn different values for one position.  A tombstone (the marker of a truncated
-// position) matches any value.
+// members regard different values as chosen for one position.  A tombstone (the marker of a
+// truncated position) matches any value.
 class ToyTrace {
  public:
   std::vector<Said> said;
@@ -267,15 +268,17 @@ class Cluster {
       NodeId self_;
     };
 
-    // Connections to machines without a vote.  A machine's address is its id in decimal.  Rules do
-    // not apply to the frames on these connections, so the frames are always delivered.
+    // Connections to machines without a vote.  A machine's address is its id in decimal.
+    // Cluster::rule does not apply to the frames on these connections, so the frames are always
+    // delivered.
     class NonVoterPort final : public NonVoterNetwork {
      public:
       NonVoterPort(Cluster& cluster, NodeId self) : cluster_(cluster), self_(self) {}
 
       void call(ConnectionId line, const std::string& address) override {
         const auto to = static_cast<std::uint8_t>(std::stoi(address));
-        // The id of the connection at the receiving end, which must be unique and even.
+        // The id of the connection at the receiving end, which must be unique and, like the id of
+        // every incoming connection, even.
         const ConnectionId there{(std::uint64_t{self_.value} << 32 | line.value) << 1};
         if (to > cluster_.members_.size()) return;
         ends_[line] = {NodeId{to}, there};

@@ -21,8 +21,8 @@ using real::AppendStream;
 using real::Client;
 using real::ClientOptions;
 using real::ClientResult;
-// Picks a random machine to read from, so that many readers spread over all machines that have the
-// log.
+// Picks a random machine to read from, so that the load of many reading clients is spread over all
+// machines that have a copy of the log.
 using real::choose_reader;
 
 // Arguments and results of calls.

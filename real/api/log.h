@@ -1,8 +1,12 @@
 #pragma once
 
-// The public header for code that runs on the fibers of a member (docs/program/cpp.md).  It
-// provides Log::Reader and Log::Writer with their result types, Follower, and StateMachine with its
-// Host and OwnFiles.
+// The public header for code that runs on the fibers of a cluster member (docs/program/cpp.md).  It
+// provides:
+//   Log::Reader, Log::Writer   read the log and append to it; their result types are included
+//   Follower                   reads the log's entries in order as they arrive
+//   StateMachine               the base class of an application's replicated state
+//   Host                       what the member offers to a StateMachine
+//   OwnFiles                   files in which a StateMachine can keep its own data
 
 #include "protocol/fiber/event.h"
 #include "protocol/follower.h"

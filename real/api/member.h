@@ -18,11 +18,12 @@
 namespace holdfast {
 
 using real::ExitCode;
-// HostedMember runs a StateMachine; with Member alone you spawn the fibers yourself.
+// HostedMember is a member that runs your StateMachine (protocol/host.h).  Member is a member
+// without a state machine: your program starts its own fibers on it to read and write the log.
 using real::HostedMember;
 using real::Member;
 
-// The configuration file, which holdfastd reads as well.
+// The member's configuration file.  The stand-alone server, holdfastd, reads the same format.
 using real::Address;
 using real::Config;
 using real::ConfigError;

@@ -26,7 +26,8 @@ struct BackupHead {
   Position end;
   // When the backup was taken, in Unix seconds.
   std::uint64_t taken = 0;
-  // The log's retention limits and holds, or nullopt if the backup does not record them.
+  // The log's retention settings, or nullopt if the backup does not record them.  They consist of
+  // limits on age and size, and of *holds*: named positions from which on no entry is deleted.
   std::optional<Retention> retention{};
 
   bool operator==(const BackupHead&) const = default;
@@ -105,13 +106,14 @@ BackupResult<BackupSurvey> survey_backup(
     const std::string& file, const std::function<void(const BackupHead&, Position)>& at = nullptr);
 
 // Returns the retention limits and holds with which a cluster restored from this backup starts:
-// those of the backup, plus restored_hold() if there is an age limit.  If that hold cannot be
-// added, the age limit is dropped instead.
+// those of the backup, plus restored_hold() (protocol/service/wanted_retention.h) if there is an
+// age limit.  That hold stops the age limit from deleting the restored entries at once.  If that
+// hold cannot be added, the age limit is dropped instead.
 Retention restored_retention(const BackupHead& head);
 
 // Checks that `config` has the cluster id that this backup requires
-// (BackupSurvey::restored_cluster).  If not, fails with kForeign and a text that gives the required
-// id.  Reads the whole backup and changes nothing.
+// (BackupSurvey::restored_cluster).  If not, fails with StoreError::Kind::kForeign and a text that
+// gives the required id.  Reads the whole backup and changes nothing.
 StoreResult<void> check_restored_cluster(const std::string& file, const Config& config);
 StoreResult<void> check_restored_cluster(const std::string& file,
                                          const Config& config,
@@ -121,7 +123,7 @@ StoreResult<void> check_restored_cluster(const std::string& file,
 // original positions.  Fails with kForeign, and changes nothing, if the directory is not empty or
 // check_restored_cluster() rejects the cluster id.  After any other error the directory must be
 // removed.  Requires: config.self is set, and this member has never voted in the new cluster,
-// because its promises would be forgotten.
+// because its Paxos promises would be forgotten.
 StoreResult<void> restore(const std::string& file, const Config& config);
 
 // Like the overload above, but calls `at` twice for each entry: when it is checked and when it is
