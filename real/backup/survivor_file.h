@@ -1,8 +1,8 @@
 #pragma once
 
 // Writes and reads survivor files.  After a majority of members is lost, a survivor file holds
-// everything that one surviving data directory knows of the log (docs/operate/maintenance.md, A
-// majority is lost).
+// everything that one surviving data directory knows of the log (see "A majority is lost" in
+// docs/operate/maintenance.md).
 
 #include <cstdint>
 #include <memory>
@@ -17,9 +17,9 @@
 
 namespace holdfast::real {
 
-// Returns the founding members that the file `identity` of a data directory lists.  Returns an
-// empty vector if the file is missing, or if the listed members do not have the digest `digest`,
-// which can happen on a machine that joined later.
+// Returns the founding members (those with which the log began) that the file `identity` of a data
+// directory lists.  Returns an empty vector if the file is missing, or if the hash of the listed
+// members is not `digest`.  The hashes can differ on a machine that joined the cluster later.
 std::vector<NodeId> founders_in(const std::string& identity_file, std::uint64_t digest);
 
 class SurvivorWriter {

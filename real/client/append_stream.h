@@ -1,17 +1,17 @@
 #pragma once
 
-// Keeps many appends in flight, on one connection to the coordinator.
+// Keeps many appends in flight, on one connection to the coordinator (the cluster's leader).
 //
 //   AppendStream stream(options, Duration::seconds(10));
 //   stream.append("an entry", {client, 1}, [](const auto& position) { ... });
 //   while (stream.outstanding() > 0)
 //     stream.wait(Instant::never());
 //
-// An AppendStream belongs to one thread.  Every append has a unique key (docs/program/cpp.md,
-// Keys): if the connection breaks or the coordinator changes, the stream sends all outstanding
-// appends again, and the log holds each entry once.  If the coordinator is overloaded, the stream
-// retries with growing pauses.  Retried entries may be reordered; otherwise the log keeps the order
-// of the calls.
+// An AppendStream belongs to one thread.  Every append has a unique idempotency key (see "Keys" in
+// docs/program/cpp.md).  If the connection breaks or the coordinator changes, the stream sends all
+// outstanding appends again, and the log holds each entry once.  If the coordinator is overloaded,
+// the stream retries with growing pauses.  Retried entries may be reordered; otherwise the log
+// keeps the order of the calls.
 
 #include <cstdint>
 #include <functional>
@@ -65,7 +65,8 @@ class AppendStream {
   void connect();
   void transfer();
   void break_off(const std::string& why);
-  // Closes the socket if the queue has given up on the connection.
+  // Closes the socket if `queue_`, which tracks the appends and their timeouts, has decided to drop
+  // the connection.
   void follow_queue();
 
   OsRandom random_;

@@ -27,9 +27,9 @@ struct SocketAddress;
 // Use a ClientSocket on one thread only.  Deadlines refer to the clock of monotonic_now().
 class ClientSocket final : public Channel {
  public:
-  // Connects, with TLS if `tls` is set, and performs the handshake with `hello`.  Fails with
-  // kUnreachable if no server answered by `deadline`, and with kRefused if the handshake was
-  // rejected; the error text says why.
+  // Connects, with TLS if `tls` is set, and performs the client protocol's handshake, in which it
+  // sends `hello`.  Fails with kUnreachable if no server answered by `deadline`, and with kRefused
+  // if the handshake was rejected; the error text says why.
   static tl::expected<std::unique_ptr<ClientSocket>, Failed> open(const Address& to,
                                                                   const Hello& hello,
                                                                   Instant deadline,

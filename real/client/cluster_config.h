@@ -1,7 +1,7 @@
 #pragma once
 
 // The part of a configuration file that clients need to reach a cluster.  Members read the same
-// file, including further tables (real/config/config.h).
+// file, including further TOML tables (real/config/config.h).
 
 #include <cstdint>
 #include <optional>
@@ -40,7 +40,8 @@ struct ClusterConfig {
     // The member's addresses for other members and for clients.
     Address address;
     Address client_address;
-    // The address at which the member serves metrics, probes and the status page, if it has one.
+    // The address at which the member serves metrics, health checks and the status page, if it has
+    // one.
     std::optional<Address> http_address;
     // The address at which the member serves the gRPC API, if it has one.
     std::optional<Address> grpc_address = std::nullopt;
@@ -48,10 +49,10 @@ struct ClusterConfig {
 
   // The [tls] table.  All paths are absolute.
   struct Security {
-    // The certificate and key of this member or client, and the authority that signs the members'
-    // certificates.
+    // The certificate and key of this member or client, and the certificate authority that signs
+    // the members' certificates.
     TlsFiles files;
-    // The file of the authority that signs the clients' certificates.
+    // The file of the certificate authority that signs the clients' certificates.
     std::string client_authority;
     TlsMode mode = TlsMode::kRequire;
   };

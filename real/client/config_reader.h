@@ -1,7 +1,8 @@
 #pragma once
 
-// Reads the tables of a configuration file and collects all errors in them.  ConfigReader itself
-// reads the tables that a client needs; a derived class reads the additional tables of a member.
+// Reads the tables of a TOML configuration file and collects all errors in them.  ConfigReader
+// itself reads the tables that a client needs; a derived class reads the additional tables of a
+// member.
 
 #include <cstdint>
 #include <functional>

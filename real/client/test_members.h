@@ -22,8 +22,9 @@
 namespace holdfast::real {
 
 inline constexpr Duration kPatience = Duration::seconds(5);
-// The value of ClientOptions::silence for tests that expect this timeout to expire.  It is still
-// longer than a busy machine takes to answer.
+// The value of ClientOptions::silence, the timeout for a member that sends nothing, in tests that
+// expect this timeout to expire.  The value is short, but longer than a busy machine takes to
+// answer.
 inline constexpr Duration kSilence = Duration::milliseconds(250);
 
 // A fixture with three fake members, which run on a separate thread.  The test sets each member's

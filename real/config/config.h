@@ -33,13 +33,13 @@ struct Config {
   // The member that this file configures.  `self` is unset for a client's file, which has no
   // [member] table.
   struct Self {
-    // The member's id, or 0 for a machine that may join and has not been given an id yet
-    // (give_id()).
+    // The member's id, or 0 for a machine that may join the cluster later and has not been given an
+    // id yet (give_id()).
     NodeId id;
     // An absolute path.
     std::string data_directory;
     // The addresses at which others reach this machine.  They come from its [[members]] table or,
-    // for a machine that may join, from [member].
+    // for a machine that may join the cluster later, from [member].
     Member reached{};
 
     // The [listen] table: addresses to listen at instead of those in `reached`.
@@ -71,7 +71,7 @@ struct Config {
   // The options of the log's protocol.  They are complete only if `self` is set.
   NodeOptions node;
   std::size_t write_buffer_bytes = 8 << 20;
-  // Free space that a coordinator needs on its file system to accept appends.
+  // Free space that the coordinator (the leader) needs on its file system to accept appends.
   std::uint64_t disk_reserve_bytes = 64 << 20;
 
   // Settings that are valid but probably mistakes.
@@ -80,7 +80,8 @@ struct Config {
   // Returns the member with this id.  Requires: `id` is in `members`.
   const Member& member(NodeId id) const;
 
-  // Returns the entries of `members` that founded the log, converted to entries of a member list.
+  // Returns the entries of `members` for the members with which the log began, converted to
+  // ListedMember.
   std::vector<ListedMember> founders() const;
 
   // Sets this machine's id, which a joining machine learns from the cluster.  Requires: `self` is
@@ -94,8 +95,9 @@ struct Config {
   // Returns the largest frame that a member accepts from another member.  client_frame_bytes_max()
   // is the same limit for frames from clients.
   std::size_t member_frame_bytes_max() const;
-  // Returns how many bytes may be queued for sending to one member: enough for a full window of
-  // entries of the maximum size, but at least 64 MiB and at most 256 MiB.
+  // Returns how many bytes may be queued for sending to one member: enough for the most appends
+  // that may be in flight (NodeOptions::window), each of the maximum size.  The result is at least
+  // 64 MiB and at most 256 MiB.
   std::size_t member_queue_bytes_max() const;
   std::size_t client_frame_bytes_max() const;
 

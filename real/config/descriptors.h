@@ -12,11 +12,11 @@ namespace holdfast::real {
 std::uint64_t descriptor_limit();
 
 // Raises the soft limit to the hard limit.  Call it before LevelDB is first used, because LevelDB
-// derives its own budget from the limit at that time.
+// derives the number of files that it keeps open from the limit at that time.
 void raise_descriptor_limit();
 
 // The maximum number of simultaneous connections of each kind.  `strangers` limits the pending
-// connections, which have not completed their handshake.  In addition, the same number of refused
+// connections, which have not completed their handshake.  In addition, up to `strangers` refused
 // connections may stay open until they have been sent the refusal.
 struct ConnectionLimits {
   std::size_t clients = 0;

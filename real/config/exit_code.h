@@ -18,7 +18,7 @@ enum class ExitCode : int {
   kAddress = 9,    // cannot listen at a configured address
   kStorage = 10,   // the disk failed
   kDiskFull = 11,  // the disk is full
-  kConflict = 12,  // another member has learned a different value than this one
+  kConflict = 12,  // this member and another disagree on a chosen value
 };
 
 ExitCode exit_code_of(StoreError::Kind kind);

@@ -1,6 +1,7 @@
 #pragma once
 
-// Formats the [tunables] table of a configuration for people.
+// Formats the [tunables] table of a configuration file, which holds the protocol's tuning
+// parameters, as readable text.
 
 #include <cstdint>
 #include <string>

@@ -22,8 +22,9 @@ class Ballast : public BallastKeeper {
   // `journal` must outlive this object.
   Ballast(std::string path, Journal& journal);
 
-  // Deletes the ballast that belongs to `file`, like BallastKeeper::give_up(), but may be called
-  // from any thread.  On return the space is free, even if another thread did the deletion.
+  // Deletes the ballast of the data directory that contains `file`.  Unlike
+  // BallastKeeper::give_up(), it may be called from any thread.  On return the space is free, even
+  // if another thread did the deletion.
   static void give_up_for(const std::string& file);
 };
 

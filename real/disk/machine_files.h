@@ -8,8 +8,9 @@ namespace holdfast::real {
 
 // Returns the process-wide Files object, which is never destroyed.
 //
-// Background work runs on LevelDB's thread, which all databases of the process share.  That thread
-// gets a lower priority, because writing tables is less urgent than serving clients.
+// Background work (flushes and compactions) runs on LevelDB's thread, which all databases of the
+// process share.  That thread gets a lower priority, because writing tables is less urgent than
+// serving clients.
 Files& machine_files();
 
 }  // namespace holdfast::real

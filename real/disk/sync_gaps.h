@@ -1,8 +1,8 @@
 #pragma once
 
 // Schedules the writing of LevelDB tables into the gaps between syncs of the write-ahead log.
-// Right after such a sync the disk is idle, while the votes are sent and the next batch is
-// collected.
+// Right after such a sync the disk is idle, while the member sends its Paxos votes and collects the
+// next batch of writes.
 //
 // A sync waits until the disk has made all earlier writes durable, so a sync of the log also waits
 // for any piece of a table that was written before it.  A piece written in a gap is already durable
@@ -19,8 +19,9 @@ namespace holdfast::real {
 // All methods may be called from any thread.
 class SyncGaps {
  public:
-  // `patience` limits wait().  After waiting that long, wait() takes the next gap regardless of the
-  // byte count.  If there is no sync for that long, wait() gives up.
+  // `patience` is the timeout of wait().  Once wait() has blocked that long, it returns at the next
+  // gap, even if synced_bytes() is still below its argument.  If no sync happens for that long,
+  // wait() returns false.
   explicit SyncGaps(Duration patience) : patience_(patience) {}
 
   // Reports a completed sync of a write-ahead log, to which `bytes` bytes were written since its
@@ -31,9 +32,10 @@ class SyncGaps {
   std::uint64_t synced_bytes() const;
 
   // Blocks until the first gap in which synced_bytes() has reached `bytes`, and returns true.
-  // Returns false if waiting for a gap is pointless: no log is being written, or log syncs keep the
-  // disk busy most of the time, or synced_bytes() is already kLateBytes past `bytes`, so that one
-  // piece per gap would be too slow.
+  // Returns false in three cases in which waiting for a gap is pointless.  First, no write-ahead
+  // log is being written.  Second, syncs of the log keep the disk busy most of the time.  Third,
+  // synced_bytes() is already kLateBytes past `bytes`, so that writing one piece of the table per
+  // gap would be too slow.
   bool wait(std::uint64_t bytes);
 
   static constexpr std::uint64_t kLateBytes = 256 << 10;

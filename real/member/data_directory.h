@@ -32,7 +32,8 @@ class DataDirectory {
 
   std::string log_path() const { return path_ + "/log"; }
 
-  // Durably records the member id under which this machine joins.  Later starts use that id.
+  // Durably records the member id under which this machine joins the cluster.  Later starts use
+  // that id.
   StoreResult<void> give_id(NodeId id);
 
   // Calls `fill_it` to fill the empty directory, and then calls mark().  If that fails or is
@@ -78,9 +79,9 @@ std::size_t memtable_bytes(std::size_t write_buffer_bytes, NodeId member);
 // Creates the store of the member in `config`, on the real file system.
 std::shared_ptr<ReplicaStore> make_store(const DataDirectory& directory, const Config& config);
 
-// Initialises an empty data directory for a VOTING member.  Fails with kForeign, and changes
-// nothing, if the directory already holds this member's records or any other data.  Requires:
-// config.self is set.
+// Initialises an empty data directory for a member of a new log, and gives it the status VOTING, so
+// that the member may vote from its first start.  Fails with kForeign, and changes nothing, if the
+// directory already holds this member's records or any other data.  Requires: config.self is set.
 StoreResult<void> initialise(const Config& config);
 
 }  // namespace holdfast::real

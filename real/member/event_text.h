@@ -1,6 +1,6 @@
 #pragma once
 
-// Converts a member's trace events into log lines for operators.
+// Converts a member's trace events (protocol/model/events.h) into log lines for operators.
 
 #include "protocol/link/journal.h"
 

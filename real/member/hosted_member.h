@@ -1,6 +1,6 @@
 #pragma once
 
-// A member that runs a state machine (protocol/host.h) in this process:
+// A cluster member that runs a state machine (protocol/host.h) in this process:
 //
 //   auto hosted = HostedMember<Store>::open(*config, journal);
 //   if (!hosted) return static_cast<int>(hosted.error());
@@ -64,7 +64,8 @@ class HostedMemberBase {
   bool has_ended_ = false;
   bool is_signalled_ = false;
   std::unique_ptr<Member> member_;
-  // Declared after `member_`, because the host uses the member's node until it is destroyed.
+  // Declared after `member_`, so that it is destroyed first.  The Host, which runs the state
+  // machine, uses the member's Node.
   std::optional<Host> host_;
 };
 

@@ -1,8 +1,8 @@
 #pragma once
 
 // One member inside this process: its data directory, its connections and its Node, which runs the
-// protocol.  holdfastd adds ports for clients; an application that embeds a member uses its log
-// directly:
+// protocol.  The daemon holdfastd adds TCP ports for clients; an application that embeds a member
+// uses its log directly:
 //
 //   auto member = Member::open(*config, journal);
 //   (*member)->boot({.elected = [&] { ... node().scheduler().spawn(...) ... }});
@@ -43,8 +43,8 @@ Certificates::Source certificate_source(const Config& config);
 // Reads the files of the [tls] section; the error names the file that failed.
 tl::expected<Security, std::string> load_security(const Config& config);
 
-// These two write warnings to `journal`: the first those in Config::warnings, the second those from
-// Certificates::overlap() and Certificates::warnings().
+// These two log warnings for the operator to `journal`.  The first logs Config::warnings, and the
+// second logs the results of Certificates::overlap() and Certificates::warnings().
 void say_warnings(const Config& config, Journal& journal);
 void say_warnings(const Certificates& certificates, Journal& journal);
 
@@ -64,10 +64,10 @@ class Member {
   // These callbacks run inside steps of the node.  They may spawn fibers on its scheduler, and must
   // not call act().
   struct Callbacks {
-    // Called when the directory has been opened.  node().log() may be used from then on.
+    // Called when the data directory has been opened.  node().log() may be used from then on.
     std::function<void()> ready = {};
-    // `elected` is called when this member becomes the coordinator, so that log().current_writer()
-    // can append.  `lost` is called when it stops being the coordinator.
+    // `elected` is called when this member becomes the coordinator (the leader), so that
+    // log().current_writer() can append.  `lost` is called when it stops being the coordinator.
     std::function<void()> elected = {};
     std::function<void()> lost = {};
     // Called when a new member list takes effect.
@@ -89,8 +89,9 @@ class Member {
   Member(const Member&) = delete;
   Member& operator=(const Member&) = delete;
 
-  // Makes the member also write every trace event to the new file `file`, for `holdfast-sim judge`.
-  // Call it before boot().  The error says what to do.
+  // Makes the member also write every trace event to the new file `file`.  The command
+  // `holdfast-sim judge` checks such files for violations of the log's properties.  Call it before
+  // boot().  The error says what to do.
   tl::expected<void, std::string> trace_to(const std::string& file);
 
   // Listens for other members; the log is opened when the event loop first runs.  Call it once.
@@ -103,13 +104,14 @@ class Member {
 
   bool failed() const { return failure_.has_value(); }
 
-  // Returns the member id under which this machine has been invited to join, if any.  An invitation
-  // makes run_until() return.  End this object then, and open a new Member with the same
-  // configuration file; the data directory remembers the id.
+  // Returns the member id under which this machine has been invited to join the cluster, if any.
+  // An invitation makes run_until() return.  End this object then, and open a new Member with the
+  // same configuration file; the data directory remembers the id.
   std::optional<NodeId> invited() const { return invited_; }
 
-  // Returns the current members with their addresses for other members.  The result is empty before
-  // the first membership change, and omits members whose address is not in the member list.
+  // Returns the current members, each with the address at which other members connect to it.  The
+  // result is empty before the first membership change, and omits members whose address is not in
+  // the member list.
   std::vector<MemberAddress> listed() const;
 
   // Stops the member and unwinds its fibers: objects that fibers use must live until then.  Logs
@@ -120,7 +122,8 @@ class Member {
   // Runs `body` as one step of the node; it may spawn fibers.  Must not be called inside a step.
   void act(const std::function<void()>& body);
 
-  // Calls Node::set_short_of_space() as one step.
+  // Tells the node whether its disk is nearly full, by calling Node::set_short_of_space() as one
+  // step.
   void set_short_of_space(bool is_short);
 
   Node& node() { return node_; }

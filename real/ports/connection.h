@@ -16,7 +16,8 @@
 namespace holdfast::real {
 
 // Starts to connect to `to`.  Events::connected or Events::closed is called later.  If `tls` is set
-// and its mode is not kAllow, `connected` is called only after the TLS handshake.
+// and its mode is not TlsMode::kAllow (which connects in plain text), `connected` is called only
+// after the TLS handshake.
 ConnectionPtr dial(EventLoop& loop,
                    const Address& to,
                    const Connection::Limits& limits,
@@ -29,10 +30,10 @@ class TcpListener {
   using Accepted = std::function<void(ConnectionPtr)>;
   using Failed = std::function<void(const std::string& why)>;
 
-  // Listens at `at`.  Each new connection is passed to `accepted` with the given `limits`, and is
-  // not started yet.  If `tls` is set, the TLS handshake begins when the connection is started, and
-  // in mode kRequire a peer without TLS is disconnected.  The error names the address and says what
-  // to do.
+  // Listens at `at`.  Each new connection is passed to `accepted` with the given `limits`, and
+  // Connection::start() has not been called on it yet.  If `tls` is set, the TLS handshake begins
+  // when the connection is started, and in mode kRequire a peer without TLS is disconnected.  The
+  // error names the address and says what to do.
   static tl::expected<std::unique_ptr<TcpListener>, std::string> open(
       EventLoop& loop,
       const Address& at,

@@ -1,7 +1,7 @@
 #pragma once
 
-// A small HTTP/1.1 server that answers GET and HEAD requests from metrics scrapers, probes and
-// browsers.
+// A small HTTP/1.1 server that answers GET and HEAD requests from metrics scrapers, health checks
+// and browsers.
 
 #include <cstddef>
 #include <cstdint>
@@ -26,10 +26,10 @@ struct HttpAnswer {
   unsigned status = 200;
   std::string content_type = "text/plain; charset=utf-8";
   std::string body;
-  // For answers that are not ready yet.  If this is set, the server sends the answer that it
-  // returns instead of this one.  The server calls it at once with the request's query string, and
-  // again every few milliseconds while it returns nullopt.  There is no timeout, so the function
-  // must eventually return an answer.
+  // For answers that are not ready yet.  If this function is set, the server sends the function's
+  // result instead of this HttpAnswer.  The server calls the function at once with the request's
+  // query string, and again every few milliseconds while it returns nullopt.  There is no timeout,
+  // so the function must eventually return an answer.
   std::function<std::optional<HttpAnswer>(std::string_view query, Duration waited)> instead = {};
   // The origins ("http://HOST:PORT") whose pages a browser allows to read this answer (CORS).
   std::vector<std::string> readers = {};
@@ -42,8 +42,8 @@ class HttpPort {
   using Answer = std::function<HttpAnswer(std::string_view path)>;
 
   struct Limits {
-    // Maximum number of connections.  One more closes the oldest idle connection, or is refused if
-    // none is idle.
+    // Maximum number of connections.  At the limit, a new connection replaces the oldest idle one,
+    // or is refused if none is idle.
     std::size_t connections_max = 64;
     // A larger request header gets the status 431.  The limit is generous because browsers send the
     // cookies of all ports of a host.

@@ -1,8 +1,8 @@
 #pragma once
 
-// Runs one Process on the real machine.  It provides the process's ports (clock, network, disk,
-// randomness and tracer) and drives its steps.  A step is one call into the process, for example to
-// deliver a frame.
+// Runs one Process, such as a member's protocol code, on the real machine.  It provides the
+// process's ports (the interfaces to the clock, network, disk, randomness and tracer) and drives
+// its steps.  A step is one call into the process, for example to deliver a message.
 
 #include <cstddef>
 #include <functional>
@@ -63,8 +63,8 @@ class Machine {
   // Returns the number of disk jobs that are queued or running.
   std::size_t jobs_pending() const { return disk_.pending(); }
 
-  // Returns for how long the oldest unfinished disk job of the commit lane has been pending, or 0
-  // if there is none.
+  // Returns for how long the oldest unfinished disk job of Lane::kCommit (the queue for synced
+  // writes) has been pending, or 0 if there is none.
   Duration commit_waits() const { return disk_.waiting(Lane::kCommit); }
 
   // Returns true if no disk job is pending and no alarm is set.

@@ -1,8 +1,8 @@
 #pragma once
 
 // Accepts TCP connections on behalf of a library that implements its own protocol, such as gRPC.  A
-// connection that does not begin with that protocol's greeting is refused here, where the peer's
-// address is known.  The other connections are handed over to the library.
+// connection that does not begin with that protocol's greeting (its fixed first bytes) is refused
+// here, where the peer's address is known.  The other connections are handed over to the library.
 
 #include <cstddef>
 #include <cstdint>
@@ -28,8 +28,8 @@ class ScreenedPort {
     // The bytes that every peer must send first, and the timeout for sending them.
     std::string greeting;
     Duration patience = Duration::seconds(5);
-    // Maximum number of connections that have not sent the greeting yet.  One more closes the
-    // oldest.
+    // Maximum number of connections that have not sent the greeting yet.  At the limit, a new
+    // connection replaces the oldest one.
     std::size_t waiting_max = 64;
     // Maximum number of open connections that have been handed over.  Further ones are refused.
     std::size_t taken_max = 1024;
@@ -42,8 +42,8 @@ class ScreenedPort {
   // non-blocking socket `descriptor`, and must close it eventually.  `read` holds the bytes already
   // read from it.
   using Taken = std::function<void(int descriptor, std::string_view read, const Address& from)>;
-  // Reports a refused connection.  `sort` is the category of the reason `why`, one of a few fixed
-  // texts.
+  // Reports a refused connection.  `why` is the reason, and `sort` is its category, which is one of
+  // a few fixed texts.
   using Refused =
       std::function<void(const Address& from, const std::string& sort, const std::string& why)>;
   using Failed = std::function<void(const std::string& why)>;

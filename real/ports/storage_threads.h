@@ -14,7 +14,8 @@
 
 namespace holdfast::real {
 
-// Runs each lane (queue of disk jobs) on its own thread, so that bulk work never blocks a commit.
+// Runs each lane (queue of disk jobs) on its own thread, so that bulk work, such as reads and
+// deletions, never blocks a synced write.
 class StorageThreads final : public Disk {
  public:
   // Called on the loop's thread for each completed job, with how long it waited in its queue and

@@ -20,7 +20,7 @@
 
 namespace holdfast::real {
 
-// A Journal that keeps its lines in memory.
+// A Journal (a logger for messages to the operator) that keeps its lines in memory.
 class CapturingJournal final : public Journal {
  public:
   void say(Level, std::string_view event, const Fields& fields) override {
@@ -69,7 +69,7 @@ inline NetworkOptions network_options(NodeId self, std::vector<MemberAddress> me
 
 // UBSan opens a pipe to check an object's type.  When no descriptors are left, it reports valid
 // objects as invalid, so tests that exhaust the descriptors must be skipped under UBSan.  The macro
-// below detects ASan, which the preset dev enables together with UBSan.
+// below detects ASan, which the CMake preset `dev` enables together with UBSan.
 #ifdef __SANITIZE_ADDRESS__
 inline constexpr bool kSanitizerWantsDescriptors = true;
 #else

@@ -45,8 +45,8 @@ class TlsSession {
   // Returns the identity in the peer's certificate.  Requires: established().
   Peer peer() const { return Tls::peer_of(session_.get()); }
 
-  // Returns Tls::is_outdated() for this session.  Requires: established(), and `tls` created the
-  // session.
+  // Returns true if the connection must be closed because the certificates of `tls` have been
+  // replaced; see Tls::is_outdated().  Requires: established(), and `tls` created the session.
   bool is_outdated_by(const Tls& tls) const { return tls.is_outdated(session_.get()); }
 
   // Encrypts `bytes` and appends the result to the outgoing bytes.  Requires: established().

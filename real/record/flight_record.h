@@ -27,9 +27,9 @@ class FlightRecord {
   std::uint64_t crashes() const { return crashes_; }
 
   // Starts to record events.  If the previous process was killed or crashed, its record is kept
-  // under another name, and `journal` is told where.  Of several crashes in a row, the first and
-  // the last record are kept.  If the disk has no space for a record, this is logged and nothing is
-  // recorded.
+  // under another name, and that name is logged to `journal`.  Of several crashes in a row, the
+  // records of the first and the last crash are kept.  If the disk has no space for a record, this
+  // is logged and nothing is recorded.
   void begin(TraceHead head, Journal& journal);
 
   // Adds an event without waiting for the disk.  The event reaches the file within a second, or

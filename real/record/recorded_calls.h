@@ -1,7 +1,9 @@
 #pragma once
 
-// Converts store calls and the outputs of a step into the form in which a recording holds them
-// (recording.proto).  The recorder and the replay both use these functions.
+// Converts a member's calls to its store, and the outputs of its steps, into the form in which a
+// recording holds them (recording.proto).  A step is one run of an event handler, and a recording
+// is a file from which a member's run can be replayed (recording.h).  The recorder and the replay
+// both use these functions.
 
 #include <cstdint>
 #include <initializer_list>
@@ -39,9 +41,9 @@ tl::expected<Restored, std::string> restored_in(const recording::Call& call, Cod
 tl::expected<std::vector<Action>, std::string> records_in(const recording::Call& call,
                                                           Codec& codec);
 
-// A recording holds one digest for each output of a step: a trace event, a frame to a member, or an
-// action on a connection of a non-voter.  These functions compute the digests, and extract the kind
-// or the receiver from a digest.
+// A recording holds one digest (a 64-bit hash) for each output of a step: a trace event, a frame to
+// a member, or an action (connect, send or close) on a connection with a machine that does not
+// vote.  These functions compute the digests, and extract the kind or the receiver from a digest.
 std::uint64_t digest_of_event(EventKind kind,
                               std::initializer_list<std::uint64_t> words,
                               std::string_view bytes);
@@ -53,8 +55,8 @@ std::uint64_t digest_of_connection_action(ConnectionAction deed,
                                           std::string_view bytes);
 std::string_view connection_action_of(std::uint64_t digest);
 NodeId receiver_of_send(std::uint64_t digest);
-// Returns the digest of a response.  It leaves out the fields that do not come from the node, such
-// as the number of connected members and the state of the disk.
+// Returns the digest of a response to a client.  It leaves out the fields that do not come from the
+// protocol code, such as the number of connected members and the state of the disk.
 std::uint64_t digest_of_answer(const Response& response);
 
 }  // namespace holdfast::real

@@ -4,8 +4,9 @@
 // same inputs through the same code again (replay.h).  The inputs are frames, alarms, random
 // numbers, client requests and the results of store calls.  So a replay does not need the store.
 //
-// The input of a step is written to the file before the step begins, and its outputs when it ends.
-// They stay in the file however the process ends after that.
+// A step is one call into the member's protocol code.  Its input is written to the file before the
+// step begins, and its outputs when the step ends.  What has been written stays in the file even if
+// the process then crashes.
 
 #include <cstdint>
 #include <functional>
@@ -37,7 +38,7 @@ class Recording {
  public:
   // Creates the file.  If it exists already or cannot be created, the error tells the operator what
   // to do.  `config` and `journal` must outlive the recording.  If a later write to the file fails,
-  // the recording ends and says so in `journal`.
+  // the recording ends and logs that to `journal`.
   static tl::expected<std::unique_ptr<Recording>, std::string> create(const std::string& file,
                                                                       const Build& build,
                                                                       const Config& config,
@@ -48,9 +49,9 @@ class Recording {
   Recording(const Recording&) = delete;
   Recording& operator=(const Recording&) = delete;
 
-  // These return recording wrappers, which the member must use in place of the originals.  Call
-  // each function once, in this order, before the member's first step.  The originals must outlive
-  // the recording.
+  // Each of these returns a wrapper that records the calls to its argument.  The member must use
+  // the wrappers in place of the originals.  Call each function once, in this order, before the
+  // member's first step.  The originals must outlive the recording.
   Ports wrap(Ports ports);
   std::shared_ptr<ReplicaStore> wrap(std::shared_ptr<ReplicaStore> store);
   Process& wrap(Process& process);
@@ -62,7 +63,8 @@ class Recording {
                 std::optional<std::uint64_t> wanted_bytes,
                 const std::function<void()>& body);
   void other(const std::function<void()>& body);
-  // Records a step that calls Node::set_short_of_space().  `body` makes that call.
+  // Records a step that tells the node whether its disk is nearly full
+  // (Node::set_short_of_space()).  `body` makes that call.
   void space(bool is_short, const std::function<void()>& body);
 
  private:

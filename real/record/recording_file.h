@@ -1,7 +1,8 @@
 #pragma once
 
 // Writes and reads the file of a recording, which is a sequence of Protobuf messages
-// (recording.proto).
+// (recording.proto).  A recording holds the inputs and outputs of a member's process, so that its
+// run can be replayed (recording.h).
 
 #include <cstdint>
 #include <fstream>

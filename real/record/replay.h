@@ -1,7 +1,8 @@
 #pragma once
 
-// Runs the inputs of a recording (recording.h) through this program's code, and reports the first
-// step whose outputs differ from the recorded ones.
+// Runs the inputs of a recording (recording.h) through the protocol code of this build, and reports
+// the first step whose outputs differ from the recorded ones.  A step is the handling of one input
+// by the member's Node.
 
 #include <cstdint>
 #include <functional>
@@ -20,8 +21,8 @@
 namespace holdfast::real {
 
 struct ReplayReport {
-  // The version and the source hash of the program that wrote the recording, and the member that it
-  // ran.
+  // The version of the program that wrote the recording, the hash of its protocol and simulator
+  // sources (`core`), and the configuration file and id of the recorded member.
   std::string version;
   std::string core;
   std::string config_file;
@@ -53,7 +54,7 @@ struct ReplayReport {
     std::uint64_t step = 0;  // the first step has the number 1
     Duration after;          // the time since the creation of the node
     std::string given;       // the input, such as "a frame of 87 bytes"
-    std::string text;        // the difference, such as "event 3 was learned, and is accepted"
+    std::string text;        // the difference, such as an event of another kind
   };
 
   std::optional<Divergence> divergence;

@@ -1,8 +1,8 @@
 #pragma once
 
-// Manages the certificates of a running member: it reloads them on SIGHUP, watches their files on
-// behalf of the gRPC port, and detects that they are about to expire.  Certificates are always
-// validated before any port uses them.
+// Manages the certificates of a running member: it reloads them on SIGHUP, watches their files so
+// that the gRPC port gets renewed ones, and detects when they are about to expire.  Certificates
+// are always validated before any port uses them.
 
 #include <cstdint>
 #include <functional>
@@ -22,7 +22,8 @@ namespace holdfast::real {
 class CertificateKeeper {
  public:
   // `loop` and `journal` must outlive this object.  If the member uses TLS, `looked` is called
-  // after each periodic check, once a second and outside the steps of the node.
+  // after each check of the certificates.  The check runs once a second, and never inside an event
+  // handler of the member's protocol code.
   CertificateKeeper(Loop& loop, Journal& journal, Security security, std::function<void()> looked);
 
   // Gives `endpoint` the current certificates, and renewed ones whenever their files change, even
@@ -36,7 +37,8 @@ class CertificateKeeper {
   // Logs that the old certificates stay in use, with the reason `why`.
   void keep(const std::string& why);
 
-  // Returns the next expiry date, or nullopt if the member does not use TLS.
+  // Returns the next date on which a certificate expires, or nullopt if the member does not use
+  // TLS.
   std::optional<Certificates::Expiry> expiry() const;
 
   // Returns true if the certificates have expired or will expire within a minute, after which
@@ -44,8 +46,8 @@ class CertificateKeeper {
   bool are_ending() const { return are_ending_; }
 
  private:
-  // The inodes, sizes and change times of the certificate files.  It differs whenever one of the
-  // files has changed.
+  // The inodes, sizes and change times of the certificate files.  A Stamp differs whenever one of
+  // the files has changed.
   using Stamp = std::vector<std::int64_t>;
 
   void look();

@@ -18,13 +18,14 @@ struct DaemonOptions {
   std::function<void(const Config&)> reread = nullptr;
   // Opens an additional endpoint for clients, such as gRPC.  It may be null.
   OpenEndpoint open_endpoint = nullptr;
-  // The file to which the member writes its trace (Member::trace_to), or "" for no trace.
+  // The file to which the member writes its protocol events (Member::trace_to()), or "" for no such
+  // file.
   std::string trace_file;
   MemberExtras extras;
 };
 
 // Runs the member that `config` describes until SIGTERM or SIGINT arrives, or until its storage
-// fails.  All messages for the operator go to `journal`.  Requires: config.self is set.
+// fails.  All messages for the operator are logged to `journal`.  Requires: config.self is set.
 ExitCode run_daemon(const Config& config, Journal& journal, const DaemonOptions& options = {});
 
 }  // namespace holdfast::real

@@ -27,8 +27,8 @@ class HttpPages {
     std::function<ListOfMembers()> members;
     std::function<Branch()> branch;
     std::function<std::string()> metrics;
-    // Returns the status of the whole cluster, like Surveyor::look().  If unset, the other members
-    // are not asked.
+    // Returns the status of the whole cluster, like Surveyor::look() in surveyor.h.  If unset, the
+    // pages do not ask the other members for their status.
     std::function<tl::expected<AgedSurvey, std::string>()> survey = {};
   };
 
@@ -43,8 +43,8 @@ class HttpPages {
   void show(const RecentEvents* recent_events) { recent_events_ = recent_events; }
 
  private:
-  // The survey of the cluster, or the reason why there is none.  An empty error means that the
-  // survey is still in progress.
+  // The survey of the cluster (the status of every member), or the reason why there is none.  An
+  // empty error means that the survey is still in progress.
   using Asked = tl::expected<AgedSurvey, std::string>;
   using Page = HttpAnswer (HttpPages::*)(const Asked&) const;
 

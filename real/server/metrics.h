@@ -26,7 +26,7 @@ struct MetricsSnapshot {
   struct RefusedFrames {
     std::uint64_t corrupt = 0;             // undecodable, which includes frames of a later version
     std::uint64_t foreign = 0;             // from another cluster, log or member list
-    std::uint64_t stale = 0;               // replies that came too late, or are for an earlier boot
+    std::uint64_t stale = 0;               // late replies, or replies to pre-restart requests
     std::uint64_t former_incarnation = 0;  // votes cast from a disk that has since been lost
   };
 
@@ -34,7 +34,8 @@ struct MetricsSnapshot {
   std::size_t members = 0;
   std::uint64_t members_version = 0;
   bool members_change = false;
-  // This machine's upstream, and the listeners that learn the log from it.
+  // This machine's place in a tree of listeners, which are machines that copy the log but do not
+  // vote: the machine from which it gets the log, and the listeners that get the log from it.
   Branch branch{};
   NetworkCounters network;
   std::map<NodeId, LinkState> links;
@@ -42,19 +43,19 @@ struct MetricsSnapshot {
   std::uint64_t clients_refused = 0;
   std::uint64_t http_refused = 0;
   std::uint64_t grpc_refused = 0;
-  // The date, in Unix seconds, and the file that Certificates::expiry() returns.  The date is unset
-  // if the member has no certificate.
+  // The next date on which a certificate expires, in Unix seconds, and the file of that certificate
+  // (see Certificates::expiry()).  The date is unset if the member has no certificate.
   std::optional<std::int64_t> certificate_expires;
   std::string certificate_file = {};
   std::size_t requests_waiting = 0;
   std::size_t jobs_pending = 0;
   std::uint64_t disk_free_bytes = 0;
   bool disk_is_low = false;
-  // The number of writes that were forwarded to the coordinator.
+  // The number of writes that were forwarded to the coordinator (the leader).
   std::uint64_t forwarded = 0;
   Retention retention{};
-  // The latest retention report and the total bytes that retention has removed, both from
-  // RetentionKeeper.
+  // The latest report on retention (the automatic truncation of the log by age and size), and the
+  // total bytes that retention has removed.  Both come from RetentionKeeper.
   std::optional<RetentionReport> kept{};
   std::uint64_t removed_bytes = 0;
 };

@@ -18,11 +18,13 @@ class ProgressLog {
   struct Moment {
     Instant now;
     Position begin;
-    // The first position that the machine has not learned.
+    // The first position that the machine has not learned, that is, whose chosen value it does not
+    // know.
     Position next;
     // How often the machine has learned entries by fetching them from others instead of by voting.
     std::uint64_t fetches = 0;
-    // Set while the machine recovers: the first position after the range that it has to learn.
+    // Set while the machine recovers from the loss of its disk.  It has to learn the positions
+    // below this one.
     std::optional<Position> recovers_to{};
     // True if the machine is a listener, which does not vote and therefore fetches all entries.
     bool listens = false;

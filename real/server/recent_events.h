@@ -25,7 +25,8 @@ class RecentEvents {
     ListOfMembers list{};
     // The other members to which this member is connected.
     std::set<NodeId> connected{};
-    // The addresses of the listeners that learn the log from this member.
+    // The addresses of the listeners (machines that copy the log but do not vote) that get the log
+    // from this member.
     std::set<std::string> listeners{};
   };
 

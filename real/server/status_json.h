@@ -9,7 +9,7 @@
 
 namespace holdfast::real {
 
-// Returns a member's status as JSON: its state, its role, its positions, and so on.
+// Returns a member's status as JSON: its state, its role, its positions in the log, and so on.
 nlohmann::ordered_json status_json(const MemberStatus& status);
 
 // Returns "coordinator" or "follower".

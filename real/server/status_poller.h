@@ -2,7 +2,8 @@
 
 // Samples a member's status once a second and passes it to RecentEvents (the history on the status
 // page) and ProgressLog (the log lines about catching up).  It uses neither the disk nor the
-// network, except that it asks the other members for their positions while this one is behind.
+// network, except that it asks the other members how far their logs reach while this member is
+// behind.
 
 #include "protocol/service/dispatcher.h"
 

@@ -1,8 +1,9 @@
 #pragma once
 
 // Lets a member ask the others for their status, so that one HTTP address can show the whole
-// cluster, even through a tunnel.  The Surveyor asks as an ordinary client, on its own thread, and
-// only while look() is being called.
+// cluster, even if only that address is reachable, as through an SSH tunnel.  The Surveyor asks as
+// an ordinary client, on its own thread, and only when look() has requested it.  The answers of one
+// round are called a survey.
 
 #include <condition_variable>
 #include <mutex>

@@ -22,7 +22,9 @@ class ClientEndpoint {
  public:
   virtual ~ClientEndpoint() = default;
 
-  // wind_down(), waiting() and close() behave like the functions of ClientPort with the same names.
+  // wind_down() makes the endpoint refuse new requests, while those in progress may finish.
+  // waiting() returns the number of requests that wait for their responses.  These two and close()
+  // correspond to the functions of ClientPort (client_port.h).
   virtual void wind_down() = 0;
   virtual std::size_t waiting() const = 0;
   // The number of connections so far that the endpoint refused, for example because they did not

@@ -1,8 +1,9 @@
 #pragma once
 
-// Connects a Dispatcher, which starts clients' requests on a node, to a real machine.  The machine
-// runs the node's steps, and supplies the state of its connections, the wall clock and the optional
-// recording of the run.
+// Connects a Dispatcher, which starts clients' requests on a Node (a member's protocol code), to a
+// real machine.  The machine runs the node's event handlers, and supplies the state of its
+// connections and the wall clock.  Optionally the requests are recorded for a later replay
+// (real/record/recording.h).
 
 #include <cstddef>
 #include <functional>
@@ -17,8 +18,8 @@
 
 namespace holdfast::real {
 
-// The ports through which a Dispatcher uses this machine.  Each request that starts is written to
-// `recording`, unless that is null.  Both arguments must outlive the dispatcher.
+// Returns the callbacks through which a Dispatcher uses this machine.  Each request that starts is
+// written to `recording`, unless that is null.  Both arguments must outlive the dispatcher.
 Dispatcher::Host dispatcher_host(Machine& machine, Recording* recording);
 
 class Service : public Dispatcher {
@@ -35,7 +36,8 @@ class Service : public Dispatcher {
     std::function<void(MemberStatus&)> describe = {};
   };
 
-  // The references must outlive the service, and the node's fibers must end before it is destroyed.
+  // The references must outlive the service, and the node's fibers must end before the service is
+  // destroyed.
   Service(Node& node, EventLoop& loop, Machine& machine, Limits limits);
 };
 

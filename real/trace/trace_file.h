@@ -1,14 +1,15 @@
 #pragma once
 
-// Stores a member's trace events in a file.  A growing file is memory-mapped, so every recorded
-// event survives however the process dies.  Nothing is synced, so a crash of the machine can lose
-// events.  A file can instead be a ring, which keeps only the latest events, and keeps them in
-// memory until save().
+// Stores a member's trace events in a file.  There are two kinds of file.  A growing file keeps all
+// events and is memory-mapped, so every recorded event survives a crash of the process.  Nothing is
+// synced, so a crash of the machine can lose events.  A ring keeps only the latest events, and
+// holds them in memory until save() is called.
 //
-// The file consists of one header page, with text and numbers, followed by windows of equal size.
-// A window begins with its sequence number, which increases by one for each new window.  Then come
-// the records, aligned to 8 bytes.  A record has its size (32 bits; 0 ends the window), the event's
-// kind (16 bits), the number of its words (16 bits), its time (64 bits), its words and its bytes.
+// The file consists of one header page, with text and numbers, followed by blocks of equal size,
+// called windows.  A window begins with its sequence number, which increases by one for each new
+// window.  Then come the records, aligned to 8 bytes.  A record has its size (32 bits; 0 ends the
+// window), the event's kind (16 bits), the number of its words (16 bits), its time (64 bits), its
+// words (the event's numeric arguments) and its bytes (the event's payload).
 
 #include <cstddef>
 #include <cstdint>

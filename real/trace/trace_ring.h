@@ -1,6 +1,7 @@
 #pragma once
 
-// The production implementation of the Tracer interface.
+// The production implementation of the Tracer interface, through which the protocol code reports
+// its events.
 
 #include <cstdint>
 #include <functional>
@@ -17,12 +18,12 @@ struct TracedEvent {
   Instant at;
   EventKind kind{};
   std::vector<std::uint64_t> words;
-  // The event's bytes, cut off after TraceRing::kBytesKept.
+  // The event's payload, cut off after TraceRing::kBytesKept bytes.
   std::string bytes;
 };
 
 // Keeps the most recent events in memory, to help diagnose a failure.  It also counts how often
-// each coverage point (Point) was reached.
+// each coverage point (a marker on a rare code path; see Point) was reached.
 class TraceRing final : public Tracer {
  public:
   // The maximum number of bytes kept for each event.

@@ -1,9 +1,9 @@
 #pragma once
 
-// A snapshot of the PEM files that the [tls] table names.  It determines whether a certificate
-// belongs to a member or a client, and until when connections can be made.  All times are Unix
-// seconds.  An authority is a certificate authority, and "our certificate" is the one in
-// TlsFiles::certificate.
+// A snapshot of the PEM files that the [tls] table of the configuration file names.  It determines
+// whether a certificate belongs to a member or a client, and until when connections can be made.
+// All times are Unix seconds.  An authority is a certificate authority, and "our certificate" is
+// the one in TlsFiles::certificate.
 
 #include <cstdint>
 #include <memory>
@@ -31,8 +31,8 @@ class Certificates {
   // quarter of a MiB.
   static constexpr std::uint64_t kFileBytesMax = 16 << 20;
 
-  // Whether access control with [roles] is enabled.  If so, members must be distinguishable from
-  // clients, because members may do everything.
+  // Whether access control by roles (the [roles] table of the configuration) is enabled.  If so,
+  // members must be distinguishable from clients, because members may do everything.
   enum class WithRoles : std::uint8_t { kNo, kYes };
 
   struct Source {
@@ -60,24 +60,24 @@ class Certificates {
   using List = std::vector<std::shared_ptr<x509_st>>;
   using Chain = std::span<x509_st* const>;
 
-  // Reads the files.  With roles, it rejects authorities that cannot distinguish members from
-  // clients.  The error names the file and what is wrong with it.
+  // Reads the files.  If roles are enabled, it fails when the configured authorities do not allow
+  // members to be distinguished from clients.  The error names the file and what is wrong with it.
   static tl::expected<CertificatesPtr, std::string> read(Source source);
 
   // Reads the same files again.  In addition to the errors of read(), it fails if peers would
   // reject the new certificates for a reason that does not apply to the current ones.
   tl::expected<CertificatesPtr, std::string> read_again(WithRoles roles) const;
 
-  // Decides whether the first certificate of `chain` belongs to a member or a client, by the
-  // nearest configured authority above it.  If an authority of each kind is equally near, the
-  // result is kClient, unless that authority signed our certificate.  Authorities are compared by
-  // key, so a second certificate for the clients' authority changes nothing.  The certificates in
-  // `extra` are also considered, but can only lead to kClient, never to kMember.  Validity dates
-  // are ignored.
+  // Decides whether the first certificate of `chain` belongs to a member or a client.  The nearest
+  // of its issuers that is a configured authority decides.  If that issuer is an authority of both
+  // members and clients, the result is kMember if it signed our certificate, and kClient otherwise.
+  // Authorities are compared by public key, so two certificates with the same key count as one
+  // authority.  The certificates in `extra` are also considered as issuers, but can only lead to
+  // kClient, never to kMember.  Validity dates are ignored.
   Bearer bearer_of(Chain chain, Chain extra) const;
 
-  // With roles, returns a warning if the authority that signed our certificate is listed for both
-  // members and clients.  Otherwise returns an empty string.
+  // If roles are enabled, returns a warning if the authority that signed our certificate is listed
+  // for both members and clients.  Otherwise returns an empty string.
   std::string overlap() const;
 
   // Returns true if every authority of the clients is the members' authority or is signed by it.
@@ -91,9 +91,9 @@ class Certificates {
   // `now`.  Otherwise returns an empty string.
   std::string why_dates_invalid(std::int64_t now) const;
 
-  // Returns the date after which no client can connect.  That is when the first certificate in our
-  // chain expires, including its authority, or when the last certificate in a file of authorities
-  // expires, whichever is earlier.
+  // Returns the date after which no client can connect, which is the earlier of two dates.  One is
+  // the earliest expiry in our certificate's chain, including its authority.  The other is the date
+  // by which all certificates in one of the authority files have expired.
   const Expiry& end() const { return end_; }
 
   // Returns the earlier of end() and the next date on which any authority expires.

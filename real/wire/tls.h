@@ -4,7 +4,7 @@
 //
 // Every certificate signed by a trusted certificate authority is accepted.  Members and clients are
 // distinguished by which authority signed their certificate.  The names in certificates matter only
-// for access control with [roles].
+// for access control (the [roles] table of the configuration file).
 
 #include <atomic>
 #include <cstdint>

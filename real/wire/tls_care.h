@@ -14,9 +14,9 @@ struct x509_store_ctx_st;
 
 namespace holdfast::real {
 
-// Returns why members that trust the same authority would reject the certificate of `tls`, on
-// either incoming or outgoing connections.  Returns an empty string if they would accept it.
-// Validity dates are ignored.
+// Returns why members that trust the same certificate authority would reject the certificate of
+// `tls`, on either incoming or outgoing connections.  Returns an empty string if they would accept
+// it.  Validity dates are ignored.
 std::string why_members_refuse(const Tls& tls);
 
 // The number of TLS records after which the key is renewed.  RFC 8446, 5.5, allows 2^24.5 records

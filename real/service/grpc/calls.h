@@ -95,12 +95,13 @@ class Call : public std::enable_shared_from_this<Call> {
 
   // Ends the call with `status`; further calls of end() do nothing.  Call it on the loop's thread.
   void end(const grpc::Status& status);
-  // Ends the call with an error.  For kTruncated it first asks the member where the log begins, and
-  // adds that position to the error.
+  // Ends the call with an error.  For kTruncated (the requested entries were truncated) it first
+  // asks the member where the log begins, and adds that position to the error.
   void fail(const Failed& failed);
 
-  // Ends the call because the member is shutting down.  The error is kUnknown if the member has
-  // received a write whose result the client has not been sent, and kStopping otherwise.
+  // Ends the call because the member is shutting down.  If the member has received a write and the
+  // client has not been sent its result, the error is kUnknown (outcome unknown).  Otherwise the
+  // error is kStopping.
   void stop();
 
   bool ended() const { return ended_; }
@@ -233,7 +234,7 @@ class UnaryCall final : public ReactorCall<grpc::ServerUnaryReactor> {
   Fill fill_;
 };
 
-// The parameters of a Read or Tail call, which streams pages of entries.
+// The parameters of the gRPC method Read or Tail, each of which streams pages of entries.
 struct Reading {
   std::optional<Position> from;
   std::optional<Position> to;
@@ -282,7 +283,8 @@ class AppendStreamCall final
 
  private:
   // At most kEntriesMax entries wait for the member's response at a time.  The call reads no
-  // further request while its unfinished batches reach any of these three limits.
+  // further request while its unfinished batches (one batch per request message) reach any of these
+  // three limits.
   static constexpr std::size_t kEntriesMax = 4096;
   static constexpr std::size_t kBatchesMax = 256;
   static constexpr std::size_t kBytesMax = 32 << 20;

@@ -24,8 +24,9 @@ class Credentials {
   // ClientEndpoint::use_certificates().
   void use(TlsPtr checked);
 
-  // Returns server credentials that accept only clients whose certificate tls.client_authority has
-  // signed.  Requires: the configuration has [tls], and this object outlives the server.
+  // Returns server credentials that accept only clients whose certificate is signed by the
+  // certificate authority in the setting tls.client_authority.  Requires: the configuration has
+  // [tls], and this object outlives the server.
   std::shared_ptr<grpc::ServerCredentials> for_server();
 
   // Returns the identity of the client that made a call.  May be called on any thread.

@@ -1,7 +1,7 @@
 #pragma once
 
 // Writes the error messages of the gRPC library, and the connections that the gRPC port refuses, to
-// the journal.
+// the member's log output for operators (Journal).
 
 #include <cstdint>
 #include <map>

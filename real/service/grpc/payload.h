@@ -17,8 +17,8 @@
 
 namespace holdfast::real::grpc_api {
 
-// Configures the server to pass requests on without decompressing them.  Only the requests for
-// gRPC's health service are still decompressed for it.
+// Configures the server to pass requests on without decompressing them.  The exception is gRPC's
+// built-in health service, which still receives its requests decompressed.
 void receive_payloads(grpc::ServerBuilder& builder, const Config& config);
 
 // Parses `payload` into `request`, and releases the memory of `payload`.  Returns nullopt on
