@@ -29,7 +29,8 @@ class LogSubject : public Subject {
 
 const Subject& log_subject();
 
-// Returns the subject to which the plan belongs.  A plan without a subject belongs to the log.
+// Returns the subject to which `plan`, the description of one simulated run, belongs.  Returns
+// log_subject() if the plan names no subject.
 const Subject& subject_of(const RunPlan& plan);
 
 // Returns the properties of all the given subjects, without duplicate names.  Properties that users

@@ -19,7 +19,8 @@ struct Figures {
   std::optional<std::uint64_t> states;
   // The number of initial states plus all transitions, including those to already known states.
   std::optional<std::uint64_t> generated;
-  // The depth of a breadth-first search: the number of states on the longest of the shortest paths.
+  // The depth of a breadth-first search: the number of states on a shortest path from an initial
+  // state to the most distant state.
   std::optional<std::uint64_t> depth;
   // The number of classes of runs that differ only in the order of independent steps.
   std::optional<std::uint64_t> traces;

@@ -33,7 +33,8 @@ struct ClientStep {
   friend auto operator<=>(const ClientStep&, const ClientStep&) = default;
 };
 
-// Assigns a number to each distinct ClientStep.  The number is never explore::kNothingSeen.
+// Assigns a number to each distinct ClientStep.  The number is never explore::kNothingSeen, which
+// marks a step with nothing to observe.
 class ClientRecord {
  public:
   explore::Observation number_of(const ClientStep& step) { return steps_.number_of(step) + 1; }

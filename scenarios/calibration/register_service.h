@@ -44,7 +44,7 @@ struct GetDone {
 enum class ClientPhase : std::uint8_t { kWrites, kReads, kDone };
 
 // `Server` is the state of a server, and `Internal` lists the types of messages between servers.
-// The servers are the nodes 0 to servers - 1, and the clients have the following numbers.
+// The servers are the nodes 0 to servers - 1, and the clients have the numbers from `servers` on.
 template <typename Server, typename... Internal>
 class RegisterService
     : public explore::TypedBehaviour<std::variant<Server, ClientPhase>,
@@ -54,7 +54,7 @@ class RegisterService
   using State = std::variant<Server, ClientPhase>;
   using StepOf = explore::Step<State, Content>;
 
-  // The clients' steps are added to `record`, which must outlive this object.
+  // The clients' calls and results are added to `record`, which must outlive this object.
   RegisterService(std::uint32_t servers, std::uint32_t clients, ClientRecord& record)
       : servers_(servers),
         clients_(clients),

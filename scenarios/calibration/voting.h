@@ -36,10 +36,10 @@ class Voting {
   std::optional<std::string> vote(Acceptor acceptor, Ballot ballot, Value value);
 
   // The predicate ShowsSafeAt: counts the ways in which votes and promises prove that no lower
-  // ballot can choose a different value.  Each minimal quorum whose members have all promised
-  // `ballot` or a higher one contributes.  It counts once if none of them has voted in a lower
-  // ballot.  Otherwise it counts once for each member that voted for `value` in the highest such
-  // ballot.
+  // ballot can choose a different value.  The result is a sum over the minimal quorums whose
+  // members have all promised `ballot` or a higher one.  A quorum adds 1 if none of its members has
+  // voted below `ballot`.  Otherwise, take the highest ballot below `ballot` in which one of them
+  // voted: the quorum adds 1 for each member that voted for `value` in that ballot.
   std::size_t ways_to_show(Ballot ballot, Value value) const;
 
   std::size_t acceptors() const { return acceptors_.size(); }

@@ -22,8 +22,8 @@ const Scenario* find_scenario(std::string_view name);
 // are chosen at random from the seed.
 RunPlan draw_swarm(std::uint64_t seed, sim::Profile profile);
 
-// Generates the kind of plan that most seeds of `swarm` get: applications on the members use the
-// log directly, and there are no network clients.
+// Generates the kind of plan that the scenario `swarm` generates for most seeds: applications on
+// the members use the log directly, and there are no network clients.
 RunPlan draw_members_only(std::uint64_t seed, sim::Profile profile);
 
 }  // namespace holdfast::scenarios

@@ -1,8 +1,9 @@
 #pragma once
 
-// Scenarios in which a single rule of the protocol prevents the loss of an entry, or a wrong start
-// of the log.  The fully random scenario (`swarm`) has all of their faults, but hardly ever in the
-// right order.  Each function generates the plan of one scenario from a seed.
+// Simulator scenarios in which only one rule of the protocol prevents the loss of an entry, or the
+// wrongful initialisation of a new log.  The fully random scenario (`swarm`) has all of their
+// faults, but hardly ever in the right order.  Each function generates the plan (settings, faults
+// and operations) of one run of its scenario from a seed.
 
 #include <cstdint>
 
@@ -10,8 +11,9 @@
 
 namespace holdfast::scenarios {
 
-// Tests which members a recovering member must hear from.  Only one remaining member holds an
-// entry, and the members that lost their disks are cut off from it but hear from all the others.
+// Tests the rule that says whose answers a member needs to recover from the loss of its disk.  Only
+// one remaining member holds an entry, and the members that lost their disks are cut off from it
+// but hear from all the others.
 RunPlan draw_last_witness(std::uint64_t seed, sim::Profile profile);
 
 // Disks are lost during the cluster's first start, before some members have come up.

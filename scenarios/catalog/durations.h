@@ -1,6 +1,6 @@
 #pragma once
 
-// Short helper functions for writing durations, which the plans of scenarios use often.
+// Short helper functions for writing durations in the simulator's scenarios.
 
 #include <cstdint>
 

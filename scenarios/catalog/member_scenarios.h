@@ -1,6 +1,6 @@
 #pragma once
 
-// Scenarios in which the member list changes (docs/internals/protocol.md, 11).
+// Simulator scenarios in which the member list changes (docs/internals/protocol.md, section 11).
 
 #include <cstdint>
 
@@ -8,8 +8,9 @@
 
 namespace holdfast::scenarios {
 
-// Generates a plan that changes the member list to arbitrary sets of nodes, while disks are lost,
-// the log is truncated, and coordinators compete.  Runs are short enough to try a million seeds.
+// Generates a plan (the settings, faults and operations of one run) that changes the member list to
+// arbitrary sets of nodes, while disks are lost, the log is truncated, and several nodes compete to
+// be the leader.  Runs are short enough to try a million seeds.
 RunPlan draw_change_members(std::uint64_t seed, sim::Profile profile);
 
 // Adds membership changes to a plan in which all nodes are members.  Some nodes become newcomers,

@@ -1,8 +1,8 @@
 #pragma once
 
-// Scenarios for code paths that random runs hardly ever reach.  A soak test of such a scenario must
-// reach the coverage points listed in its Scenario::reaches.  Each function generates the plan of
-// one scenario from a seed.
+// Simulator scenarios for code paths that random runs hardly ever reach.  Scenario::reaches lists
+// the coverage points (markers on such paths) that a soak test of the scenario must reach.  Each
+// function generates the plan (settings, faults and operations) of one run from a seed.
 
 #include <cstdint>
 
@@ -10,17 +10,20 @@
 
 namespace holdfast::scenarios {
 
-// A deposed coordinator's write reaches a member that has already truncated that position, and that
-// does not know the ballot of the newer coordinator.
+// A write from a coordinator (leader) that has been replaced reaches a member.  That member has
+// already truncated the position of the write, and does not know the ballot of the newer
+// coordinator.
 RunPlan draw_deposed_by_truncation(std::uint64_t seed, sim::Profile profile);
 
 // A member loses its disk, recovers, and is then restarted with a backup from before the loss.
 // Votes that others have counted disappear, which the protocol does not promise to survive.  So the
-// plan always has the fault profile `beyond` (no limits on faults), regardless of `profile`.
+// plan always has the fault profile sim::Profile::kBeyond (no limits on faults), regardless of
+// `profile`.
 RunPlan draw_restored_backup(std::uint64_t seed, sim::Profile profile);
 
 // A member restarts from an older copy of its disk while the only member that could notice is down.
-// The plan always has the profile `beyond` (no limits on faults), regardless of `profile`.
+// The plan always has the fault profile sim::Profile::kBeyond (no limits on faults), regardless of
+// `profile`.
 RunPlan draw_older_copy_unseen(std::uint64_t seed, sim::Profile profile);
 
 }  // namespace holdfast::scenarios

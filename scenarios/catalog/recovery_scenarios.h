@@ -1,7 +1,8 @@
 #pragma once
 
-// Scenarios in which members lose their disks and recover (docs/internals/protocol.md, 9).  Several
-// of them can be chained, so that they happen one after another in a single run.
+// Simulator scenarios in which members lose their disks and recover (docs/internals/protocol.md,
+// section 9).  Several of them can be chained, so that they happen one after another in a single
+// run.
 
 #include <cstdint>
 #include <span>
@@ -13,7 +14,8 @@
 
 namespace holdfast::scenarios {
 
-// Appends the faults and operations of a scenario to a plan, after those that it already has.
+// Appends the faults and operations of a scenario to a plan (the description of one run), after
+// those that the plan already has.
 class RecoveryPlanBuilder;
 
 struct RecoveryScenario {
@@ -29,8 +31,8 @@ struct RecoveryScenario {
 // three members, except `recovery_dead_votes` and `recovery_outnumbered`, which need five.
 std::span<const RecoveryScenario> recovery_scenarios();
 
-// Generates a plan that runs `stories` in order on `members` members.  Requires: `stories` is not
-// empty, and only its first element may have `from_nothing` set.
+// Generates a plan that runs the scenarios `stories` in order on `members` members.  Requires:
+// `stories` is not empty, and only its first element may have `from_nothing` set.
 RunPlan draw_recovery_chain(std::span<const RecoveryScenario* const> stories,
                             std::uint64_t seed,
                             int members);

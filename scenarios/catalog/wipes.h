@@ -1,9 +1,10 @@
 #pragma once
 
-// Generates the plan of the scenario `wipes`, a stress test of recovery
-// (docs/internals/protocol.md, 9) that is short enough to try a million seeds.  Members repeatedly
-// lose their disks, as often as a quorum of other members can still vote.  Meanwhile coordinators
-// compete, messages sent before a disk loss arrive after it, and recovering members crash.
+// Generates the plan (settings, faults and operations) of one simulated run of the scenario
+// `wipes`.  It is a stress test of recovery from disk loss (docs/internals/protocol.md, section 9),
+// and is short enough to try a million seeds.  Members repeatedly lose their disks, but only while
+// a quorum of other members can still vote.  Meanwhile members compete to be the leader, messages
+// sent before a disk loss arrive after it, and recovering members crash.
 
 #include <cstdint>
 

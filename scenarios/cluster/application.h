@@ -1,8 +1,9 @@
 #pragma once
 
 // The simulated application on one node, from the node's boot to the end of its process.  It
-// performs the plan's operations, and records each call and each result for the judges, as trace
-// events of the kinds k...Called and k...Returned.
+// performs the operations of the run's workload (scenarios/plan/operations.h).  It records each
+// call and each result as a trace event, such as kAppendCalled and kAppendReturned, for the code
+// that checks the log's properties.
 
 #include <cstddef>
 #include <cstdint>
@@ -33,7 +34,7 @@ class OperationIds {
 // continue at another member, for example by retrying an append there.
 class Notebook {
  public:
-  // An append that a client may retry with the same key.
+  // An append that a client may retry with the same idempotency key.
   struct Attempt {
     IdempotencyKey key;
     Payload bytes;
@@ -68,10 +69,10 @@ class Application {
   struct Settings {
     // The size of each entry is chosen at random between 1 and this many bytes.
     std::size_t entry_bytes_max = 1024;
-    // The timeout of a catch-up.
+    // The timeout for catching up, that is, for fetching missing entries from other members.
     Duration patience = Duration::seconds(5);
-    // If true, the application keeps using its writer after a failed write, until the writer
-    // reports that it is not elected.
+    // If true, the application keeps using its Log::Writer after a failed write, until the writer
+    // reports that the node is not the elected leader.
     bool careless = false;
     // If true, each append carries the time of the node's clock (Log::Writer::append_at).
     bool gives_times = false;
@@ -86,7 +87,8 @@ class Application {
   // application is destroyed.
   Application(Node& node, Ports ports, Notebook& notebook, const Settings& settings);
 
-  // Starts an operation on new fibers.  Must be called inside a step of the node.
+  // Starts an operation on new fibers.  Must be called inside a step of the node, that is, from one
+  // of its event handlers or from Node::act().
   void perform(const Operation& operation);
 
   // Keeps trying, with back-off and without a time limit, until a read at `level` has returned the
@@ -101,15 +103,16 @@ class Application {
   // The number of fibers that operations have started and that are still running.
   std::size_t running() const { return running_; }
 
-  // Access to the node and its tracer, for code that acts as its own application
-  // (scenarios/script).
+  // Access to the node and its tracer, for scripted tests (scenarios/script), which call the log
+  // and record their calls themselves.
   Node& node() { return node_; }
 
   Tracer& tracer() { return ports_.tracer; }
 
   // Keeps trying, with back-off and without a time limit, until one append on this node is
-  // acknowledged; then calls `done`.  Each attempt first elects this node, or waits for its
-  // election if the members elect by themselves.  Must be called inside a step.
+  // acknowledged; then calls `done`.  Each attempt first runs an election for this node.  If
+  // elections are automatic, it waits until this node is elected instead.  Must be called inside a
+  // step.
   void persist_until_appended(std::function<void(std::uint64_t op)> done);
 
  private:

@@ -1,7 +1,8 @@
 #pragma once
 
 // The substitute for TLS in a simulated cluster.  The port number to which a client connects stands
-// for the certificate that the client presents.  Each client has only the role that its work needs.
+// for the certificate that the client presents.  Each client has only the access role (read,
+// append, truncate or administer) that its work needs.
 
 #include <cstdint>
 #include <string>

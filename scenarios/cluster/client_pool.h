@@ -1,7 +1,8 @@
 #pragma once
 
 // The process in which all simulated clients run.  Each client is a fiber that uses the real client
-// library.  The clients record their calls and the results as trace events for the judges.
+// library.  The clients record their calls and the results as trace events for the judges, which
+// check the log's properties during a run.
 //
 // One client is the probe.  It repeatedly appends an entry and then asks all members for their
 // status, each time over new connections.
@@ -32,8 +33,8 @@ class ClientPool final : public Process {
     // Called after each round of the probe, with whether its append was acknowledged, and whether
     // the members' statuses say that appends work.
     std::function<void(bool acknowledged, bool status_says_yes)> probed;
-    // Returns the position below which the judges have discarded the log, so that reads there are
-    // not recorded.
+    // Returns the position below which the judges have discarded their record of the log.  Reads
+    // below that position cannot be checked, so they are not recorded.
     std::function<Position()> forgotten;
   };
 
@@ -51,9 +52,11 @@ class ClientPool final : public Process {
   void on_alarm() override;
   void on_disconnect(NodeId member) override;
 
-  // Starts the clients that perform `operation`.  Must be called as a step of this process.
+  // Starts the clients that perform `operation`.  Must be called as a step (one run of an event
+  // handler) of this process.
   void perform(const Operation& operation);
-  // Makes the probe and all readers stop after their current round.
+  // Makes the probe and all clients that follow the log (the readers) stop after their current
+  // round.
   void close();
 
   bool finds_name_of(NodeId member) const;
@@ -107,7 +110,8 @@ class ClientPool final : public Process {
   std::uint64_t readers_gone_ = 0;
   // For each append in progress, by operation id, the lowest position that its entry can get.
   std::map<std::uint64_t, Position> floors_;
-  // The judges have been told that retention may truncate the log to any position up to this one.
+  // The judges have been told that retention (automatic truncation by age or size) may truncate the
+  // log to any position up to this one.
   Position released_;
 };
 

@@ -1,12 +1,12 @@
 #pragma once
 
-// A cluster of members in a simulated world, with an application on each member, and with all
-// judges watching.
+// A cluster of members in a simulated world, with an application on each member.  The judges, which
+// check the log's properties during a run, observe all members.
 //
 // The cluster creates the world's processes (as its sim::NodeFactory), and passes their trace
 // events to the judges (as its sim::Observer).  The world knows nothing about the protocol, so the
-// cluster also answers its questions: which member is the coordinator, which is catching up, and
-// whether a disk may be wiped.
+// cluster also answers its questions: which member is the coordinator (the leader), which is
+// catching up, and whether a disk may be erased.
 
 #include <array>
 #include <cstdint>
@@ -38,14 +38,14 @@
 
 namespace holdfast::scenarios {
 
-// How often each coverage point was reached, indexed by Point.
+// How often each coverage point (a marker on a rare code path) was reached, indexed by Point.
 using PointCounts = std::array<std::uint64_t, static_cast<std::size_t>(Point::kCount)>;
 
 class StateMachines;
 class Rollout;
 
-// Optional participants of a run, besides the members of this release and their applications.
-// Either pointer may be null.
+// Optional participants of a run, besides the members that run the current code and their
+// applications.  Either pointer may be null.
 struct Visitors {
   // A user's state machines, which run on the members (state_machines.h).
   StateMachines* guests = nullptr;
@@ -57,8 +57,8 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
  public:
   // Initialises the data directories, unless the options say that members do that themselves, and
   // boots all machines.  `watcher` may be null; otherwise it sees everything that the judges see.
-  // `stacks`, `watcher` and the visitors must outlive the cluster.  Requires: validate() found no
-  // problem in either set of options.
+  // `stacks`, `watcher` and the objects in `visitors` must outlive the cluster.  Requires:
+  // validate() found no problem in `world_options` or `options`.
   Cluster(const sim::WorldOptions& world_options,
           const ClusterOptions& options,
           StackPool& stacks,
@@ -87,7 +87,8 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   // Schedules each operation for its time.  An operation is skipped if its node is down then.
   void schedule(std::span<const Operation> operations);
 
-  // Performs an operation now, unless its node is down.  Must not be called inside a step.
+  // Performs an operation now, unless its node is down.  Must not be called inside a step, that is,
+  // while an event handler of a node runs.
   void perform(const Operation& operation);
 
   // Calls `action` with the application on `id`, as a step of that node.  Does nothing if the node
@@ -97,7 +98,7 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   // The number of machines that are members or may become members.  They have the lowest ids.
   int members() const { return nodes_; }
 
-  // The members whose data directories have the status VOTING.
+  // The members that may vote, because their data directories have the status VOTING.
   sim::NodeSet voting() const { return membership_.voting(); }
 
   using List = MembershipTracker::List;
@@ -121,7 +122,7 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   // The state of one machine that outlasts the restarts of its process.
   struct Machine {
     Member* member = nullptr;
-    // The server of that member; null in runs without clients.
+    // The server through which this machine's member serves clients; null in runs without clients.
     SimServer* server = nullptr;
     storage::MemoryImage image;
     bool catching_up = false;

@@ -1,7 +1,8 @@
 #pragma once
 
 // The part of a simulated cluster that exists only in runs with clients.  It boots the clients'
-// machine, builds the server of each member, and tells the judges what the clients experience.
+// machine, builds the server of each member, and tells the judges (which check the log's properties
+// during a run) what the clients experience.
 
 #include <cstdint>
 #include <functional>
@@ -37,10 +38,10 @@ class ClusterClients {
     StackPool& stacks;
     // The number of machines that are members.  The clients run on the next machine.
     int members = 0;
-    // Return the node and the server of a member, or null while that member is down.
+    // These two return the node and the server of a member, or null while that member is down.
     std::function<const Node*(NodeId)> node;
     std::function<SimServer*(NodeId)> server;
-    // Returns the members that currently act as coordinators.
+    // Returns the members that currently act as coordinators (leaders).
     std::function<std::vector<NodeId>()> coordinators;
   };
 
@@ -63,8 +64,9 @@ class ClusterClients {
   // question is down or paused.
   void perform(const Operation& operation);
 
-  // The cluster passes on what the world reports: a machine booted, paused or went down, or a fault
-  // began or ended.  The judges do not require the cluster to be available just after such events.
+  // The cluster calls these two when the simulated world reports that a machine booted, paused or
+  // went down, or a fault began or ended.  The judges do not require the cluster to be available
+  // just after such events.
   void on_life(const sim::LifeNote& note);
   void on_fault(const sim::FaultNote& note);
 
@@ -79,7 +81,8 @@ class ClusterClients {
   properties::JudgeSet& judge_set_;
   // The process on the clients' machine.  The pointer is valid only while that machine is up.
   ClientPool* client_pool_ = nullptr;
-  // Decides when the cluster must be available.  Present in the default profile, until faults end.
+  // Decides when the cluster must be available.  Present only in runs whose faults stay within what
+  // the protocol promises to survive (sim::Profile::kDefault), and only until the faults end.
   std::optional<Conditions> conditions_;
 };
 

@@ -1,8 +1,9 @@
 #pragma once
 
-// Tells two judges when their properties must hold: `available`, which checks that appends succeed,
-// and `truthful`, which checks that status reports are correct.  That depends on the faults which
-// affect members and clients at the moment, and the judges cannot see those faults themselves.
+// A judge checks one property during a simulated run.  The judge `available` checks that appends
+// succeed, and `truthful` checks that status reports are correct.  This class tells these two
+// judges when their properties must hold.  That depends on the faults which affect members and
+// clients at the moment, and the judges cannot see those faults themselves.
 
 #include <cstdint>
 #include <functional>
@@ -29,13 +30,14 @@ class Conditions {
     std::function<bool(NodeId)> finds_name_of;
   };
 
-  // `judge_set` must outlive this object, and must be for the default profile.  `bound` is how long
-  // the cluster may take to become available.
+  // `judge_set` must outlive this object, and must be for a run whose faults stay within what the
+  // protocol promises to survive (sim::Profile::kDefault).  `bound` is how long the cluster may
+  // take to become available.
   Conditions(properties::JudgeSet& judge_set, Duration bound, Host host);
 
   void on_fault(const sim::FaultNote& note);
 
-  // Reports that conditions have changed, so the judges start their waiting time again.
+  // Reports that conditions have changed, so the judges give the cluster the time `bound` again.
   void disturb(Instant now);
 
   // Determines whether the cluster must be available now, and tells the judges.  Call it at short

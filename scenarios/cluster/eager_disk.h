@@ -1,7 +1,8 @@
 #pragma once
 
-// The canary, a deliberate bug: a disk that reports a commit as done without waiting until it is
-// durable.  A node on this disk replies before its sync.  The simulator must never miss that bug.
+// A deliberate bug that tests the simulator itself: a disk that reports a commit (a synced write)
+// as done before it is durable.  A node on this disk therefore replies before its sync.  The
+// simulator must always detect this bug.
 
 #include <utility>
 
@@ -15,8 +16,9 @@ class EagerDisk final : public Disk {
 
   void submit(Lane lane, Job job, Done done) override {
     if (lane == Lane::kBulk || !opened_) {
-      // Bulk jobs and the first job, which opens the store, complete normally.  Only later commits
-      // are reported early, so the node's own assertions do not notice the bug.
+      // Bulk jobs (reads, deletions and compaction) and the first job, which opens the store,
+      // complete normally.  Only later commits are reported early, so the node's own assertions do
+      // not notice the bug.
       opened_ = true;
       disk_.submit(Lane::kCommit, std::move(job), std::move(done));
       return;

@@ -1,8 +1,8 @@
 #pragma once
 
-// Builds foreign frames, which a member must reject.  Such a frame comes from another cluster on
-// the same network, from another log, from a member with another member list, or from a process
-// that is no member.
+// Builds foreign frames (messages), which a member must reject.  Such a frame comes from another
+// cluster on the same network, from another log, from a member with another member list, or from a
+// process that is no member.
 
 #include <cstdint>
 

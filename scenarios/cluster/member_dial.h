@@ -23,7 +23,7 @@ protocol_link::Dial member_dial(sim::Streams& streams,
                                 std::uint8_t port = 0);
 
 // Returns the options for the connections of a member with the options `node`: the first frame that
-// it sends on a connection (its hello), and the addresses of the founding members.
+// it sends on a connection (its hello), and the addresses of the members with which the log began.
 protocol_link::NetworkOptions mesh_options(const NodeOptions& node);
 
 }  // namespace holdfast::scenarios

@@ -1,7 +1,8 @@
 #pragma once
 
-// Follows the members of a simulated cluster from outside: which of them vote, and which member
-// lists are still in use.  The cluster asks it whether the protocol can survive the loss of a disk.
+// Tracks the members of a simulated cluster by observing their events: which of them vote, and
+// which member lists are still in use.  The cluster asks it whether the protocol can survive the
+// loss of a disk.
 
 #include <cstdint>
 #include <map>
@@ -26,7 +27,7 @@ class MembershipTracker {
 
   const sim::NodeSet& founders() const { return lists_.at(0).members; }
 
-  // The members whose data directories have the status VOTING.
+  // The members that may vote, because their data directories have the status VOTING.
   sim::NodeSet voting() const { return voting_; }
 
   // The lists that some member may still be using, newest first.  The last one is the newest list
@@ -59,7 +60,8 @@ class MembershipTracker {
   std::map<std::uint64_t, List> lists_;
   // For each member, the version of the list on its disk.  A missing entry means version 0.
   std::map<NodeId, std::uint64_t> stored_versions_;
-  // The positions at which a list was proposed, and at which no member has learned an entry yet.
+  // The log positions at which a member list was proposed, and for which no member knows the chosen
+  // value yet.
   std::set<std::uint64_t> lists_proposed_;
 };
 

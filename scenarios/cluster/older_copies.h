@@ -17,7 +17,7 @@ namespace holdfast::scenarios {
 
 class OlderCopies {
  public:
-  // Another member that is up and can be reached, and the number of its present boot.
+  // Another member that is up and can be reached, and how often it has booted (`life`).
   struct Other {
     const Node* node;
     std::uint64_t life;
@@ -41,11 +41,12 @@ class OlderCopies {
 
   void clear(NodeId id) { suspects_.erase(id); }
 
-  // Reports that member `id` stopped waiting for the other members before all of them had answered.
+  // Reports that member `id` stopped waiting before all other members had answered.  (A member that
+  // starts asks the others what they remember of its disk.).
   void gave_up_waiting(NodeId id);
 
-  // True if the judges must not report it as a bug when a suspect member votes, because no witness
-  // could tell that member about the older copy.  `up` lists all members that are up.
+  // True if a vote by the suspect member `id` must not be reported as a bug, because no witness
+  // could tell that member that its disk is an older copy.  `up` lists all members that are up.
   bool is_excused(NodeId id, const std::vector<Other>& up) const;
 
  private:
@@ -54,8 +55,8 @@ class OlderCopies {
     // An upper bound on the copy's watermark, which says how far its data directory had advanced
     // (protocol/model/watermark.h).
     Watermark watermark;
-    // The members that this member would ask after a restart.  Empty if the copy is of a member
-    // that did not vote.
+    // The members that the copy's owner would ask, after a restart, what they remember of its disk.
+    // Empty if the copy is of a member that did not vote.
     std::vector<NodeId> members;
   };
 

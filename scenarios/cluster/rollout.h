@@ -30,22 +30,23 @@ class EarlierMember : public Process {
     bool coordinates = false;
     // True if the node is running but has never been a member.
     bool is_newcomer = false;
-    // The member that this node believes to be the coordinator.
+    // The member that this node believes to be the coordinator (the leader).
     std::optional<NodeId> coordinator;
   };
 
   virtual NodeStatus standing() const = 0;
 
   // Returns true if the member refused to open its data directory because of a known bug in its
-  // release that the current code has fixed.  The judges are then told of a crash and the machine
-  // is upgraded, after which the current code must be able to open the directory.
+  // release that the current code has fixed.  The simulator then treats the refusal as a crash and
+  // upgrades the machine.  The current code must be able to open the directory.
   virtual bool needs_upgrade() const = 0;
 
-  // Calls Node::set_short_of_space(), if the release has that function, as one step of the member.
+  // Tells the member whether its disk is nearly full, if the release has
+  // Node::set_short_of_space().  The call runs as one step (one event handler) of the member.
   virtual void set_short_of_space(bool is_short) = 0;
 
   // Each of these functions runs one step of the member, and behaves like the function of the same
-  // name in the class Application.
+  // name in the class Application (application.h).
   virtual void perform(const Operation& operation) = 0;
   virtual void catch_up_then(std::function<void()> done) = 0;
   virtual void persist_until_appended(std::function<void()> done) = 0;
@@ -61,7 +62,8 @@ class EarlierRelease {
     NodeId id;
     // Counts the boots of the member's process.
     std::uint64_t life = 0;
-    // See storage::DurableOptions.
+    // How many zero bytes are written ahead of the end of LevelDB's write-ahead log at a time (see
+    // storage::DurableOptions).
     std::size_t log_zeros = 0;
     // The machine's file system.  The log is stored in the directory kLogDirectory.
     Files& files;
@@ -73,8 +75,8 @@ class EarlierRelease {
 
   virtual ~EarlierRelease() = default;
 
-  // Returns true if the release supports changes of the member list.  In such a release, entries
-  // carry stamps (their time and a running byte count) from the first change on.
+  // Returns true if the release supports changes of the member list.  In such a release, each entry
+  // after the first change carries its time and a running byte count.
   virtual bool has_member_lists() const = 0;
 
   // Initialises the member's data directory, as an operator does once before the first start.
@@ -93,8 +95,8 @@ inline bool changes_release(const Operation& operation) {
 // Tracks, for each machine of one run, which release is installed and which release is running.
 class Rollout {
  public:
-  // Each machine starts with the earlier release, unless the plan upgrades the machine at time 0.
-  // `release` must outlive this object.
+  // Each machine starts with the earlier release, unless an operation in `plan` upgrades the
+  // machine at time 0.  `release` must outlive this object.
   Rollout(const EarlierRelease& release, const RunPlan& plan);
 
   const EarlierRelease& release() const { return release_; }

@@ -1,8 +1,8 @@
 #pragma once
 
 // The server of a simulated member, in runs with clients.  It runs the same
-// protocol_service::Server and protocol_link::Mesh as holdfastd, over simulated connections, disks
-// and clocks.
+// protocol_service::Server and protocol_link::Mesh as the production daemon holdfastd, over
+// simulated connections, disks and clocks.
 
 #include <deque>
 #include <functional>
@@ -25,13 +25,14 @@
 
 namespace holdfast::scenarios {
 
-// Returns the store that `make` opens.  When one of its writes finds the disk full, it deletes the
-// ballast (a file that only reserves disk space) and tries again.
+// Returns the store that `make` opens.  When one of its writes finds the disk full, the store
+// deletes the ballast (a file that only reserves disk space) and tries again.
 std::shared_ptr<ReplicaStore> store_with_ballast(
     Files& files, const std::function<std::shared_ptr<ReplicaStore>(Files&)>& make);
 
-// The ports that a node with a server uses.  As real::Machine does, they send the node's frames
-// over the server's connections, and let the server observe the node's commits and events.
+// The ports (interfaces to the clock, network, disk and tracer) for a node that has a server.  As
+// in production (real::Machine), they send the node's frames over the server's connections, and let
+// the server observe the node's commits (synced writes) and trace events.
 class SimServerPorts final : private Network, private Disk, private Tracer {
  public:
   explicit SimServerPorts(const Ports& world) : world_(world), loop_(world.clock) {}
@@ -47,7 +48,7 @@ class SimServerPorts final : private Network, private Disk, private Tracer {
   // How long the oldest unfinished commit has been waiting for the disk.
   Duration commit_waits() const;
 
-  // Sets a function that is called each time the node learns a position.
+  // Sets a function that is called each time the node learns the chosen value of a log position.
   void tell_learned(std::function<void()> learned) { learned_ = std::move(learned); }
 
   // From now on the node's frames are sent through `members`.  While that is null, they are
@@ -85,7 +86,8 @@ class SimServer final : private protocol_link::Journal, private protocol_link::L
     std::function<void()> end_process;
     // Returns the machine's wall clock in Unix milliseconds.
     std::function<std::uint64_t()> wall_ms;
-    // These two show each client request and each response to the judges.
+    // These two show each client request and each response to the code that checks the log's
+    // properties.
     std::function<void(const protocol_client::Request&)> asked;
     std::function<void(const protocol_client::Response&)> answered;
   };
@@ -94,8 +96,8 @@ class SimServer final : private protocol_link::Journal, private protocol_link::L
   SimServer(SimServerPorts& ports, Node& node, const ClientSettings& settings, Host host);
   ~SimServer() override;
 
-  // The member's process passes the world's calls to the following functions, and calls end_step()
-  // at the end of its steps.
+  // The member's process forwards the simulator's calls to the following functions.  It calls
+  // end_step() at the end of each step, that is, after handling each event.
   void start();
   // Handles a frame that belongs to one of the server's connections.  Returns false for any other
   // frame, which the caller must give to the node.

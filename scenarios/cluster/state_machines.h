@@ -22,21 +22,22 @@ class Cluster;
 // cluster, and observes all of the cluster's events.
 class StateMachines : public sim::Observer {
  public:
-  // Creates the state machine for a member that boots, and returns its host.  May be called before
-  // begin().  on_life() reports when the member's process ends.
+  // Creates the state machine for a member that boots, and returns the Host that runs it
+  // (protocol/host.h).  May be called before begin().  on_life() reports when the member's process
+  // ends.
   virtual std::unique_ptr<Host> create_host(NodeId id, Node& node, Files& files) = 0;
 
   // Called before the first event of the simulated world.
   virtual void begin(Cluster& cluster) = 0;
 
-  // Performs an operation of the plan.  This function and after_event() are called only while no
-  // member's code is running.
+  // Performs an operation of the run's workload.  This function and after_event() are called only
+  // while no member's code is running.
   virtual void perform(const Operation& operation) = 0;
   virtual void after_event() = 0;
 
-  // Starts the final calls that check liveness.  Called when the members in `core`, the healed
-  // quorum, are free of faults and voting.  The final calls are over when all have succeeded, or
-  // when a judge has reported that they do not succeed.
+  // Starts the final client calls, which check liveness.  `core` is a quorum of members whose
+  // faults the simulator has ended, and this function is called once all of them vote.  The final
+  // calls are over when all have succeeded, or when a liveness violation has been reported.
   virtual void begin_last_calls(sim::NodeSet core) = 0;
   virtual bool last_calls_are_over() const = 0;
 
@@ -45,8 +46,8 @@ class StateMachines : public sim::Observer {
 
   virtual std::uint64_t calls() const = 0;
 
-  // Returns the timeline of calls and faults for RunResult::story.  Requires: a judge has reported
-  // a violation.
+  // Returns the timeline of calls and faults for RunResult::story.  Requires: a violation of a
+  // property has been reported.
   virtual std::string story() const = 0;
 };
 

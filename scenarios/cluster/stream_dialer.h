@@ -38,7 +38,8 @@ class StreamChannel final : public protocol_client::Channel {
 
   ~StreamChannel() override { connection_->close(); }
 
-  // Sends the hello, and blocks the calling fiber until the member's welcome arrives.
+  // Performs the handshake: sends `hello`, and blocks the calling fiber until the member's reply (a
+  // Welcome) arrives.
   protocol_client::ClientResult<void> greet(const protocol_link::Hello& hello, Instant deadline);
 
   std::uint16_t version() const override { return welcome_.version; }

@@ -24,8 +24,9 @@ inline const char* const kDatabasePath = "/node/log";
 
 enum class DirectorySyncs { kStock, kAdded };
 
-// An open database, for one boot of the machine.  Before it is destroyed, the queued background
-// work must have been run with SimFiles::drain(), also after SimFiles::die().
+// An open database, for one boot of the machine.  LevelDB's queued background work must be run with
+// SimFiles::drain() before the database is destroyed, even after a simulated crash
+// (SimFiles::die()).
 class Database {
  public:
   Database(sim::SimFiles& files, DirectorySyncs syncs, std::size_t log_zeros = 0)

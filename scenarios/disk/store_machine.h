@@ -1,6 +1,7 @@
 #pragma once
 
-// A test fixture that runs a store, without a member, on a simulated machine that can lose power.
+// A test fixture that runs a member's durable store, without the protocol code, on a simulated
+// machine that can lose power.
 
 #include <cstdint>
 #include <memory>

@@ -75,8 +75,8 @@ class CheckedStore final : public ExploredStore {
   std::optional<bool> refuses_;
   // The records deleted since the last write, with one element per deletion, oldest first.
   std::vector<std::vector<Action>> unsynced_;
-  // Caches the result of survivors(), because a node needs it every time one of its fibers runs.
-  // Empty if it has not been computed since the last change.
+  // Caches the result of survivors(), because the model checker needs it every time one of the
+  // node's fibers runs.  Empty if it has not been computed since the last change.
   mutable std::vector<explore::Image> survivors_;
 };
 

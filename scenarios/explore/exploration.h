@@ -13,7 +13,8 @@
 
 namespace holdfast::scenarios {
 
-// A named setup for a search: the members, the initial state, and the budget of events.
+// A named setup for a search: the members, the initial state, and the budget, which limits how many
+// operations and faults of each kind may happen.
 struct Configuration {
   std::string name;
   std::string text;
@@ -40,8 +41,9 @@ struct ExploreOptions {
   explore::Reductions reductions;
   // If true, the changes that the members' stores make are recorded in Explored::stores.
   bool trace_stores = false;
-  // If true, checks for each state that a fair run from that state reaches goal_of_the_log().
-  // Engine::kMemo only.
+  // If true, checks for each state that a fair run from that state reaches the liveness goal, in
+  // which an append is acknowledged (goal_of_the_log() in log_node_factory.h).  Only Engine::kMemo,
+  // the engine that caches the nodes' transitions, supports this check.
   bool liveness = false;
 };
 
@@ -53,8 +55,8 @@ struct Explored : explore::Explored {
 // The script's operations and faults are added to the budget.
 Configuration from_boot(Configuration configuration);
 
-// Builds the model checker's model for the configuration, with the given members.  The members must
-// record the log's usual trace events.
+// Builds the model checker's model for the configuration, with members that `node_factory` creates.
+// The members must record the trace events of protocol/model/events.h.
 explore::Model model_of(const Configuration& configuration,
                         std::shared_ptr<const explore::NodeFactory> node_factory);
 
@@ -63,16 +65,16 @@ Explored explore_log(const Configuration& configuration,
                      const explore::Limits& limits);
 
 // Like explore_log(), but with members that `node_factory` creates.  These members must record the
-// log's usual trace events.  ExploreOptions::trace_stores is ignored.
+// trace events of protocol/model/events.h.  ExploreOptions::trace_stores is ignored.
 Explored explore_node_factory(const explore::NodeFactory& node_factory,
                               const Configuration& configuration,
                               const ExploreOptions& options,
                               const explore::Limits& limits);
 
-// Plays `events` on members that start from their first boots, within the configuration's budget
-// and without its script.  Explored::counterexample receives the events that were played.  Playing
-// stops before the first event that is not possible, or after the first event that causes a
-// violation, which Explored::confirmed then describes.
+// Executes `events` in order, starting with all members down.  The configuration's budget applies,
+// but its script is not run.  Explored::counterexample receives the events that were executed.
+// Execution stops before the first event that is not possible, or after the first event that causes
+// a violation, which Explored::confirmed then describes.
 Explored play_events(const Configuration& configuration,
                      const ExploreOptions& options,
                      const std::vector<explore::SystemEvent>& events);

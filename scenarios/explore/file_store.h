@@ -1,7 +1,7 @@
 #pragma once
 
-// A store for replaying a schedule of the model checker on real LevelDB, with simulated files that
-// persist across a member's restarts.
+// A store for replaying the model checker's counterexamples.  It uses real LevelDB, with simulated
+// files that persist across a member's restarts.
 //
 // Every call is also made on the checker's disk model (CheckedStore), and the two must give the
 // same answer.
@@ -21,7 +21,7 @@ namespace holdfast::scenarios {
 // Holds the files of members while they are down, and the result of comparing LevelDB with the disk
 // model.
 struct KeptFiles {
-  // The saved file systems, keyed by the image of the records that they contain.
+  // The saved file systems, keyed by the serialised form of the records that they contain.
   std::map<explore::Image, sim::FileSystemImage> files;
   // The number of power failures after which LevelDB was reopened.
   std::uint64_t reopened = 0;

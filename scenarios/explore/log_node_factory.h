@@ -19,13 +19,14 @@
 
 namespace holdfast::scenarios {
 
-// The operations of the application.  The checker's budget limits how often each kind occurs.
+// The operations of the application.  Each search has a limit on how often each kind may occur
+// (explore::Budget).
 enum class LogOperation : std::uint8_t {
   kElect,
   kAppend,
   kTruncate,   // Truncates up to and including the last acknowledged position.
-  kCatchUp,    // Catches up, then reads the log.
-  kRead,       // Uses a barrier to read everything that was acknowledged to any client.
+  kCatchUp,    // Fetches missing entries from other members, then reads the log.
+  kRead,       // A linearizable read of everything that was acknowledged to any client.
   kRetry,      // Repeats the first append of the run with the same idempotency key.
   kOverreach,  // Truncates beyond what was acknowledged to any client, which must be refused.
   kTrim,       // Truncates everything below the last acknowledged position.
@@ -35,17 +36,19 @@ enum class LogOperation : std::uint8_t {
 constexpr std::uint8_t kLogOperations = 9;
 
 struct LogNodeFactoryOptions {
-  // The total number of nodes, including the newcomers.
+  // The total number of nodes, including those counted in `newcomers`.
   std::uint8_t members = 3;
-  // The number of nodes, counted from the last one, that start as listeners rather than members.
+  // The number of nodes, counted from the last one, that are not members at the start.  They copy
+  // the log but do not vote.
   std::uint8_t newcomers = 0;
   // The member list that LogOperation::kChange asks for: bit n is set if node n is to be a member.
   // If 0, no change is ever requested.
   std::uint32_t wanted = 0;
-  // If true, an application keeps using its writer after a failed write, until it is told that it
-  // is not elected.
+  // If true, an application keeps using its Log::Writer after a failed write, until the writer
+  // reports that the node is not the elected leader.
   bool careless = false;
-  // If true, the write deadline is so short that a write times out after a few alarms.
+  // If true, the write deadline is so short that a write times out after the node's timer has fired
+  // a few times.
   bool impatient = false;
   // If true, a read fetches only one entry at a time from the disk.
   bool in_pieces = false;
@@ -53,7 +56,7 @@ struct LogNodeFactoryOptions {
   // If true, the disks start uninitialised, and the members initialise the log themselves.
   bool blank = false;
   // If true, a lost disk is replaced by a copy from the time when the log was initialised, and a
-  // starting member asks the others what they remember about it.
+  // starting member asks the others what they remember of its disk, in order to detect such a copy.
   bool older_copies = false;
   // If not null, the changes that the stores make are recorded here.  Must outlive the node
   // factory.
@@ -64,8 +67,8 @@ struct LogNodeFactoryOptions {
   KeptFiles* files = nullptr;
 };
 
-// Returns the goal of the liveness check: all members vote, then an election is won, then an append
-// is acknowledged.
+// Returns the goal of the liveness check: all members are able to vote, then an election is won,
+// then an append is acknowledged.
 explore::Goal goal_of_the_log();
 
 class LogNodeFactory final : public explore::NodeFactory {

@@ -1,7 +1,8 @@
 #pragma once
 
-// The oracle with which the model checker decides whether the log behaves correctly.  It runs
-// Lamport's TLA+ module Voting ("Paxos" in tlaplus/Examples) on the events that the members report.
+// The oracle, the part of the model checker that decides whether the log behaves correctly.  It
+// runs Lamport's TLA+ module Voting ("Paxos" in tlaplus/Examples) on the events that the members
+// report.
 //
 // A reported promise is Voting's action IncreaseMaxBal, and a reported acceptance is VoteFor.  Each
 // vote must be safe when it is reported: no other value was chosen, or can still be chosen, in a
@@ -11,9 +12,9 @@
 // loses its disk.
 //
 // When the member list changes, each vote is counted under the list that was in force when the vote
-// was cast.  The oracle also checks the conditions that make this sound: each version number stands
-// for one list, which differs from the previous list by at most one member, and which takes effect
-// only after a quorum has confirmed that it has the whole log.
+// was cast.  The oracle also checks the conditions that make this sound.  Each version number
+// stands for one list.  Each list differs from the previous list by at most one member.  A list
+// takes effect only after a quorum has confirmed that it has the whole log.
 
 #include <cstdint>
 #include <map>

@@ -3,11 +3,11 @@
 // Checks the model checker's assumption that a write to the store is atomic, for exactly the writes
 // that a search made.
 //
-// The writes are repeated on real LevelDB with a simulated disk.  The disk loses power at every
-// file operation of a write, keeping every possible prefix of the unsynced data, and treating
-// unsynced directory entries in every way that sim::DirectoryModel allows.  After each power
-// failure LevelDB is reopened.  It must then have all earlier writes, and either all or nothing of
-// the interrupted write.
+// The writes are repeated on real LevelDB with a simulated disk.  A power failure is simulated at
+// every file operation of a write.  At each such point, the check tries every prefix of the
+// unsynced data, and every outcome for unsynced directory entries that sim::DirectoryModel allows.
+// After each power failure LevelDB is reopened.  It must then have all earlier writes, and either
+// all or nothing of the interrupted write.
 
 #include <cstdint>
 #include <functional>
@@ -24,8 +24,8 @@ struct StorageCheckOptions {
   // The number of zero bytes that are written ahead of the end of LevelDB's log files, as in
   // production.  0 turns this padding off.
   std::size_t log_padding = 4096;
-  // Called before each step of the trace, with the number of steps done.  If it returns false, the
-  // check stops.
+  // Called before each step (one recorded call to the store; see store_trace.h), with the number of
+  // steps done.  If it returns false, the check stops.
   std::function<bool(std::uint64_t done)> go_on;
   // If true, the directory syncs that holdfast adds to LevelDB are left out.  Tests use this to
   // show that the check detects the resulting data loss.
@@ -35,7 +35,8 @@ struct StorageCheckOptions {
 struct StorageChecked {
   std::uint64_t steps = 0;   // Steps of the trace that were checked.
   std::uint64_t losses = 0;  // Power failures that were simulated.
-  // Power failures that left a new state of the files, so that LevelDB was reopened.
+  // Power failures that left the files in a state not seen before.  LevelDB is reopened only after
+  // these.
   std::uint64_t images = 0;
   std::uint64_t kept = 0;  // Reopenings that found the interrupted change complete.
   bool stopped = false;

@@ -32,12 +32,13 @@ struct StoreChange {
 // steps.
 class StoreTrace {
  public:
-  // Identifies a step in the tree.  Place 0 is the root, whose children are the opens.
+  // Identifies a step in the tree.  Place 0 is the root, whose children are the changes of the kind
+  // kOpen.
   using Place = std::uint32_t;
 
   struct Step {
     Place before = 0;
-    std::uint32_t depth = 0;  // The number of changes from the open to this step, both included.
+    std::uint32_t depth = 0;  // The number of changes on the path from the root to this step.
     StoreChange change;
   };
 
@@ -50,7 +51,7 @@ class StoreTrace {
 
   const Step& step(Place place) const { return steps_[place - 1]; }
 
-  // Returns the path of steps from the open to `place`.
+  // Returns the path of steps from the initial kOpen to `place`.
   std::vector<Place> way_to(Place place) const;
 
  private:

@@ -1,7 +1,8 @@
 #pragma once
 
-// The state of the model checker's oracle for the log (log_oracle.h): the promises and votes that
-// members have reported, the chosen values, and what clients were told.
+// The state of the oracle, the part of the model checker that decides whether the log behaves
+// correctly (log_oracle.h).  It holds the promises and votes that members have reported, the chosen
+// values, and what clients were told.
 
 #include <cstdint>
 #include <map>
@@ -70,8 +71,8 @@ struct VotingMemory {
   struct Member {
     std::uint16_t incarnation = 0;
     bool voting = false;
-    // True if the member lost its disk, and the disk that it has found since has the status VOTING.
-    // That disk is an older copy, so the member must not vote.
+    // True if the member lost its disk and then started with a disk whose status (VOTING) allows it
+    // to vote.  That disk can only be an older copy, so the member must not vote.
     bool may_be_copy = false;
     // The version of the member list that the member last reported as in force, and the version on
     // its disk.
@@ -113,7 +114,8 @@ struct VotingMemory {
   // An operation that a client has called.
   struct Call {
     Digest value = 0;  // For an append: the hash of the entry.
-    // For an election or a barrier: the highest acknowledged position at the time of the call.
+    // For an election or a read barrier (the wait before a linearizable read): the highest
+    // acknowledged position at the time of the call.
     std::optional<Position> acknowledged;
     bool failed = false;  // For an append: true if the client was told that the append failed.
 
@@ -137,7 +139,7 @@ struct VotingMemory {
 
   std::string bytes() const;
 
-  // Deserialises a memory.  Requires: `bytes` was returned by bytes().
+  // Deserialises a VotingMemory.  Requires: `bytes` was returned by bytes().
   static VotingMemory of(const std::string& bytes);
 };
 

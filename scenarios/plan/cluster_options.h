@@ -35,8 +35,8 @@ struct ClientSettings {
   std::int64_t awaiting_max = 256;
   std::int64_t queue_bytes_max = 64 << 10;
   std::int64_t reserve_bytes = 2 << 20;
-  // If not 0, members with even ids use this value for the option `key_positions`, so that the
-  // members' configurations differ.
+  // If not 0, members with even ids use this value for NodeOptions::key_positions (for how many
+  // positions idempotency keys are remembered), so that the members' configurations differ.
   std::int64_t even_key_positions = 0;
   // From the time `clocks_wrong_from` on, the wall clocks of the first `wrong_clocks` members are
   // behind by `clock_error`, or ahead by that much if `clocks_ahead` is 1.
@@ -44,8 +44,9 @@ struct ClientSettings {
   std::int64_t clocks_ahead = 0;
   Duration clock_error;
   Duration clocks_wrong_from;
-  // The time for which the judges `available` and `truthful` let the cluster settle after a change.
-  // The clients' timeouts are fractions of this time.
+  // How long the cluster may take to settle after a fault begins or ends.  After that time, the
+  // simulator checks that appends succeed and that status reports are correct.  The clients'
+  // timeouts are fractions of this time.
   Duration bound = Duration::seconds(3);
 };
 
@@ -58,17 +59,18 @@ struct ClusterOptions : NodeOptions {
   // The size of LevelDB's memtable.  With a small memtable, flushes and compactions happen even in
   // a short run.
   std::int64_t write_buffer_bytes = 256 << 10;
-  // See storage::LevelDbOptions.
+  // The store compacts its deleted range after this many deletions, or once this many bytes hold
+  // only deleted records (see storage::LevelDbOptions).
   std::int64_t compact_after_erased = 10'000;
   std::int64_t compact_after_bytes = 8 << 20;
   // If 0, LevelDB runs without our leveldb::Env that syncs directories.  On a simulated disk that
-  // requires those syncs, it then loses acknowledged writes, which the judges must detect.
+  // requires those syncs, it then loses acknowledged writes, which the simulator must detect.
   std::int64_t directory_sync = 1;
-  // If 1, turns on the canary, a planted bug that the judges must detect: each node answers before
-  // its commit is durable.
+  // If 1, turns on a planted bug that the simulator must detect: each node answers before its
+  // commit is durable.
   std::int64_t canary = 0;
-  // If 1, an application keeps using its writer after a refused write, until it is told that it is
-  // not elected.  This is careless, but the API allows it.
+  // If 1, an application keeps using its Log::Writer after a refused write, until the writer
+  // reports that the node is not the elected leader.  This is careless, but the API allows it.
   std::int64_t careless_clients = 0;
 
   // The first position of the log.  A high value makes the run cross 2^31, 2^32 or 10^10, where
@@ -78,22 +80,24 @@ struct ClusterOptions : NodeOptions {
   // The number of nodes, counted from the last one, that are not members at the start of the run.
   std::int64_t newcomers = 0;
 
-  // Applies only if the elector chooses the coordinator.  The members are preferred as coordinator
-  // in the order of their ids, starting at this id and wrapping around.  0 means no preference.
+  // Applies only if the coordinator (the leader) is elected automatically.  The members are
+  // preferred as coordinator in the order of their ids, starting at this id and wrapping around.  0
+  // means no preference.
   std::int64_t preferred = 0;
 
-  // The limits that the judge `steady` enforces (properties/liveness/steady.h): the number of
-  // elections, and the time without a coordinator.  0 means no limit.
+  // The limits that the simulator checks as the property `steady` (properties/liveness/steady.h):
+  // the number of elections, and the time without a coordinator.  0 means no limit.
   std::int64_t elections_max = 0;
   Duration leaderless_max;
 
   // If 1, it is a violation when a member keeps too much data waiting in memory for its disk, or
-  // leaves too much data on its disk.  Do not use this where requests are resent often: a member
-  // also resends requests to itself, and the answers to those wait for the disk too.
+  // leaves too much data on its disk.  Do not use this in runs with short resend intervals.  A
+  // member also resends protocol requests to itself, and the queued answers to those would count as
+  // waiting data.
   std::int64_t judges_disks = 0;
 
-  // If 1, it is a violation when members have learned different values for a position and no member
-  // has noticed the conflict by the end of the run.
+  // If 1, it is a violation when members consider different values chosen for a position and no
+  // member has noticed the conflict by the end of the run.
   std::int64_t judges_conflicts = 0;
 
   ClientSettings clients;
@@ -127,7 +131,8 @@ std::string describe(const ClusterOptions& options);
 // Changes the setting `name`.  Returns an error message, or an empty string on success.
 std::string set_option(ClusterOptions& options, std::string_view name, std::string_view value);
 
-// Like the function above, but `name` may be a setting of the world or of the cluster.
+// Like the function above, but `name` may be a setting of the simulated world (network, clocks and
+// disks) or of the cluster.
 std::string set_option(sim::WorldOptions& world,
                        ClusterOptions& cluster,
                        std::string_view name,

@@ -1,8 +1,9 @@
 #pragma once
 
 // The workload of a simulated run: a list of operations that applications and clients perform at
-// given times.  A run's plan has this list beside its list of faults.  Operations are generated
-// from a seed or by RapidCheck, removed by shrinking, and stored in plan files.
+// given times.  The plan of a run (run_plan.h) holds this list and the list of faults.  Operations
+// are generated from a seed or by the property-testing library RapidCheck.  They are removed when a
+// failing run is minimised, and are saved as text with the plan (plan_file.h).
 
 #include <cstdint>
 #include <iosfwd>
@@ -20,18 +21,18 @@
 namespace holdfast::scenarios {
 
 enum class OperationKind : std::uint8_t {
-  kElect = 1,     // Starts the node's writer, which runs an election.
-  kAppend = 2,    // Appends `arg` entries at once, after starting the node's writer if necessary.
-  kTruncate = 3,  // Truncates all but the last `arg` acknowledged positions.
-  kRead = 4,      // Reads the last `arg` positions that the node has learned, or all if `arg` is 0.
-  kCatchUp = 5,   // Catches up, then reads the whole log.
-  kRetry = 6,     // Repeats `arg` earlier appends with their idempotency keys.
-  kBarrier = 7,   // Waits until the node has all acknowledged entries, then reads the whole log.
-  kAwait = 8,     // Waits for the highest position acknowledged to any client, then reads it.
-  kCopy = 9,      // Like kCatchUp, but starts over if a truncation overtakes the read.
+  kElect = 1,      // Starts the node's Log::Writer, which runs a leader election.
+  kAppend = 2,     // Appends `arg` entries at once, after starting the node's writer if necessary.
+  kTruncate = 3,   // Truncates all but the last `arg` acknowledged positions.
+  kRead = 4,       // Reads the last `arg` positions known to be chosen, or all if `arg` is 0.
+  kCatchUp = 5,    // Fetches missing entries from other members, then reads the whole log.
+  kRetry = 6,      // Repeats `arg` earlier appends with their idempotency keys.
+  kBarrier = 7,    // Waits until the node has all acknowledged entries, then reads the whole log.
+  kAwait = 8,      // Waits for the highest position acknowledged to any client, then reads it.
+  kCopy = 9,       // Like kCatchUp, but starts over if unread entries get truncated.
   kOversize = 10,  // Appends an entry that is `arg` bytes too large, which must be refused.
-  kStranger = 11,  // Sends all other nodes a frame that is not from this cluster; `arg` picks it.
-  // Asks the coordinator, if there is one, to change the member list to `members`.
+  kStranger = 11,  // Sends all other nodes a foreign cluster's frame, chosen by `arg`.
+  // Asks the coordinator (the leader), if there is one, to change the member list to `members`.
   kChange = 12,
 
   // The kinds from kCall to kStop need a run with clients (ClientSettings).  The clients run on a
@@ -50,21 +51,23 @@ enum class OperationKind : std::uint8_t {
   kStop = 24,          // The node is told to shut down, and is then restarted.
 
   // kAsk and kStrike need a run in which a user's state machine runs on the members
-  // (scenarios/cluster/state_machines.h).  A client makes the call `call` for `key`, first at
-  // `node`.  `arg` seeds the call's random numbers.
+  // (scenarios/cluster/state_machines.h).  In kAsk, a client makes the state machine's call named
+  // Operation::call for Operation::key, and contacts `node` first.  `arg` seeds the call's random
+  // numbers.
   kAsk = 25,
-  // The node loses power at its next crash point (Host::moment()) whose name is selected by `arg`.
-  // The value 1 selects every name.
+  // The node loses power at its next crash point whose name `arg` selects.  A crash point is a
+  // named place in the state machine's code (Host::moment()).  The value 1 selects every name.
   kStrike = 26,
 
-  // kUpgrade and kDowngrade need a run with an earlier release (rollout.h).  From its next start
-  // on, the node runs the current code (kUpgrade) or the earlier release (kDowngrade).  Unless
-  // `arg` is 0, the node's process is ended immediately.
+  // kUpgrade and kDowngrade need a run with an earlier release (scenarios/cluster/rollout.h).  From
+  // its next start on, the node runs the current code (kUpgrade) or the earlier release
+  // (kDowngrade).  Unless `arg` is 0, the node's process is ended immediately.
   kUpgrade = 27,
   kDowngrade = 28,
 
-  // Needs a run with clients.  A client finishes the upgrade of the cluster, places a retention
-  // hold on the last `arg` acknowledged positions, and sets the retention age to one second.
+  // Needs a run with clients.  A client enables automatic truncation in three requests.  It
+  // declares the cluster's upgrade finished, protects the last `arg` acknowledged positions from
+  // truncation, and sets the age after which entries are truncated to one second.
   kRetain = 29,
 };
 
@@ -116,8 +119,9 @@ struct WorkloadOptions {
 
 WorkloadOptions draw_workload(std::uint64_t seed, Duration length);
 
-// Returns the single operation that is performed during a fault of the kind sim::FaultKind::kPhase.
-// `arg` is the argument of that fault, and selects the operation.
+// Returns the single operation that is performed during a fault of the kind sim::FaultKind::kPhase,
+// which blocks some links for a period.  `arg` is the argument of that fault, and selects the
+// operation.
 Operation phase_operation(std::int64_t nodes, std::int64_t arg);
 
 // Generates the operations of a run, sorted by time.  All of them come before world.length.

@@ -1,17 +1,18 @@
 #pragma once
 
 // Reads and writes plan files.  A plan file is a text file that describes one whole simulated run.
-// The simulator writes one for every failure, and `replay` plays it again.
+// The simulator writes one for every failure, and the command `holdfast-sim replay` repeats that
+// run.
 //
 // The format is that of sim/plan/plan.h (the settings of the simulated world and the faults, one
 // per line), with these additional lines:
 //
-//   scenario name swarm                    the scenario that generated the plan
-//   scenario with SWITCH...                the switches of a user's protocol that are on
+//   scenario name swarm                    the scenario (plan generator) that was used
+//   scenario with SWITCH...                the enabled options of a user-written protocol
 //   scenario events_max 3000000            the limit on events in the phase with faults
 //   scenario liveness_events_max 400000    the limit on events after faults are healed
 //   scenario log.window 16                 any setting of the cluster (cluster_options.h)
-//   scenario recorded.core HEX             the source hash of the build that played the run
+//   scenario recorded.core HEX             the hash of the sources that determine the run
 //   scenario recorded.fingerprint HEX      the hash of all events of the run
 //   scenario recorded.plan HEX             the hash of the plan, which reveals later edits
 //   scenario recorded.property agreement   the first property that the run violated
@@ -38,12 +39,14 @@ namespace holdfast::scenarios {
 
 // The result of the run for which a plan file was written.
 struct Recording {
-  // The source hash of the build that played the run.
+  // The source hash: the hash of the protocol's and the simulator's sources in the build that
+  // executed the run.
   std::uint64_t core = 0;
   // The hash of all events of the run.  Absent if the run did not end normally.
   std::optional<std::uint64_t> fingerprint;
-  // The first property that the run violated, and the number of the protocol event that showed the
-  // violation.  `property` is empty if no property was violated, or if the process died.
+  // The first property that the run violated, and the number of the protocol event
+  // (protocol/model/events.h) that showed the violation.  `property` is empty if no property was
+  // violated, or if the process died.
   std::string property;
   std::uint64_t event = 0;
   // One hash byte per protocol event (see tools/holdfast-sim/base/trail.h).  Empty if the events
@@ -70,10 +73,11 @@ std::string save_plan_file(const RunPlan& plan,
                            const std::optional<Recording>& recording,
                            std::string_view comment = {});
 
-// Parses a plan file, and returns a plan that is complete and valid.  The plan is assigned to the
-// subject in `subjects` that has the scenario named in the file.  If no subject has that scenario,
-// the plan is assigned to the log; in a user's program this is an error instead.  An error message
-// names the line and the item, and says what to do.
+// Parses a plan file, and returns a plan that is complete and valid.  `subjects` lists the systems
+// that can be tested (subject.h), and the plan is assigned to the one that has the scenario named
+// in the file.  If none has that scenario, the plan is assigned to the replicated log; in a program
+// that tests a user's code, this is an error instead.  An error message names the line and the
+// item, and says what to do.
 tl::expected<PlanFile, std::string> parse_plan_file(std::string_view text, Subjects subjects = {});
 
 // Like parse_plan_file(), for a file that another build wrote.  A line that this build cannot read,

@@ -1,7 +1,7 @@
 #pragma once
 
-// Functions that the shrinker uses to remove and move the items of a plan.  An item is a fault or
-// an operation.
+// Functions that remove and move the items of a plan, in order to minimise a failing run
+// (shrink.h).  A plan describes one simulated run, and an item is one of its faults or operations.
 
 #include <algorithm>
 #include <cstddef>
@@ -33,8 +33,8 @@ void for_each_time(Plan& plan, Visit&& visit) {
 }
 
 // Returns the plan without `member`.  Members with higher ids are renumbered down by one, items
-// that concerned only `member` are removed, and the quorum becomes a majority.  Requires: the plan
-// has at least two members.
+// that concerned only `member` are removed, and the quorum size is set to a majority of the
+// remaining members.  Requires: the plan has at least two members.
 RunPlan without_member(const RunPlan& plan, NodeId member);
 
 // Keeps only the items for whose time the predicate `which` returns true.

@@ -18,20 +18,21 @@ namespace holdfast::scenarios {
 class Subject;
 
 struct RunPlan {
-  // The name of the scenario that generated the plan.
+  // The name of the scenario (a generator of plans from seeds) that produced this plan.
   std::string scenario = "swarm";
   sim::WorldOptions world;
   ClusterOptions cluster;
   std::vector<sim::Fault> faults;
   std::vector<Operation> operations;
-  // The maximum numbers of world events in the first phase of the run (faults and workload) and in
-  // the second phase (in which an append must be acknowledged).  See scenarios/run.h.
+  // The maximum numbers of simulator events in the first phase of the run (faults and workload) and
+  // in the second phase (in which an append must be acknowledged).  See scenarios/run.h.
   std::uint64_t events_max = 3'000'000;
   std::uint64_t liveness_events_max = 400'000;
 
-  // The switches of a user's protocol that are turned on, in sorted order.
+  // The names of the enabled options (`--with`) of a user-written protocol under test, in sorted
+  // order.
   std::vector<std::string> switches = {};
-  // The system under test, which must outlive the plan.  Null stands for the log.
+  // The system under test, which must outlive the plan.  Null stands for holdfast's replicated log.
   const Subject* subject = nullptr;
 
   bool operator==(const RunPlan&) const = default;
@@ -40,7 +41,8 @@ struct RunPlan {
 // Returns an empty string if the plan is valid, otherwise the first problem and how to fix it.
 std::string validate(const RunPlan& plan);
 
-// The part of validate() that is specific to the log: it refuses operations of other subjects.
+// The part of validate() that is specific to the log: it refuses operations that are meant for
+// other systems under test.
 std::string validate_for_log(const RunPlan& plan);
 
 }  // namespace holdfast::scenarios

@@ -1,7 +1,7 @@
 #pragma once
 
-// Reduces the plan of a failing run to a smaller plan that still fails, by delta debugging (Zeller
-// and Hildebrandt 2002).
+// Reduces the plan (settings, faults and operations) of a failing simulated run to a smaller plan
+// that still fails, by delta debugging (Zeller and Hildebrandt 2002).
 //
 // Each pass lists simpler candidate plans.  The first candidate that still fails replaces the
 // current plan, and the pass continues from there.  These passes repeat until none of them makes
@@ -9,15 +9,16 @@
 //
 //   time       removes everything that comes after the failure
 //   store      replaces LevelDB by the in-memory store, which is also faster
-//   classes    removes all faults of one class or kind, or all operations of one kind or node
+//   classes    removes all faults of a kind or group of kinds, or all operations of a kind or node
 //   items      removes faults and operations: half of them, then quarters, finally one by one
 //   settings   resets settings to their defaults: all at once, group by group, one by one
 //   members    removes two members, or one
 //   pairs      removes two faults or operations at once, when few are left
-//   phases     replaces a phase (sim::FaultKind::kPhase) by its operation, without blocking links
+//   phases     replaces a kPhase fault, which blocks links around one operation, by that operation
 //   values     makes faults hit fewer links, and values shorter, smaller, rounder or earlier
 //
-// A setting or value is changed only if the run does not then need more events to fail.
+// A setting or value is changed only if the run then fails after the same number of events or
+// fewer.
 //
 // The result depends only on the original plan and on which candidates fail, not on how many
 // candidates are tried in parallel.
@@ -40,8 +41,8 @@ struct ShrinkCandidates {
   std::size_t count = 0;
   // Builds the candidate with this index, which is always a valid plan.  Requires: index < count.
   std::function<RunPlan(std::size_t index)> make;
-  // If set, a candidate that needs more protocol events than this to fail does not count as
-  // failing.
+  // If set, a candidate that needs more protocol events (protocol/model/events.h) than this to fail
+  // does not count as failing.
   std::optional<std::uint64_t> events_max;
 };
 

@@ -1,9 +1,9 @@
 #pragma once
 
-// A subject is a system under test: the log, a cluster that mixes an earlier release with the
-// current code, a user's state machine, or a user's protocol.  The simulator's commands generate,
-// validate and play the plans of runs only through this interface, so every command works for every
-// subject.
+// A subject is a system under test: the replicated log, a cluster that mixes an earlier release
+// with the current code, a user's state machine, or a user's protocol.  The simulator's commands
+// generate, validate and execute plans only through this interface, so every command works for
+// every subject.  A plan holds the settings, faults and operations of one run.
 
 #include <cstdint>
 #include <optional>
@@ -42,8 +42,9 @@ struct Scenario {
   RunPlan (*draw)(std::uint64_t seed, sim::Profile profile) = nullptr;
   // True if the scenario has a deliberate bug, so that its runs are expected to fail.
   bool planted = false;
-  // The rare coverage points that the command `soak` must reach with this scenario.  With the log's
-  // default scenario, `soak` must reach all points that no scenario lists.
+  // The coverage points (markers on rare code paths) that `holdfast-sim soak`, which runs many
+  // seeds, must reach with this scenario.  With the log's default scenario, that command must reach
+  // all points that no scenario lists.
   std::span<const Point> reaches{};
 };
 
@@ -80,11 +81,12 @@ class Subject {
   // Says what a client could lose if the named property is violated.  Empty if that is unknown.
   virtual std::string_view impact_of(std::string_view property) const = 0;
 
-  // Returns the names of the switches that the flag `--with` can turn on.
+  // Returns the names of the subject's optional behaviours that the flag `--with` can turn on.
   virtual std::span<const std::string> switches() const { return {}; }
 
-  // A hash of the user's code, or 0 if there is none.  It becomes part of the source hash, so that
-  // fingerprints of different versions of that code are not compared.
+  // A hash of the user's code, or 0 if there is none.  It becomes part of the hash that identifies
+  // the build, so that a run is never expected to repeat exactly under another version of the
+  // user's code.
   virtual std::uint64_t code_digest() const { return 0; }
 
   // Generates the plan for a seed.  Requires: `scenario` is one of scenarios().
@@ -97,11 +99,11 @@ class Subject {
   // settings.
   virtual void redraw(const RunPlan& drawn, RunPlan& plan) const = 0;
 
-  // Returns why this subject cannot play the plan and what to do, or an empty string.  The checks
-  // that all subjects share are in scenarios::validate(), which calls this function.
+  // Returns why this subject cannot execute the plan and what to do, or an empty string.  The
+  // checks that all subjects share are in scenarios::validate(), which calls this function.
   virtual std::string validate(const RunPlan& plan) const = 0;
 
-  // Plays a valid plan.  Callers use scenarios::run(), which checks the plan first.
+  // Executes a valid plan.  Callers use scenarios::run(), which checks the plan first.
   virtual RunResult run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks) const = 0;
 
   // These two format a trace event or a frame.  They return nullopt if the formatting for the log's

@@ -43,7 +43,7 @@ class Mount {
   // Converts a path below path() to the corresponding path in files().
   std::string within(const std::string& path) const { return path.substr(path_.size()); }
 
-  // Records that the release has run into one of its known bugs, in which it wrongly reports its
+  // Records that the release has run into one of the known bugs that make it wrongly report its
   // data directory as corrupt.
   void note_misleading() { has_misled_ = true; }
 

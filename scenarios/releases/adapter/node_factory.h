@@ -1,8 +1,8 @@
 #pragma once
 
-// Adapts the members that an earlier release ran in its own model checker to the interfaces of
-// plug.h.  Names in namespace `holdfast` and headers in angle brackets refer to the release whose
-// plug-in includes this file.
+// Lets the current model checker run the members of an earlier release.  It wraps that release's
+// own model-checker nodes in the release-independent interfaces of plug.h.  Names in namespace
+// `holdfast` and headers in angle brackets refer to the release whose plug-in includes this file.
 
 #include <memory>
 #include <string>
@@ -63,7 +63,8 @@ class Actor final : public plug::Actor {
   const std::unique_ptr<explore::Actor> actor_;
 };
 
-// `OwnPorts` is WorldPorts, extended with any further functions that the release's ports require.
+// `OwnPorts` gives a node of the release its clock, network and disk.  It is the class WorldPorts,
+// extended with any further functions that the release's interfaces require.
 template <typename OwnPorts>
 class NodeFactory final : public plug::NodeFactory {
  public:
