@@ -1,8 +1,9 @@
 #pragma once
 
-// Plays one simulated run: executes a plan in a new simulated world while the judges (the checkers
-// of the log's properties) watch every event.  Seeds, plan files and RapidCheck tests all use this
-// runner.  A run has three phases:
+// Executes one simulated run from its plan, which lists the run's options, faults and operations.
+// The run takes place in a new simulated world, while the judges (the checkers of the log's
+// properties) watch every event.  The plan may come from a seed, a file or a RapidCheck test.  A
+// run has three phases:
 //
 //   1. Every member boots.  Faults begin and applications use the log until world.length.
 //   2. The faults of a quorum of members are healed, while all other faults stay in force.  An
@@ -75,21 +76,21 @@ struct RunHooks {
   std::function<void(Cluster&)> at_end;
 };
 
-// Plays `plan` and returns the result.  Requires: validate(plan) reports no problem.
+// Executes `plan` and returns the result.  Requires: validate(plan) reports no problem.
 RunResult run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks = {});
 
 class EarlierRelease;
 class StateMachines;
 
-// Code that runs on the members besides the current log: a user's state machines, or an earlier
-// release.  Either pointer may be null.  The objects must outlive the run.
+// Code that runs on the members besides the current version of the log's code: a user's state
+// machines, or an earlier release.  Either pointer may be null.  The objects must outlive the run.
 struct ClusterExtras {
   StateMachines* state_machines = nullptr;
   const EarlierRelease* earlier = nullptr;
 };
 
-// Plays a valid plan on a cluster of the log.  This is Subject::run() for the subjects that have
-// such a cluster.
+// Executes a valid plan on a cluster whose members run the replicated log.  Each system under test
+// that has such a cluster implements Subject::run() (scenarios/plan/subject.h) with this function.
 RunResult run_cluster(const RunPlan& plan,
                       StackPool& stacks,
                       const RunHooks& hooks,

@@ -1,8 +1,9 @@
 #pragma once
 
 // Creates members of two releases, an earlier one and the current code, for the model checker.
-// Upgrades and downgrades are operations that count against the search's budget.  In both, the
-// member's process ends between two steps, and the other release boots from the stored records.
+// Upgrades and downgrades are operations that the search may perform a limited number of times.  In
+// both, the member's process ends between two of its event handlers, and the other release boots
+// from the stored records.
 
 #include <cstdint>
 #include <memory>
@@ -18,8 +19,8 @@ namespace holdfast::scenarios {
 class MixedNodeFactory final : public explore::NodeFactory {
  public:
   static constexpr std::uint8_t kMembers = 3;
-  // Two additional kinds of operation.  The lower numbers are the values of LogOperation that all
-  // releases support.
+  // Two additional kinds of operation.  The lower numbers are the client operations (values of
+  // LogOperation) that all releases support.
   static constexpr std::uint8_t kUpgrade = 8;
   static constexpr std::uint8_t kDowngrade = 9;
 

@@ -1,9 +1,9 @@
 #pragma once
 
-// The interface between the current code and a plug-in that contains an earlier release.  Both
-// sides define types with the same names, such as holdfast::Node, so this header uses the types of
-// neither: only numbers and bytes cross it.  Both sides are compiled in the same build, so the
-// interface may change freely.
+// The interface between the current code and a plug-in (a shared library) that contains an earlier
+// release of holdfast, for tests that mix the two.  Both sides define types with the same names,
+// such as holdfast::Node, so this header uses the types of neither: only numbers and bytes cross
+// it.  Both sides are compiled in the same build, so the interface may change freely.
 //
 // A function without a comment behaves like the function of the same name in protocol/env,
 // scenarios/cluster/rollout.h or sim/explore/node_factory.h.  Times are passed as nanoseconds, and
@@ -37,7 +37,8 @@ class Ports {
   virtual void record(std::uint16_t kind,
                       std::initializer_list<std::uint64_t> words,
                       std::string_view bytes) = 0;
-  // Adds a remark to the trace for human readers.  Judges ignore it.
+  // Adds a remark to the trace for human readers.  The code that checks properties ignores the
+  // remark.
   virtual void note(std::string_view text) = 0;
 };
 
@@ -105,8 +106,8 @@ struct Settings {
   std::string address;
   std::vector<std::string> contacts;
   std::string directory;
-  // The tuning parameters of the current node, store and client application, by name.  A release
-  // reads the ones that it supports.
+  // The tuning parameters that the current code defines for the node, the store and the client
+  // application, by name.  A release reads the ones that it supports.
   std::map<std::string, std::int64_t> numbers;
 };
 
@@ -133,7 +134,7 @@ class Member : public Process {
   virtual bool is_ready() const = 0;
   virtual bool votes() const = 0;
   virtual bool coordinates() const = 0;
-  // Returns the id of the coordinator, or 0 if this member knows of none.
+  // Returns the id of the coordinator (the leader), or 0 if this member knows of none.
   virtual std::uint8_t coordinator() const = 0;
   virtual bool is_newcomer() const = 0;
   virtual bool needs_upgrade() const = 0;

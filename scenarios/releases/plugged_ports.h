@@ -10,8 +10,9 @@
 
 namespace holdfast::scenarios {
 
-// Presents the ports (clock, network, disk, randomness, tracer) of a simulated node through the
-// interface of plug.h, for a plug-in that contains an earlier release.
+// Presents the clock, network, disk, randomness and tracer of a simulated node through the
+// interface of plug.h, for a plug-in (a shared library) that contains an earlier release of
+// holdfast.
 class PluggedPorts final : public plug::Ports {
  public:
   explicit PluggedPorts(const holdfast::Ports& ports) : ports_(ports) {}

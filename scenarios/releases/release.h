@@ -17,8 +17,9 @@ namespace holdfast::scenarios {
 
 class Release final : public EarlierRelease {
  public:
-  // A function that returns the lowest wire version that supports `frame`.  It must be the rule
-  // that the connections between members use.
+  // A function that returns the lowest version of the wire protocol that supports `frame`, an
+  // encoded message.  It must give the same results as the function that real connections between
+  // members use.
   using VersionOf = std::uint16_t (*)(std::string_view frame);
 
   // Loads the plug-in at the path `plug_in`, which then stays loaded until the process ends.  An
@@ -34,7 +35,7 @@ class Release final : public EarlierRelease {
   plug::Core& core() const { return *core_; }
 
   // Returns true if a connection to a member of this release would carry the frame.  A connection
-  // silently drops frames that are newer than the wire version in the peer's hello
+  // silently drops frames that need a newer wire version than the peer announced when it connected
   // (protocol/link/mesh.cc).
   bool is_sent(const Frame& frame) const;
 

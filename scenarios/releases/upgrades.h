@@ -1,7 +1,7 @@
 #pragma once
 
-// Generates plans for simulated runs in which members are upgraded from an earlier release to the
-// current code, and downgraded again.
+// Generates plans (the options, faults and operations of one run) for simulated runs in which
+// members are upgraded from an earlier release to the current code, and downgraded again.
 
 #include <array>
 #include <cstdint>
@@ -16,7 +16,7 @@ namespace holdfast::scenarios {
 // The system under test for runs that mix one earlier release with the current code.  It has two
 // scenarios:
 //
-//   VERSION           a fully random run (as in `swarm`) on LevelDB, in which an operator upgrades
+//   VERSION           a fully random run on LevelDB, in which a simulated operator upgrades
 //                     or downgrades one member at a time
 //   without-VERSION   the same run with the current code on every member; if this run fails too,
 //                     the cause is not an incompatibility between the releases

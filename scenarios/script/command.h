@@ -62,7 +62,7 @@ class Command {
 struct ScriptContext {
   std::unique_ptr<ScriptCluster> stage;
   Trace::Shown shown = Trace::Shown::kNo;
-  // The violations that the judges found in earlier clusters of this script.
+  // The violations of correctness properties that were found in earlier clusters of this script.
   std::vector<std::string> violations;
 };
 

@@ -26,10 +26,10 @@ void run_catchup(ScriptContext& script_context, const Command& command);
 void run_barrier(ScriptContext& script_context, const Command& command);
 void run_await(ScriptContext& script_context, const Command& command);
 
-// commands_members.cc: the member list.
+// commands_members.cc: the cluster's list of members.
 void run_members(ScriptContext& script_context, const Command& command);
 
-// commands_messages.cc: holding, dropping and duplicating messages.
+// commands_messages.cc: holding back, dropping and duplicating messages.
 void run_hold(ScriptContext& script_context, const Command& command);
 void run_drop(ScriptContext& script_context, const Command& command);
 void run_pass(ScriptContext& script_context, const Command& command);

@@ -36,8 +36,8 @@ struct Play {
   // The text of the file, with the actual output in place of the expected output.
   std::string text;
   std::vector<Mismatch> mismatches;
-  // The violations that the judges found.  Any violation fails the file, even if its output
-  // matches.
+  // The violations of correctness properties that were found while the script ran.  Any violation
+  // fails the file, even if its output matches.
   std::vector<std::string> violations;
 
   bool passed() const { return mismatches.empty() && violations.empty(); }

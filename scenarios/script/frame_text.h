@@ -15,7 +15,8 @@ namespace holdfast::scenarios::script {
 // Message, the names are promise, promised, write, written, learned, fetch, fetched, recover,
 // recovered and chosen.
 std::string_view kind_of(const Message& message);
-// The same for messages on connections of non-voting nodes: "next", "fed", "standing" or "stands".
+// The same for the messages that a node without a vote exchanges with the node that it connects to.
+// The names of these kinds are "next", "fed", "standing" or "stands".
 std::string_view kind_of(const LineBody& message);
 bool is_kind(std::string_view name);
 // Returns a list of the names of all kinds, for error messages.
@@ -27,7 +28,8 @@ std::string to_text(Ballot ballot);
 // Formats a value in the style ValueText::kBytes, for example `append "a"`.
 std::string to_text(const Value& value);
 
-// Formats an action like `position=3 promised=2.1 performed=1.1 append "a"`, omitting unset fields.
+// Formats an action (a replica's record for one log position) like `position=3 promised=2.1
+// performed=1.1 append "a"`, omitting unset fields.
 std::string to_text(const Action& action);
 
 // Formats a message like `write ballot=1.1 position=3 append "a"`.

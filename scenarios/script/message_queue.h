@@ -1,7 +1,8 @@
 #pragma once
 
-// Carries the frames between the members of a test script.  Each frame is delivered after a fixed
-// delay, unless the script holds, drops or duplicates it.
+// Carries the frames (encoded messages) between the members of the simulated cluster on which a
+// test script runs.  Each frame is delivered after a fixed delay, unless the script holds back,
+// drops or duplicates it.
 
 #include <array>
 #include <cstdint>
@@ -41,7 +42,7 @@ class MessageQueue {
   // Takes over the delivery of all frames of `world`.  Both arguments must outlive this object.
   MessageQueue(sim::World& world, Trace& trace);
 
-  // Holds matching frames that are sent from now on, until release().
+  // Holds back matching frames that are sent from now on, until release().
   void hold(Route route) { rules_.push_back({std::move(route), Fate::kHeld}); }
 
   // Drops matching frames that are sent from now on, until mend().
@@ -60,8 +61,8 @@ class MessageQueue {
   // Removes all drop() rules.
   void mend();
 
-  // Resends the most recent frame of each sender, receiver and kind that matches `route`.  Returns
-  // the number of frames sent.
+  // For each combination of sender, receiver and kind that matches `route`, sends the most recent
+  // frame again.  Returns the number of frames sent.
   std::size_t repeat(const Route& route);
 
  private:

@@ -1,7 +1,8 @@
 #pragma once
 
 // The simulated cluster on which a test script runs.  No faults occur unless the script injects
-// them.  Each member has one client, all messages go to a trace, and all judges are active.
+// them.  Each member has one client, and all messages are listed in a readable trace.  All judges,
+// which check correctness properties during the run, are enabled.
 
 #include <functional>
 #include <map>
@@ -35,7 +36,7 @@ class ScriptCluster {
   ScriptCluster& operator=(const ScriptCluster&) = delete;
 
   // The default settings for scripts.  Delays are fixed, and timeouts are much longer than a round
-  // trip, so that a trace clearly separates the two.
+  // trip, so that a trace clearly shows whether a timeout or a reply caused an action.
   static sim::WorldOptions quiet_world();
   static ClusterOptions calm_members();
 
@@ -54,7 +55,7 @@ class ScriptCluster {
     Client& client;
     Node& node;
     Tracer& tracer;
-    // The operation's id in events.
+    // The id that identifies the operation in the events recorded with `tracer`.
     std::uint64_t op;
   };
 

@@ -7,9 +7,11 @@
 //   n2 -> n1          accepted ballot=1.1 position=3
 //   n1                learns position=3 append "b"
 //
-// Within each step of a member, its actions are listed before its messages, and a broadcast takes
-// one line.  `chosen` is shown only if it has advanced since the member's previous message.  A
-// member's votes and promises get their own line only if no message shows them.
+// Within each step of a member (one run of an event handler), its actions are listed before its
+// messages, and a broadcast takes one line.  `chosen` gives a ballot and the position up to which
+// the sender knows values to be chosen.  It is shown only if it has advanced since the member's
+// previous message.  A member's votes and promises get their own line only if no message shows
+// them.
 
 #include <cstdint>
 #include <map>
@@ -29,8 +31,8 @@ namespace holdfast::scenarios::script {
 
 class Trace final : public sim::Observer, public sim::EventSink {
  public:
-  // Adds a sent message.  `mark` is appended to its line, and says what happens to a frame that is
-  // not simply delivered, for example "lost" or "held".
+  // Adds a sent message.  `mark` is appended to its line, and says what happens to a message that
+  // is not simply delivered, for example "lost" or "held".
   void sent(NodeId from, NodeId to, const Envelope& envelope, std::string_view mark);
   void sent(NodeId from, NodeId to, const LineMessage& message, std::string_view mark);
 
@@ -40,7 +42,8 @@ class Trace final : public sim::Observer, public sim::EventSink {
   // Remembers the text of `value`, so that events that carry only its digest can show it.
   void name(const Value& value);
 
-  // Returns the lines added since the last call, and restarts the timer for "... ms later" lines.
+  // Returns the lines added since the last call.  The next line of the form "... ms later", which
+  // shows a pause in the trace, measures its time from this call.
   std::vector<std::string> take();
 
   // Says whether messages and actions are traced.  Lines added with say() are always included.
@@ -73,7 +76,8 @@ class Trace final : public sim::Observer, public sim::EventSink {
   struct Done {
     std::string who;
     std::string text;
-    // The line is omitted if a message sent in the same step already shows this text.
+    // The action's line is omitted if a message sent in the same step already shows the text in
+    // `covered_by`.
     std::string covered_by;
   };
 
@@ -86,7 +90,7 @@ class Trace final : public sim::Observer, public sim::EventSink {
     bool says_done = false;
   };
 
-  // The template parameter `Whole` is the decoded frame: an Envelope between members, or a
+  // The template parameter `Whole` is the decoded message: an Envelope between members, or a
   // LineMessage on a connection of a non-voting node.
   template <typename Whole>
   void add(NodeId from, NodeId to, const Whole& message, std::string_view mark);

@@ -1,6 +1,7 @@
 #pragma once
 
-// Settings shared by the tests that measure costs, so that their results are comparable.
+// Settings shared by the tests that measure the protocol's costs in the simulator, so that their
+// results are comparable.
 
 #include <cstdint>
 

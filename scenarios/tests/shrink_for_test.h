@@ -1,6 +1,7 @@
 #pragma once
 
-// Test helpers that shrink a failing plan sequentially, within the test's own process.
+// Test helpers that shrink a failing plan (the options, faults and operations of one simulated
+// run).  They try the smaller plans one after another, within the test's own process.
 
 #include <functional>
 #include <optional>
@@ -24,8 +25,8 @@ inline RunResult play_to_violation(const RunPlan& plan) {
   return run(plan, stacks, hooks);
 }
 
-// Returns a smaller plan whose first violation is of the same property as that of `plan`.
-// Requires: `plan` fails.
+// Returns a smaller plan whose first violation concerns the same property as the first violation of
+// `plan`.  Requires: `plan` fails.
 inline RunPlan shrink_here(const RunPlan& plan) {
   const RunResult first = play_to_violation(plan);
   const auto name = first.violations.at(0).property;

@@ -1,8 +1,9 @@
 #pragma once
 
-// Implements the ports (clock, network, disk, randomness, tracer) of an earlier release by
-// forwarding to the current simulator.  Names in namespace `holdfast` and headers in angle brackets
-// refer to the release whose plug-in includes this file.
+// Implements the interfaces through which an earlier release of holdfast uses its clock, network,
+// disk, randomness and tracer, by forwarding each call to the current simulator.  Names in
+// namespace `holdfast` and headers in angle brackets refer to the release that is compiled with
+// this file into a plug-in (a shared library).
 
 #include <cstdint>
 #include <utility>
@@ -41,7 +42,8 @@ class WorldPorts : public Clock, public Network, public Disk, public Random, pub
     world_.record(static_cast<std::uint16_t>(kind), words, bytes);
   }
 
-  // Ignores the release's coverage points, because coverage is measured for the current code only.
+  // Ignores the release's coverage points (markers on rarely run code paths), because coverage is
+  // measured for the current code only.
   void reach(Point) override {}
 
  private:
