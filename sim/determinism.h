@@ -1,10 +1,11 @@
 #pragma once
 
-// Checks that two runs of the same plan produce the same events, and finds the first difference.
+// Checks that two simulated runs with the same seed, options and faults produce the same events,
+// and finds the first difference.
 //
 // The first run writes an EventLog, and the second run compares itself with that log through an
-// EventFollower; both classes are event sinks.  A log can be saved and loaded, so runs from
-// different processes or builds can be compared.
+// EventFollower; both classes receive the simulator's events as an EventSink.  A log can be saved
+// and loaded, so runs from different processes or builds can be compared.
 
 #include <cstdint>
 #include <optional>

@@ -9,7 +9,8 @@
 
 namespace holdfast::sim {
 
-// These numbers are hashed into the fingerprints of runs, so never reuse one.
+// These numbers are hashed into a run's fingerprint (the hash of all its events), so never reuse
+// one.
 enum class WorldEventKind : std::uint8_t {
   kDelivery = 1,
   kAlarm = 2,
@@ -28,10 +29,10 @@ struct EventRecord {
   // The event's number within the run, counted from 0.
   std::uint64_t index = 0;
   std::int64_t time_ns = 0;
-  // Depends on `kind`: the checksum of a frame, the ticket of a disk job, or the identity of a
-  // fault.
+  // Depends on `kind`: the checksum of a network message, the number of a disk job, or the hash
+  // that identifies a fault.
   std::uint64_t content = 0;
-  // The run's fingerprint (the hash of all events so far) after this event.
+  // The run's fingerprint after this event.
   std::uint64_t fingerprint = 0;
   std::uint32_t life = 0;
   WorldEventKind kind = WorldEventKind::kAction;
@@ -46,7 +47,7 @@ struct EventRecord {
 
 std::string_view name_of(WorldEventKind kind);
 
-// Formats the record as one line, for example:
+// Formats the record as one line, in which `life` is the node's boot count.  For example:
 //   #48112 14.318221000s delivery 3 -> 2 life 1 content 51d7c2.. fingerprint 5d0e..
 std::string to_string(const EventRecord& record);
 

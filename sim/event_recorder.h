@@ -1,7 +1,8 @@
 #pragma once
 
-// Records the events of a world.  It counts them, folds them into the run's fingerprint, keeps the
-// most recent ones for failure reports, and passes each one on to an optional sink.
+// Records the events of a simulated run.  It counts them, mixes them into the run's fingerprint (a
+// hash of all events), keeps the most recent ones for failure reports, and passes each one on to an
+// optional sink.
 
 #include <cstddef>
 #include <cstdint>
@@ -24,7 +25,8 @@ class EventRecorder {
   // The record stays open until close().
   void open(Instant now, const QueuedEvent& event, std::uint64_t content);
 
-  // Sets the node of the open event, where that node is chosen only when the event happens.
+  // Sets the node of the open event.  This is for events whose node is chosen only when they
+  // happen.
   void set_node(NodeId node);
 
   // Mixes a 64-bit number into the run's fingerprint.

@@ -4,8 +4,8 @@
 // promises to survive.
 //
 // That promise covers all crashes and all network faults.  How many disks may be lost depends on
-// which members have recovered from earlier losses; only the node factory knows that
-// (NodeFactory::may_wipe).  The profile `beyond` removes all limits.
+// which members have recovered from earlier losses; NodeFactory::may_wipe() (node_factory.h)
+// decides that.  A run whose options have Profile::kBeyond has no limits.
 
 #include <array>
 #include <cstdint>

@@ -1,8 +1,8 @@
 #pragma once
 
-// Carries out the faults of a plan in a world.  For each fault it picks the target, checks that the
-// fault budget allows the fault, applies it to the network, the machine or the disk, and undoes it
-// when it ends.
+// Injects the faults that are listed for a run into the simulated world (world.h).  For each fault
+// it picks the target, checks that the limits on simultaneous faults (fault_budget.h) allow the
+// fault, applies it to the network, the machine or the disk, and undoes it when it ends.
 
 #include <array>
 #include <cstddef>
@@ -45,7 +45,8 @@ class FaultHost {
   virtual void begin_pause(NodeId node) = 0;
   virtual void end_pause(NodeId node) = 0;
 
-  // Sets the longest time by which the frames and disk jobs of `node` are delayed.
+  // Sets the longest time by which the frames (outgoing messages) and disk jobs of `node` are
+  // delayed.
   virtual void set_lag(NodeId node, Duration lag) = 0;
 
   // With some probability, tells `to` after a short delay that its connection from `from` has
@@ -78,9 +79,10 @@ class FaultInjector {
   bool begin_fault(const QueuedEvent& event);
   bool end_fault(const QueuedEvent& event);
 
-  // The world calls this after each step of `node` that made requests, before they are carried
-  // out.  If a crash was waiting for this step, it drops a random suffix of `requests` and returns
-  // true.  The world must then carry out the remaining requests and call finish_crash().
+  // The world calls this after each step (one call into the process) in which `node` requested
+  // sends or disk jobs, before these requests are carried out.  If a crash is due in this step, the
+  // function drops a random suffix of `requests` and returns true.  The world must then carry out
+  // the remaining requests and call finish_crash().
   bool interrupts_step(NodeId node, Requests& requests);
   void finish_crash(NodeId node);
 
@@ -103,7 +105,8 @@ class FaultInjector {
     Fault fault;
     FaultOrigin origin = FaultOrigin::kPlanned;
     // The remaining fields are set when the fault begins: the node and the links that it affects,
-    // that node's boot, and for kStaleCopy the copy of the node's disk.
+    // that node's boot count, and the copy of the node's disk that a kStaleCopy fault later
+    // restores.
     NodeId node;
     LinkSet links;
     std::uint32_t life = 0;

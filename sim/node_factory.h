@@ -1,8 +1,9 @@
 #pragma once
 
 // The interface through which the simulator (World) creates the processes that it runs, and asks
-// about them.  The simulator knows nothing of the protocol: only the node factory knows what a
-// process consists of, which node is coordinator, and whether a disk may be lost.
+// about them.  The simulator knows nothing of the protocol: only the implementation of this
+// interface knows what a process consists of, which node is the coordinator (leader), and whether a
+// disk may be lost.
 
 #include <cstdint>
 #include <memory>
@@ -20,8 +21,9 @@ class NodeFactory {
  public:
   virtual ~NodeFactory() = default;
 
-  // Creates the process for a new boot of `node`, without starting it.  `ports` and `files` outlive
-  // the process, and are the same objects for every boot.
+  // Creates the process for a new boot of `node`, without starting it.  `ports` (the node's clock,
+  // network, disk, randomness and tracer) and `files` outlive the process, and are the same objects
+  // for every boot.
   virtual std::unique_ptr<Process> boot(NodeId node, const Ports& ports, Files& files) = 0;
 
   // Reports that the machine lost power and its process was destroyed.  A store that does not use

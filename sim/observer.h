@@ -1,8 +1,8 @@
 #pragma once
 
-// The interface through which judges, reports and traces observe a simulation.  Observing has no
-// effect on random decisions, time, or the run's fingerprint.  All arguments are valid only during
-// the call.
+// The interface through which property checkers, reports and traces observe a simulation.
+// Observing has no effect on random decisions, time, or the run's fingerprint (the hash of all its
+// events).  All arguments are valid only during the call.
 
 #include <cstdint>
 #include <initializer_list>
@@ -34,8 +34,8 @@ enum class FaultMoment : std::uint8_t {
   kBegan,
   kEnded,
   kSkippedByBudget,
-  // The fault was skipped because no node has the targeted role, or because the fault does not
-  // apply to the node in its current state.
+  // The fault was skipped because no node has the role that the fault targets (such as leader), or
+  // because the fault does not apply to the node in its current state.
   kSkippedForTarget,
 };
 
@@ -97,8 +97,8 @@ class Observer {
 
   virtual void on_fault(const FaultNote& note) = 0;
 
-  // Called when faults stop for the nodes in `core` (the healed quorum) and the links between them.
-  // The other nodes and links stay in their current state.
+  // Called when faults stop for the nodes in `core` and the links between them.  These nodes form a
+  // quorum, which must then make progress.  The other nodes and links stay in their current state.
   virtual void on_heal(Instant at, NodeSet core) = 0;
 
   // Returns true if on_frame() should be called.  It is queried once, when the World is

@@ -4,8 +4,8 @@
 // through which that process uses the clock, network, disk, randomness and tracer.
 //
 // A step is one call into the process.  During a step the ports only record requests, which the
-// World carries out afterwards.  After a crash, the ports ignore calls while the process is torn
-// down.
+// simulator (World) carries out afterwards.  After a crash, the ports ignore calls while the
+// process is torn down.
 
 #include <array>
 #include <cstdint>

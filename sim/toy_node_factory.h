@@ -72,7 +72,8 @@ class ToyNodeFactory final : public NodeFactory {
 
   std::vector<NodeId> powered_off;
   std::vector<NodeId> wiped_nodes;
-  // The ports from the latest boot of each node, indexed by index_of(node).
+  // The Ports (clock, network, disk, randomness and tracer) from the latest boot of each node,
+  // indexed by index_of(node).
   std::array<const Ports*, kMaxNodes> ports{};
 
   std::unique_ptr<Process> boot(NodeId node, const Ports& of, Files& files) override {
@@ -88,7 +89,8 @@ class ToyNodeFactory final : public NodeFactory {
 
   bool may_wipe(NodeId) override { return wipes_allowed; }
 
-  // Sends `text` from `node`.  Call it within a step that the test runs on that node.
+  // Sends `text` from `node`.  Call it from an action that the test runs on that node, for example
+  // with World::step().
   void send(NodeId node, NodeId to, std::string text) {
     ports[index_of(node)]->network.send(to, frame_of(std::move(text)));
   }
@@ -147,7 +149,7 @@ class ToyObserver final : public Observer {
   }
 };
 
-// Returns options for a simulation without random faults, in which every frame takes 1 ms.
+// Returns options for a simulation without random faults, in which every message takes 1 ms.
 inline WorldOptions quiet_options(int nodes) {
   WorldOptions options;
   options.nodes = nodes;

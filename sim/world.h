@@ -3,10 +3,11 @@
 // A simulated world that runs in one thread: machines, the network links between them, virtual
 // time, and faults.
 //
-// The world takes events from one queue in order of time: a frame arrives, an alarm rings, a disk
-// job ends, a machine boots, a fault begins or ends, a scenario acts.  An event runs at most one
-// step of one process.  The frames and disk jobs that the step requests leave when the step
-// returns.  Time jumps from one event to the next, so idle time costs nothing.
+// The world takes events from one queue in order of time: a frame (a message) arrives, an alarm (a
+// timer) fires, a disk job ends, a machine boots, a fault begins or ends, an action of the test
+// scenario runs.  An event runs at most one step, which is one call into one process.  The frames
+// and disk jobs that the step requests are sent and submitted when the step returns.  Time jumps
+// from one event to the next, so idle time costs nothing.
 //
 // A run is deterministic.  The same options, faults, node factory and scenario actions always give
 // the same events, and so the same fingerprint, which is a hash of all events.
@@ -95,7 +96,7 @@ class World final : private DiskHost, private FaultHost {
   // Runs `action` as a step of the process on `node`.  Requires: the node is up and not paused.
   void step(NodeId node, const Action& action);
 
-  // --- Controlling each frame by hand.  Only scripted scenarios use this.
+  // --- Controlling each frame by hand.  Only test scripts use this.
 
   // Decides the fate of a frame.  It returns the frame's travel time, or nothing if the world
   // should not deliver the frame.  A script that keeps a copy of the frame can transmit() it later.
@@ -130,9 +131,9 @@ class World final : private DiskHost, private FaultHost {
   RunEnd run_events(std::uint64_t count);
 
   // Starts the phase in which the cluster must make progress.  From now on no fault begins or ends.
-  // The nodes in `core`, the healed quorum, are repaired: the links between them work without
-  // delay, the nodes boot or resume, their clocks stop drifting, and their disks work.  All other
-  // nodes and links keep their faults for ever.
+  // The nodes in `core`, which should form a quorum, are repaired: the links between them have no
+  // faults or extra delays, the nodes boot or resume, their clocks stop drifting, and their disks
+  // work.  All other nodes and links keep their faults for ever.
   void heal(NodeSet core);
 
   // --- Inspecting the world.
@@ -152,7 +153,8 @@ class World final : private DiskHost, private FaultHost {
 
   bool paused(NodeId node) const { return machine_of(node).paused(); }
 
-  // True if the link between the two nodes is neither cut nor frozen, in either direction.
+  // True if the link between the two nodes is neither cut (dropping frames) nor frozen (holding
+  // them back), in either direction.
   bool linked(NodeId a, NodeId b) const { return network_.open(a, b) && network_.open(b, a); }
 
   // The time that the node's own clock shows now.
@@ -168,9 +170,9 @@ class World final : private DiskHost, private FaultHost {
   // From now on `sink` receives a record of every event.  Null removes the sink.
   void set_event_sink(EventSink* sink) { recorder_.set_sink(sink); }
 
-  // Stops updating fingerprint(), recent_events() and the digests of disks.  Only benchmarks use
-  // this, to measure what the recording costs (sim/unaccounted_bench.h).  Requires: no event sink
-  // is set.
+  // Stops updating fingerprint(), recent_events() and each disk's hash of its changes
+  // (SimDisk::digest()).  Only benchmarks use this, to measure what the recording costs
+  // (sim/unaccounted_bench.h).  Requires: no event sink is set.
   void keep_no_account(const Unaccounted& key);
 
  private:

@@ -23,9 +23,9 @@ struct WorldCounters {
   std::uint64_t stops = 0;
   std::uint64_t receiver_down = 0;
   NetworkCounters network;
-  // For each kind of fault, indexed by catalogue_index(): how many were injected, how many were
-  // skipped because the fault budget did not allow them, and how many were skipped because no node
-  // was a suitable target.
+  // For each kind of fault, indexed by catalogue_index() (sim/plan/faults.h): how many were
+  // injected, how many were skipped because they would have exceeded the limits on simultaneous
+  // faults, and how many were skipped because no node was a suitable target.
   FaultTable injected{};
   FaultTable skipped_by_budget{};
   FaultTable skipped_for_target{};

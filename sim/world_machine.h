@@ -1,8 +1,9 @@
 #pragma once
 
-// One machine as the world schedules it.  SimNode holds the machine's process, clock and disk; this
-// class decides when the machine's events take place: its alarm, its next boot, the events that
-// arrive during a pause, and the requests that leave late because the machine is slow.
+// One machine as the simulator (the "world") schedules it.  SimNode holds the machine's process,
+// clock and disk; this class decides when the machine's events take place: its alarm (the process's
+// only timer), its next boot, the events that arrive during a pause, and the requests (sends and
+// disk jobs) that are carried out late because the machine is slow.
 
 #include <cstdint>
 #include <deque>
@@ -70,8 +71,9 @@ class WorldMachine {
   // Queues an alarm event if the process has set its alarm earlier than the event that is queued.
   void schedule_alarm();
 
-  // Handles an alarm event, and returns true if the process must be woken now.  Otherwise the event
-  // was obsolete, is parked, or came too early and is replaced by a later one.
+  // Handles an alarm event, and returns true if the process must be woken now.  It returns false in
+  // three cases: the event is obsolete; the event is parked because of a pause; or the event came
+  // too early, and a later one replaces it.
   bool take_alarm(QueuedEvent& event);
 
   // Makes the clock faster by `more_ppm` parts per million, or slower if that is negative.
@@ -80,8 +82,8 @@ class WorldMachine {
   // Makes the clock run at exactly the speed of the world's time.
   void remove_drift();
 
-  // --- Lag.  A slow machine's frames and disk jobs leave up to lag() after the step that made
-  // them.
+  // --- Lag.  A slow machine's requests leave (are carried out) up to lag() after the step that
+  // made them.  A step is one call into the process.
 
   Duration lag() const { return lag_; }
 
@@ -91,7 +93,8 @@ class WorldMachine {
   // True if the requests of a step must go through delay_requests().
   bool delays_requests() const { return lag_ > Duration() || !delayed_.empty(); }
 
-  // Takes the requests of the last step from the node, and queues a departure event for them.
+  // Takes the requests of the last step from the node, and queues a departure event, at which they
+  // leave.
   void delay_requests();
 
   // Returns the requests that leave with this departure event, or nothing if it is obsolete.
@@ -116,7 +119,8 @@ class WorldMachine {
   std::uint32_t alarm_event_ = 0;
   // The process's alarm, on its own clock, when schedule_alarm() last looked at it.
   Instant alarm_seen_ = Instant::never();
-  // The clock's own drift plus that of all active faults, before it is limited.
+  // The clock's own drift plus that of all active faults, before the sum is clamped to the allowed
+  // range.
   std::int64_t drift_ppm_ = 0;
   Duration lag_;
   // When the last delayed requests leave.  Later requests never leave before that.

@@ -1,6 +1,6 @@
 #pragma once
 
-// The future events of a world, ordered by time.  Events at the same instant are ordered by a
+// The future events of a simulation, ordered by time.  Events at the same instant are ordered by a
 // tie-break, which usually depends on the seed, so that different seeds try different orders.
 
 #include <cstdint>
@@ -22,7 +22,7 @@ namespace holdfast::sim {
 
 // An event that has not happened yet.
 struct QueuedEvent {
-  // The frame of a delivery.
+  // For a delivery: the frame (message) that is delivered.
   Frame frame;
   // Identifies the event among those of its kind: the number of an alarm, a disk job, a fault and
   // so on.
@@ -40,7 +40,7 @@ struct QueuedEvent {
 
 class WorldQueue {
  public:
-  // The queue reads the world's current seed and time through these references.
+  // The queue reads the simulation's current seed and time through these references.
   WorldQueue(const WorldOptions& options, const Instant& now) : options_(options), now_(now) {}
 
   Instant now() const { return now_; }

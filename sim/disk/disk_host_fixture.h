@@ -10,7 +10,8 @@
 
 namespace holdfast::sim {
 
-// Collects the wakeups that a disk requests, and delivers them in time order.
+// Collects the wakeups that a disk requests in order to complete its jobs, and delivers them in
+// time order.
 class TestHost final : public DiskHost {
  public:
   struct Wakeup {

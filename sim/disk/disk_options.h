@@ -2,10 +2,13 @@
 
 // The settings and fault types of a simulated disk, from which the simulator chooses for each run.
 //
-// A power loss never destroys synced data (scenarios/disk/crash_matrix_test.cc).  The profile
-// `beyond`, which exceeds what the protocol promises to survive, adds bit rot and stale copies.
+// A power loss never destroys synced data (scenarios/disk/crash_matrix_test.cc).  Runs with
+// Profile::kBeyond (sim/plan/options.h) exceed what the protocol promises to survive: they also
+// flip bits, and replace a disk's files with older copies.
 //
-// A disk runs its jobs in two independent queues called lanes: commit and bulk.
+// A disk runs jobs, which are functions that perform file operations.  The jobs wait in two
+// independent queues called lanes: `commit` for the writes of records, and `bulk` for reads and
+// deletions.
 
 #include <array>
 #include <cstddef>
@@ -126,8 +129,8 @@ inline constexpr std::size_t kDiskFaultCount = 22;
 std::string_view name_of(DiskFault fault);
 DiskFault error_fault(DiskOperation operation);
 
-// Counts how often each kind of fault happened to one disk.  The kData... kinds and kEntriesLost
-// count only power losses that actually destroyed something.
+// Counts how often each kind of fault happened to one disk.  The kinds whose names begin with
+// kData, and kEntriesLost, count only power losses that actually destroyed something.
 class DiskFaultCounts {
  public:
   void add(DiskFault fault) { ++counts_[static_cast<std::size_t>(fault)]; }

@@ -31,8 +31,8 @@ class DiskThreads {
   // Discards the lane's job if it has not started.  Returns false if it has already started.
   bool drop(Lane lane);
 
-  // Runs the lane's job to completion, and then the background work.  `key` seeds the random thread
-  // switches.
+  // Runs the lane's job to completion, and then LevelDB's background work.  `key` seeds the random
+  // thread switches.
   void finish(Lane lane, std::uint64_t key);
 
   // Runs all started jobs to completion, background work first.  Threads are switched only when one

@@ -3,11 +3,11 @@
 // The disk of one simulated machine.  The node uses it through the Disk interface; the simulator
 // (the "world") uses the other functions to complete jobs and inject faults.
 //
-// A job runs at its completion time, not when it is submitted, so that a crash in between can still
-// drop it or interrupt it at any file operation.  Each of the two job queues (lanes) has one job in
-// progress, whose random latency is chosen when it begins.  LevelDB's background work runs at the
-// end of the job that caused it, and takes no extra time.  The jobs of both lanes can be inside the
-// database at the same time (disk_threads.h).
+// A job is a function that performs file operations.  It runs at its completion time, not when it
+// is submitted, so that a crash in between can still drop it or interrupt it at any file operation.
+// Each of the two job queues (lanes) has one job in progress, whose random latency is chosen when
+// it begins.  LevelDB's background work runs at the end of the job that caused it, and takes no
+// extra time.  The jobs of both lanes can be inside the database at the same time (disk_threads.h).
 //
 // The sequences of calls are:
 //   submit -> DiskHost::disk_wakeup(node, ticket, after) ... complete(ticket): job, then done
@@ -36,7 +36,7 @@ class DiskHost {
  public:
   virtual ~DiskHost() = default;
 
-  // Asks the host to call SimDisk::complete(ticket) after the delay `after`, as a step of the
+  // Asks the host to call SimDisk::complete(ticket) after the delay `after`, as an event of the
   // node's process.  Wakeups requested before a crash may be delivered or dropped.
   virtual void disk_wakeup(NodeId node, std::uint64_t ticket, Duration after) = 0;
 };
@@ -104,7 +104,7 @@ class SimDisk final : public Disk {
   // Requires: factor >= 1.
   void set_slow(std::int64_t factor);
 
-  // --- Faults that the protocol does not promise to survive (profile `beyond`).
+  // --- Faults that the protocol does not promise to survive.
 
   // Flips one bit in a file whose path contains `pattern`.  Returns that file's path, or nullopt if
   // those files contain no bytes.

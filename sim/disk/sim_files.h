@@ -5,8 +5,8 @@
 //
 // No real files or threads are involved.  LevelDB calls schedule() while holding its mutex, so
 // schedule() only queues the work, and drain() runs it later.  If a LevelDB call has to wait for
-// background work, the work runs during that wait, provided that a RunningFiles object names this
-// SimFiles (sim/disk/condition_variable_hook.cc).
+// background work, the work runs during that wait, provided that a RunningFiles object (see below)
+// exists for this SimFiles (sim/disk/condition_variable_hook.cc).
 //
 // After die(), all operations fail until begin_life() starts the next boot.  Operations on a file
 // that was opened during an earlier boot always fail.
@@ -78,8 +78,9 @@ class SimFiles final : public Files {
   // From now on, file operations may switch between the simulated `threads`.
   void run_on(DiskThreads& threads) { threads_ = &threads; }
 
-  // Called when LevelDB waits for a lock or for background work.  They let another simulated thread
-  // run, or, in wait_for_work(), queued work.  They return false if there is nothing to run.
+  // Called when LevelDB waits for a lock or for background work.  Both functions let another
+  // simulated thread run; wait_for_work() may run queued work instead.  They return false if there
+  // is nothing to run.
   bool wait_for_lock();
   bool wait_for_work();
 

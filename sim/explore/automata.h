@@ -31,7 +31,7 @@ constexpr Observation kNothingSeen = 0;
 struct Reaction {
   LocalState next = 0;
   std::vector<Message> sent;
-  Observation seen = kNothingSeen;  // What the step reports to the Judge.
+  Observation seen = kNothingSeen;  // What the step reports to the Judge, which checks a property.
 
   friend bool operator==(const Reaction&, const Reaction&) = default;
 };
@@ -71,7 +71,7 @@ class Behaviour {
 
 // The network is unordered and delivers each message at most once.  It models loss by delaying a
 // message forever.  A delivery that changes nothing and sends nothing is not a transition; the
-// message stays in flight instead.  The name of an event is the number of the delivered message.
+// message stays in flight instead.  An event's EventName is the number of the delivered message.
 //
 // The judge's state is part of the system's state.  Otherwise a violating path into an already
 // visited state would go unnoticed.

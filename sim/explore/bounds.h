@@ -17,7 +17,7 @@ namespace holdfast::explore {
 
 // The kinds of events.
 enum class Kind : std::uint8_t {
-  kDeliver,    // A frame is delivered.
+  kDeliver,    // A frame (a network message) is delivered.
   kDuplicate,  // A frame is delivered, and a copy stays in flight.
   kRing,
   kFinishJob,
@@ -25,7 +25,8 @@ enum class Kind : std::uint8_t {
   kBoot,
   kCrash,  // A node loses power.  The event also selects what survives on its disk.
   kWipe,
-  // With Disks::kEager: the power fails while a node is handling a frame or a client operation.
+  // The power fails while a node is handling a frame or a client operation.  This needs
+  // Disks::kEager (life.h), with which disk jobs run within the event that submitted them.
   kCrashAtDelivery,
   kCrashAtOperation,
   kCut,        // A connection breaks, and its frames in flight are lost.
@@ -44,7 +45,8 @@ constexpr bool is_delivery(Kind kind) {
   return kind == Kind::kDeliver || kind == Kind::kDuplicate || kind == Kind::kCrashAtDelivery;
 }
 
-// Returns true for faults and alarms, and false for deliveries, disk jobs, operations and boots.
+// Returns true for faults and alarms (timers that fire), and false for deliveries, disk jobs,
+// operations and boots.
 constexpr bool is_fault(Kind kind) {
   switch (kind) {
     case Kind::kDeliver:
@@ -134,25 +136,28 @@ struct BootHistory {
   friend bool operator==(const BootHistory&, const BootHistory&) = default;
 };
 
-// Returns what nodes may still lose before a frame in flight is delivered, given the remaining
-// budget `left`.  `succeeded` says that the sender has already lost the disk that it had when it
-// sent the frame.  With Links::kConnections a frame never reaches a later boot of its receiver, so
-// the receiver cannot lose its memory before the delivery.
+// Returns which losses are still possible before a frame in flight is delivered: none, a node's
+// memory (in a crash), or also its disk.  `left` is the remaining budget.  `succeeded` says that
+// the sender has already lost the disk that it had when it sent the frame.  With
+// Links::kConnections a frame never reaches a later boot of its receiver, so the receiver cannot
+// lose its memory before the delivery.
 constexpr Losses losses(const Bounds& bounds, const Budget& left, bool succeeded) {
   if (succeeded || left.wipes > 0) return Losses::kDisks;
   if (bounds.links == Links::kConnections) return Losses::kNone;
-  // The whole budget of disk errors counts, even if it is spent, because an error that was already
-  // injected may still stop its node.
+  // This tests the initial budget of disk errors instead of the remaining one, because an error
+  // that was already injected may still stop its node.
   const bool forgets = left.crashes > 0 || bounds.budget.disk_errors > 0;
   return forgets ? Losses::kMemories : Losses::kNone;
 }
 
-// These return the fingerprint of the local state of a node that is down, and of one that is up.
+// These return the fingerprint (hash) of the local state of a node that is down, and of one that is
+// up.
 Fingerprint name_of_down(Node node, const BootHistory& past, const Image& image);
 Fingerprint name_of_up(Node node, const BootHistory& past, const Fingerprint& state);
 
-// The fingerprint of a whole system is the sum of one term for each of its parts.  These functions
-// compute the terms, so that all engines give a state the same fingerprint.
+// The fingerprint of a whole system is the sum of one term for each of its parts: each node's local
+// state, each frame in flight, the state of the property checker, and the remaining budget.  These
+// functions compute the terms, so that all engines give a state the same fingerprint.
 Fingerprint worth_of_local(Node node, const Fingerprint& name);
 Fingerprint worth_of_flying(const Fingerprint& name);
 Fingerprint worth_of_ruling(const OracleState& ruling);

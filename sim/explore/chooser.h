@@ -18,13 +18,14 @@ enum class Choice : std::uint8_t {
   // Randomized Scheduler with Probabilistic Guarantees of Finding Bugs", ASPLOS 2010.  With n
   // threads, a walk of k steps finds a bug that needs d events in a certain order with a
   // probability of at least 1 / (n k^(d-1)).  Faults are injected at random steps.  In half of the
-  // walks each event counts as a separate thread, because the frames of one link may be reordered.
+  // walks each event counts as a separate thread, because the messages on one network link may be
+  // reordered.
   kPriorities,
 };
 
 // One event that can happen next.
 struct Move {
-  // The source of the event, such as a link.  Events of one thread happen in order.
+  // The source of the event, such as a network link.  Events of one thread happen in order.
   std::uint32_t thread = 0;
   // Identifies the event among all events of the walk.
   std::uint32_t event = 0;
@@ -46,7 +47,8 @@ struct WalkOptions {
   // With the same seed, the n-th walk is always the same.
   std::uint64_t seed = 1;
   Choice choice = Choice::kUniform;
-  // For Choice::kPriorities: the parameter d, which must be at least 1.
+  // For Choice::kPriorities: the number d of events whose order a bug needs (see above).  It must
+  // be at least 1.
   std::uint32_t bug_depth = 3;
 };
 

@@ -1,11 +1,12 @@
 #pragma once
 
 // The model checker's state space for a small cluster.  A state consists of each node's local
-// state, the frames in flight, the memory of the oracle (which checks the properties), and the
-// remaining budget of events.
+// state, the frames (messages) in flight, the memory of the oracle (which checks the properties),
+// and the remaining budget, which says how many more faults and operations of each kind may happen.
 //
-// Unless links are connections (Bounds::links), the network is unordered.  It models loss by
-// delaying a frame forever.  A delivery that changes nothing and sends nothing is not a transition.
+// The network may reorder frames, unless Bounds::links selects TCP-like connections.  It models
+// loss by delaying a frame forever.  A delivery that changes nothing and sends nothing is not a
+// transition.
 
 #include <array>
 #include <cstdint>
@@ -26,10 +27,11 @@ struct Named {
   Kind kind = Kind::kDeliver;
   // The node at which the event happens.  Unused for deliveries.
   Node node = 0;
-  // Depends on `kind`: the message, the disk lane, the kind of operation, or the index of the disk
-  // image that a crash leaves.
+  // Depends on `kind`: the message, the disk's job queue, the kind of operation, or the index of
+  // the disk image that a crash leaves.
   std::uint32_t argument = 0;
-  // For a crash within a step: the index of the outcome among the possible ones.
+  // For a crash while the node is handling an event: the index of the outcome among the possible
+  // ones.
   std::uint32_t variant = 0;
 
   EventName name() const;
@@ -67,8 +69,8 @@ class ClusterSpace : public StateSpace {
   // impossible, otherwise an empty string.
   std::string start_after(const std::vector<Command>& script);
 
-  // From now on, checks for each state that `fair_run`, a run without further faults, reaches its
-  // goal from there.  `fair_run` must outlive this object.
+  // From now on, also checks liveness: from each state, a run without further faults must make the
+  // progress that `fair_run` requires (fair_run.h).  `fair_run` must outlive this object.
   void ask_for(FairRun& fair_run) { fair_run_ = &fair_run; }
 
   // Returns the events that led to the initial state of the search.
@@ -123,7 +125,8 @@ class ClusterSpace : public StateSpace {
   void drop_lost();
   bool only_lost(Words before) const;
 
-  // Returns true if events may be tried at `node`.  A script is not restricted by Bounds::where.
+  // Returns true if events may be tried at `node`, given `nodes`, a bit mask from Bounds::where.
+  // While a script runs, events may be tried at every node.
   bool looked_for(std::uint32_t nodes, Node node) const { return scripted_ || is_at(nodes, node); }
 
   bool connected() const { return bounds_.links == Links::kConnections; }

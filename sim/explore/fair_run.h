@@ -1,11 +1,12 @@
 #pragma once
 
-// The model checker's liveness check.  From every state, the cluster must reach a goal in a fair
-// run: one in which nothing more fails, all nodes are started, all frames arrive, and time passes.
+// The model checker's liveness check.  From every state, the cluster must reach a goal (see Goal)
+// in a fair run.  In a fair run, nothing more fails, all nodes are started, all frames (messages)
+// arrive, and time passes.
 //
 // Only one fair run is tried from each state.  It delivers all frames, oldest first, and fires the
-// alarms of all nodes only when no frame is left.  A state is "stuck" if this run does not reach
-// the goal.  The check does not notice if some other fair run would fail to reach it.
+// alarms (timers) of all nodes only when no frame is left.  A state is "stuck" if this run does not
+// reach the goal.  The check does not notice if some other fair run would fail to reach it.
 
 #include <cstdint>
 #include <functional>
@@ -20,7 +21,7 @@ namespace holdfast::explore {
 
 // What a fair run must achieve.
 struct Goal {
-  // First, every node must become ready to perform these kinds of operations.
+  // First, every node must become ready to perform the kinds of client operations in this set.
   Kinds all_ask = 0;
 
   // Then each of `works` must succeed, in order.  A node that is ready for the operation performs
@@ -50,7 +51,7 @@ class FairRun {
   std::string stuck(Words locals, Words flying);
 
   // The number of states from which a run was tried, and the total number of steps.  A run ends
-  // early when it joins one that is known to succeed.
+  // early when it reaches a state from which an earlier run succeeded.
   std::uint64_t runs() const { return runs_; }
 
   std::uint64_t steps() const { return steps_; }
@@ -65,7 +66,8 @@ class FairRun {
     bool asked = false;  // True once the current operation was started, on the node `worker`.
     Node worker = 0;
     bool done = false;
-    // The number of rounds of the fair run since the operation was started.
+    // The number of rounds of the fair run since the operation was started.  Each round delivers
+    // all frames and then fires the alarms.
     std::uint32_t quiet = 0;
   };
 

@@ -1,7 +1,7 @@
 #pragma once
 
 // Runs a node's process, from one boot until it ends, under the control of the model checker.  The
-// node's sends, disk jobs and alarms are queued until the checker lets them happen.
+// node's sends, disk jobs and alarms (timers) are queued until the checker lets them happen.
 //
 // Time advances only when an alarm fires, and then exactly to the time of that alarm.  Every boot
 // starts at the same instant.  Random numbers depend only on the node, its boot count, and how many
@@ -23,7 +23,7 @@
 
 namespace holdfast::explore {
 
-// One event that a node recorded.
+// One event that a node recorded with its tracer, for the checks of properties.
 struct Seen {
   EventKind kind;
   std::vector<std::uint64_t> words;
@@ -37,7 +37,8 @@ struct Sent {
   Frame frame;
 };
 
-// The frames that a node sent and the events that it recorded during one step.
+// The frames (messages) that a node sent and the events that it recorded during one step.  A step
+// is the node's handling of one input, such as a frame or an alarm.
 struct Effects {
   std::vector<Sent> sent;
   std::vector<Seen> seen;
@@ -81,7 +82,8 @@ struct Cut {
   std::array<bool, 2> ran{};
 };
 
-// Returns all values of Cut that are possible with the waiting jobs in `standing`.
+// Returns all values of Cut that are possible, given which lanes have a waiting job
+// (`standing.jobs`).
 std::vector<Cut> cuts(const EnabledEvents& standing);
 
 class NodeProcess {
@@ -106,7 +108,7 @@ class NodeProcess {
 
   bool deaf_to(const Frame& frame, Losses losses) const;
 
-  // Returns the fingerprint of the node's state.  Call it between steps.  Requires:
+  // Returns the fingerprint (hash) of the node's state.  Call it between steps.  Requires:
   // Identity::kState.
   Fingerprint state_name() const;
 

@@ -1,7 +1,8 @@
 #pragma once
 
-// Random walks that run the nodes' code at every step, without caching local states.  This is
-// faster than hashing the states when they hardly ever repeat.
+// Random walks through the model checker's state space that run the nodes' code at every step,
+// without caching local states.  This is faster than hashing the states when they hardly ever
+// repeat.
 
 #include <functional>
 #include <string>

@@ -39,8 +39,8 @@ enum class LocalEventKind : std::uint8_t {
 
 struct LocalEvent {
   LocalEventKind what = LocalEventKind::kBoot;
-  // Depends on `what`: the message, the index of the disk lane, the operation's kind and serial
-  // number, or whether a failing write takes effect anyway.
+  // Depends on `what`: the message, the index of the disk's job queue, the operation's kind and
+  // serial number, or whether a failing write takes effect anyway.
   std::uint32_t argument = 0;
 
   static LocalEvent of(Operation operation) {
@@ -67,8 +67,8 @@ struct Local {
   LocalEvent last;
   EnabledEvents standing;
   Fingerprint name;
-  // The term that this state contributes to the fingerprint of the whole system, which is a sum of
-  // such terms.
+  // The term that this state contributes to the fingerprint (hash) of the whole system, which is a
+  // sum of such terms.
   Fingerprint worth{};
 };
 
@@ -89,9 +89,10 @@ class Members {
   // Requires: the state's EnabledEvents allows the event.
   const Reaction& react(LocalState local, LocalEvent event);
 
-  // With Disks::kEager: returns the distinct outcomes of a power loss during `event`, before any
-  // one of its disk jobs.  Each gives the resulting state and what was sent until then.  Requires:
-  // the node is running, and the requirement of react() holds.
+  // Returns the distinct outcomes of a power loss during `event`.  This is for Disks::kEager
+  // (life.h), with which disk jobs run within the event; the power may fail before each job.  Each
+  // outcome gives the resulting state and what was sent until then.  Requires: the node is running,
+  // and the requirement of react() holds.
   const std::vector<Reaction>& interrupted(LocalState local, LocalEvent event);
 
   // Returns true if the message has no effect in this state and, according to the node, never will.
@@ -115,7 +116,8 @@ class Members {
   std::uint32_t life(Message number) const { return link(number) >> 16; }
 
   // Identifies the connection that carries the message: the sender's boot count, the sender and the
-  // receiver, in 16, 8 and 8 bits.  Requires: these bytes were sent during only one boot.
+  // receiver, in 16, 8 and 8 bits.  Requires: no message with the same bytes was sent during
+  // another boot.
   std::uint32_t link(Message number) const {
     HOLDFAST_REQUIRE(!messages_[number].shared, number);
     return messages_[number].link;
@@ -157,8 +159,8 @@ class Members {
   // Describes the event for a human reader.
   std::string text_of(LocalEvent event) const;
 
-  // Returns how often an event was verified on a second history of the same state
-  // (ExecutionOptions::audit).
+  // Returns how often an event was run again after a different history that leads to the same
+  // state, to verify that the reaction is the same (ExecutionOptions::audit).
   std::uint64_t audits() const { return audits_; }
 
  private:
@@ -178,8 +180,8 @@ class Members {
     }
   };
 
-  // For each value of Losses (what nodes may still lose), true if a frame will never have any
-  // effect.
+  // For each value of Losses (whether nodes may still lose their memory or their disks), true if a
+  // message will never have any effect.
   using Deaf = std::array<bool, 3>;
 
   // A path into a local state other than the one stored in Local::before and Local::last.

@@ -1,7 +1,8 @@
 #pragma once
 
 // The interface between the model checker and the code under test.  Each node is a process that
-// uses the outside world only through ports, and has a disk that outlives the process.
+// uses the outside world only through Ports (interfaces to the clock, network, disk, randomness and
+// tracer), and has a disk that outlives the process.
 
 #include <cstdint>
 #include <memory>
@@ -21,7 +22,8 @@ constexpr NodeId id_of(Node node) {
   return NodeId{static_cast<std::uint8_t>(node + 1)};
 }
 
-// The contents of a disk, encoded so that equal images mean equal disks.  A new disk's is empty.
+// The contents of a disk, encoded so that equal images mean equal disks.  The image of a new disk
+// is empty.
 using Image = std::string;
 
 // An operation that a client asks a node to perform.  The node factory defines the kinds.  `serial`
@@ -52,15 +54,16 @@ class Actor : public Process {
   // Enables state_name().  Call it before start().
   virtual void watch_states() = 0;
 
-  // Announces the next step.  `input` is the hash of the event that the node will receive.
+  // Announces the next step, in which the node handles one event.  `input` is the hash of the event
+  // that the node will receive.
   virtual void begin_step(const StateName& input) = 0;
 
   // Returns a hash of the node's state.  Nodes with equal hashes must react identically to the same
   // events, including what they write to disk.
   virtual StateName state_name() const = 0;
 
-  // Returns true if the frame would change nothing and cause no reply, whenever it arrives, even
-  // after the given `losses`.  Must return false when in doubt.
+  // Returns true if the frame (a message) would change nothing and cause no reply, whenever it
+  // arrives, even after the given `losses`.  Must return false when in doubt.
   virtual bool deaf_to(const Frame& frame, Losses losses) const = 0;
 
   // Performs the operation as one step.  Requires: asks() includes its kind.

@@ -1,7 +1,8 @@
 #pragma once
 
-// The oracle checks properties for the model checker.  It sees the events that all nodes record.
-// Its memory is part of every explored state, so it should remember as little as possible.
+// The oracle checks properties for the model checker.  It sees the events that all nodes record
+// with their tracers.  Its memory is part of every explored state, so it should remember as little
+// as possible.
 
 #include <cstdint>
 #include <string>
@@ -38,7 +39,8 @@ class Oracle {
 
   virtual std::string start() const = 0;
 
-  // Judges one observation.  The result must depend only on the arguments.
+  // Checks one observation, and returns the oracle's next state.  The result must depend only on
+  // the arguments.
   virtual OracleState judge(const std::string& memory, const Observed& observed) const = 0;
 };
 

@@ -2,8 +2,10 @@
 
 // A state space that represents each state as the list of events that leads to it.  Every step of
 // the search replays all nodes from their first boot.  This is slow, but simple enough to serve as
-// a reference for ClusterSpace.  Frames that can never have an effect ("dead" frames) are
-// determined when an event first happens, and are stored in the list.
+// a reference for the faster ClusterSpace.
+//
+// An event may leave messages in flight that can never have an effect.  These messages are
+// determined when the event first happens, and are stored with the event in the list.
 
 #include <utility>
 #include <vector>
@@ -15,8 +17,8 @@ namespace holdfast::explore {
 
 class ReplaySpace : public StateSpace {
  public:
-  // `node_factory` and `oracle` must outlive this object.  The search begins in the state that the
-  // events in `start` lead to.
+  // `node_factory` and `oracle` (the property checker) must outlive this object.  The search begins
+  // in the state that the events in `start` lead to.
   ReplaySpace(const NodeFactory& node_factory,
               const Oracle& oracle,
               const Bounds& bounds,

@@ -24,7 +24,7 @@ enum class Order : std::uint8_t { kBreadthFirst, kDepthFirst };
 struct Unfinished {
   std::uint64_t states = 0;  // The number of states on the path that have such transitions.
   std::uint64_t ways = 0;
-  std::uint64_t depth = 0;  // The depth of the first of these states, counted from 1.
+  std::uint64_t depth = 0;  // The depth of the shallowest of these states, counted from 1.
 };
 
 struct Progress {
@@ -95,10 +95,10 @@ enum class Ending : std::uint8_t { kExhausted, kViolation, kStopped, kStatesLimi
 struct Result {
   Ending ending = Ending::kExhausted;
   Progress progress;
-  std::uint64_t beginnings = 0;  // The number of states that initial() produced.
+  std::uint64_t beginnings = 0;  // The number of states that StateSpace::initial() produced.
   std::uint64_t terminals = 0;   // The number of states without successors.
-  // The sums of the fingerprints of all states found, and of the terminal states.  They do not
-  // depend on the search order.
+  // The sums of the fingerprints (hashes) of all states found, and of the terminal states.  They do
+  // not depend on the search order.
   Fingerprint states_sum;
   Fingerprint terminals_sum;
   Violation violation;  // Set if `ending` is kViolation.

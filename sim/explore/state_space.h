@@ -21,8 +21,9 @@ class StateSpace {
   // Adds all transitions from `state` to `out`, always in the same order.
   virtual void successors(Words state, Transitions& out) = 0;
 
-  // States with equal fingerprints are explored only once.  A space with symmetries gives all
-  // equivalent states the same fingerprint; the search continues from the first one that it finds.
+  // States with equal fingerprints (hashes) are explored only once.  A space with symmetries gives
+  // all equivalent states the same fingerprint; the search continues from the first one that it
+  // finds.
   virtual Fingerprint fingerprint(Words state) { return fingerprint_of(state); }
 
   // Describes the violation in a state, or returns an empty string.  Called once for each state.
@@ -30,7 +31,8 @@ class StateSpace {
 
   // The source of an event, for random walks that give some sources priority over others.
   struct Mover {
-    // Events of one thread happen in order: the one that successors() lists first is next.
+    // Identifies the source.  Events of one source happen in order: the one that successors() lists
+    // first is next.
     std::uint32_t thread = 0;
     // True if the event is a fault rather than a normal action.
     bool fault = false;

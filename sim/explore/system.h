@@ -1,12 +1,13 @@
 #pragma once
 
 // A cluster in which all nodes run as live processes, without any caching of states.  It is the
-// reference against which the caching engine (ClusterSpace) is checked.  Its state is simply the
-// result of the events applied so far.
+// model checker's reference, against which the caching engine (ClusterSpace) is checked.  Its state
+// is simply the result of the events applied so far.
 //
-// An event is identified by its content, never by an index into a list, so that a schedule of
-// events can be edited.  A frame is identified by its sender, the sender's step, and its index
-// among the frames sent in that step.
+// An event is identified by its content, never by an index into a list, so that a sequence of
+// events can be edited.  A step is a node's handling of one event.  A frame (a message) is
+// identified by its sender, the number of the sender's step, and its index among the frames sent in
+// that step.
 
 #include <cstdint>
 #include <functional>
@@ -36,8 +37,8 @@ struct SystemEvent {
   Origin frame{};
   // For all other events: the node.
   Node node = 0;
-  // Depends on `kind`: the disk lane, the kind of operation, or the index of the disk image that a
-  // crash leaves.
+  // Depends on `kind`: the disk's job queue, the kind of operation, or the index of the disk image
+  // that a crash leaves.
   std::uint32_t argument = 0;
   // For a crash within a step: the index of the outcome among the possible ones.
   std::uint32_t variant = 0;
@@ -52,7 +53,7 @@ constexpr std::uint32_t& way_of(SystemEvent& event) {
 
 class System {
  public:
-  // `node_factory` and `oracle` must outlive this object.
+  // `node_factory` and `oracle` (the property checker) must outlive this object.
   System(const NodeFactory& node_factory,
          const Oracle& oracle,
          const Bounds& bounds,
@@ -82,8 +83,8 @@ class System {
   // Requires: the frame is in flight.
   Node receiver_of(const Origin& frame) const;
 
-  // Applies the event, or returns false without any change if it is impossible.  Bounds::where
-  // restricts only the search for events, so it is ignored here.
+  // Applies the event, or returns false without any change if it is impossible.  This function
+  // ignores Bounds::where, which only restricts the nodes at which a search tries events.
   bool apply(const SystemEvent& event);
 
   // Returns the frames that the last event removed because they can never have an effect any more.
@@ -94,7 +95,8 @@ class System {
   // possible, and those frames are in flight.
   void repeat(const SystemEvent& event, std::span<const Origin> died);
 
-  // Returns the state's fingerprint, which equals ClusterSpace::fingerprint() of the same state.
+  // Returns the state's fingerprint (hash), which equals ClusterSpace::fingerprint() of the same
+  // state.
   Fingerprint name() const;
 
   // differs_in_frames_only() returns true if all nodes and the oracle's memory are the same as in

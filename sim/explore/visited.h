@@ -4,8 +4,9 @@
 // stores the predecessor and the event that led to it.
 //
 // A state takes 20 bytes, plus 9.4 to 12 bytes in the hash index.  The total exceeds 32 bytes only
-// while the index grows and the old one still exists.  The index holds 32 bits of each fingerprint,
-// so a look-up touches only one or two places in memory, whether or not the state is present.
+// while the index grows and the old one still exists.  The index holds 32 bits of each state's
+// fingerprint (its 128-bit hash), so a look-up touches only one or two places in memory, whether or
+// not the state is present.
 
 #include <cstddef>
 #include <cstdint>

@@ -26,8 +26,8 @@ Walked walk_on(const WalkOptions& options,
                const std::function<bool(const Walked&)>& go_on);
 
 // Each walk starts in an initial state and continues until no event is possible.  The first
-// violation found is stored in `violation`.  Requires: every walk is finite, which holds if all
-// events are bounded.
+// violation found is stored in `violation`.  Requires: every walk is finite, which holds if each
+// kind of event can happen only a limited number of times.
 Walked walk(StateSpace& space,
             const WalkOptions& options,
             const std::function<bool(const Walked&)>& go_on,

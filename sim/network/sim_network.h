@@ -1,13 +1,14 @@
 #pragma once
 
 // The simulated network.  Each ordered pair of nodes has a directed link with its own delays,
-// losses and faults.  This class only decides what happens to each frame; the World delivers it.
+// losses and faults.  This class only decides what happens to each frame (message); the simulator's
+// World delivers it.
 //
 // Each decision about the n-th frame of a link is a hash of (seed, kind of decision, from, to, n).
-// So neither traffic on one link nor removing a fault from the plan changes the random decisions on
+// So neither traffic on one link nor removing a fault from the run changes the random decisions on
 // another link.  A kind of fault that is switched off uses no random numbers.
 //
-// A cut link drops frames, both when they are sent and when they arrive.  A frozen link holds
+// A cut link drops frames, both when they are sent and when they arrive.  A frozen link holds back
 // arriving frames and releases them when it thaws.  Cuts and freezes nest: a link that was cut by
 // two faults works again only when both have ended.
 
@@ -75,8 +76,8 @@ class SimNetwork {
   // from.
   Arrival arrive(NodeId from, NodeId to, Frame& frame);
 
-  // Removes a copy that will never arrive from the link's count, because its receiver crashed
-  // before processing it.
+  // Removes one copy from the link's count of frames in flight.  Call this if the receiver crashed
+  // before it processed the copy.
   void forget(NodeId from, NodeId to) { --link(from, to).in_flight; }
 
   // A frame that a frozen link has released, with its new arrival time.
@@ -96,7 +97,8 @@ class SimNetwork {
   // since `now`.
   void clog(const LinkSet& links, Instant now, std::int64_t percent);
   void unclog(const LinkSet& links);
-  // Adds `ppm` to the rate of `trouble` on these links.  A negative value undoes an earlier call.
+  // Adds `ppm` (parts per million) to the rate of `trouble` on these links.  A negative value
+  // undoes an earlier call.
   void raise(FrameFault trouble, const LinkSet& links, std::int64_t ppm);
 
   // Makes these links permanently fault-free, regardless of any calls of the functions above.
@@ -114,7 +116,7 @@ class SimNetwork {
   const NetworkCounters& counters() const { return counters_; }
 
  private:
-  // The keys for this link's random decisions, and the fixed extra delay (`bias`) of the link.
+  // The seeds for this link's random decisions, and the fixed extra delay (`bias`) of the link.
   struct Keys {
     std::uint64_t delay;
     std::uint64_t tail;

@@ -1,10 +1,10 @@
 #pragma once
 
 // Implements NonVoterNetwork (the connections used by nodes without a vote) for a simulated
-// process.  The simulator only carries frames between nodes, so each message is wrapped in a frame.
-// It is then subject to all network faults, which is harsher than a real connection.  Only
-// duplication is excluded, because a protocol that answers each reply with a new request would
-// multiply the duplicates.
+// process.  The simulator only carries frames (datagrams) between nodes, so each message is wrapped
+// in a frame.  The message is then subject to all network faults, which is harsher than a real
+// connection.  Only duplication is excluded, because a protocol that answers each reply with a new
+// request would multiply the duplicates.
 //
 // For each incoming frame for which carries() is true, the process calls hear() and passes the
 // result to its node.
@@ -43,7 +43,8 @@ class SimNonVoterNetwork final : public NonVoterNetwork {
   // to a non-voter connection.
   static std::optional<std::string_view> payload_of(std::string_view frame);
 
-  // Returns true if `frame` starts with this class's prefix.  carries() also verifies the checksum.
+  // Returns true if `frame` starts with the bytes that mark the frames of this class.  carries()
+  // also verifies the checksum.
   static bool is_on_a_line(std::string_view frame);
 
   static bool carries(const Frame& frame) { return payload_of(*frame).has_value(); }

@@ -34,9 +34,9 @@ class StepLoop final : public protocol_link::Loop, public Clock {
   // If the alarm set with set_alarm() is due, clears it and returns true.
   bool take_alarm();
 
-  // Runs the posted tasks and the timers that are due.  Call it at the end of each step of the
-  // process.  If a step ends without this call, pending work makes the clock's alarm fire
-  // immediately.
+  // Runs the posted tasks and the timers that are due.  Call it at the end of each step (each call
+  // of the simulator into the process).  If a step ends without this call, pending work makes the
+  // clock's alarm fire immediately.
   void run();
 
  private:

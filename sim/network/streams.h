@@ -1,8 +1,9 @@
 #pragma once
 
-// TCP-like connections on top of the simulated network.  Frames arrive exactly once and in order,
-// lost frames are retransmitted, and a reader that pauses blocks its sender.  A connection closes
-// when the other side has been silent for kGiveUp.
+// TCP-like connections on top of the simulated network.  The network carries frames (datagrams).
+// On a connection, data arrives exactly once and in order, lost frames are retransmitted, and a
+// reader that pauses blocks its sender.  A connection closes when the other side has been silent
+// for kGiveUp.
 //
 // The process passes its incoming frames to this class like this:
 //   if (Streams::carries(frame)) streams.hear(frame);
@@ -42,8 +43,8 @@ class Streams {
                                     protocol_link::Connection::Events events,
                                     std::uint8_t port = 0);
 
-  // Returns the port that the other side passed to dial().  Requires: `connection` is an incoming
-  // connection, passed to the `accepted` callback.
+  // Returns the port number that the other side passed to dial().  Requires: `connection` is an
+  // incoming connection, passed to the `accepted` callback.
   static std::uint8_t port_of(const protocol_link::Connection& connection);
 
   // Sets the identity that connection.peer() returns from now on.  Requires: `connection` is an

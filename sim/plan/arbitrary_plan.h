@@ -1,8 +1,10 @@
 #pragma once
 
-// RapidCheck generators of faults and plans, for property-based tests.  Kinds, targets and links
-// are generated at full size, because small sizes would never produce the later kinds.  Times are
-// not shrunk, because moving a fault in time changes the whole rest of the run.
+// RapidCheck generators of faults and of plans (the options, faults and operations of one simulated
+// run), for property-based tests.  The kind, target and links of a fault are generated with
+// RapidCheck's size parameter at its maximum, because small sizes would never produce the kinds at
+// the end of kFaultCatalogue.  Times are not shrunk, because moving a fault in time changes the
+// whole rest of the run.
 
 #include <cstdint>
 #include <string>

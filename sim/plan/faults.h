@@ -21,7 +21,8 @@
 
 namespace holdfast::sim {
 
-// These numbers are hashed into the fingerprints of runs, so never reuse one.
+// These numbers are hashed into a run's fingerprint (the hash of all its events), so never reuse
+// one.
 #define HOLDFAST_FAULTS(X) \
   X(kCut, 1)               \
   X(kIsolate, 2)           \
@@ -91,7 +92,8 @@ enum class Direction : std::uint8_t { kOut = 0, kIn = 1, kBoth = 2 };
 struct FaultInfo {
   FaultKind kind;
   FaultClass fault_class;
-  // The name used in plan files and reports.
+  // The name used in reports and in plan files, which store the options, faults and operations of
+  // one run.
   std::string_view name;
   bool targeted;
   bool lasts;
@@ -111,16 +113,16 @@ std::optional<FaultKind> fault_kind_named(std::string_view name);
 // Returns the kind's index in kFaultCatalogue, for use in arrays of counters.
 std::size_t catalogue_index(FaultKind kind);
 
-// The target of a fault: no single node, a specific node, or a node that has the given role when
-// the fault fires.
+// The target of a fault: no single node, a specific node, or a node that has the given role (such
+// as leader) when the fault fires.
 using Target = std::variant<std::monostate, NodeId, Role>;
 
-// The nodes, links or random key that a fault uses in addition to its target.  Each kind of fault
-// uses at most one of the three.
+// The nodes, links or random seed (`key`) that a fault uses in addition to its target.  Each kind
+// of fault uses at most one of the three.
 struct Group {
   NodeSet nodes{};
   LinkSet links{};
-  // The key for the fault's random choices.
+  // The seed for the fault's random choices.
   std::uint64_t key = 0;
 
   bool empty() const { return *this == Group(); }
@@ -142,7 +144,7 @@ struct Fault {
   bool operator==(const Fault&) const = default;
 };
 
-// Returns the hash that keys the fault's random decisions.  It depends only on the fault's own
+// Returns the hash that seeds the fault's random decisions.  It depends only on the fault's own
 // fields, so removing another fault from the plan does not change those decisions.
 std::uint64_t identity(const Fault& fault);
 

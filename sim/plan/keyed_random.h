@@ -7,7 +7,7 @@
 //
 // Draws with different keys are independent, and drawing changes no state.  Removing one decision
 // from a run therefore leaves all others unchanged, which is what allows a failing run to be
-// shrunk.
+// reduced to a smaller one that still fails.
 //
 // All arithmetic uses integers; probabilities are given in parts per million (ppm).
 

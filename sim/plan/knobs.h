@@ -1,7 +1,7 @@
 #pragma once
 
-// The single list of all settings ("knobs") in WorldOptions, with their names, units, ranges and
-// help texts.
+// The single list of all settings ("knobs") in WorldOptions, the options of a simulation, with
+// their names, units, ranges and help texts.
 
 #include <array>
 #include <cstdint>

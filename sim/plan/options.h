@@ -24,13 +24,15 @@ namespace holdfast::sim {
 // Says how many faults may be active at once (fault_budget.h).
 enum class Profile : std::uint8_t {
   kDefault,  // Only as many as the protocol promises to survive.
-  kBeyond,   // No limits.  Only the safety properties that are still promised are checked.
+  kBeyond,   // No limits.  The run checks only those safety properties that must hold even then.
 };
 
 // How the faults of a run are arranged.  Different styles find different bugs.
 enum class Style : std::uint8_t {
   kUniform,  // Any fault may occur at any time.
-  kFrozen,   // Links often hold their frames for a long time, so stale messages arrive late.
+  // Links are often frozen: they hold back their frames (messages) for a long time, so stale
+  // messages arrive late.
+  kFrozen,
   // The run is a series of phases, each with one client operation and a random set of frozen links.
   kPhases,
   kMixed,  // A combination of the other styles.
@@ -82,10 +84,11 @@ struct ScheduleOptions {
   Duration beyond_every;
   Duration fault_length_min = Duration::milliseconds(10);
   Duration fault_length_max = Duration::seconds(1);
-  // Among faults with a target, the share that targets a role instead of a specific node.
+  // Among faults with a target, the share that targets a role (such as leader) instead of a
+  // specific node.
   std::int64_t role_ppm = 300'000;
-  // The share of crashes that happen within a step of the node, so that only some of its sends and
-  // disk requests take effect.  The other crashes happen between steps.
+  // The share of crashes that happen within a step of the node (its handling of one event), so that
+  // only some of its sends and disk requests take effect.  The other crashes happen between steps.
   std::int64_t step_cut_ppm = 500'000;
   Duration phase_length = Duration::milliseconds(50);
   // The share of directed links that are frozen in each phase.

@@ -1,8 +1,8 @@
 #pragma once
 
-// A plan describes one run as data: the simulator's settings, the faults, and whatever the scenario
-// adds.  A seed is just one way to generate a plan.  A plan can be written to a file, edited,
-// shortened and run again.
+// A plan describes one run as data: the simulator's settings, the faults, and any data of the
+// scenario, which is the test setup that supplies the run's nodes and clients.  A seed is just one
+// way to generate a plan.  A plan can be written to a file, edited, shortened and run again.
 //
 // A plan file (version 1) is text with one item per line.  Empty lines and lines that begin with
 // '#' are skipped.
@@ -14,8 +14,8 @@
 //   operation TEXT                 read only by the scenario; the order of these lines is kept
 //
 // Values include their units: 1500ms, 20000ppm, 150%.  A fault is skipped, and counted as skipped,
-// if its target does not exist when it fires or if the fault budget (fault_budget.h) forbids it.  A
-// plan therefore still runs after parts of it have been removed.
+// if its target does not exist when it fires or if the limits on simultaneous faults
+// (fault_budget.h) forbid it.  A plan therefore still runs after parts of it have been removed.
 
 #include <cstdint>
 #include <string>

@@ -1,6 +1,7 @@
 #pragma once
 
-// Generates the random faults of a run, arranged in the style that the options select.
+// Generates the random faults of a run, arranged in the pattern that ScheduleOptions::style
+// (options.h) selects.
 
 #include <cstdint>
 #include <vector>
@@ -11,8 +12,8 @@
 namespace holdfast::sim {
 
 // Returns the faults ordered by time; each is valid for these options.  The random fields of a
-// fault depend only on the seed, the fault's class and its number within that class, so disabling
-// one class does not change the faults of the others.
+// fault depend only on the seed, the fault's class (FaultClass, such as crashes or pauses) and its
+// number within that class, so disabling one class does not change the faults of the others.
 //
 // Requires: validate(options) reports no error.
 std::vector<Fault> draw_faults(const WorldOptions& options);

@@ -1,7 +1,8 @@
 #pragma once
 
-// Formats and parses the values of options and faults, for plan files and the simulator's output.
-// Parsing a formatted value gives exactly the original value.
+// Formats and parses the values of options and faults, for the simulator's output and for plan
+// files, which store the options and faults of one run (plan.h).  Parsing a formatted value gives
+// exactly the original value.
 
 #include <cstdint>
 #include <optional>

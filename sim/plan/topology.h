@@ -117,10 +117,11 @@ void for_each_link(const LinkSet& links, Visit&& visit) {
 }
 
 // ring_of_majorities_cuts() arranges the nodes 1 to `count` in a ring, in a random order derived
-// from `key`.  It returns the links to cut so that each node receives only from nearby nodes.
-// Together with itself these form a majority, and each node sees a different majority.
+// from `key`.  It returns the links to cut so that each node receives only from nearby nodes.  A
+// node and the nodes from which it receives form a majority, and each node sees a different
+// majority.
 enum class RingKind : std::uint8_t {
-  kSymmetric,  // A node exchanges frames with its neighbours on both sides.
+  kSymmetric,  // A node exchanges messages with its neighbours on both sides.
   kOneWay,     // A node receives from the neighbours on one side, and sends to those on the other.
 };
 LinkSet ring_of_majorities_cuts(int count, RingKind kind, std::uint64_t key);

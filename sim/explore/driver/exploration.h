@@ -1,7 +1,8 @@
 #pragma once
 
-// Runs the model checker's search on a model.  If the search finds a violation, the events that
-// lead to it are replayed on newly booted nodes to confirm it.
+// Runs the model checker's search on a Model (model.h), which describes the code under test and the
+// limits on events.  If the search finds a violation, the events that lead to it are replayed on
+// newly booted nodes to confirm it.
 
 #include <cstdint>
 #include <functional>
@@ -22,8 +23,9 @@ enum class Engine : std::uint8_t {
   kReplay,  // the slow reference engine: replays all nodes from their boots for every transition
 };
 
-// An event as the search engine reports it.  Engine::kMemo identifies a delivered frame only by its
-// receiver and its bytes; in that case `to` and `frame` are set, and `event.frame` is not.
+// An event as the search engine reports it.  Engine::kMemo identifies a delivered frame (message)
+// only by its receiver and its bytes; in that case `to` and `frame` are set, and `event.frame` is
+// not.
 struct FoundEvent {
   SystemEvent event;
   Node to = 0;
@@ -49,8 +51,8 @@ struct SearchOptions {
   // exhaustive search.
   WalkOptions walks;
   Order order = Order::kBreadthFirst;
-  // If true, the search checks that a run without further faults reaches the model's goal from each
-  // state (sim/explore/fair_run.h).  Needs Engine::kMemo.
+  // If true, the search checks that a run without further faults makes the required progress
+  // (Model::goal) from each state (sim/explore/fair_run.h).  Needs Engine::kMemo.
   bool liveness = false;
   // If not null, the search keeps this object up to date.
   Activity* activity = nullptr;
@@ -58,8 +60,8 @@ struct SearchOptions {
 
 struct Explored {
   Result result;
-  // If not empty, the model's initial script could not be played and nothing was searched.  The
-  // text gives the reason.
+  // If not empty, the model's initial script, which leads to the state in which the search begins,
+  // could not be executed and nothing was searched.  The text gives the reason.
   std::string unreachable;
   // The statistics of the random walks, if walks were taken.  A violation that a walk found is
   // stored in `result`.
@@ -84,7 +86,8 @@ struct Explored {
   // The number of events after the script before the counterexample was shortened.  It is 0 after a
   // breadth-first search, whose counterexamples need no shortening.
   std::size_t found_events = 0;
-  // The violation that the oracle reported when the reference engine replayed the counterexample.
+  // The violation that the oracle (the property checker) reported when the reference engine
+  // replayed the counterexample.
   std::string confirmed;
 
   // True if the violation is that a node behaved differently in two runs from the same state.  The
@@ -102,13 +105,13 @@ struct Explored {
 
 Explored explore_model(const Model& model, const SearchOptions& options, const Limits& limits);
 
-// Creates new nodes for a model, and plays events on them one at a time.  The model's initial
-// script is not played.
+// Creates new nodes for a model, and applies events to them one at a time.  The model's initial
+// script is not executed.
 class SchedulePlayer {
  public:
   explicit SchedulePlayer(const Model& model);
 
-  // Plays one event.  Returns false, and changes nothing, if the event is not possible.
+  // Applies one event.  Returns false, and changes nothing, if the event is not possible.
   bool play(const FoundEvent& found);
 
   const System& system() const { return system_; }
@@ -121,8 +124,8 @@ class SchedulePlayer {
   std::vector<PlayedEvent> events_;
 };
 
-// Plays the events until one is not possible or leads to a violation.  In the result,
-// `counterexample` holds the events that were played, and `confirmed` holds the violation if there
+// Applies the events until one is not possible or leads to a violation.  In the result,
+// `counterexample` holds the events that were applied, and `confirmed` holds the violation if there
 // was one.
 Explored play_schedule(const Model& model,
                        const std::vector<SystemEvent>& events,

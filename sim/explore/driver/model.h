@@ -12,7 +12,8 @@
 
 namespace holdfast::explore {
 
-// The fields of Budget that limit faults.
+// A Budget (sim/explore/bounds.h) says how many events of each kind may happen.  These are its
+// fields that limit faults.
 inline constexpr std::array kFaultBudgets{&Budget::alarms,
                                           &Budget::crashes,
                                           &Budget::wipes,
@@ -20,7 +21,8 @@ inline constexpr std::array kFaultBudgets{&Budget::alarms,
                                           &Budget::cuts,
                                           &Budget::disk_errors};
 
-// The code under test, and the oracle that checks the events which this code records.
+// The code under test, and the oracle, which checks correctness properties on the events that the
+// code under test records.
 struct Code {
   std::shared_ptr<const NodeFactory> node_factory;
   std::shared_ptr<const Oracle> oracle;
@@ -28,8 +30,9 @@ struct Code {
 
 struct Model {
   Code code;
-  // Creates a new instance of the code, on which a counterexample is replayed.  Set this if the
-  // node factory or the oracle keeps state from the search.  If it is not set, `code` is used.
+  // Creates a new instance of the code under test and its oracle, on which a counterexample is
+  // replayed.  Set this if the node factory or the oracle keeps state from the search.  If it is
+  // not set, `code` is used.
   std::function<Code()> code_for_replay;
 
   // The initial script.  It takes the state space from the state in which all nodes are down to the
@@ -43,8 +46,8 @@ struct Model {
   Bounds bounds;
   ExecutionOptions terms{.disks = Disks::kEager, .identity = Identity::kState};
   Reductions reductions;
-  // For a search that checks liveness: the goal that a run without further faults must reach from
-  // every state.
+  // For a search that checks liveness: the progress that a run without further faults must make
+  // from every state (sim/explore/fair_run.h).
   std::optional<Goal> goal;
 
   // Returns the limits on all events from the first boot on, including those of the script.

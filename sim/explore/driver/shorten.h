@@ -13,14 +13,14 @@
 
 namespace holdfast::explore {
 
-// One event of a counterexample and its effects, as played by the reference engine
-// (explore::System).
+// One event of a counterexample and its effects, as executed by the reference engine
+// (explore::System), which runs all nodes without caching their states.
 struct PlayedEvent {
   SystemEvent event;
-  // For a delivery: the frame that was delivered.
+  // For a delivery: the frame (message) that was delivered.
   std::string frame;
   Node to = 0;
-  // What the event reported to the oracle.
+  // What the event reported to the oracle, which checks the properties.
   Observed observed;
 
   struct Post {
@@ -46,17 +46,18 @@ struct Shortened {
   std::vector<PlayedEvent> events;
   // The violation that the reference engine reports after `events`.
   std::string violation;
-  // The number of schedules that were played while shortening.
+  // The number of event sequences that were tried while shortening.
   std::uint64_t tried = 0;
 };
 
 // Removes events for as long as the remaining ones violate the same property (the text before the
 // first ':' of the violation).  It tries to remove faults first, then ever shorter sequences of
 // events, down to single events.  Events that a removal makes impossible are dropped too.  Frames
-// are matched by their contents, because removing events renumbers the sender's steps.  The first
-// `kept` events are never removed.
+// are matched by their contents, because removing events changes the numbers by which a SystemEvent
+// identifies a frame.  The first `kept` events are never removed.
 //
-// Requires: the events lead to a violation in `begin()`, which is asked for every try.
+// `begin` is called to create a new system for every attempt.  Requires: `events` lead to a
+// violation in such a system.
 Shortened shorten(const std::function<System()>& begin,
                   const std::vector<PlayedEvent>& events,
                   std::size_t kept);
