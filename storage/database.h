@@ -73,7 +73,8 @@ class Database {
  private:
   struct WrittenLog {
     std::string name;
-    // The result of lengths_add_up() for the last block of the file that is not all zeros.
+    // The result of lengths_add_up() (files/log_file.h) for the file's last block that contains a
+    // byte other than zero.
     bool adds_up = false;
   };
 

@@ -16,8 +16,8 @@
 namespace holdfast::storage {
 
 struct DurableOptions {
-  // How many bytes of zeros are written ahead of the end of a write-ahead log at a time; see
-  // FileEnv.
+  // How many bytes of zeros are written at a time to preallocate space at the end of a write-ahead
+  // log; see files/file_env.h.
   std::size_t log_zeros = kLogZeros;
   // Whether to sync directories, which LevelDB alone does not do.  Tests turn this off to check
   // that the resulting data loss is detected.

@@ -1,7 +1,7 @@
 #pragma once
 
-// Implements `holdfast check` and `holdfast dump`: reads a store that no process has open, without
-// modifying it, and reports every problem in it.
+// Implements the commands `holdfast check` and `holdfast dump`: reads a replica's LevelDB store
+// that no process has open, without modifying it, and reports every problem in it.
 
 #include <cstdint>
 #include <functional>
@@ -39,7 +39,8 @@ struct Inspection {
   // The metadata record, if it could be read.  This and the following fields are filled in even if
   // other parts of the store are damaged.
   std::optional<Metadata> metadata;
-  // Every intact record in ascending order of position, including those below `begin`.
+  // Every intact record in ascending order of position, including those below `begin`, the first
+  // position that is not truncated.
   std::vector<Action> records;
   Begin begin;
   std::optional<Position> end;

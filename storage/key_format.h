@@ -1,9 +1,9 @@
 #pragma once
 
-// Converts between log positions and LevelDB keys, in exactly the format of Mesos.  A key is
-// position + 1 in decimal: ten digits if the number fits, else the letter 'A' and twenty digits.
-// The number 0 is the key of the metadata record.  'A' sorts after every digit, so keys ascend with
-// positions.
+// Converts between log positions and LevelDB keys, in exactly the format of the replicated log of
+// Apache Mesos.  A key is position + 1 in decimal: ten digits if the number fits, else the letter
+// 'A' and twenty digits.  The number 0 is the key of the metadata record.  'A' sorts after every
+// digit, so keys ascend with positions.
 
 #include <array>
 #include <cstdint>

@@ -1,18 +1,20 @@
 #pragma once
 
-// Avoids writing a record twice.  When a stored vote turns out to be chosen, its record is not
-// rewritten with the flag `learned`.  Instead, a later record at a higher position carries a mark,
-// which says up to which position the stored votes are learned (docs/internals/storage.md).  The
-// mark is said to cover those votes.  A record with the flag `alone` is exempt from all marks.
+// Avoids writing a record twice.  A replica stores each vote (a value that it accepted) in a
+// record.  When the replica learns that the value is chosen, the record is not rewritten with the
+// flag `learned`.  Instead, a later record at a higher position carries a mark, which says up to
+// which position the stored votes are learned, that is, known to be chosen
+// (docs/internals/storage.md).  The mark is said to cover those votes.  A record with the flag
+// `alone` is exempt from all marks.
 //
-// A record at position q with the mark M <= q + 1 states that every record below position M holds
-// the value learned at its position, unless that record is `alone` or has no value.  The statement
-// is true when it is written, because it is in the same batch as the records that make it true.  It
-// stays true for these reasons:
+// A record at position q may carry a mark M <= q + 1.  The mark states that every record below
+// position M holds the value learned at its position, unless that record is `alone` or has no
+// value.  The statement is true when it is written, because it is in the same batch as the records
+// that make it true.  It stays true for these reasons:
 // - A learned value never becomes unlearned, and never changes.
 // - A vote that is written below the highest mark so far gets the flag `alone`.
-// - A record that may replace another carries the highest mark so far, capped at q + 1, which is at
-//   least the mark of the replaced record.
+// - A record that may replace another at its position q carries the highest mark so far, capped at
+//   q + 1.  Its mark is therefore at least the mark of the replaced record.
 // - Records are deleted from the lowest position up, so the mark of a deleted record covers no
 //   remaining record.
 
@@ -42,7 +44,8 @@ class LearnedMark {
                std::optional<Position> end,
                Position below);
 
-  // An action of a batch that must be written, and the mark to store in its record.
+  // An action (the contents of one position's record) of a batch that must be written, and the mark
+  // to store in its record.
   struct Written {
     const Action* action;
     RecordMark mark;

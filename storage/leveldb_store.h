@@ -1,6 +1,7 @@
 #pragma once
 
-// The production implementation of ReplicaStore, on top of LevelDB.
+// The production implementation of ReplicaStore (the interface to a replica's durable state), on
+// top of LevelDB.
 
 #include <atomic>
 #include <cstdint>
@@ -27,14 +28,14 @@ struct LevelDbOptions {
   // LevelDB does not reclaim the space of keys that are deleted at the low end while new keys
   // arrive at the high end.  The store therefore compacts the deleted range after
   // `compact_after_erased` deletions, or as soon as `compact_after_bytes` bytes of tables hold only
-  // deleted records.  A log that has stopped because its disk is full gets no writes, so it has no
-  // other way to shrink.
+  // deleted records.  A replica whose disk is full makes no writes that would trigger a compaction,
+  // so its database has no other way to shrink.
   std::uint64_t compact_after_erased = 10'000;
   std::uint64_t compact_after_bytes = 8 << 20;
 };
 
-// Stores the records of one replica in a LevelDB directory, in the format of the Mesos log
-// (docs/internals/storage.md).
+// Stores the records of one replica in a LevelDB directory, in the format of the replicated log of
+// Apache Mesos (docs/internals/storage.md).
 //
 // Every call may block on file I/O.  The only background work is what LevelDB passes to
 // Env::Schedule().  A call waits for that work in two cases: when a second memtable fills up before
@@ -55,8 +56,8 @@ class LevelDbStore : public ReplicaStore {
   StoreResult<std::vector<Action>> read(Position from, Position to, std::size_t bytes_max) override;
 
   // Syncs the deletions, although ReplicaStore does not require that.  As a result, an unfinished
-  // batch is always at the very end of its write-ahead log, which is how Database distinguishes it
-  // from damage.
+  // batch is always at the very end of its write-ahead log, which is how Database (database.h)
+  // distinguishes it from damage.
   StoreResult<std::size_t> erase_below(Position bound, std::size_t records_max) override;
 
   // Returns one message for each unfinished write that open() skipped.  Requires: open() succeeded.
@@ -90,18 +91,20 @@ class LevelDbStore : public ReplicaStore {
   Codec write_codec_;
   leveldb::WriteBatch write_batch_;
   std::string value_;
-  // The value of WriteBatch::apart in the last batch.
+  // True if the last batch had WriteBatch::apart set, a hint that its positions are far below those
+  // of other batches.  The store begins a new table whenever this value changes.
   bool apart_ = false;
-  // The status in the last metadata record, and whether the last batch changed it.  After a change
-  // the store begins a new table, because a distant range of the log may follow: a member that has
-  // recovered votes at positions far above those that it fetched.
+  // The replica's status (such as recovering or voting) in the last metadata record, and whether
+  // the last batch changed it.  After a change the store begins a new table, because the next
+  // writes may be at distant positions.  For example, after its recovery a replica starts to vote
+  // at positions far above those that it fetched.
   Status status_ = Status::kEmpty;
   bool status_changed_ = false;
 
   // The following fields are used by the bulk lane.
   Codec read_codec_;
   std::uint64_t erased_since_compaction_ = 0;
-  // The bytes of tables that remained below the bound of the last compaction.
+  // How many bytes of tables the last compaction left in the range of deleted positions.
   std::uint64_t left_by_compaction_ = 0;
 
   // The store has no record below this position.  Both lanes update it.

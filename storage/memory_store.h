@@ -1,8 +1,8 @@
 #pragma once
 
-// A ReplicaStore in memory, for runs that test the protocol and not the storage.  It has the same
-// contract and the same behaviour in crashes as the LevelDB store, but does not serialize its
-// records.
+// A ReplicaStore (a replica's durable state) in memory, for simulated runs that test the protocol
+// and not the storage.  It has the same contract and the same behaviour in crashes as the LevelDB
+// store, but does not serialize its records.
 
 #include <cstdint>
 #include <map>

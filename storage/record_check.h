@@ -1,7 +1,7 @@
 #pragma once
 
-// Decodes one LevelDB key and value and checks them against the storage format.  Used by the store
-// and by inspect().
+// Decodes one LevelDB key and value and checks them against the storage format.  Used by
+// LevelDbStore and by inspect() (inspect.h).
 
 #include <string>
 #include <string_view>
@@ -12,7 +12,8 @@
 
 namespace holdfast::storage {
 
-// A decoded record.  A legacy PROMISE record is converted to the equivalent Metadata.
+// A decoded record.  An Action is the record of one log position.  A record of the old type
+// PROMISE, which holds only a promised ballot, is converted to the equivalent Metadata.
 using Entry = std::variant<Metadata, Action>;
 
 class RecordCheck {
@@ -28,7 +29,8 @@ class RecordCheck {
   // Like whole(), but skips the payload of an append, which is left empty in the result.
   StoreResult<Entry> outline(std::string_view key, std::string_view value);
 
-  // Returns the mark (learned_mark.h) of the last action record that whole() or outline() decoded.
+  // Returns the mark of the last Action that whole() or outline() decoded.  A mark says up to which
+  // position the stored values are known to be chosen (learned_mark.h).
   const RecordMark& mark() const { return mark_; }
 
  private:

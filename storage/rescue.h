@@ -1,42 +1,45 @@
 #pragma once
 
 // Rescues a log after a majority of its members is permanently lost, by merging the records of the
-// surviving data directories into one log (docs/operate/maintenance.md, A majority is lost).
+// surviving data directories into one log (see "A majority is lost" in
+// docs/operate/maintenance.md).
 //
-// For each position from the highest `begin` on, the merge takes a value that any directory has
-// learned; such a value is certain.  Otherwise it takes the vote with the highest ballot, ignoring
-// votes that any directory's Metadata::settled declares void.  If a value was chosen at that ballot
-// or a lower one, it is the value of this vote (docs/internals/proofs.md, 2).  However, another
-// value may have been chosen at a higher ballot, or none at all.  If there is no such vote either,
-// the position is a gap.
+// The merge starts at the highest `begin` (first position that is not truncated) of any directory.
+// For each position it takes a value that any directory has learned, that is, knows to be chosen;
+// such a value is certain.  Otherwise it ignores the votes (accepted values) that a later election
+// has ruled out (Metadata::settled in protocol/model/metadata.h), and takes the remaining vote with
+// the highest ballot.  If a value was chosen at that ballot or a lower one, it is the value of this
+// vote (docs/internals/proofs.md, section 2).  However, another value may have been chosen at a
+// higher ballot, or none at all.  If there is no such vote either, the position is a gap.
 //
 // The merge also determines whether a chosen value may be missing altogether, as follows.
 //
-// A value is chosen by the votes of a quorum Q, of size q, from one member list of size n.  Let D
-// be the surviving directories that belong to voting members of that list, or that the list names
-// but that have not begun to vote.  D *suffices* if it has more than n - q directories.  Then Q and
-// D share a directory, which holds either the vote or the value learned later.  Fewer directories
-// than a quorum suffice only if n is even; a surviving quorum should be restarted, not merged.  A
-// recovering member has lost its votes, and a listener never cast any, so neither is in D; only
-// their learned values count.
+// A value is chosen by the votes of a quorum Q, of size q, from one member list (cluster
+// configuration) of size n.  Let D be the surviving directories that belong to voting members of
+// that list, or that the list names but that have not begun to vote.  D *suffices* if it has more
+// than n - q directories.  Then Q and D share a directory, which holds either the vote or the value
+// learned later.  Fewer directories than a quorum suffice only if n is even; a surviving quorum
+// should be restarted, not merged.  A recovering member has lost its votes, and a listener (a node
+// that copies the log without voting) never cast any, so neither is in D; only their learned values
+// count.
 //
 // Let `top` be the highest version of the member list that any surviving directory has learned or
 // voted for.  D must suffice for these lists:
 // - Version `top`.  Then no higher version was chosen either, since that needs the votes of a
-//   quorum of `top`.  If `top` was only voted for, rival coordinators may have proposed several
-//   lists with that version, and D must suffice for each.
+//   quorum of `top`.  If `top` was only voted for, rival coordinators (leaders) may have proposed
+//   several lists with that version, and D must suffice for each.
 // - The version before `top`.  Older versions need no check: before a list is written, a quorum of
 //   the previous list has learned everything below the new list's position
-//   (docs/internals/proofs.md, 12), and D shares a directory with that quorum.
+//   (docs/internals/proofs.md, section 12), and D shares a directory with that quorum.
 //
 // The version before `top` needs no check if `top` was chosen and the survivors have learned
 // everything below its position, because the previous list chose nothing else.  If the check is
 // needed but no survivor knows that version, because its record was truncated, the merge cannot
-// rule out missing entries.  If the members never changed, the founding list is the only list.
+// rule out missing entries.  If the members never changed, the initial list is the only list.
 //
 // All of this assumes the most recent directory of each member.  An older copy is not counted in D
-// if another directory knows that a later incarnation of the member voted.  Otherwise an older copy
-// cannot be detected.
+// if another directory knows that the member voted with a later incarnation (a number that rises
+// when a member loses its disk).  Otherwise an older copy cannot be detected.
 
 #include <cstdint>
 #include <optional>
@@ -54,8 +57,8 @@ struct Survivor {
   // The name of the directory in messages.
   std::string name;
   Metadata metadata;
-  // The members that founded the log.  Empty if unknown, as in the directory of a member that
-  // joined later.
+  // The initial members of the log.  Empty if unknown, as in the directory of a member that joined
+  // later.
   std::vector<NodeId> founders;
   Begin begin;
   // The highest position with a record.
@@ -83,8 +86,9 @@ std::optional<StoreError> refuse_to_merge(const std::vector<Survivor>& survivors
 // vector.
 std::vector<NodeId> quorum_among(const std::vector<Survivor>& survivors);
 
-// Returns the retention limits and holds of the latest member list that is known to be chosen.  A
-// later list that was only voted for may have been acknowledged too, so the result is widened to
+// Returns the rules for automatic truncation in the latest member list that is known to be chosen:
+// the limits on age and size, and the holds, by which readers keep positions from being truncated.
+// A later list that was only voted for may have been acknowledged too, so the result is widened to
 // keep every entry that such a list would keep.
 Retention retention_among(const std::vector<Survivor>& survivors);
 

@@ -11,8 +11,10 @@
 
 namespace holdfast::storage {
 
-// Builds a Restored from records that are added one by one.  A mark in a record declares the votes
-// below a position to be learned (learned_mark.h).
+// Builds a Restored (protocol/model/replica_store.h) from records that are added one by one.  Each
+// record is an Action: the state of one log position, such as a vote (an accepted value).  A record
+// may also carry a mark, which declares the votes below some position to be learned, that is, known
+// to be chosen (learned_mark.h).
 class Restorer {
  public:
   // Adds one record, with or without its payload.  Restored::unlearned will hold the actions
@@ -24,8 +26,8 @@ class Restorer {
   // Returns the highest mark in the records so far.
   Position learned_below() const { return learned_below_; }
 
-  // Returns the actions that are neither learned nor flagged RecordMark::alone, as they were passed
-  // to add(), including those below the beginning of the log.
+  // Returns the actions that are neither learned nor exempt from marks (RecordMark::alone), as they
+  // were passed to add(), including those below the beginning of the log.
   const std::vector<Action>& votes() const { return votes_; }
 
  private:
@@ -43,7 +45,8 @@ class Restorer {
   // plus some older keys that have not been removed yet.
   std::vector<KeyedPosition> keys_;
   Position learned_below_;
-  // The position of the record from which restored_.begin was taken.
+  // The position of the record that determined restored_.begin, the first position that is not
+  // truncated.
   Position made_from_;
   // The actions that are not flagged as learned and that no mark has covered so far, in ascending
   // order.

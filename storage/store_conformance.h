@@ -1,7 +1,7 @@
 #pragma once
 
-// A typed test suite for the contract that every ReplicaStore must fulfil.  To run it, write a
-// fixture that owns a disk and creates stores on it:
+// A typed test suite for the contract that every ReplicaStore (a replica's durable state) must
+// fulfil.  To run it, write a fixture that owns a disk and creates stores on it:
 //
 //   struct Disk {
 //     std::unique_ptr<ReplicaStore> make();   // a new store on the same disk, as after a restart

@@ -1,9 +1,10 @@
 #pragma once
 
-// An Env that stops modifying files after the first error, and hides that error from LevelDB.
-// LevelDB does not stop at errors by itself.  After a failed write, the next write, perhaps from
-// another thread, may succeed and leave a hole in the write-ahead log.  And if a write fails while
-// a thread waits for a compaction, LevelDB 1.23 dereferences a null pointer.
+// A LevelDB Env (its interface to the file system) that stops modifying files after the first
+// error, and hides that error from LevelDB.  LevelDB does not stop at errors by itself.  After a
+// failed write, the next write, perhaps from another thread, may succeed and leave a hole in the
+// write-ahead log.  And if a write fails while a thread waits for a compaction, LevelDB 1.23
+// dereferences a null pointer.
 //
 // After the first error, LevelDB continues in memory and is told that every write succeeded.  The
 // owner of the database must therefore check failure() before it relies on a write.

@@ -4,11 +4,12 @@
 // the simulator both use this code.
 //
 // Syncing a file that grows must also make its new size durable.  That may go through the file
-// system's journal, which all members on one disk share.  Syncing overwritten bytes avoids this
+// system's journal, which all processes on one disk share.  Syncing overwritten bytes avoids this
 // cost.  A write-ahead log ("*.log") therefore reuses the file of a log that LevelDB removed
-// (SpareLogs), in a sector format that distinguishes new data from old (log_sectors.h).  Beyond the
-// end of the old file, the log overwrites zeros, which are appended in large pieces and synced with
-// an earlier batch.  LevelDB sees a log that ends with zeros, and skips them.
+// (SpareLogs), in a sector format that distinguishes new data from old (log_sectors.h).  When the
+// log outgrows the old file, the file is extended with zeros in large pieces.  These zeros are
+// synced together with one write batch, and later batches overwrite them.  LevelDB sees a log that
+// ends with zeros, and skips them.
 //
 // No zeros are written ahead if the disk has no space for them, or while batches are so large that
 // the zeros would cost more than they save.  The log then simply grows with each write.

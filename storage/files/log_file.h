@@ -2,7 +2,8 @@
 
 // Scans files in LevelDB's log format for damage.  Write-ahead logs and MANIFESTs use this format.
 // A file consists of 32 KiB blocks of records, each with a masked CRC-32C, a length and a type.  A
-// batch that does not fit into its block is split into fragments.
+// batch (the data of one write to LevelDB) that does not fit into its block is split into
+// fragments.
 //
 // LevelDB's own reader stops silently at a length that runs past the end of the file, because an
 // unfinished write looks like that.  But a flipped bit in a length looks the same, and every

@@ -5,15 +5,16 @@
 //
 // A disk writes a sector either completely or not at all.  The first sector of a file holds the
 // generation of its log, a number one higher than that of the previous log in the same file.  This
-// sector is durable before any other is written.  Every other sector holds a stamp, computed from
-// the generation and the sector's number, followed by kSectorData bytes of the log.
+// sector is durable before any other is written.  Every other sector holds a stamp, which is an
+// 8-byte value computed from the generation and the sector's number.  The stamp is followed by
+// kSectorData bytes of the log.
 //
 // Sectors left by an older generation read as zeros, like sectors that were never written.  To
 // LevelDB and to the damage scan (log_file.h), each log therefore appears to start in a file full
 // of zeros.  A sector with any other stamp is damaged, and reads as bytes that match no checksum.
 //
-// Logs written by Mesos, and logs in data directories of format version 1, lack the first sector
-// and are read unchanged.
+// Some logs lack this layout, and are read unchanged: those written by the replicated log of Apache
+// Mesos, and those in holdfast's data directories of format version 1.
 
 #include <cstddef>
 #include <cstdint>

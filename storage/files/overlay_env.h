@@ -1,8 +1,9 @@
 #pragma once
 
-// An Env that keeps files in memory, optionally as an overlay on another Env.  The underlying Env
-// is only read.  LevelDB writes even when it merely opens a database, and with this overlay it can
-// read a directory without modifying it.  File locks also exist only in the overlay.
+// A LevelDB Env (its interface to the file system) that keeps files in memory, optionally as an
+// overlay on another Env.  The underlying Env is only read.  LevelDB writes even when it merely
+// opens a database, and with this overlay it can read a directory without modifying it.  File locks
+// also exist only in the overlay.
 //
 // Background work runs on a thread of the underlying Env, or of Env::Default() if there is none.
 

@@ -11,7 +11,7 @@ namespace holdfast::storage {
 
 // Sends a file to the disk in pieces of kPieceBytes while it is being written from start to end, so
 // that the disk never has much to write at once.  Otherwise a sync of another file would have to
-// wait until all of it is written.
+// wait until the whole large file is on the disk.
 class PacedWrites {
  public:
   static constexpr std::size_t kPieceBytes = 256 << 10;

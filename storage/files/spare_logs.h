@@ -22,20 +22,21 @@ namespace holdfast::storage {
 // removed file can take longer than many syncs, and a new file has to allocate new blocks.  In an
 // existing file, a sync only writes the data.
 //
-// Spare files have names like 000007.dbtmp, so LevelDB removes those that an earlier process left
-// behind.  All methods may be called from any thread.
+// Spare files are named like LevelDB's temporary files (000007.dbtmp), so LevelDB removes those
+// that an earlier process left behind.  All methods may be called from any thread.
 class SpareLogs {
  public:
   // Files larger than this are not kept.
   static constexpr std::uint64_t kBytesMax = 64 << 20;
-  // The maximum number of spare files.  A member that is catching up starts two logs in quick
-  // succession.
+  // The maximum number of spare files.  It is 2 because a replica that is fetching missed entries
+  // starts two write-ahead logs in quick succession.
   static constexpr std::size_t kLogsMax = 2;
 
   struct Spare {
     std::unique_ptr<OpenFile> file;
     std::uint64_t bytes = 0;
-    // The generation (log_sectors.h) of the empty log that has been started in the file.
+    // The generation of the empty log that has been started in the file.  Generations count the
+    // logs written to one file (log_sectors.h).
     Generation generation = 0;
   };
 
