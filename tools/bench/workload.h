@@ -22,8 +22,8 @@ struct Work {
   Work& operator+=(const Work& other);
 };
 
-// Whether the simulator keeps its records of the run: the fingerprint, the digests and the ring
-// buffer of recent events.
+// Whether the simulator keeps its records of the run: the hash of all events, the hashes of the
+// changes to each disk, and the ring buffer of recent events.
 enum class Account : std::uint8_t { kKept, kNone };
 
 // A cluster of 5 replicas with all judges (the checkers of correctness properties) enabled.  Node 1
@@ -45,7 +45,7 @@ class SteadyAppends {
   std::uint64_t sent_ = 0;
 };
 
-// One replica with `records` learned entries of 100 bytes in LevelDB, on a simulated disk.
+// One replica with `records` committed entries of 100 bytes in LevelDB, on a simulated disk.
 class Restarts {
  public:
   Restarts(std::int64_t records, StackPool& stacks);
@@ -60,8 +60,8 @@ class Restarts {
   scenarios::Cluster cluster_;
 };
 
-// Runs the plan that the fully random scenario `swarm` generates for `seed`.  Aborts if a judge
-// reports a violation.
+// Runs one simulation of the scenario named `swarm`, which derives its options, faults and
+// operations at random from `seed`.  Aborts if a judge reports a violation.
 Work run_swarm_seed(std::uint64_t seed, StackPool& stacks);
 
 }  // namespace holdfast::bench

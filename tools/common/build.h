@@ -1,6 +1,6 @@
 #pragma once
 
-// Identifies the build of this program: its version, commit and source hash.
+// Identifies the build of this program: its version, commit and source hash (see source_hash()).
 
 #include <cstdint>
 #include <string>
@@ -16,9 +16,9 @@ const char* version();
 const char* commit();
 
 // Returns the source hash, a hash of the source code that determines how simulated runs go
-// (tools/source_hash/main.cc).  Two programs with the same source hash play identical runs.  A
-// user's program passes program_digest() as `code_digest`, so that the hash also changes with the
-// user's code.
+// (tools/source_hash/main.cc).  Two programs with the same source hash produce identical runs from
+// the same seed.  A program that links a user's own code with the simulator passes program_digest()
+// as `code_digest`, so that the hash also changes with the user's code.
 std::uint64_t source_hash(std::uint64_t code_digest = 0);
 
 // Returns a hash of the running executable, which is never 0.  If the executable cannot be read,
@@ -29,7 +29,7 @@ std::uint64_t program_digest();
 // commands also run inside users' programs.
 std::string simulator_name();
 
-// Formats `value` as 16 hexadecimal digits, the format of hashes and fingerprints.
+// Formats `value` as 16 hexadecimal digits, the format of hashes in all output.
 std::string hex16(std::uint64_t value);
 
 // Returns a line with the simulator's name, version and source hash.  The line omits the commit,

@@ -1,7 +1,8 @@
 #pragma once
 
-// Strict parsing of integers on a command line.  By default CLI11 reads 0100 as octal 64, an empty
-// value as 0, and both -1 and a number with too many digits as the largest unsigned number.
+// Strict parsing of integers on a command line.  By default the argument parser, CLI11, reads 0100
+// as octal 64, an empty value as 0, and both -1 and a number with too many digits as the largest
+// unsigned number.
 
 #include <CLI/CLI.hpp>
 

@@ -2,7 +2,7 @@
 
 // Shared code of the load generators that benchmark comparable systems ("peers"): their
 // command-line arguments, the measurement interval, and the JSON report, whose field names are
-// those of `holdfast bench`.
+// those that the command `holdfast bench` prints.
 
 #include <charconv>
 #include <cstdint>

@@ -1,9 +1,10 @@
 #pragma once
 
-// A replicated key-value store, as a model for your own state machine.
+// A replicated key-value store, as an example for your own state machine.
 //
 // The state is a function of the log.  Every member applies the entries in order, so each is a hot
-// standby that serves reads; the coordinator appends the writes.  There are two kinds of snapshot:
+// standby that serves reads; the coordinator (the leader) appends the writes.  There are two kinds
+// of snapshot:
 //
 //   save()      writes a local file, which only makes the next start faster;
 //   compact()   appends a snapshot to the log and then truncates the entries that it covers, so a
@@ -38,7 +39,7 @@ enum class Bug : std::uint8_t {
   kTruncationIgnored,   // a member that has missed truncated entries skips them
   kSavedInPlace,        // the snapshot file is overwritten in place, piece by piece
   kRenamedBeforeSync,   // the snapshot file is renamed before its contents are durable
-  kServesTooEarly,      // a read does not wait until the learned entries are applied
+  kServesTooEarly,      // a read does not wait until the committed entries are applied
   kTruncatesFirst,      // the log is truncated before the snapshot is in it
   kTruncatesTooFar,     // the truncation removes one position that is not in the snapshot
   kSnapshotWithoutIds,  // a snapshot forgets which writes were applied
@@ -140,7 +141,8 @@ class Store final : public holdfast::StateMachine {
   Outcome compact() {
     if (!leads()) return Outcome::kFailed;
     holdfast::Log::Writer writer = host_.log().current_writer();
-    // Take both before the first wait, because other writes continue while this fiber waits.
+    // Copy the position and the snapshot before the first wait, because other writes continue while
+    // this fiber waits.
     const Position covered = applied_;
     const std::string bytes = snapshot();
     if (bug_ == Bug::kTruncatesFirst) writer.truncate(covered);
@@ -218,8 +220,8 @@ class Store final : public holdfast::StateMachine {
   // The state of a search for a snapshot in the log, which begins when entries that this member
   // needs have been truncated.
   struct Gap {
-    // The log's current first position, and the position by which the search must have found a
-    // complete snapshot.
+    // The log's current first position, and the last position to search.  A complete snapshot must
+    // have been found by then.
     Position begin;
     Position search_end;
     // The bytes collected so far of each snapshot, keyed by the first position that the snapshot
@@ -311,7 +313,8 @@ class Store final : public holdfast::StateMachine {
       if (!fields.ok || covered < gap_->begin) continue;
       std::string& bytes = gap_->snapshots[covered];
       if (offset <= bytes.size()) bytes.replace(offset, fields.rest.size(), fields.rest);
-      // restore() seeks back, so that the writes appended between the pieces are applied too.
+      // restore() moves the reader of the log back to the first position that the snapshot does not
+      // cover, so that the writes appended between the pieces are applied too.
       if (bytes.size() == size && restore(bytes)) return gap_.reset();
     }
     if (batch.next <= gap_->search_end) return;
