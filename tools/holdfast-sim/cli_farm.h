@@ -1,7 +1,8 @@
 #pragma once
 
-// Adds three subcommands for large numbers of seeds to the command-line parser: `soak` and `sweep`,
-// which play seeds, and `merge`, which adds up the results of sweeps.
+// Adds three subcommands to the command-line parser.  `soak` runs simulations with new seeds for a
+// long time, `sweep` runs one part of a range of seeds that is divided among machines, and `merge`
+// adds up the results of those parts.
 
 #include "tools/holdfast-sim/farm/merge.h"
 #include "tools/holdfast-sim/farm/sweep.h"

@@ -1,7 +1,7 @@
 #pragma once
 
-// Adds the subcommands that work on a single run, `replay` and `shrink`, to the command-line
-// parser.
+// Adds two subcommands to the command-line parser: `replay`, which repeats one simulated run, and
+// `shrink`, which minimises a failing run.
 
 #include "tools/holdfast-sim/explain/replay.h"
 #include "tools/holdfast-sim/explain/shrink.h"

@@ -12,8 +12,8 @@ namespace holdfast::tools {
 // part of the class Subject, so that holdfast-run can be linked without the model checker.
 CommandTable subject_commands(const Explorables& explorables);
 
-// Returns the commands of subject_commands(), and also those that apply only to the log: `script`,
-// `calibrate`, `flight` and `judge`.
+// Returns the commands of subject_commands(), and also those that apply only to holdfast's
+// replicated log: `script`, `calibrate`, `flight` and `judge`.
 CommandTable log_commands(const Explorables& explorables);
 
 }  // namespace holdfast::tools

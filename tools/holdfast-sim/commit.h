@@ -1,7 +1,7 @@
 #pragma once
 
-// Derives the first seed from the id of a git commit.  Each commit thus plays different seeds, and
-// the same commit plays the same seeds on every machine.
+// Derives the first seed of a series of simulated runs from the id of a git commit.  Each commit
+// thus tests different seeds, and the same commit tests the same seeds on every machine.
 
 #include <cstdint>
 #include <string>

@@ -30,7 +30,7 @@ Duration duration_of(const std::string& flag, const std::string& text);
 sim::Profile profile_of(const std::string& flag, const std::string& text);
 std::pair<std::string, std::string> setting_of(const std::string& flag, const std::string& text);
 
-// The text at the end of the help of the commands that check runs.
+// The text at the end of the help of the commands that run simulations and report failures.
 inline constexpr const char* kExitCodes =
     "exit codes: 0 passed, 2 bad usage, 10 a process crashed or asserted, 11 liveness, 12 safety,\n"
     "13 not deterministic, 15 coverage points missed, 130 interrupted.\n"
@@ -58,7 +58,9 @@ struct CommandLine {
   DeferredChecks later = {};
 };
 
-// Adds the flag or argument `name`, which chooses the scenario, and `--with` for a user's protocol.
+// Adds the flag or argument `name`, which chooses the scenario (a simulated setup of machines,
+// clients and faults).  If the program tests a user's protocol, also adds `--with`, which turns on
+// options of that protocol.
 void add_scenario(CLI::App& app, const std::string& name, Choice& choice, CommandLine& line);
 void add_profile(CLI::App& app, Choice& choice);
 void add_settings(CLI::App& app, Choice& choice);

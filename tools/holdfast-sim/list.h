@@ -11,8 +11,8 @@
 
 namespace holdfast::tools {
 
-// Returns the output of the command `list`: all scenarios, properties, kinds of faults, coverage
-// points and settings.
+// Returns the output of the command `list`: all scenarios (simulated setups), properties, kinds of
+// faults, coverage points (markers on rare paths of the code) and settings.
 std::string list_text(scenarios::Subjects subjects);
 // Returns the names of the scenarios, one per line.
 std::string list_names(scenarios::Subjects subjects);
@@ -20,7 +20,7 @@ std::string list_names(scenarios::Subjects subjects);
 // Returns the same list as JSON, with the schema "holdfast-sim/list/1" (docs/test/simulator.md).
 std::string list_json(scenarios::Subjects subjects);
 
-// One setting, parsed from a line of the output of describe().
+// One setting of the simulation, with its value and its help text.
 struct SettingLine {
   std::string name;
   std::string value;

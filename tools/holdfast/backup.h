@@ -1,7 +1,7 @@
 #pragma once
 
 // The commands of `holdfast` that back up a log, check a backup, and create a new cluster from a
-// backup or from a Mesos log.
+// backup or from the replicated log of Apache Mesos.
 
 #include <cstdio>
 #include <functional>

@@ -40,8 +40,8 @@ void warn(const std::string& text);
 std::optional<Duration> patience_or_complain(const CommonArguments& common);
 std::optional<Call> prepare(const CommonArguments& common);
 
-// Asks the cluster for its current members.  If a member answers, they replace the members from the
-// configuration file in `call.client`.
+// Asks the cluster for its current members.  If a member answers, the members that it lists replace
+// the members from the configuration file in `call.client`.
 void learn_members(Call& call);
 
 // Calls learn_members() and returns the member with this `id`.  If there is none, prints an error

@@ -1,7 +1,7 @@
 #pragma once
 
-// The command `holdfast catchup`, which waits until members have learned every acknowledged entry,
-// and a helper that lets other commands do the same.
+// The command `holdfast catchup`, which waits until members have every acknowledged log entry and
+// know that it is committed, and a helper that lets other commands do the same.
 
 #include <functional>
 #include <optional>
@@ -12,8 +12,8 @@
 
 namespace holdfast::tools {
 
-// Calls Client::catchup().  If that takes long and stderr is a terminal, shows the machine's
-// progress.
+// Calls Client::catchup() to wait for the machine at the address `at`.  If that takes long and
+// stderr is a terminal, shows that machine's progress.
 real::ClientResult<std::optional<Position>> catch_up_visibly(real::Client& client,
                                                              const real::Address& at,
                                                              Duration patience);

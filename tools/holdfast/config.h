@@ -20,8 +20,8 @@ std::vector<std::string> configurations_in(const std::string& folder);
 // Returns the configuration file for a command without --config.  If HOLDFAST_CONFIG names a file,
 // that file is used.  Otherwise the file is chosen from the folder that HOLDFAST_CONFIG names, or
 // from /etc/holdfast if it is unset.  All files in the folder must then belong to one cluster, and
-// a client's file is preferred.  If no file can be chosen, prints an error on stderr and returns
-// nullopt.
+// a file for a client is preferred to a file for a member.  If no file can be chosen, prints an
+// error on stderr and returns nullopt.
 std::optional<std::string> default_config_or_complain();
 
 // Like load_or_complain(), but also fails if the file has no [member] table.

@@ -42,8 +42,8 @@ struct LoadOptions {
   std::uint64_t rate = 0;
 };
 
-// The latencies of the appends acknowledged in one interval.  An interval lasts a second, or longer
-// if no append was acknowledged for that long.
+// The latencies of the appends acknowledged in one interval.  An interval ends with the first
+// acknowledgement that arrives a second or more after the interval began.
 struct LoadSecond {
   Instant from;
   Instant until;

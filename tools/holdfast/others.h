@@ -1,8 +1,9 @@
 #pragma once
 
 // Checks that a cluster is really new before a command creates the data directory of a member that
-// votes at once.  An empty directory may also mean that the member lost its disk.  Creating the
-// directory again would then let the member vote although it has forgotten its promises.
+// may vote immediately, without first recovering from the other members.  An empty directory may
+// also mean that the member lost its disk.  Creating the directory again would then let the member
+// vote although it has forgotten its Paxos promises.
 
 #include <optional>
 #include <vector>
@@ -12,7 +13,8 @@
 
 namespace holdfast::tools {
 
-// The second half of an error message, which follows the evidence that the cluster has been in use.
+// The second half of an error message.  The first half says what shows that the cluster has been in
+// use.
 inline constexpr const char* kInUse =
     ", so this cluster has been in use, and this member may have voted in it: start the member "
     "with an empty directory, and it recovers by itself (docs/operate/maintenance.md, A disk is "
@@ -28,10 +30,10 @@ struct OtherMember {
 std::vector<OtherMember> ask_others(const real::Config& config, const real::ClientOptions& options);
 
 // Decides whether the member in `config` may be created from a backup or another copy of a log.  It
-// may not if another member answers with a status other than EMPTY, because the cluster has then
-// been in use.  If some member does not answer, the operator must confirm with `never_started` that
-// this member has never run.  Returns nullopt if the member may be created.  Otherwise prints the
-// reason and returns the exit code.
+// may not if another member answers with a status other than EMPTY (the status of a member without
+// data), because the cluster has then been in use.  If some member does not answer, the operator
+// must confirm with `never_started` that this member has never run.  Returns nullopt if the member
+// may be created.  Otherwise prints the reason and returns the exit code.
 std::optional<int> refuse_to_make(const real::Config& config, bool never_started);
 
 }  // namespace holdfast::tools

@@ -22,8 +22,8 @@ struct Reading : CommonArguments {
   std::string at;
 };
 
-// Adds the options --member and --at to `command`.  `otherwise` tells the help text which machines
-// the command uses without them.
+// Adds the options --member and --at to `command`.  `otherwise` is the part of the help text that
+// says which machines the command reads from if neither option is given.
 void add_places(CLI::App& command, Reading& arguments, const char* otherwise);
 
 // Sets `found` to the client address that --member or --at selects, and leaves it unset if neither
@@ -33,7 +33,8 @@ bool find_wanted(const Reading& arguments,
                  Call& call,
                  std::optional<real::Address>& found);
 
-// Returns the first member that answers and is voting.
+// Returns the first member that answers and has the status VOTING, which means that it takes full
+// part in the protocol.
 tl::expected<NodeId, real::Failed> choose_member(real::Client& client, const Call& call);
 
 // Adds these commands to `app`.  Each one runs when it is parsed, and passes its exit code to

@@ -1,6 +1,6 @@
 #pragma once
 
-// Formats and parses the timestamps of entries for people.
+// Converts the timestamps of log entries to and from human-readable text.
 
 #include <cstdint>
 #include <string>

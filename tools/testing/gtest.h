@@ -16,8 +16,8 @@ inline ::testing::AssertionResult holds(const Result& result) {
   return ::testing::AssertionResult(result.passed) << "\n" << result.text;
 }
 
-// Plays `seeds` random runs of the simulation, and succeeds if none of them fails.  See
-// play_seeds().
+// Executes `seeds` random runs of the simulation, and succeeds if none of them fails.  See
+// play_seeds() in tools/testing/program/plays.h.
 inline ::testing::AssertionResult holds(const Definition& simulation, std::uint64_t seeds) {
   return holds(play_seeds(simulation, seeds));
 }

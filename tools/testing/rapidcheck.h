@@ -7,6 +7,9 @@
 //     const Result result = play_lines(simulation, *any_lines(simulation));
 //     if (!result) RC_FAIL(result.text);
 //   }
+//
+// play_lines() (tools/testing/program/plays.h) runs a simulation with the given calls and faults,
+// each of which is one line of text.
 
 #include <algorithm>
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
 
-// Formats protocol events (protocol/model/events.h) and frames (protocol/model/messages.h) as
-// readable text.
+// Formats protocol events (protocol/model/events.h) and frames (messages between members,
+// protocol/model/messages.h) as readable text.
 
 #include <cstdint>
 #include <optional>
@@ -20,7 +20,8 @@ namespace holdfast::tools {
 // numbers.
 std::string words_text(EventKind kind, std::span<const std::uint64_t> words);
 
-// Formats an event as one line, with columns for its time, its name, its words and its bytes.
+// Formats an event as one line, with columns for its time, its name, its words and its payload
+// `bytes`.
 std::string event_line(std::string_view time,
                        EventKind kind,
                        std::span<const std::uint64_t> words,
@@ -30,8 +31,8 @@ std::string event_line(std::string_view time,
 // the frame cannot be decoded, returns the reason.
 std::string frame_text(Codec& codec, std::string_view frame);
 
-// The log positions and the ballot that an event or a frame refers to.  Trace filters match against
-// these.
+// The log positions and the ballot that an event or a frame refers to.  The filters that select
+// lines of a printed trace (trace.h) compare these values.
 struct Topic {
   // Absent if the event or frame refers to no position, or to the whole log.
   std::optional<Interval> positions;

@@ -1,7 +1,8 @@
 #pragma once
 
 // Identifies the failure of a simulated run, so that two runs can be recognised as failing in the
-// same way, and measures the size of a failing plan.
+// same way, and measures the size of a failing plan (the settings, faults and operations of one
+// run).
 
 #include <compare>
 #include <cstddef>
@@ -14,8 +15,8 @@
 
 namespace holdfast::tools {
 
-// Identifies a failure by the run's first violation, because later violations may be mere
-// consequences of the first.
+// Identifies a failure by the run's first violation of a property, because later violations may be
+// mere consequences of the first.
 struct FailureName {
   // The kind of failure: "safety", "liveness" or "crash".
   std::string kind;
@@ -40,7 +41,8 @@ struct PlanSize {
   std::size_t operations = 0;
   // The number of settings that differ from their defaults.
   std::size_t settings = 0;
-  // The number of protocol events before the failure, or 0 if that is not known.
+  // The number of protocol events (protocol/model/events.h) before the failure, or 0 if that is not
+  // known.
   std::uint64_t events = 0;
 };
 

@@ -13,18 +13,18 @@
 
 namespace holdfast::tools {
 
-// Names the run to repeat: `what` is a seed or a plan file, and `arguments` are the other arguments
-// for the command `replay`.
+// Names the run to repeat: `what` is a seed or a plan file (which stores the settings, faults and
+// operations of one run), and `arguments` are the other arguments for the command `replay`.
 struct FreshRun {
   std::string what;
   std::vector<std::string> arguments;
 };
 
-// Plays the run in a new process and returns its fingerprint (the hash of all its events).  An
+// Executes the run in a new process and returns its fingerprint (the hash of all its events).  An
 // error message says how that process ended.
 tl::expected<std::uint64_t, std::string> fingerprint_afresh(const FreshRun& run);
 
-// Plays the run in a new process and returns all its events.
+// Executes the run in a new process and returns all its events.
 tl::expected<sim::EventLog, std::string> events_afresh(const FreshRun& run);
 
 }  // namespace holdfast::tools

@@ -12,11 +12,12 @@
 
 namespace holdfast::tools {
 
-// The maximum size of a plan file, and of each file of a sweep.
+// The maximum size of a plan file, which stores the settings, faults and operations of one run.  It
+// also applies to each file of the command `sweep` (tools/holdfast-sim/farm/shard.h).
 constexpr std::uint64_t kPlanBytesMax = std::uint64_t{64} << 20;
-// The maximum size of the other text files: a schedule of the model checker, a test script, a list
-// of tolerated failures (the quarantine), the ledger of the command `soak`, or a list of changed
-// files.
+// The maximum size of the other text files: an order of events that the model checker saved, a test
+// script, a list of tolerated failures (--quarantine), the file in which the command `soak` lists
+// the seeds that it has run, or a list of changed source files.
 constexpr std::uint64_t kListBytesMax = std::uint64_t{8} << 20;
 // The maximum size of a file of events that --save-events wrote.
 constexpr std::uint64_t kEventsBytesMax = std::uint64_t{1} << 30;

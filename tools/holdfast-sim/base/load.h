@@ -1,6 +1,7 @@
 #pragma once
 
-// Loads the run that a command-line argument names, either as a seed or as a plan file.
+// Loads the run that a command-line argument names, either as a seed or as a plan file.  A plan
+// lists the settings, faults and operations of one run, and a plan file stores a plan.
 
 #include <string>
 #include <string_view>
@@ -32,7 +33,7 @@ tl::expected<std::vector<std::string>, std::string> list_files(const std::string
 
 // Returns true if a replay must reproduce the fingerprint (the hash of all events) that the file
 // records.  That is the case if the plan is unedited and was recorded by a build with the same
-// source hash.
+// source hash (the hash of the sources that determine a simulated run).
 bool binds(const scenarios::PlanFile& file);
 
 }  // namespace holdfast::tools

@@ -1,7 +1,8 @@
 #pragma once
 
-// Writes the plan file of a failed run, with everything that this build or another build needs to
-// replay the run and to compare the result.
+// Writes the plan file of a failed simulated run.  The file stores the plan (the settings, faults
+// and operations of one run) and everything else that this build or another build needs to replay
+// the run and to compare the result.
 
 #include <string>
 #include <string_view>
@@ -13,8 +14,8 @@
 
 namespace holdfast::tools {
 
-// Plays `plan` again up to its first violation, and stores the run's trail (one hash byte per
-// protocol event, see trail.h) in `record`.  Requires: the run does not crash the process.
+// Runs `plan` again up to its first violation of a property, and stores the run's trail (one hash
+// byte per protocol event, see trail.h) in `record`.  Requires: the run does not crash the process.
 void add_trail(SeedRecord& record, const scenarios::RunPlan& plan, StackPool& stacks);
 
 // Writes the plan file to `path`.  The comment at the top of the file describes the violation and
@@ -25,7 +26,7 @@ std::string write_plan_file(const std::string& path,
                             std::string_view about);
 
 // Returns a line that says whether the replayed run `record` failed in the same way as the
-// `recorded` run.  Returns an empty string if the recording names no violated property.
+// `recorded` run.  Returns an empty string if `recorded` names no violated property.
 std::string compared_with(const scenarios::Recording& recorded, const SeedRecord& record);
 
 }  // namespace holdfast::tools

@@ -1,6 +1,7 @@
 #pragma once
 
-// Plays the run of a seed, and repeats the runs of some seeds to check that they are deterministic.
+// Plays (executes) the simulated run that a seed determines, and repeats the runs of some seeds to
+// check that they are deterministic.
 
 #include <cstdint>
 #include <functional>
@@ -31,9 +32,11 @@ class Player {
   struct Hooks {
     // Polled during the run.  If it returns true, the run ends.
     std::function<bool()> interrupted;
-    // Called after the plan has been generated, just before the run begins.
+    // Called after the plan (the settings, faults and operations of the run) has been generated,
+    // just before the run begins.
     std::function<void()> begins_run;
-    // Called when a judge first reports a violation; the run continues.  See scenarios::RunHooks.
+    // Called when a judge, which checks a property during the run, first reports a violation; the
+    // run continues.  See scenarios::RunHooks.
     std::function<void(const std::vector<properties::Violation>&)> at_violation;
   };
 

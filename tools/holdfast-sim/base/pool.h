@@ -1,7 +1,7 @@
 #pragma once
 
-// A pool of worker processes that play simulated runs, so that a run that aborts kills only its
-// worker.
+// A pool of worker processes that play (execute) simulated runs, so that a run that aborts kills
+// only its worker.
 //
 // The workers are forked.  Each takes the index of its next run from shared memory, notes there
 // which run it is playing, and sends the result through a pipe.  If a worker dies, the parent
@@ -46,12 +46,13 @@ class Pool {
     // Returns true if the result is no longer wanted, so that the run should end.
     virtual bool interrupted() const = 0;
 
-    // Reports that the plan has been generated.  If the worker dies after this call, the crash is
-    // attributed to the run and not to the generation of its plan.
+    // Reports that the plan (the settings, faults and operations of the run) has been generated.
+    // If the worker dies after this call, the crash is attributed to the run and not to the
+    // generation of its plan.
     virtual void begins_run() = 0;
 
-    // Reports the violations found so far, so that they are not lost if the worker dies before it
-    // returns its record.
+    // Reports the property violations found so far, so that they are not lost if the worker dies
+    // before it returns its record.
     virtual void found(const std::vector<ViolationRecord>& so_far) = 0;
   };
 

@@ -20,15 +20,18 @@ inline constexpr int kExitCrash = 10;
 inline constexpr int kExitLiveness = 11;
 inline constexpr int kExitSafety = 12;
 inline constexpr int kExitNotDeterministic = 13;
-// A sweep (a range of seeds divided among processes) has seeds that have not been played yet.
+// A sweep (a range of seeds divided among processes) has seeds that have not been run yet.
 inline constexpr int kExitUnfinished = 14;
-// No run failed, but a required coverage point or kind of fault was never reached.
+// No run failed, but a required coverage point (a marker on a rare path of the code) was never
+// reached, or a required kind of fault was never injected.
 inline constexpr int kExitPoints = 15;
-// The command `calibrate` did not reproduce a published number of states.
+// The command `calibrate`, which tests the model checker on published models, did not find the
+// published number of states.
 inline constexpr int kExitFigures = 16;
 inline constexpr int kExitInterrupted = 130;
 
-// Returns the more serious of two exit codes.  The order is safety, determinism, liveness, crash.
+// Returns the more serious of two exit codes.  From most to least serious, the order is safety,
+// determinism, liveness, crash.
 int heavier_exit(int a, int b);
 
 // Returns the kind of failure that an exit code stands for, such as "safety" or "not
@@ -71,21 +74,23 @@ struct SeedRecord {
   std::uint64_t seed = 0;
   RunFigures figures;
   std::vector<ViolationRecord> found;
-  // The reason why the run is undecided or, after a liveness failure, what each member is waiting
-  // for.
+  // If the run is undecided (it neither passed nor failed, for example because it reached its limit
+  // of events): the reason.  After a liveness failure: what each member is waiting for.
   std::string note;
-  // The timeline of a user's state machine; see scenarios::RunResult::story.
+  // When a user's state machine is tested: a readable list of the run's calls and faults.  See
+  // scenarios::RunResult::story.
   std::string story;
   // If not empty, a repetition of the run differed from the first run, and this text says how.
   std::string divergence;
-  // If not empty, the process that played the run died, and this text says how.
+  // If not empty, the process that executed the run died, and this text says how.
   std::string crash;
-  // If not empty, no valid plan could be generated for the seed, and this text says why.
+  // If not empty, no valid plan (the settings, faults and operations of the run) could be generated
+  // for the seed, and this text says why.
   std::string invalid;
   // For a run with a violation: one hash byte per protocol event (see trail.h).
   std::string trail;
   // Additional text that the worker passes back to its caller, such as the trace of a replayed or
-  // shrunk run.
+  // minimised run.
   std::string telling;
   // The text that the run wrote to standard error.
   std::string output;
@@ -107,14 +112,15 @@ SeedRecord record_of(std::uint64_t index, std::uint64_t seed, const scenarios::R
 std::vector<ViolationRecord> found_of(const std::vector<properties::Violation>& violations);
 
 // Returns the record of a run whose process died.  Whatever the cause, the death counts as a
-// violation of the property `no_abort`, like a member that stops.  `before` lists the violations
-// reported before the death.  The most serious of all violations determines the exit code.
+// violation of the property `no_abort`, as it does when a member stops itself.  `before` lists the
+// violations reported before the death.  The most serious of all violations determines the exit
+// code.
 SeedRecord record_of_death(std::uint64_t seed,
                            std::string text,
                            std::vector<ViolationRecord> before);
 
-// Returns true if the process died before any judge reported a violation.  The death is then the
-// failure itself, and not the consequence of an earlier violation.
+// Returns true if the process died before any violation of a property was reported.  The death is
+// then the failure itself, and not the consequence of an earlier violation.
 bool died_first(const SeedRecord& record);
 
 // Serialises a record.  Only the same program on the same machine can read the result.

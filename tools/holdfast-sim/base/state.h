@@ -30,8 +30,8 @@ struct MemberState {
   // This field and the following ones are valid only while the member is up (`life` is kUp).
   Status status = Status::kEmpty;
   Incarnation incarnation;
-  // The highest ballot that the member has promised for all positions at once (an implicit
-  // promise).
+  // The highest ballot that the member has promised for all positions at once (phase 1 of
+  // multi-Paxos).
   Ballot promised;
   Position begin;
   std::optional<Position> end;

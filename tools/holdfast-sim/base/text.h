@@ -28,8 +28,8 @@ std::string shell_word(std::string_view text);
 // Formats each argument with shell_word(), and joins them with spaces.
 std::string shell_line(const std::vector<std::string>& words);
 
-// Describes a plan: its settings with their units, and the number of faults and operations of each
-// kind.
+// Describes a plan, which is the input of one simulated run: its settings with their units, and the
+// number of faults and operations of each kind.
 std::string describe_plan(const scenarios::RunPlan& plan);
 
 std::vector<std::string> split_lines(const std::string& text);
@@ -38,16 +38,16 @@ std::vector<std::string> split_lines(const std::string& text);
 // append at=...".
 std::vector<std::string> item_lines(const scenarios::RunPlan& plan);
 
-// Returns the violation that a report of the failed run leads with: the first one of the most
-// serious kind.  Returns null if there is no violation, as when the run only differed from its
-// repetition.
+// Returns the property violation that a report of the failed run shows first: the earliest one of
+// the most serious kind.  Returns null if there is no violation, as when the run failed only the
+// check for determinism.
 const ViolationRecord* worst_of(const SeedRecord& record);
 
 // Describes a failed run: which properties it violated, at which events and in which checks.
 std::string account_of(const SeedRecord& record, int exit_code);
 
-// Prints `problem`, unless it is empty, as an error of `command`.  Returns `code`, except that a
-// problem turns kExitPassed into kExitUsage.
+// Prints `problem`, unless it is empty, as an error of `command`.  Returns `code`, or kExitUsage if
+// there is a problem and `code` is kExitPassed.
 int complain(std::string_view command, const std::string& problem, int code = kExitPassed);
 
 }  // namespace holdfast::tools

@@ -1,7 +1,7 @@
 #pragma once
 
-// Prints the trace of a simulated run: one line for each protocol event, frame, fault, boot and
-// crash.
+// Prints the trace of a simulated run: one line for each protocol event (protocol/model/events.h),
+// frame (message between nodes), fault, boot and crash.
 
 #include <cstdint>
 #include <cstdio>
@@ -60,7 +60,8 @@ class Trace final : public sim::Observer {
   TraceFilter filter_;
   const scenarios::Subject& tested_;
   bool over_ = false;
-  // The time of the latest notification.  It is used for coverage points, which have no timestamp.
+  // The time passed to the latest on_...() call.  It is used for on_point(), which reports that a
+  // marked path of the code was reached and has no timestamp.
   Instant latest_;
   Codec codec_;
 };
@@ -68,8 +69,8 @@ class Trace final : public sim::Observer {
 // Returns the trace's name for a stage of a fault, such as "fault begins".
 std::string_view moment_text(sim::FaultMoment moment);
 
-// Returns one line per node, which says whether the node is up and gives its status, its promise
-// and the part of the log that it has.
+// Returns one line per node, which says whether the node is up and gives its status, its highest
+// promised ballot and the part of the log that it has.
 std::string state_text(scenarios::Cluster& cluster);
 
 }  // namespace holdfast::tools

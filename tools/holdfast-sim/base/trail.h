@@ -1,8 +1,9 @@
 #pragma once
 
-// A trail is a compact record of a run, with one hash byte per protocol event.  It is stored in a
-// plan file, so that another build can find the first event at which its replay differs.  Times are
-// not hashed, so a changed timeout is no difference until it changes the events.
+// A trail is a compact record of a simulated run, with one hash byte per protocol event
+// (protocol/model/events.h).  It is stored in the file from which the run can be replayed, so that
+// another build can find the first event at which its replay differs.  Times are not hashed, so a
+// changed timeout counts as a difference only if it changes the events.
 
 #include <cstdint>
 #include <optional>
@@ -65,8 +66,8 @@ class TrailFollower final : public EventWatcher {
 // were added.
 class Watchers final : public sim::Observer {
  public:
-  // Adds an observer, which must outlive this object.  Call this before the world is created,
-  // because the world calls wants_frames() at that time.
+  // Adds an observer, which must outlive this object.  Call this before the simulation (sim::World)
+  // is created, because the simulation calls wants_frames() at that time.
   void add(sim::Observer& watcher) { all_.push_back(&watcher); }
 
   void on_event(const sim::TraceEvent& event) override {

@@ -1,7 +1,7 @@
 #pragma once
 
-// Parses and formats the bounds of a model checker's search: how often each kind of event may
-// happen (--budget), and at which members (--where).
+// Parses and formats the bounds of a model checker's search.  The budget (--budget) says how often
+// each kind of event may happen, and --where says at which members.
 
 #include <string>
 
@@ -9,25 +9,26 @@
 
 namespace holdfast::tools {
 
-// Applies one budget item, such as "elect=2", to `bounds`.  Returns an error message, or an empty
-// string on success.
+// Applies one budget item, such as "elect=2", to `model.bounds`.  Returns an error message, or an
+// empty string on success.
 std::string set_budget(const std::string& text, ExploreModel& model);
 
-// Applies one item of --where to `bounds`.  For example, "wipe=2+3" allows wipes only at the
-// members 2 and 3.  Returns an error message, or an empty string on success.
+// Applies one item of --where to `model.bounds`.  For example, "wipe=2+3" allows the loss of a disk
+// only at the members 2 and 3.  Returns an error message, or an empty string on success.
 std::string set_where(const std::string& text, ExploreModel& model);
 
 // Formats the budget, for example as "elect=1 append=2 crash=1".
 std::string budget_text(const ExploreModel& model);
 
 // Formats the budget as a value for the flag --budget.  Kinds of faults whose budget is 0 are
-// listed only if the caller asks for them.
+// listed only if `lists_all_faults` is true.
 std::string budget_setting(const ExploreModel& model,
                            const explore::Budget& budget,
                            bool lists_all_faults = false);
 
-// Returns the name that a user's call or request has in a budget.  If a kind of fault has the same
-// name, the result gets a prefix, as in "call:crash".
+// Returns the name that a budget uses for `call`, which is a client operation of a user's state
+// machine or protocol.  If a kind of fault has the same name, the result gets a prefix, as in
+// "call:crash".
 std::string budget_name_of(const std::string& call);
 
 // Formats the restrictions to certain members, for example as "wipe=2+3".  Returns an empty string

@@ -10,9 +10,9 @@
 
 namespace holdfast::tools {
 
-// A system that the model checker can search: the log, a cluster that mixes an earlier release with
-// the current code, a user's state machine, or a user's protocol.  The class is defined in
-// explorable.h.
+// A system that the model checker can search: holdfast's replicated log, a cluster that mixes an
+// earlier release with the current code, a user's state machine, or a user's protocol.  The class
+// is defined in explorable.h.
 class Explorable;
 
 // All systems that one program can explore.  There is at least one, and all are of the same kind
@@ -33,12 +33,12 @@ struct ScheduleReplay {
   std::string path;
   // The path for an HTML page that shows the schedule.  If empty, no page is written.
   std::string html;
-  // If true, every event and frame is printed, even if the system under test offers a shorter
-  // timeline.
+  // If true, every event and network message is printed, even if the system under test offers a
+  // shorter description of the schedule.
   bool trace = false;
 };
 
-// Plays a schedule file, prints what happens, and returns the exit code.
+// Replays a schedule file, prints what happens, and returns the exit code.
 int replay_schedule_file(const Explorables& subjects, const ScheduleReplay& replay);
 
 }  // namespace holdfast::tools

@@ -1,8 +1,8 @@
 #pragma once
 
-// The interface between the `explore` command and the systems that it can search.  An Explorable
-// turns settings into an ExploreModel.  The command searches that model, and asks it for the texts
-// that appear in reports.
+// The interface between the model checker's command `explore` and the systems that it can search.
+// An Explorable turns settings into an ExploreModel.  The command searches that model, and asks it
+// for the texts that appear in reports.
 
 #include <cstdint>
 #include <map>
@@ -25,7 +25,8 @@ namespace holdfast::tools {
 struct ExploreReport;
 
 // A setting of a model.  It can be given as the flag `--NAME` of the command, or as a line of a
-// schedule file.
+// schedule file.  A schedule file (schedule.h) stores a model's settings and a sequence of events
+// to replay.
 struct ModelSetting {
   std::string name;
   // The placeholder with which --help shows the setting's value, or empty if the setting takes no
@@ -62,8 +63,8 @@ struct Findings {
 };
 
 // A model for the model checker, together with everything that reports and schedule files say about
-// it.  The default implementations of the virtual functions suit nodes that use the log's own
-// frames and trace events.
+// it.  The default implementations of the virtual functions suit nodes that use the frames (network
+// messages) and trace events of holdfast's replicated log.
 struct ExploreModel : explore::Model {
   virtual ~ExploreModel() = default;
 
@@ -93,26 +94,30 @@ struct ExploreModel : explore::Model {
   }
 
   std::string name;
-  // The names that operations have in budgets and schedules, indexed by the kind of operation.
-  // Unused kinds have empty names.
+  // The name of each kind of operation, such as "append", indexed by the kind.  Unused kinds have
+  // empty names.  Schedule files and the flag --budget use these names.
   std::vector<std::string> operations;
-  // The largest count that a budget may give to one kind of event.
+  // The largest count that a budget may give to one kind of event.  A budget, such as "append=2
+  // crash=1", limits how often each kind of event may happen.
   unsigned amount_max = 100;
   // The assumptions of the search, which the certificate lists.
   std::vector<std::string> assumptions;
   // Advice that is printed if a node behaves differently in two runs from the same state.  It says
   // where to look for the state that was not hashed.
   std::string hidden_state;
-  // If the model has no goal for the flag --liveness to check, this text says why.
+  // The flag --liveness checks that a goal state can be reached.  If the model defines no goal
+  // state, this text says why.
   std::string why_no_goal = "--liveness needs a goal, and only the log has one";
-  // True if the nodes run a user's code, which holdfast's source hash does not cover.
+  // True if the nodes run a user's code.  The hash of holdfast's sources, which reports show, then
+  // does not identify the code under test.
   bool is_users_code = false;
-  // The exit code if the model's script, which leads to the initial state of the search, cannot be
-  // played.
+  // A model may have a script: fixed events that lead to the initial state of the search.  This is
+  // the exit code if those events cannot be executed.
   int exit_code_if_unreachable = kExitUsage;
 
-  // The settings that a schedule file must store to recreate this model, apart from `links` and
-  // `dead-frames`.
+  // The settings that a schedule file must store to recreate this model.  The two settings of the
+  // network that every schedule file has (`links` and `dead-frames`, see schedule.h) are not
+  // included.
   std::map<std::string, std::string> schedule_settings;
   // The defaults for the flags --save, --memory and --states.  An empty string or 0 means that
   // there is no default.
@@ -161,9 +166,10 @@ class Explorable {
 // Returns the settings that every model accepts.
 std::vector<ModelSetting> common_settings();
 
-// Applies the common settings to a model whose code, operations and defaults are already filled in.
-// A budget in the settings replaces the model's default budget.  Returns an error message, or an
-// empty string on success.
+// Applies the values that `settings` has for common_settings() to `model`.  A budget in the
+// settings replaces the model's default budget.  Returns an error message, or an empty string on
+// success.  Requires: the model's explore::Model base, its `operations` and its defaults are
+// already filled in.
 std::string apply_common_settings(const ModelSettings& settings, ExploreModel& model);
 
 // Finds the Explorable that offers `name`.  If `name` is empty, sets it to the default name.

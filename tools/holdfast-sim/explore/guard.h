@@ -1,7 +1,7 @@
 #pragma once
 
-// Reports a crash, an abort or a hang of the explored code as a failure, together with the schedule
-// (the list of events) that led to it.
+// Reports a crash, an abort or a hang of the code that the model checker explores as a failure,
+// together with the schedule (the list of events) that led to it.
 //
 // Writing the schedule requires running the code again, which a crashed process cannot do safely.
 // So the guard forks a second process before the search begins, and that process only waits.  If

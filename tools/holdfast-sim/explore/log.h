@@ -1,7 +1,7 @@
 #pragma once
 
-// Lets the `explore` command search the replicated log.  The entry point, explorable_log(), is
-// declared in command.h.
+// Lets the model checker's command `explore` search the replicated log.  The entry point,
+// explorable_log(), is declared in command.h.
 
 #include <memory>
 
@@ -10,8 +10,10 @@
 
 namespace holdfast::tools {
 
-// Fills in a model whose nodes are members of the log: its code, script and default bounds, the
-// names of the log's operations, and the assumptions.
+// Fills in `model` for a cluster of log members that `node_factory` creates.  From `configuration`
+// it takes the events that lead to the initial state, and the default limits on each kind of event.
+// It also sets the names of the log's operations, and the assumptions that the report of a search
+// lists.
 void describe_log(const scenarios::Configuration& configuration,
                   const std::shared_ptr<const explore::NodeFactory>& node_factory,
                   ExploreModel& model);

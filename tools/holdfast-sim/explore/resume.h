@@ -8,7 +8,8 @@
 //   16 bytes for each closed state             a state is closed if all its successors are explored
 //   8 bytes                                    a checksum of the closed states
 //
-// Each state is a 128-bit hash, so 100 million states take 1.6 GB.
+// Each state is a 128-bit hash, so 100 million states take 1.6 GB.  In the JSON line, "core" is the
+// hash of the source code under test.
 
 #include <cstdint>
 #include <memory>
@@ -54,7 +55,8 @@ class ExplorationReader {
 // and saves the progress if this search is stopped.
 class Resumed {
  public:
-  // If `path` is empty, nothing is loaded or saved.  `subject` is the result of subject_json().
+  // If `path` is empty, nothing is loaded or saved.  `subject` is the result of subject_json() in
+  // report.h: the parameters of the search.
   Resumed(std::string path, std::string subject);
 
   // Returns the error from reading or writing the file, or an empty string if there was none.

@@ -1,20 +1,24 @@
 #pragma once
 
 // Reads and writes schedule files.  A schedule is a sequence of the model checker's events.  Its
-// file has the settings of a model, followed by one line for each event:
+// file has the settings of a model, followed by one line for each event.  Most settings are named
+// after flags of the command `explore`.  Below, a frame is a network message, and a step is one run
+// of an event handler.
 //
 //   holdfast-schedule 1
-//   configuration mesos_g3    or the name of a release, a simulation or a protocol
-//   links any                 the model's settings have the names of the flags of `explore`
+//   configuration mesos_g3    the model; or the name of a release, or of a user's test or protocol
+//   links any                 frames arrive in `any` order, or in order over `connections`
 //   dead-frames dropped       whether frames that can have no effect are `dropped` or `kept`
-//   budget elect=2,append=3   for the log, this includes the events of the initial script
+//   budget elect=2,append=3   how often each kind of event may happen; for the log, this
+//                             includes the fixed events that lead to the search's initial state
 //   boot 1                    member 1 boots
 //   elect 1                   member 1 performs the model's operation `elect`
 //   do job 1                  the same for an operation whose name is a keyword of this format
 //   deliver 1.9.0             delivers frame number 0 of those that member 1 sent in its step 9
 //   duplicate 1.9.0           delivers that frame, and a copy of it stays in flight
-//   alarm 1                   the alarm of member 1 fires
-//   job 1 commit              with slow disks: a job in the queue `commit` (or `bulk`) completes
+//   alarm 1                   the timer of member 1 fires
+//   job 1 commit              if disk jobs are separate events: a job of member 1 completes, in
+//                             the queue `commit` (the log's writes) or `bulk` (other jobs)
 //   crash 1 0                 member 1 loses power; 0 selects one of the possible disk contents
 //   crash-in deliver 1.9.0 0  the power fails during that event; 0 selects a possible outcome
 //   wipe 1                    member 1 loses its disk
@@ -24,9 +28,9 @@
 // A '#' begins a comment.  Events are identified by their contents and never by an index into a
 // list, so lines can be removed and inserted by hand.
 //
-// The reader also accepts the two other formats that release 0.2.0 writes.  Schedules of state
-// machines begin with `holdfast-own-schedule 1`.  Those of protocols begin with `holdfast-plan 1`
-// and have the line `scenario schedule`.
+// The parser also accepts the two other formats that release 0.2.0 writes.  Schedules of users'
+// state machines begin with `holdfast-own-schedule 1`.  Those of users' protocols begin with
+// `holdfast-plan 1` and have the line `scenario schedule`.
 
 #include <cstddef>
 #include <memory>

@@ -1,7 +1,7 @@
 #pragma once
 
-// The `explore` command, which tries every possible order of a model's events and writes reports of
-// the result.
+// The model checker's command `explore`, which tries every possible order of a model's events and
+// writes reports of the result.
 
 #include <cstdint>
 #include <string>
@@ -21,14 +21,14 @@ struct ExploreCommand {
   // The paths of files that the user has given.  An empty path means that the file is not wanted.
   std::string json;
   std::string junit;
-  std::string save;    // receives the schedule that leads to a violation
+  std::string save;    // receives the schedule (sequence of events) that leads to a violation
   std::string html;    // receives an HTML page that shows the violation
   std::string resume;  // holds the progress of a stopped search, so that it can be continued
   std::string replay;  // a schedule file to replay instead of searching
   bool list = false;
   bool trace = false;
-  // If true, smaller budgets of faults are searched first, so that a violation is reported with the
-  // fewest faults that cause it.
+  // If true, the search starts with lower limits on the number of faults and then raises them, so
+  // that a violation is reported with the fewest faults that cause it.
   bool fewest_faults = false;
 };
 

@@ -1,7 +1,9 @@
 #pragma once
 
-// The command `merge`, which adds up the results of the shards of a sweep (shard.h), or of several
-// sweeps with the same source hash.  No seed is counted twice, and every missing seed is reported.
+// The command `merge`, which adds up the results of a sweep: a range of seeds that is divided into
+// parts, called shards, which separate processes simulate (shard.h).  Several sweeps can be merged
+// if their programs were built from the same simulation sources.  No seed is counted twice, and
+// every missing seed is reported.
 
 #include <cstdint>
 #include <string>
@@ -18,9 +20,9 @@ struct Merged {
   // The parameters of the sweep.  If several sweeps were merged, this is the first one; the others
   // differ from it only in their seeds and shards.
   Sweep sweep;
-  // The subject of the sweep's scenario; never null.
+  // The system under test; never null.
   const scenarios::Subject* subject = &scenarios::log_subject();
-  // The number of distinct seeds that the sweeps were meant to play.
+  // The number of distinct seeds that the sweeps were meant to run.
   std::uint64_t asked = 0;
   std::uint64_t shards = 0;
   std::uint64_t shards_finished = 0;
@@ -34,7 +36,7 @@ struct Merged {
   std::vector<std::string> overlapping;
   // One message for each file that is damaged or belongs to a different sweep.
   std::vector<std::string> refused;
-  // One message for each shard that was played twice with different results.
+  // One message for each shard that was run twice with different results.
   std::vector<std::string> contradictions;
 };
 
@@ -42,26 +44,27 @@ struct Merged {
 // what to do.
 tl::expected<Merged, std::string> merge(const std::vector<std::string>& folders);
 
-// Returns the code of the most serious failure (10 to 13).  Without a failure, returns 14 if seeds
-// are missing and otherwise 0.
+// Returns the exit code of the most serious failure (10 to 13, see
+// tools/holdfast-sim/base/record.h).  Without a failure, returns 14 if seeds are missing and
+// otherwise 0.
 int exit_code_of(const Merged& merged);
 
 // Returns examples of the failures in one class (FailureClass: failures with the same first
 // violation).  There is one example for each distinct set of fault kinds, because such failures
 // probably come from different bugs.  Each example is the failure with the lowest seed.  If any
-// failures of the class were shrunk, only those are considered, because only a shrunk run shows
-// which faults it needs.
+// failures of the class were shrunk (minimised), only those are considered, because only a shrunk
+// run shows which faults it needs.
 std::vector<FailedSeed> stories_of(const Summary& account, const FailureClass& failure);
 
-// summary_text() formats the result as plain text, and report_of() builds the report for the other
-// formats.  The report's JSON has the schema "holdfast-sim/merge/1".
+// summary_text() formats the result as plain text, and report_of() builds the report for JSON,
+// JUnit XML and Markdown.  The report's JSON has the schema "holdfast-sim/merge/1".
 std::string summary_text(const Merged& merged, std::string_view program);
 Report report_of(const Merged& merged, std::string_view program);
 
 struct MergeCommand {
   std::vector<std::string> folders;
   ReportFiles files;
-  // The subjects of the program; not empty.
+  // The systems that this program tests; not empty.
   scenarios::Subjects subjects = {};
   // The name under which this program was started, quoted for the shell.
   std::string program = "holdfast-sim";

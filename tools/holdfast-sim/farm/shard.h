@@ -1,12 +1,13 @@
 #pragma once
 
 // The files of a sweep.  A sweep is a range of seeds that is divided into shards, so that processes
-// on several machines can play it in parallel.  The processes share a folder with these files:
+// on several machines can play it (run one simulation per seed) in parallel.  The processes share a
+// folder with these files:
 //
 //   sweep.json                 the parameters; the first process writes them, the others check them
 //   shard-03-of-64.json        the result of a finished shard, which never changes again
 //   shard-03-of-64.part.json   the result so far of an unfinished shard
-//   capsules/                  the plan files of example failures
+//   capsules/                  for some failed seeds, a file from which the run can be replayed
 //
 // No locks are needed.  A shard's result depends only on its seeds, every file is written
 // atomically (to a temporary file that is synced and renamed), and finished and unfinished shards
@@ -27,11 +28,13 @@ namespace holdfast::tools {
 
 // The parameters that all shards of a sweep must have in common.
 struct Sweep {
-  // The source hash of the program.  Only programs with the same source hash play identical runs.
+  // The hash of the program's sources that determine a simulated run.  Only programs with the same
+  // hash play identical runs.
   std::string core;
   std::string scenario;
   std::string profile;
-  // The arguments that select the scenario and its settings, as arguments_of() returns them.
+  // The command-line arguments that select the scenario (a simulated setup of machines, clients and
+  // faults) and its settings.  See arguments_of() in tools/holdfast-sim/base/choice.h.
   std::vector<std::string> arguments;
   // The seeds of the whole sweep and the number of shards.  The index of a particular shard is in
   // ShardResult::shard.

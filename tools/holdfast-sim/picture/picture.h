@@ -3,8 +3,9 @@
 // The data for visualising a run, from which `--html` makes a web page and `--perfetto` a trace
 // file.  recorder.h fills in this data, and page.cc and perfetto.cc write it out.
 //
-// A row is one line of the run's trace (tools/holdfast-sim/base/trace.h): a protocol event, a frame
-// being sent, delivered or lost, a fault, a boot or crash, or a coverage point.  The structs below
+// A row is one line of the run's trace (tools/holdfast-sim/base/trace.h): a protocol event
+// (protocol/model/events.h), a frame (network message) being sent, delivered or lost, a fault, a
+// boot or crash, or a coverage point (a marked path of the code) being reached.  The structs below
 // refer to a row by its index in Picture::rows.
 
 #include <cstdint>
@@ -54,8 +55,9 @@ struct PictureKind {
 struct PictureRow {
   // The simulated time.
   std::int64_t time_ns = 0;
-  // The number of the world event that produced this row, counting from 1.  The members' states
-  // that are shown for the row are those after that world event.
+  // The number of the world event that produced this row, counting from 1.  A world event is one
+  // event of the simulator's queue, such as a delivery or a timer, and may produce several rows.
+  // The members' states that are shown for the row are those after that world event.
   std::uint64_t step = 0;
   // The node that the row belongs to, or 0 if it belongs to none.
   NodeId node;
@@ -77,7 +79,7 @@ struct PictureRow {
 // One copy of a frame, from when it is sent until it is delivered or lost.
 struct PictureMessage {
   enum class Fate : std::uint8_t {
-    // The frame is still in flight, or held by its link, at the end of the picture.
+    // The frame is still in flight, or held back by a stalled link, at the end of the picture.
     kUnderWay,
     kDelivered,
     kLost,
@@ -93,9 +95,10 @@ struct PictureMessage {
   bool damaged = false;
   // True for the second copy of a duplicated frame.
   bool duplicate = false;
-  // The row at which the frame was sent.  Absent if that was before the picture's window.
+  // The row at which the frame was sent.  Absent if that was before the part of the run that is
+  // shown (PictureWindow).
   std::optional<RowIndex> sent;
-  // The row at which a frozen link first held the frame back, if that happened.
+  // The row at which a stalled link first held the frame back, if that happened.
   std::optional<RowIndex> held;
   std::optional<RowIndex> ended;
 };
@@ -103,7 +106,7 @@ struct PictureMessage {
 std::string_view name_of(PictureMessage::Fate fate);
 
 // Something that lasts from one row to a later one: a fault, a client's operation, an election, a
-// term as coordinator, or a catch-up.
+// term as coordinator, or a member's fetching of missing entries (a catch-up).
 struct PictureSpan {
   enum class Kind : std::uint8_t { kFault, kOperation, kCandidacy, kReign, kCatchUp, kCount };
 
@@ -154,7 +157,8 @@ struct Picture {
   std::string scenario;
   std::string profile;
   std::uint64_t seed = 0;
-  // Describes what the picture shows, if it is not the run of a scenario's seed.
+  // Describes what the picture shows, if that is not a simulated run identified by `scenario` and
+  // `seed`.
   std::string subject;
 
   // The system under test; never null.

@@ -22,7 +22,9 @@ namespace holdfast::tools {
 
 // Observes a simulated run and builds the data for its visualisation (picture.h).  Use it as both
 // `watcher` and `events` in scenarios::RunHooks.  It does not affect the run: it only reads the
-// members' states between two world events.
+// members' states between two world events.  A world event is one event of the simulator's queue,
+// such as a delivery or a timer.  It may produce several protocol events (protocol/model/events.h),
+// and each of those is one row of the picture.
 class PictureRecorder final : public sim::Observer, public sim::EventSink {
  public:
   // Records the part `window` of a run that has `nodes` nodes.
@@ -58,8 +60,8 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
  private:
   using SpanKind = PictureSpan::Kind;
 
-  // A frame in flight on one link.  Frames are identified by address, so this struct keeps the
-  // bytes alive to prevent another frame from getting the same address.
+  // A frame (network message) in flight on one link.  Frames are identified by address, so this
+  // struct keeps the bytes alive to prevent another frame from getting the same address.
   struct Flight {
     Frame frame;
     NodeId from;
@@ -75,7 +77,8 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
     std::optional<std::uint32_t> message;
   };
 
-  // A span that has not ended yet.  `node` and `key` identify its operation or fault.
+  // A span (a fault, operation or other activity that lasts for several rows) that has not ended
+  // yet.  `node` and `key` identify its operation or fault.
   struct OpenSpan {
     NodeId node;
     std::uint64_t key = 0;
@@ -91,7 +94,8 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
   std::uint32_t text_of(std::string text);
   // Adds the row if it is inside the window and there is room, and sets `here_`.
   void add(PictureRow row);
-  // Adds an event of a system under test other than the log, such as a user's protocol.
+  // Adds an event of a system under test other than holdfast's replicated log, such as a user's
+  // protocol.
   void add_event(const sim::TraceEvent& event, scenarios::EventText text);
   void open_window();
 
@@ -125,7 +129,7 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
   std::map<std::string, std::uint16_t, std::less<>> kinds_;
   // The number of world events that have completed.
   std::uint64_t passed_ = 0;
-  // The simulated time of the latest notification.  It is used for coverage points, which have no
+  // The simulated time passed to the latest on_...() call.  It is used for on_point(), which has no
   // timestamp.
   Instant latest_;
   std::optional<std::uint64_t> sequence_;

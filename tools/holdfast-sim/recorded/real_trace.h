@@ -1,14 +1,16 @@
 #pragma once
 
 // Commands for the trace files that members of a real cluster write (real/trace/trace_file.h).  One
-// prints a trace, and the other checks traces with the same judges as simulated runs.
+// prints a trace, and the other checks traces with the judges, which are the property checkers of
+// simulated runs.
 
 #include <string>
 #include <vector>
 
 namespace holdfast::tools {
 
-// The arguments of the command that prints the last events of one process of a member.
+// The arguments of the command that prints the last events in a trace file, which covers one
+// process of a member from its start to its end.
 struct FlightCommand {
   std::string file;
   // The number of events to print.  0 prints all of them.

@@ -1,7 +1,8 @@
 #pragma once
 
-// The command `holdfast-sim script`.  It plays golden traces (text files with commands and their
-// expected output), and either compares the output or rewrites the files with it.
+// The command `holdfast-sim script`.  It executes golden traces (text files with commands and their
+// expected output), and either compares the actual output with the expected one or writes the
+// actual output into the files.
 
 #include <cstdint>
 #include <string>
@@ -15,8 +16,8 @@ struct ScriptCommand {
 };
 
 // Returns the exit code: 0 if every file matched or was rewritten; 2 if a file cannot be read,
-// written or parsed; 12 if the output differed or a judge reported a violation.  If both 2 and 12
-// apply, the result is 12.
+// written or parsed; 12 if the output differed or a checked property was violated.  If both 2 and
+// 12 apply, the result is 12.
 int script_command(const ScriptCommand& command);
 
 }  // namespace holdfast::tools

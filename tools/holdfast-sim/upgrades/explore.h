@@ -1,7 +1,7 @@
 #pragma once
 
-// Lets the `explore` command search a cluster of three members that are upgraded and downgraded
-// between an earlier release and the current code.
+// Lets the model checker's command `explore` search a cluster of three members that are upgraded
+// and downgraded between an earlier release and the current code.
 
 #include <memory>
 

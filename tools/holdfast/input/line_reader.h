@@ -10,7 +10,8 @@
 
 namespace holdfast::tools {
 
-// The highest allowed value of tunables.entry_bytes_max, so no cluster accepts a larger entry.
+// The highest value that a cluster's configuration may give to its limit on the size of an entry
+// (tunables.entry_bytes_max).  No cluster accepts a larger entry.
 constexpr std::uint64_t kEntryBytesMax = std::uint64_t{64} << 20;
 
 class LineReader {

@@ -38,7 +38,8 @@ std::size_t occurrences(const Call& write, const Call& read);
 // Checks that no read shows a write twice, and that no read shows a write that failed.
 Check exactly_once(Sightings sightings = occurrences);
 
-// Checks that every read shows all writes that were acknowledged before the read began.
+// Checks that every read shows all writes that were acknowledged before the read began.  Here and
+// in exactly_once(), a read shows a write as many times as `sightings` returns.
 Check nothing_lost(Sightings sightings = occurrences);
 
 }  // namespace holdfast::testing

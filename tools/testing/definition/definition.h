@@ -18,15 +18,17 @@ namespace holdfast::testing {
 // The member to which a client sends a call.
 enum class To : std::uint8_t {
   kAnyMember,
-  // The client asks some member which member is the coordinator, and sends the call there even if
-  // the answer is out of date.
+  // The client asks some member which member is the coordinator (the leader), and sends the call
+  // there even if the answer is out of date.
   kCoordinator,
 };
 
 // The categories of faults that a test can leave out with Simulation::without().
 enum class Faults : std::uint8_t {
-  kNetwork,     // Cut or stalled links, and lost, late or duplicated frames.
-  kCrashes,     // Killed processes and power failures, including those at Host::moment().
+  kNetwork,  // Cut or stalled links, and lost, late or duplicated messages.
+  // Killed processes and power failures, including those at the crash points that the state machine
+  // marks with Host::moment().
+  kCrashes,
   kPauses,      // Processes that are paused or run slowly.
   kClocks,      // Clocks that drift or jump.
   kDiskErrors,  // Failed disk operations, and full or slow disks.
@@ -41,7 +43,8 @@ struct CallKind {
   std::function<void(StateMachine&, Call&)> body;
 };
 
-// How much of the log an instance of the state machine has applied, and the resulting state.
+// How much of the log an instance of the state machine (its object on one member) has applied, and
+// the resulting state.
 struct Applied {
   // The first log position that the instance has not applied.
   Position next;

@@ -30,7 +30,8 @@ struct Call {
   std::uint64_t number = 0;
   std::string name = {};
   Role role = Role::kOther;
-  // One of the simulation's keys; empty for Role::kOther.
+  // The key that the call reads or writes, out of those set with Simulation::keys().  Empty for
+  // Role::kOther.
   std::string key = {};
   // For a write: a unique text, such as "<12>", that is not a substring of any other call's input.
   // The body may replace it.

@@ -1,7 +1,8 @@
 #pragma once
 
-// The algorithm behind linearizable().  It searches for a sequential order of one key's calls in
-// which the model gives the outputs that the calls really had.
+// The algorithm behind linearizable() in checks.h.  It searches for a sequential order of one key's
+// calls in which the model (the sequential specification of a key) gives the outputs that the calls
+// really had.
 
 #include <cstdint>
 #include <string>

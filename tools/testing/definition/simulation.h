@@ -21,8 +21,9 @@ class Simulation {
   // It runs on a fiber of a member, so it may wait.
   using Body = std::function<void(Machine&, Call&)>;
 
-  // At each boot of each member, the test constructs a Machine(host, arguments...).  The names of
-  // simulations, calls, keys and checks may contain only letters, digits and `_`.
+  // Each time a member of the simulated cluster starts, the test constructs a Machine(host,
+  // arguments...).  The names of simulations, calls, keys and checks may contain only letters,
+  // digits and `_`.
   template <typename... Arguments>
   explicit Simulation(std::string name, Arguments... arguments)
       : definition_{.name = std::move(name), .make = [arguments...](Host& host) {
@@ -35,8 +36,9 @@ class Simulation {
     return *this;
   }
 
-  // Adds a call that changes a key.  Clients send it to the coordinator.  If its outcome is not
-  // kOk, the client may retry it with the same Call::id(), at any time and at another member.
+  // Adds a call that changes a key.  Clients send it to the coordinator (the leader).  If its
+  // outcome is not kOk, the client may retry it with the same Call::id(), at any time and at
+  // another member.
   Simulation& write(std::string name, Body body) {
     return add(std::move(name), Role::kWrite, To::kCoordinator, std::move(body));
   }
@@ -60,8 +62,9 @@ class Simulation {
     return *this;
   }
 
-  // Adds an invariant over all running instances, which is checked after every step of a member.
-  // `find` returns a description of a violation, or an empty string if the invariant holds.
+  // Adds an invariant over the Machine objects (instances) of all running members.  It is checked
+  // each time a member has handled an event.  `find` returns a description of a violation, or an
+  // empty string if the invariant holds.
   Simulation& always(std::string name,
                      std::function<std::string(const std::vector<const Machine*>&)> find,
                      Site site = Site::here()) {
@@ -103,7 +106,7 @@ class Simulation {
   }
 
   // Sets the function that returns all state of an instance that affects its future behaviour.  The
-  // model checker treats instances with equal digests as being in the same state.
+  // model checker treats instances with equal results of this function as being in the same state.
   Simulation& digest(std::function<std::string(const Machine&)> digest) {
     definition_.digest = [digest = std::move(digest)](const StateMachine& machine) {
       return digest(static_cast<const Machine&>(machine));

@@ -15,10 +15,12 @@
 
 namespace holdfast::testing {
 
-// Bit masks for the argument `arg` of the plan operation `ask`, which makes a client perform a
-// call.  The argument also seeds Call::draw().  The argument 1 gives the simplest behaviour: no
-// answer is lost, and a write is retried after the shortest pause.
-// If both bits of kAnswerArrives are 0, the call's first successful answer is lost.
+// A run's list of operations (scenarios/plan/run_plan.h) includes operations of the kind `ask`,
+// each of which makes a client perform a call.  The two constants below are bit masks for the field
+// `arg` of such an operation.  `arg` also seeds Call::draw().  The value 1 gives the simplest
+// behaviour: no answer is lost, and a write is retried after the shortest pause.
+//
+// If both bits of kAnswerArrives are 0 in `arg`, the call's first successful answer is lost.
 inline constexpr std::uint32_t kAnswerArrives = 3;
 inline constexpr std::uint32_t kPauseBits = 12;  // Selects the pause before a retry.
 
@@ -27,7 +29,7 @@ class Clients {
   // Returns the instance of the state machine on a member, or null if none is running there.
   using MachineOf = std::function<StateMachine*(NodeId)>;
 
-  // The referenced objects must stay valid for as long as the cluster's world runs events.
+  // The referenced objects must stay valid for as long as the simulation of `cluster` is running.
   Clients(const Definition& definition,
           scenarios::Cluster& cluster,
           Story& story,

@@ -1,7 +1,8 @@
 #pragma once
 
 // Makes the simulation of a user's state machine available to the simulator's commands as a Subject
-// (a system under test), which generates the plan of a run from a seed.
+// (a system under test).  From a seed, the Subject generates a plan: the settings, faults and
+// operations of one run.
 
 #include <functional>
 #include <memory>
@@ -31,7 +32,7 @@ class Simulated final : public scenarios::LogSubject {
   Simulated& operator=(const Simulated&) = delete;
 
   // Returns a plan with three members and no faults or calls, which runs long enough to elect a
-  // coordinator.
+  // coordinator (a leader).
   scenarios::RunPlan quiet_plan() const;
 
   Kind kind() const override { return Kind::kStateMachine; }

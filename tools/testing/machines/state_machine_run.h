@@ -22,8 +22,8 @@ class DeterminismGuard {
   virtual void after_event() = 0;
 };
 
-// Returns the properties that are checked for `definition`.  Their names point into `definition`,
-// which must outlive them.
+// Returns the properties that are checked for `definition`.  Their names are views of strings in
+// `definition`, which must outlive them.
 std::vector<properties::PropertyInfo> properties_of(const Definition& definition);
 
 // Creates the state machines and clients for one run.  `properties` must be

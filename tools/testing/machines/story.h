@@ -56,7 +56,7 @@ class Story {
     bool is_last = false;
   };
 
-  // A crash that is scheduled for a later step of its member.  Its line is added when the crash
+  // A crash that has been scheduled but has not happened yet.  Its line is added when the crash
   // happens.
   struct Crash {
     NodeId member;

@@ -14,7 +14,7 @@ namespace holdfast::tools {
 // The definition must outlive the result.
 std::shared_ptr<const Explorable> explorable_state_machine(const testing::Definition& definition);
 
-// The protocol must outlive the result, and validate() must accept it.
+// The protocol must outlive the result, and testing::validate(protocol) must report no problem.
 std::shared_ptr<const Explorable> explorable_protocol(const testing::Protocol& protocol);
 
 }  // namespace holdfast::tools

@@ -1,7 +1,7 @@
 #pragma once
 
 // Formats the result of a model checker's search of a user's state machine, as text and as JSON.
-// The certificate says what the search covered.
+// The certificate is the part of the report that says what the search covered.
 
 #include <string>
 #include <vector>

@@ -16,8 +16,9 @@ namespace holdfast::tools {
 struct GuardOptions {
   // If true, the user's code may read the real clock.
   bool allows_clock = false;
-  // True if the user's code is a protocol and not a state machine.  A protocol may sleep and use
-  // real files and sockets, and the guard's messages then refer to the API for protocols.
+  // True if the user's code is a distributed protocol (tools/testing/protocol.h) and not a state
+  // machine on holdfast's log.  The guard then lets the code sleep and use real files and sockets,
+  // and its messages refer to the API for protocols.
   bool is_protocol = false;
 };
 

@@ -1,8 +1,8 @@
 #pragma once
 
 // Functions that run the simulation of a user's state machine from a unit test.  Each run is played
-// in a separate process, so a crash or a hang of the state machine is reported as an ordinary
-// failure.
+// (executed) in a separate process, so a crash or a hang of the state machine is reported as an
+// ordinary failure.
 
 #include <cstdint>
 #include <iosfwd>
@@ -18,7 +18,9 @@ struct Result {
   // After a failure: the violated property, the timeline of the run, and how to replay it.
   // Otherwise a summary of what was played.
   std::string text;
-  // The path of the plan file that was written for the failing run.  Empty if none was written.
+  // The path of the plan file that was written for the failing run.  A plan file stores the
+  // settings, faults and calls of a run, so that the run can be replayed.  Empty if none was
+  // written.
   std::string file = {};
 
   explicit operator bool() const { return passed; }
@@ -26,9 +28,9 @@ struct Result {
 
 std::ostream& operator<<(std::ostream& out, const Result& result);
 
-// Plays the seeds from 1 to `seeds` on all processor cores, and every twentieth seed twice to check
-// determinism.  The first failure is shrunk, and saved in the folder holdfast-failures as a plan
-// file and an HTML page.
+// Plays the seeds from 1 to `seeds` on all processor cores, and plays every twentieth seed twice to
+// check determinism.  The first failure is minimised, and saved in the folder holdfast-failures as
+// a plan file and an HTML page.
 //
 // Environment variables override this: HOLDFAST_SEEDS sets the number of seeds, HOLDFAST_SEED sets
 // the first seed, and HOLDFAST_REPLAY names a plan file of this simulation to play instead.
@@ -41,6 +43,9 @@ Result play_file(const Definition& simulation, const std::string& path);
 //
 //   operation ask at=1s node=1 call=append key=a
 //   fault crash_lost at=1100ms for=50ms target=coordinator
+//
+// The first line sends the call `append` to member 1.  The second crashes the leader for 50 ms,
+// with the loss of its unsynced writes.
 Result play_lines(const Definition& simulation, const std::vector<std::string>& lines);
 
 }  // namespace holdfast::testing

@@ -1,7 +1,7 @@
 #pragma once
 
 // Makes a user's protocol available to the simulator's commands as a Subject (a system under test).
-// It has a single scenario, which is named after the protocol.
+// It has a single scenario (simulated setup), which is named after the protocol.
 
 #include <cstdint>
 #include <optional>
@@ -47,14 +47,15 @@ class ProtocolSubject final : public scenarios::Subject {
   std::optional<scenarios::EventText> event_text(const sim::TraceEvent& event) const override;
   std::optional<std::string> frame_text(std::string_view frame) const override;
 
-  // Converts the result of a simulated run, or of a replayed schedule, to the RunResult that the
-  // simulator's commands expect.
+  // Converts the result of a simulated run, or of a replayed sequence of the model checker's
+  // events, to the RunResult that the simulator's commands expect.
   scenarios::RunResult result_of(const testing::user::RunSummary& summary) const;
 
  private:
   const testing::Protocol& protocol_;
   const std::uint64_t code_digest_;
-  // One property for each of the protocol's judges, and one that says that no exception is thrown.
+  // One property for each of the user's property checkers (Protocol::judges), and one that says
+  // that no exception is thrown.
   std::vector<properties::PropertyInfo> properties_;
   std::string summary_;
   scenarios::Scenario scenario_;

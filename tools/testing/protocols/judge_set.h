@@ -1,6 +1,8 @@
 #pragma once
 
-// Runs the judges of a user's protocol (Protocol::judges), and stores their memory.
+// Runs the judges of a user's protocol, and stores their memory.  A judge (Protocol::judges in
+// protocol.h) checks one property by examining the observations, which are the events that the
+// nodes and the test report.  Its memory is a set of named numbers that it keeps between events.
 
 #include <cstdint>
 #include <map>
@@ -12,7 +14,7 @@
 
 namespace holdfast::testing::user {
 
-// The name of the property that is violated when a process or a judge throws an exception.
+// The name of the property that is violated when a node's process or a judge throws an exception.
 inline constexpr std::string_view kNoException = "no_exception";
 
 // Returns true if `text` is not empty and has only letters, digits, '-' and '_'.

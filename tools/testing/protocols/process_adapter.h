@@ -1,8 +1,9 @@
 #pragma once
 
-// Runs a user's ProtocolProcess from one boot to its end.  The simulator and the model checker
-// share this code.  It reports what happens through the tracer of its ports, as the text of the
-// three kinds of trace events below.
+// Runs a user's ProtocolProcess (the code of one node, see protocol.h) from its start until it
+// ends.  The simulator and the model checker share this code.  It reports what happens to
+// Ports::tracer, as the text of the three kinds of trace events below.  Ports holds a node's
+// interfaces to the clock, the network, the disk and the tracer.
 
 #include <cstdint>
 #include <deque>
@@ -20,13 +21,14 @@
 
 namespace holdfast::testing::user {
 
-// kSaid carries an observation for the judges.  kRemarked carries a word and a text that appear
-// only in the timeline.  kThrown carries the message of an exception that the process threw.
+// kSaid carries an observation from NodeContext::emit(), for the user's property checks.  kRemarked
+// carries a word and a text that appear only in the printed timeline of the run.  kThrown carries
+// the message of an exception that the process threw.
 inline constexpr EventKind kSaid = EventKind::kNoted;
 inline constexpr EventKind kRemarked = EventKind::kMoment;
 inline constexpr EventKind kThrown = EventKind::kStopped;
 
-// A protocol together with the switches that are turned on.
+// A protocol together with those of its on/off options (Protocol::switches) that are turned on.
 struct Variant {
   const Protocol& protocol;
   std::set<std::string, std::less<>> switches = {};
@@ -41,10 +43,12 @@ class DurableState {
  public:
   virtual ~DurableState() = default;
 
-  // Stores `bytes`, and returns false if that fails.  Called inside a disk job.
+  // Stores `bytes`, and returns false if that fails.  Called inside a disk job (a function passed
+  // to Disk::submit()).
   virtual bool write(const std::string& bytes) = 0;
 
-  // Called during a step after a write has failed.  It must end the process when that step ends.
+  // Called during a step (one run of an event handler) after a write has failed.  It must end the
+  // process when that step ends.
   virtual void give_up() = 0;
 
   // Returns the node's file system, or null if the process may not use files or disk jobs.
@@ -74,7 +78,8 @@ class ProcessAdapter final : private NodeContext,
 
   bool started() const { return process_ != nullptr; }
 
-  // Hashes all state that affects future behaviour.  Returns false if the process has no digest.
+  // Hashes all state that affects future behaviour.  Returns false if ProtocolProcess::digest()
+  // returns nullopt.
   bool add_state(StateHash& hash) const;
 
  private:

@@ -1,8 +1,8 @@
 #pragma once
 
 // The API for testing a user's distributed protocol.  One description of the protocol serves both
-// the simulator, which plays random runs from seeds, and the model checker, which tries every
-// schedule.  See docs/test/protocols.md.
+// the simulator, which executes random runs from seeds, and the model checker, which tries every
+// schedule (order of events).  See docs/test/protocols.md.
 
 #include <cstdint>
 #include <functional>
@@ -34,8 +34,9 @@ class NodeContext {
   // Returns true if the switch `name`, one of Protocol::switches, is turned on.
   virtual bool has(std::string_view name) const = 0;
 
-  // Returns the node's interfaces to the clock, the network, random numbers and disk jobs.  Events
-  // that are given to the tracer are ignored.
+  // Returns the node's interfaces to the clock, the network, random numbers and disk jobs
+  // (functions that run asynchronously and may use files).  Events that are given to the tracer are
+  // ignored.
   virtual const Ports& ports() = 0;
 
   // Returns the durable state that the node found at its boot: the bytes of the last save() that
@@ -50,7 +51,8 @@ class NodeContext {
   // model checker refuses files and disk jobs.
   virtual Files& files() = 0;
 
-  // Reports an observation to the judges, and adds it to the timeline.  `what` is one word.
+  // Reports an observation to the judges, which check the protocol's properties (ProtocolJudge),
+  // and adds it to the timeline that is printed after a failure.  `what` is one word.
   void emit(std::string_view what, const std::vector<std::int64_t>& values) { say(what, values); }
 
   // An older name for emit(), kept so that existing programs compile.
@@ -98,8 +100,8 @@ using Station = NodeContext;
 using Saying = Observation;
 
 // The only state that a judge may keep: named numbers, each initially 0.  The model checker stores
-// this memory as part of every state.  A failure report names the events that set the numbers which
-// the judge read last.
+// this memory as part of every state.  When a judge finds a violation, the report looks at the
+// numbers that the judge has just read, and names the events that set them.
 class JudgeMemory {
  public:
   virtual ~JudgeMemory() = default;
@@ -132,7 +134,7 @@ struct ProtocolRequest {
 };
 
 // The maximum number of each kind of event in one schedule of the model checker.  In addition, any
-// frame may be lost, delayed or reordered.
+// frame (network message) may be lost, delayed or reordered.
 struct ProtocolBounds {
   int crashes = 1;
   int alarms = 1;
@@ -152,7 +154,7 @@ struct Protocol {
   // The names of switches that the flag `--with` can turn on, for example to enable a planted bug.
   std::vector<std::string> switches = {};
   // The kinds of faults that the simulator does not inject.  If the protocol has checksums, remove
-  // kCorrupt from this list.
+  // kCorrupt (damaged frames) from this list.
   std::vector<sim::FaultKind> without = {sim::FaultKind::kCorrupt};
   // The maximum number of disks that are lost in one run or schedule.
   int wipes = 0;

@@ -1,7 +1,9 @@
 #pragma once
 
-// Observes a simulated run or a schedule of a user's protocol.  It numbers the events, passes them
-// to the judges, and records the timeline.  Everything after the first violation is ignored.
+// Observes a user's protocol during a simulated run or a schedule (a sequence of the model
+// checker's events).  It numbers the events, passes them to the judges (the user's property
+// checkers, see protocol.h), and records a readable timeline.  Everything after the first violation
+// is ignored.
 
 #include <cstdint>
 #include <optional>
@@ -36,9 +38,10 @@ struct StoryLine {
   };
 
   Instant at;
-  // The number of world events before this line.
+  // The number of world events before this line.  A world event is one event of the simulator's
+  // queue, such as a delivery or a timer.
   std::uint64_t step = 0;
-  // The node that the line is about.  For a frame, this is the sender.
+  // The node that the line is about.  For a frame (a network message), this is the sender.
   NodeId node;
   std::string what;
   std::string text;
@@ -65,8 +68,8 @@ enum class Telling : std::uint8_t { kNothing, kStory };
 class RunRecorder final : public sim::Observer, public sim::EventSink {
  public:
   // `watcher` is shown everything up to the first violation, with the events numbered as the judges
-  // see them.  `events` gets every event of the world.  Both may be null.  All arguments must
-  // outlive the recorder.
+  // see them.  `events` gets every world event.  Both may be null.  All arguments must outlive the
+  // recorder.
   RunRecorder(const Protocol& protocol,
               Telling telling,
               sim::Observer* watcher = nullptr,
@@ -77,8 +80,9 @@ class RunRecorder final : public sim::Observer, public sim::EventSink {
         watcher_(watcher),
         event_sink_(events) {}
 
-  // Numbers an observation, passes it to the judges and adds it to the timeline.  Call this for
-  // observations that no process emits, such as `ended`.
+  // Numbers an observation (an event for the judges), passes it to the judges and adds it to the
+  // timeline.  Call this for observations that no process emits, such as `ended` at the end of the
+  // run.
   void hear(Instant at, const Observation& observation);
 
   bool breached() const { return account_.violation.has_value(); }
@@ -124,8 +128,8 @@ scenarios::EventText event_text(const sim::TraceEvent& event);
 // the frame's bytes.
 std::string frame_text(const Protocol& protocol, std::string_view bytes);
 
-// Formats the timeline, one line per entry, with the same columns as a trace.  If `whole` is true,
-// the sending of each frame is listed too.
+// Formats the timeline, one line per entry, with the same columns as the trace of the command
+// `replay`.  If `whole` is true, the sending of each frame is listed too.
 std::vector<std::string> story_lines(const RunSummary& account, bool whole);
 
 }  // namespace holdfast::testing::user

@@ -1,7 +1,7 @@
 #pragma once
 
-// Runs the model checker on a user's protocol.  It tries every order of frames, saves, requests and
-// faults within Protocol::bounds.
+// Runs the model checker on a user's protocol.  It tries every order of network messages, durable
+// writes, client requests and faults within Protocol::bounds.
 
 #include <vector>
 
@@ -16,9 +16,9 @@ namespace holdfast::testing::user {
 // model.  Requires: validate() reports no problem for the protocol.
 explore::Model model_of(const Variant& variant);
 
-// Passes the events of a schedule that was played on such a model to the judges, and returns their
-// verdict and the timeline.  Each event is shown as taking one millisecond.  `watcher` and `sink`
-// are passed to the RunRecorder.
+// Takes the `events` of one execution of such a model, and passes them to the user's property
+// checkers (Protocol::judges).  Returns their verdict and a readable timeline, in which each event
+// takes one millisecond.  `watcher` and `sink` are passed to the RunRecorder (run_recorder.h).
 RunSummary summary_of(const Protocol& protocol,
                       const std::vector<explore::PlayedEvent>& events,
                       sim::Observer* watcher = nullptr,

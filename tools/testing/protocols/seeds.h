@@ -2,9 +2,10 @@
 
 // Runs a user's protocol in the simulator.
 //
-// These runs use the same plans (scenarios::RunPlan) as runs of the log, so that the same code can
-// shrink both.  A request of the protocol is stored as the operation `ask`, with the request's name
-// in the field `call`.  The plan's cluster settings are ignored.
+// A plan (scenarios::RunPlan) lists the settings, faults and operations of one run.  These runs use
+// the same type of plan as runs of holdfast's replicated log, so that the same code can minimise
+// failures of both.  A client's request to the protocol is stored as the operation `ask`, with the
+// request's name in the field `call`.  The plan's settings for the log's cluster are ignored.
 
 #include <cstdint>
 
@@ -23,7 +24,7 @@ scenarios::RunPlan draw_plan(const Protocol& protocol, std::uint64_t seed);
 // chosen.
 void draw_items(const Protocol& protocol, scenarios::RunPlan& plan);
 
-// Plays the plan, and stops at the first violation.  Requires: the plan is valid, and its nodes and
+// Runs the plan, and stops at the first violation.  Requires: the plan is valid, and its nodes and
 // requests are those of the protocol.
 RunSummary play(const Variant& variant,
                 const scenarios::RunPlan& plan,

@@ -3,7 +3,8 @@
 // Implements the file system interface (Files) on one modelled Folder, for a user's state machine
 // under the model checker.  Operations that the model does not support are refused and reported:
 // other folders, locks, background work, writes anywhere but at the end of a file, and using a file
-// outside the disk job that opened it.
+// outside the disk job that opened it.  A disk job is a function with file operations that the
+// state machine submits for asynchronous execution.
 
 #include <cstddef>
 #include <functional>
@@ -50,8 +51,8 @@ class FolderPort final : public Files {
 
   bool has_failed() const { return has_failed_; }
 
-  // Describes the first unsupported operation, as a phrase that continues "the machine ...".  Empty
-  // if there was none.
+  // Describes the first unsupported operation, as a phrase that completes the sentence "the machine
+  // ...", which is about the user's state machine.  Empty if there was none.
   const std::string& unmodelled() const { return unmodelled_; }
 
   // Hashes all state that affects future behaviour.  Call this only while no job is running.

@@ -9,8 +9,8 @@
 
 namespace holdfast::testing::checker {
 
-// Builds the model.  `setup` must outlive it.  Requires: the user has set a digest function
-// (Simulation::digest()).
+// Builds the model.  `setup` must outlive it.  Requires: the user has set the function that returns
+// the state of the state machine (Simulation::digest()).
 explore::Model model_of(const Setup& setup);
 
 // Returns the coverage statistics of the search so far, such as which calls have succeeded.

@@ -1,25 +1,29 @@
 #pragma once
 
 // Creates the nodes on which the model checker explores a user's state machine.  Each node is a
-// production Node with a Host that runs the state machine.
+// production Node (one member of the log) with a Host (protocol/host.h) that runs the state
+// machine.
 //
 // The checker merges states with equal hashes, which is sound only if they behave the same in
 // future.  A member's future behaviour depends on four things, all of which are hashed:
 //
-//   * the Node, which is hashed as in any search of the log (ADR 0009);
-//   * the disk: the log's records, the folder with its unsynced changes, and the waiting jobs;
-//   * the state machine object and everything it points to, which the user's digest covers;
-//   * the stacks of the state machine's fibers, for which hashes called trails stand (see below).
+//   * the Node (see docs/internals/adr/0009-names-of-states.md);
+//   * the disk: the log's records, the state machine's files with their unsynced changes, and the
+//     disk jobs (asynchronous disk operations) that are waiting;
+//   * the state machine object and everything it points to, which the user's function
+//     Simulation::digest() returns as a string, the digest;
+//   * the stacks of the state machine's fibers, each represented by a hash called a trail.
 //
 // A trail (tools/testing/machines/explore/trails.h) hashes the inputs of a fiber each time the
-// fiber runs: the digest, the clock, the bounds of the log, the member's status and term, the
-// current coordinator, the results of disk jobs, and the outcomes, positions and entries that calls
-// of the log returned.  So the checker makes two assumptions.  First, the digest omits nothing.
-// Second, no local variable holds any other data of the Node across a wait, such as the reason for
-// a failure or a record from Node::image(). Setup::audit looks for violations of both assumptions.
+// fiber runs.  The inputs are the digest, the clock, the log's first and last positions, the
+// member's status and term, the current coordinator (leader), the results of disk jobs, and the
+// results of calls to the log.  So the checker makes two assumptions.  First, the digest omits
+// nothing.  Second, no local variable holds any other data of the Node across a wait, such as the
+// reason for a failure or a record from Node::image().  With Setup::audit, the checker looks for
+// violations of both assumptions.
 //
-// The rest of a global state consists of the frames in flight, the remaining budget and the
-// oracle's memory (oracle.h).
+// The rest of a global state consists of the messages in flight, the number of operations and
+// faults that may still happen, and the data that the property checks keep (oracle.h).
 
 #include <cstdint>
 #include <functional>
@@ -37,12 +41,13 @@
 
 namespace holdfast::testing::checker {
 
-// Returns the checker's settings for this setup.  Disk jobs complete within the step that submits
-// them, unless the member's PortGate queues them (tools/testing/machines/explore/port_gate.h).
+// Returns the checker's settings for this setup.  Disk jobs complete within the step (one run of an
+// event handler) that submits them, unless the member's PortGate queues them
+// (tools/testing/machines/explore/port_gate.h).
 explore::ExecutionOptions terms_of(const Setup& setup);
 
 // The maximum number of different folder states that one power failure may leave.  A state machine
-// that exceeds it is reported as not modelled.
+// that exceeds it gets a report that the checker cannot model its behaviour.
 constexpr std::size_t kSurvivorsMax = 48;
 
 class NodeFactory final : public explore::NodeFactory {
@@ -63,9 +68,10 @@ class NodeFactory final : public explore::NodeFactory {
 
   std::string name_of(std::uint8_t kind) const override { return setup_.name_of(kind); }
 
-  // Returns a live instance of the state machine with the member, role and digest for which
-  // Report::kInstance reported the hash `name`.  Invariants need this, because they examine the
-  // instances of all members at once.  Must not be called during a step.
+  // Returns a live instance of the state machine whose member, role (coordinator or not) and digest
+  // have the hash `name`.  The hash comes from a Report::kInstance event (reports.h).  The user's
+  // invariants need live instances, because they examine those of all members at once.  Must not be
+  // called during a step.
   const testing::Instance& instance(const StateName& name) const;
 
  private:

@@ -1,13 +1,18 @@
 #pragma once
 
-// The oracle with which the model checker decides whether a user's state machine behaves correctly.
-// It applies the user's checks and invariants, and Simulation::standbys_agree().  It also applies
-// holdfast's oracle for the log to votes, learned values, truncations and reads.
+// The oracle (the property checker) with which the model checker decides whether a user's state
+// machine behaves correctly.  It applies the user's checks and invariants, and
+// Simulation::standbys_agree().  It also applies LogOracle, which checks the replicated log's
+// votes, chosen values, truncations and reads.
 //
-// The verdicts depend only on the oracle's memory, which is part of every state and holds:
+// The verdicts depend only on the oracle's memory, the data that it keeps between steps (runs of an
+// event handler).  The memory is part of every state of the search.  Below, an instance is the
+// state machine's object on one member, and its digest is the result of the user's function
+// Simulation::digest().  The memory holds:
 //
-//   * The history of calls, with their order but without times.  Calls that start with no answer
-//     between them are ordered by call number, and so are answers with no start between them.
+//   * The history of calls, with their order but without times.  If no answer arrives between the
+//     starts of two calls, the starts are ordered by call number.  Likewise, if no call starts
+//     between two answers, the answers are ordered by call number.
 //     Clients could have observed this history, since requests and answers take time, and it
 //     preserves which calls ended before which others began.  For a retried write, only the answer
 //     to the last attempt counts; earlier answers are treated as lost.

@@ -1,16 +1,17 @@
 #pragma once
 
 // A layer between a member and the model checker's network, disk and tracer.  It gives the checker
-// two more kinds of places at which to insert events.
+// two more kinds of places at which to insert events.  Below, a step is one run of an event
+// handler, a disk job is an asynchronous disk operation, and a frame is a network message.
 //
-// Crash points (Host::moment()).  The checker can crash a member before each disk job of a step, so
-// a crash point is turned into an empty disk job.  The member's code keeps running, as it does in
-// production, but its later frames, trace events and jobs are queued here until the empty job has
-// completed.  If the member crashes there, nothing that it did after the crash point has any
-// effect.
+// Crash points, which a user's state machine marks by calling Host::moment().  The checker can
+// crash a member before each disk job of a step, so a crash point is turned into an empty disk job.
+// The member's code keeps running, as it does in production, but its later frames, trace events and
+// jobs are queued here until the empty job has completed.  If the member crashes there, nothing
+// that it did after the crash point has any effect.
 //
-// Bulk jobs (the disk jobs other than the log's commits).  They can be queued here in order, until
-// an operation of the checker releases the oldest one.
+// Bulk jobs (the disk jobs other than the log's durable writes).  They can be queued here in order,
+// until an operation of the checker releases the oldest one.
 
 #include <cstddef>
 #include <deque>
@@ -30,7 +31,8 @@ class PortGate final : public Network, public Disk, public Tracer {
 
     // Called as soon as the member records a trace event, even if the event is then queued.
     virtual void on_record(EventKind kind, std::initializer_list<std::uint64_t> words) = 0;
-    // Returns a hash of all data that a job which is being submitted could have captured.
+    // Returns a hash that identifies the job which is being submitted.  It covers all data that the
+    // job's closure could have captured.
     virtual StateName name_job() = 0;
     // Runs a bulk job and then its completion callback.
     virtual void finish_bulk(const Job& job, const Done& done) = 0;
@@ -64,8 +66,8 @@ class PortGate final : public Network, public Disk, public Tracer {
   // Discards the queued bulk jobs.  Called when the member has stopped.
   void drop_held();
 
-  // Returns true if jobs that were passed to the checker in its current step have not completed
-  // yet.
+  // Returns true if a disk job that this object passed on to the checker's disk, during the
+  // checker's current event, has not completed yet.
   bool is_busy() const { return jobs_ > 0; }
 
   std::size_t jobs_in_step() const { return jobs_in_step_; }
@@ -73,7 +75,7 @@ class PortGate final : public Network, public Disk, public Tracer {
   // Must be called after each step of the member.
   void end_step();
 
-  // Hashes the queued jobs.  Call this only between steps of the checker.
+  // Hashes the queued jobs.  Call this only between two events of the checker.
   void add_state(StateHash& hash) const;
 
  private:

@@ -1,12 +1,13 @@
 #pragma once
 
 // The trace events that a member with a user's state machine records under the model checker, in
-// addition to the events of the log.  The oracle and the timeline of a failure are built from them.
-// Each line below gives the kind of event, its numeric words in braces, and its text:
+// addition to the events of the log.  The property checks (oracle.h) and the printed description of
+// a failure use these events.  Each line below gives the kind of event, its numeric arguments
+// (words) in braces, and its text:
 //
-//   kAsked     {call number, attempt}
+//   kAsked     {call number, attempt}: a client's call has started
 //   kAnswered  {call number, attempt, outcome}, the call's output
-//   kMoment    {0}, the name of the crash point
+//   kMoment    {0}, the name of a crash point, which the state machine marks with Host::moment()
 //   kNoted     {a value of Report, further words as listed below}
 
 #include <cstdint>
@@ -24,14 +25,17 @@ enum class Report : std::uint8_t {
   // {call number}: the user's function for this call has replaced the call's input, and the text is
   // the new input.
   kInput,
-  kFiles,  // The text says what a disk job did to the files.
+  kFiles,  // The text says what a disk job (an asynchronous disk operation) did to the files.
   kFound,  // The text says what the files contain at a boot.
-  // kBusy is recorded when a step submits its first disk job, and kIdle when all its jobs have
-  // completed.  A step with kBusy but without kIdle ended in a crash.
+  // kBusy is recorded when a step (one run of an event handler) submits its first disk job, and
+  // kIdle when all its jobs have completed.  A step with kBusy but without kIdle ended in a crash.
   kBusy,
   kIdle,
-  kApplied,  // {Applied::next}, with Applied::state as the text.  Recorded when either changes.
-  // {two words of the instance's hash}.  Recorded at the end of a step in which the hash changed.
+  // {the first log position that the state machine has not applied}, with the machine's state as
+  // the text.  Recorded when either changes.
+  kApplied,
+  // {two words that form a hash of the state machine on this member}.  Recorded at the end of a
+  // step in which the hash changed.
   kInstance,
   kWrong,  // The text describes a violation.
 };
@@ -40,8 +44,8 @@ inline bool is_report(const explore::Seen& seen, Report report) {
   return seen.kind == EventKind::kNoted && seen.words[0] == static_cast<std::uint64_t>(report);
 }
 
-// The prefix of a violation that is not a bug in the state machine, but an action that the checker
-// does not model.
+// The prefix of a violation's text if the violation is not a bug in the state machine, but an
+// action that the checker does not model.
 constexpr std::string_view kUnmodelled = "unmodelled: ";
 
 // Returns `bytes` in double quotes, escaped, and shortened if they are long.

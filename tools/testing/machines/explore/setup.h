@@ -1,7 +1,7 @@
 #pragma once
 
 // The configuration of a model checker's search of a user's state machine: the members, the calls,
-// and the budget of events.
+// and the budget, which limits how often each kind of event may happen.
 
 #include <cstddef>
 #include <cstdint>
@@ -18,8 +18,8 @@ namespace holdfast::testing::checker {
 // The kinds of operations that the checker can perform on a member.  kFirstCall + i stands for
 // Setup::calls[i].
 constexpr std::uint8_t kElect = 0;
-// Retries a write.  The n-th retry repeats the n-th write, wrapping around after the last write.  A
-// retry may also happen before the original attempt.
+// Retries a write.  The n-th retry repeats the n-th write, wrapping around after the last write.
+// The retry may reach a member before the original attempt does.
 constexpr std::uint8_t kRetry = 1;
 // Completes the oldest bulk job of the member's disk (see Setup::slow_files).  The budget does not
 // limit this operation.
@@ -34,8 +34,8 @@ struct KeyedCall {
   std::size_t index = 0;
   // The key; empty for a call with Role::kOther.
   std::string key;
-  // The name in budgets and schedules: "append" for the first key, and "append:b" for another key
-  // "b".
+  // The name of this call in the flag --budget and in saved sequences of events.  For a call
+  // `append`, it is "append" for the first key, and "append:b" for another key "b".
   std::string name;
 };
 
@@ -48,31 +48,32 @@ struct Setup {
   // elected.  Then member 1 receives these calls, each after all activity from the previous one has
   // ended.
   std::vector<std::uint8_t> script = {};
-  // The budget of operations and faults for the search, not counting the script.
+  // The budget of operations and faults for the search, not counting the calls in `script`.
   explore::Bounds bounds = {.budget = {}, .links = explore::Links::kConnections, .where = {}};
-  // If true, the completion of each bulk job is a separate event.  Bulk jobs are the operations on
-  // the state machine's files, and the reads and deletions of the log.  If false, a bulk job
-  // completes in the step that submits it, as the log's commits always do.
+  // If true, the completion of each bulk job is a separate event.  Bulk jobs are the asynchronous
+  // disk operations on the state machine's files, and the reads and deletions of the log.  If
+  // false, a bulk job completes within the event that submits it, as the log's writes always do.
   bool slow_files = true;
   // The number of offsets at which a power failure may cut a write short.
   std::size_t tears = 1;
-  // If true, the checker assumes that the digest also determines the local variables of the state
-  // machine's fibers (tools/testing/machines/explore/trails.h).
+  // If true, the checker assumes that the result of the user's function Simulation::digest() also
+  // determines the local variables of the state machine's fibers
+  // (tools/testing/machines/explore/trails.h).
   bool trusts_digest = false;
-  // The seed for Call::draw().  Without a seed, a call that uses draw() is reported as not
-  // modelled.
+  // The seed for Call::draw().  Without a seed, a call that uses draw() is reported as behaviour
+  // that the checker cannot model.
   std::optional<std::uint64_t> seed = {};
-  // If true, the checker verifies that the histories which it merges into one state really behave
-  // the same.
+  // If true, the checker verifies that two sequences of events which lead to the same state hash
+  // really lead to the same behaviour.
   bool audit = false;
 
   // Returns `bounds` plus the budget for the first election and the script, and an unlimited budget
   // for kJob.
   explore::Bounds whole_bounds() const;
 
-  // Returns the call number for an operation.  Calls are numbered from 1, one kind after the other,
-  // regardless of the order in which they happen.  Requires: the operation is a call, or it is
-  // kRetry and the budget has a write.
+  // Returns the call number for an operation.  Calls are numbered from 1, first all calls of one
+  // kind and then those of the next kind, regardless of the order in which they happen.  Requires:
+  // the operation is a call, or it is kRetry and the budget has a write.
   std::uint64_t number_of(explore::Operation operation) const;
 
   // For the call with this number, place_of() returns its index in `calls`, and call_of() returns

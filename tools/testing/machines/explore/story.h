@@ -1,7 +1,7 @@
 #pragma once
 
-// Describes a schedule of the model checker in terms of the user's state machine: calls and their
-// results, elections, file operations and crashes.  Network frames are omitted.
+// Describes a sequence of the model checker's events in terms of the user's state machine: calls
+// and their results, elections, file operations and crashes.  Network messages are omitted.
 
 #include <cstddef>
 #include <string>

@@ -4,12 +4,14 @@
 // which the model checker cannot read.
 //
 // The scheduler hashes a fiber by everything that the fiber could see in each of its turns (a turn
-// lasts from one wait to the next).  It resets that hash at a NotedWait, because holdfast's
-// functions declare their local variables there (ADR 0009).  The user's functions do not declare
-// theirs, and they call holdfast's functions.  So each of the user's fibers also has a trail, a
-// hash that is never reset.  The trail covers where the fiber started, what it could see in each
-// turn, and what its calls returned, which together determine its stack.  A fiber and its ancestors
-// may use each other's local variables, so their trails also include each other's turns.
+// lasts from one wait to the next).  holdfast's own functions can instead list their local
+// variables for hashing, and then wait under a NotedWait object, which makes the scheduler discard
+// the hash of earlier turns (docs/internals/adr/0009-names-of-states.md).  A user's function that
+// calls such a function has not listed its own variables, so they would be missing from the hash.
+// So each of the user's fibers also has a trail, a hash that is never reset.  The trail covers
+// where the fiber started, what it could see in each turn, and what its calls returned, which
+// together determine its stack.  A fiber and its ancestors (the fibers that spawned it) may use
+// each other's local variables, so their trails also include each other's turns.
 
 #include <cstdint>
 #include <functional>
@@ -27,18 +29,20 @@ class Trails {
   // If `only_beginnings` is true, a trail covers only where its fiber started.
   explicit Trails(bool only_beginnings) : only_beginnings_(only_beginnings) {}
 
-  // Must be called first.  Requires: scheduler.watched() is true, and the scheduler has no fibers.
+  // Must be called first.  Requires: state hashing is on (scheduler.watched()), and the scheduler
+  // has no fibers.
   void start(Scheduler& scheduler);
 
   // Calls `spawn`, and gives a trail to each fiber that it spawns and later to their descendants.
   // `origin` is the hash of the data with which these fibers start.  Must not be called on a fiber.
   void adopt(const StateName& origin, const std::function<void()>& spawn);
 
-  // Call this whenever the scheduler hashes the state around a fiber.  If a turn of one of the
-  // user's fibers is starting, `view` is called for the hash of what that fiber can see.
+  // Call this whenever the scheduler hashes the state outside a fiber that the fiber can see.  If a
+  // turn of one of the user's fibers is starting, `view` is called for the hash of what that fiber
+  // can see.
   void on_surroundings(const std::function<StateName()>& view);
 
-  // Adds the hash of a call's result to the trail of the running fiber.
+  // Adds the hash of the result of a call into holdfast to the trail of the running fiber.
   void on_result(const StateName& result);
 
   // Returns the trail of the running fiber, or a zero hash if that fiber has no trail.
@@ -58,8 +62,8 @@ class Trails {
   void end_turn();
 
   const bool only_beginnings_;
-  // An idle fiber that is older than all of the user's fibers.  They are found by following the
-  // scheduler's list from this one.
+  // An idle fiber that is older than all of the user's fibers.  The user's fibers are found by
+  // following the scheduler's list from this one.
   std::weak_ptr<internal::FiberState> anchor_;
   std::vector<std::shared_ptr<Trail>> trails_;
   // The trail of the fiber that is running or ran last, and its hash before that turn.
