@@ -1,12 +1,12 @@
 #pragma once
 
-// Implements `replay --break-at EVENT`, which stops the run in a debugger at the code that records
-// the given event.  The stacks of all fibers of the node can then be inspected.
+// Implements `replay --break-at EVENT`, which stops a simulated run in a debugger at the code that
+// records the given event.  The stacks of all fibers of the node can then be inspected.
 //
-// The program starts gdb on itself with the same command line.  Under the debugger, it plays the
-// run in its own process instead of a worker, and calls holdfast_sim_break() at the event.  gdb
-// loads the script tools/holdfast-sim/explain/in_gdb.py, which sets a breakpoint on that function
-// and can show the stacks of suspended fibers.
+// The program starts gdb on itself with the same command line.  Under the debugger, the program
+// executes the run itself instead of in a worker process, and calls holdfast_sim_break() at the
+// event.  gdb loads the script tools/holdfast-sim/explain/in_gdb.py, which sets a breakpoint on
+// that function and can show the stacks of suspended fibers.
 
 #include <cstdint>
 #include <string>
@@ -16,7 +16,8 @@
 
 namespace holdfast::tools {
 
-// An observer that stops this process in its debugger at the protocol event with a given number.
+// An observer that stops this process in its debugger at the protocol event
+// (protocol/model/events.h) with a given number.
 class BreakPoint final : public EventWatcher {
  public:
   explicit BreakPoint(std::uint64_t event) : event_(event) {}

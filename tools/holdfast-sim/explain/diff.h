@@ -9,7 +9,8 @@
 namespace holdfast::tools {
 
 struct DiffCommand {
-  // The two runs.  Each is a seed or the path of a plan file.
+  // The two runs.  Each is a seed or the path of a plan file, which stores a plan: the settings,
+  // faults and operations of one run.
   std::string first;
   std::string second;
   // Determines how the plan of a seed is generated.  Not used for plan files.
@@ -19,8 +20,8 @@ struct DiffCommand {
   bool ignore_times = false;
 };
 
-// Plays both runs and prints the first protocol event in which they differ.  Returns the exit code:
-// 0 if the runs are the same, 1 if they differ.
+// Executes both runs and prints the first protocol event (protocol/model/events.h) in which they
+// differ.  Returns the exit code: 0 if the runs are the same, 1 if they differ.
 int diff_command(const DiffCommand& command);
 
 }  // namespace holdfast::tools

@@ -1,8 +1,9 @@
 #pragma once
 
-// Explains a shrunk failing run: which of its parts the failure needs, and after which event the
-// failure became inevitable.  To find out, it replays the run many times, with one part removed or
-// with new random decisions from some point on.
+// Explains a failing simulated run that has already been minimised: which parts of its plan (its
+// settings, faults and operations) the failure needs, and after which event the failure became
+// inevitable.  To find out, it replays the run many times, with one part removed or with new random
+// decisions from some point on.
 
 #include <string>
 
@@ -12,8 +13,8 @@
 
 namespace holdfast::tools {
 
-// Returns the explanation as text.  Findings for which the time budget of `plan_runner` did not
-// suffice are omitted.  Requires: `plan` fails with the failure `name`.
+// Returns the explanation as text.  If `plan_runner` reaches its time limit, the unfinished parts
+// of the explanation are omitted.  Requires: `plan` fails with the failure `name`.
 std::string explain(const scenarios::RunPlan& plan,
                     const FailureName& name,
                     PlanRunner& plan_runner);

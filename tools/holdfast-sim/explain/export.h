@@ -1,6 +1,7 @@
 #pragma once
 
-// The command `export`, which turns a plan file into a regression test.
+// The command `export`, which turns a plan file into a regression test.  A plan file stores the
+// settings, faults and operations of one simulated run.
 
 #include <string>
 
@@ -17,7 +18,7 @@ struct ExportCommand {
   // The folder from which the regression tests load their plan files
   // (scenarios/tests/regress_test.cc).
   std::string folder = "scenarios/regress";
-  // The subjects of the program.
+  // The systems that this program tests.
   scenarios::Subjects subjects = {};
 };
 

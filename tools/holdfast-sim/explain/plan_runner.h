@@ -1,7 +1,8 @@
 #pragma once
 
-// Plays many plans in worker processes and reports which of them fail.  Shrinking, explaining and
-// comparing runs are built on this class.
+// Plays (simulates) many plans in worker processes and reports which of them fail.  A plan lists
+// the settings, faults and operations of one run.  The code that minimises, explains and compares
+// runs is built on this class.
 
 #include <cstdint>
 #include <functional>
@@ -18,15 +19,15 @@ class PlanRunner {
  public:
   struct Options {
     unsigned jobs = 1;
-    // If set, no further plan is tried after this much real time.
+    // The time budget.  If set, no further plan is tried after this much real time.
     std::optional<Duration> budget;
   };
 
   enum class Until : std::uint8_t {
-    // Stops each run at its first violation.
+    // Stops each run at its first violation of a property.
     kViolation,
-    // Plays each run to its end.  The record of a failed run also gets its trail (base/trail.h)
-    // and, in `telling`, its timeline (story.h).
+    // Plays each run to its end.  The SeedRecord of a failed run also gets a hash of each event
+    // (base/trail.h) and, in its field `telling`, a readable timeline (story.h).
     kEnd,
     // Like kViolation, and stores the trace in the record's `telling`, with one line per protocol
     // event.
@@ -54,7 +55,8 @@ class PlanRunner {
   // stopped() becomes true first.
   std::vector<SeedRecord> play_all(const std::vector<scenarios::RunPlan>& plans, Until until);
 
-  // Returns the first candidate that fails with the failure `name`, or nullopt if none was found.
+  // Returns the first of the candidate plans that fails with the failure `name`, or nullopt if none
+  // was found.
   std::optional<scenarios::ShrinkHit> first_failing(const scenarios::ShrinkCandidates& candidates,
                                                     const FailureName& name);
 

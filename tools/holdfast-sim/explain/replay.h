@@ -1,7 +1,7 @@
 #pragma once
 
-// The command `replay`, which plays one run again and can print its trace, draw it, or stop it at
-// an event.
+// The command `replay`, which plays (executes) one simulated run again and can print its trace,
+// draw it, or stop it at an event.
 
 #include <cstdint>
 #include <optional>
@@ -20,21 +20,22 @@ enum class Verbosity : std::uint8_t {
 };
 
 struct ReplayCommand {
-  // What to replay: a seed, or the path of a plan file, of a recording of holdfastd, or of a
-  // schedule of the model checker.
+  // What to replay: a seed or the path of a file.  The file may hold a plan (the settings, faults
+  // and operations of one run), a recording of a real holdfastd process, or a sequence of events
+  // that the model checker saved.
   std::string what;
   // Determines how the plan is generated if `what` is a seed.
   Choice choice;
   Verbosity verbosity = Verbosity::kResult;
   // Selects the lines of the trace.  The filter's `until` is replaced by the field `until` below.
   TraceFilter filter;
-  // If set, the run stops at the protocol event with this number, and the state of each node is
-  // printed.
+  // If set, the run stops at the protocol event (protocol/model/events.h) with this number, and the
+  // state of each node is printed.
   std::optional<std::uint64_t> until;
   // If set, the run stops in a debugger at the protocol event with this number.
   std::optional<std::uint64_t> break_at;
-  // Optional paths.  All world events are written to the file `save_events`, and are compared with
-  // those in the file `compare_events`.
+  // Optional paths.  All events of the simulator's queue, such as deliveries and timers, are
+  // written to the file `save_events`, and are compared with those in the file `compare_events`.
   std::string save_events;
   std::string compare_events;
   // Optional paths for visualisations of the run (tools/holdfast-sim/picture/picture.h), and the

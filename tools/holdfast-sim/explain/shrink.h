@@ -1,7 +1,8 @@
 #pragma once
 
 // The command `shrink`, which reduces a failing run to the smallest run that still fails in the
-// same way.  The algorithm is in scenarios/plan/shrink.h.
+// same way.  It works on the run's plan, which lists its settings, faults and operations and can be
+// saved in a plan file.  The algorithm is in scenarios/plan/shrink.h.
 
 #include <cstdint>
 #include <functional>
@@ -39,21 +40,21 @@ struct Shrunk {
   FailureName name;
   PlanSize before;
   PlanSize after;
-  // The result of playing the shrunk plan to its end.
+  // The result of running the shrunk plan to its end.
   SeedRecord record;
-  // The timeline of the shrunk run up to its failure (story.h).  Empty if the run has too many
-  // events to read.
+  // The readable list of events (timeline) of the shrunk run up to its failure (story.h).  Empty if
+  // the run has too many events to read.
   std::string events;
   // Says which parts of the plan the failure needs, and when it became inevitable (explain.h).
   std::string explanation;
   std::uint64_t runs = 0;
   std::int64_t real_ns = 0;
-  // True if shrinking ran to completion, and false if the time budget or Ctrl-C ended it.
+  // True if shrinking ran to completion, and false if ShrinkOptions::budget or Ctrl-C ended it.
   bool complete = false;
 };
 
-// Shrinks `plan`, playing the candidates in worker processes.  Returns an error message if the plan
-// does not fail or the user interrupts.
+// Shrinks `plan`, running smaller variants of it in worker processes.  Returns an error message if
+// the plan does not fail or the user interrupts.
 tl::expected<Shrunk, std::string> shrink(const scenarios::RunPlan& plan,
                                          const ShrinkOptions& options);
 

@@ -1,8 +1,8 @@
 #pragma once
 
-// A campaign plays many seeds in worker processes and adds up the results in the order of the
-// seeds.  The commands `run`, `soak` and `sweep` each play a campaign.  They differ in which seeds
-// they choose and in where they write the summary.
+// A campaign plays many seeds (runs one simulation for each) in worker processes and adds up the
+// results in the order of the seeds.  The commands `run`, `soak` and `sweep` each play a campaign.
+// They differ in which seeds they choose and in where they write the summary.
 
 #include <cstdint>
 #include <functional>
@@ -38,7 +38,8 @@ struct Campaign {
   // The number of worker processes.
   unsigned jobs = 1;
   Repeats repeats = Repeats::kSome;
-  // The campaign ends after this number of failed seeds, not counting quarantined failures.
+  // The campaign ends after this number of failed seeds, not counting failures that `excuse`
+  // tolerates.
   std::uint64_t failures_max = 10;
   // The maximum number of failures of one class (FailureClass) that are printed and saved.  Further
   // failures of that class are only counted.
@@ -53,13 +54,14 @@ struct Campaign {
   // save it.  If it returns false, no further seed is started.
   std::function<bool(const CampaignResult&)> keep;
   Duration keep_every = Duration::seconds(30);
-  // Optional.  Receives the result of every run, and may skip seeds to steer toward coverage
-  // points.  With a guide, `seeds.count` is the number of runs rather than the length of the range
-  // of seeds.
+  // Optional.  Receives the result of every run, and may skip seeds to steer toward coverage points
+  // (markers on rare paths of the code).  With a guide, `seeds.count` is the number of runs rather
+  // than the length of the range of seeds.
   Guide* guide = nullptr;
   // Optional.  Records which kinds of faults were injected.
   FaultCoverage* strikes = nullptr;
-  // The folder into which the plan files of failures are written.
+  // The folder into which the plan files of failures are written.  A plan file stores the settings,
+  // faults and operations of one run, so that the run can be replayed.
   std::string out = "holdfast-failures";
   // The name under which this program was started, quoted for the shell.
   std::string program = "holdfast-sim";
@@ -88,8 +90,8 @@ void print_banner(const Campaign& campaign, std::string_view seeds);
 // Returns the name of the plan file for a seed, such as "swarm-17.plan".
 std::string plan_file_name(const Choice& choice, std::uint64_t seed);
 
-// Shrinks a failure that has a plan file, and writes the shrunk plan file beside the original.  An
-// error message says why no shrunk plan file was written.
+// Shrinks (minimises) a failure that has a plan file, and writes the shrunk plan file beside the
+// original.  An error message says why no shrunk plan file was written.
 tl::expected<Shrunk, std::string> shrink_failure(FailedSeed& failed,
                                                  const Choice& choice,
                                                  const ShrinkOptions& options);

@@ -1,6 +1,7 @@
 #pragma once
 
-// Calendar dates for the ledger of `soak` and for the expiry of quarantine entries.
+// Calendar dates, for the records that the command `soak` keeps of its runs (ledger.h) and for the
+// expiry of entries in the list of tolerated failures (quarantine.h).
 
 #include <string>
 #include <string_view>

@@ -1,8 +1,8 @@
 #pragma once
 
-// Checks that every kind of fault is really injected (`--gate-faults`).  Coverage points cannot
-// show this: most code paths have several causes, so all points may still be reached after one kind
-// of fault has stopped working.
+// Checks that every kind of fault is really injected (`--gate-faults`).  Code coverage cannot show
+// this: most code paths have several causes, so all paths may still be reached after one kind of
+// fault has stopped working.
 
 #include <map>
 #include <string>
@@ -13,10 +13,13 @@
 
 namespace holdfast::tools {
 
-// Observes runs, and records which categories of faults were planned and which of them took effect
-// at least once.  A fault belongs to up to three categories: its kind (such as "crash_torn"), its
-// class together with the role that it targets (such as "crashes aimed at recovering"), and
-// "crashes within a step".
+// Observes simulated runs, and records which categories of faults were scheduled and which of them
+// took effect at least once.  A fault belongs to up to three categories:
+//
+//   * its kind, such as "crash_torn";
+//   * its group of kinds and the role of the member that it targets, such as "crashes aimed at
+//     recovering";
+//   * "crashes within a step", if it is a crash in the middle of an event handler.
 class FaultCoverage final : public sim::Observer {
  public:
   void on_event(const sim::TraceEvent&) override {}
@@ -33,16 +36,16 @@ class FaultCoverage final : public sim::Observer {
   std::string take();
   void add(const std::string& taken);
 
-  // Lists the categories that were planned but never took effect, one per line, or returns an empty
-  // string if there are none.  For the scenario `swarm`, also lists the categories that were never
-  // planned.
+  // Lists the categories that were scheduled but never took effect, one per line, or returns an
+  // empty string if there are none.  For the scenario (simulated setup) named `swarm`, which draws
+  // from all kinds of faults, also lists the categories that were never scheduled.
   std::string missed(const scenarios::Scenario& scenario, sim::Profile profile) const;
 
  private:
   void note(const sim::Fault& fault, bool struck);
 
   std::map<std::string, bool> struck_;
-  // The crash faults that have begun, but whose member has not gone down yet.
+  // The crash faults that have been triggered, but whose member has not gone down yet.
   std::map<NodeId, sim::Fault> armed_;
 };
 

@@ -1,12 +1,14 @@
 #pragma once
 
-// Steers a campaign (campaign.h) toward coverage points by choosing among seeds.  For a steered
-// run, the guide looks at several consecutive seeds, plays the one that earlier runs suggest is
-// most likely to reach the points, and skips the others.  The run itself is not altered, so its
+// Steers a campaign (a series of simulated runs, campaign.h) toward coverage points (markers on
+// rare paths of the code) by choosing among seeds.  For a steered run, the guide looks at several
+// consecutive seeds, and predicts from earlier runs which of them is most likely to reach the
+// points.  It plays (runs) that seed and skips the others.  The run itself is not altered, so its
 // seed replays it.
 //
-// The guide learns only between batches of runs, called stretches, and then from all runs before.
-// The chosen seeds therefore do not depend on the number of workers.
+// The guide learns only between batches of runs, called stretches, and it then uses the results of
+// the completed batches.  The chosen seeds therefore do not depend on the number of worker
+// processes.
 
 #include <cstdint>
 #include <deque>
@@ -25,8 +27,8 @@ struct SteeringGoal {
   Targets targets;
   // The number of runs at the start that are not steered, and serve only as training data.
   std::uint64_t learning = 0;
-  // One in every `one_in` runs is steered.  The training runs count too, so after them every run is
-  // steered until this share is reached.
+  // One in every `one_in` runs is steered.  The share is measured over all runs, including the
+  // training runs.  So after the training, every run is steered until the share is reached.
   std::uint64_t one_in = 1;
   // If true, a target is dropped as soon as one run has reached it.
   bool once = false;
@@ -57,8 +59,8 @@ class Guide {
   // `first`.
   std::uint64_t first_seed_of(std::uint64_t run, std::uint64_t first) const;
 
-  // Returns the seed to play for run number `run`.  For a steered run, this generates the plans of
-  // all candidate seeds.
+  // Returns the seed to play for run number `run`.  For a steered run, this generates the plans
+  // (settings, faults and operations) of all candidate seeds.
   std::uint64_t seed_of(std::uint64_t run, std::uint64_t first) const;
 
   // Records the result of a run.  Must be called for every run, in order.
@@ -67,7 +69,7 @@ class Guide {
   // Returns how many of the runs recorded since set() were steered.
   std::uint64_t steered() const { return course_.steered(runs_); }
 
-  // Returns a line for the report, such as "800 seeds were steered toward kFillNop: ...".
+  // Returns a line for the report, such as "800 seeds were steered toward POINT: ...".
   std::string summary() const;
 
  private:

@@ -1,8 +1,8 @@
 #pragma once
 
-// The ledger of the command `soak` records which seeds were played for each source hash, and with
-// what result.  It is a Markdown file that people can read and that `soak` extends.  In this
-// header, `core` is the source hash.
+// The ledger is a Markdown file in which the command `soak` records which seeds it has played
+// (simulated), and with what result.  The records are kept per source hash, which is the hash of
+// the sources that determine a simulated run.  In this header, `core` is the source hash.
 
 #include <cstdint>
 #include <map>
@@ -16,9 +16,9 @@
 
 namespace holdfast::tools {
 
-// One row of the ledger: the seeds `first` to `first` + `seeds` - 1.  If the runs were steered
-// (guide.h), each of them is instead one seed out of a group of `among` consecutive seeds, and the
-// groups start at `first`.
+// One row of the ledger: the seeds `first` to `first` + `seeds` - 1.  If the seeds were selected to
+// reach rare code (guide.h), the row instead covers `seeds` groups of `among` consecutive seeds,
+// starting at `first`.  One seed of each group was played.
 struct SoakRange {
   // The date in UTC, such as "2026-11-22".
   std::string date;
@@ -37,8 +37,8 @@ struct SoakRange {
   bool operator==(const SoakRange&) const = default;
 };
 
-// The sum of the ranges that have the same source hash, scenario and profile.  Ranges with
-// different source hashes are never added together.
+// The sum of the ranges that have the same source hash, scenario (simulated setup) and profile
+// (limits on simultaneous faults).  Ranges with different source hashes are never added together.
 struct SoakTotal {
   std::uint64_t ranges = 0;
   std::uint64_t seeds = 0;
@@ -65,8 +65,9 @@ class Ledger {
 
   SoakTotal total(const SoakRange& like) const;
 
-  // Returns the seed after the last one that is covered by a range with the same source hash,
-  // scenario and profile as `like`.  If there is no such range, returns first_seed_of(like.core).
+  // Looks at the ranges with the same source hash, scenario and profile as `like`, and returns the
+  // seed after the last one that they cover.  If there is no such range, returns
+  // first_seed_of(like.core).
   std::uint64_t next_seed(const SoakRange& like) const;
 
   // Returns the first seed for a source hash.  Each source hash gets a block of a billion seeds, so

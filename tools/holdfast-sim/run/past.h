@@ -1,7 +1,8 @@
 #pragma once
 
-// Loads and replays the plan files of past failures.  The command `run` plays these files before
-// any seeds.
+// Loads and replays the plan files of past failures.  A plan file stores the settings, faults and
+// operations of one simulated run.  The command `run` plays (replays) these files before it starts
+// its random runs.
 
 #include <functional>
 #include <optional>
@@ -27,7 +28,8 @@ struct PastPlanFile {
 struct PastRun {
   PastPlanFile capsule;
   SeedRecord record;
-  // If not empty, the failure is quarantined and this text gives the reason (quarantine.h).
+  // If not empty, the failure is quarantined (known and tolerated), and this text gives the reason
+  // (quarantine.h).
   std::string quarantined;
 };
 

@@ -1,11 +1,12 @@
 #pragma once
 
-// A small regression model that predicts a score for a plan, trained on plans that were already
-// played.  guide.h uses it to pick the seeds that are most likely to reach given coverage points.
+// A small regression model that predicts a score for a plan (the settings, faults and operations of
+// one simulated run).  It is trained on plans that have already been run.  guide.h uses it to pick
+// the seeds that are most likely to reach given rare paths of the code.
 //
 // The model uses boosted decision stumps.  The score is a sum of rules such as "if the plan has
-// more than three wipes, add 100", and each rule is fitted to the error that the earlier rules
-// leave.  All arithmetic is in integers, so that every machine learns the same model.
+// more than three disk losses, add 100", and each rule is fitted to the error that the earlier
+// rules leave.  All arithmetic is in integers, so that every machine learns the same model.
 
 #include <cstddef>
 #include <cstdint>

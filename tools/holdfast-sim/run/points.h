@@ -1,7 +1,7 @@
 #pragma once
 
-// Reports the coverage points (protocol/model/points.h) that no run reached.  A coverage point
-// marks a path in the code, which is tested only if some run takes it.
+// Reports the coverage points (protocol/model/points.h) that no simulated run reached.  A coverage
+// point marks a path in the code, which is tested only if some run takes it.
 
 #include <cstdint>
 #include <string>
@@ -19,12 +19,12 @@ namespace holdfast::tools {
 // all of them were reached.
 std::string missed_points(const Counts& points);
 
-// Lists the unreached points, including rare ones, that `soak` must reach with this scenario.  The
-// default scenario must reach every point that is not assigned to another scenario.  A user's
-// simulation need not reach any.
+// Lists the unreached points, including rare ones, that the long-running command `soak` must reach
+// with this scenario (simulated setup).  The default scenario must reach every point that is not
+// assigned to another scenario.  The simulation of a user's own code need not reach any.
 std::string missed_points(const Counts& points, const scenarios::Scenario& scenario);
 
-// Returns the same points as the function above, as a set of targets for steering.
+// Returns the same points as the function above, as targets for the selection of seeds (guide.h).
 Targets points_to_reach(const Counts& points, const scenarios::Scenario& scenario);
 
 // Returns the number of seeds after which the scenario is expected to have reached all its points.
@@ -37,9 +37,9 @@ struct Unreached {
 };
 
 // Returns the points that no run reached.  A bug often makes a path unreachable, so the points that
-// are related to a failure come first: common ones before rare ones, and then by how closely their
-// code is tied to the violated property.  Returns an empty list for a single seed, because one run
-// misses most points anyway.
+// are related to a failure come first.  Among those, common points come before rare ones, and ties
+// are ordered by how closely their code is tied to the violated property.  Returns an empty list
+// for a single seed, because one run misses most points anyway.
 std::vector<Unreached> unreached_points(const Summary& account);
 
 // Returns one line for each unreached point that is related to a failure and is not rare.

@@ -6,10 +6,12 @@
 //   capsule NAME [until=DATE] [issue=REF] REASON...
 //   property SCENARIO PROPERTY [until=DATE] [issue=REF] REASON...
 //
-// A `capsule` entry names one plan file, either of a past failure or of a failing seed.  `property`
-// entries cover every run of the scenario that violates only properties with such an entry.  Each
-// entry needs a reason, and an expiry date or an issue or both.  After its expiry date, an entry
-// has no effect.  `#` begins a comment.
+// A `capsule` entry names one plan file, which stores the settings, faults and operations of one
+// simulated run.  The file may be kept from a past failure, or be the one that is written for a
+// failing seed.  A `property` entry names a scenario (a simulated setup) and a property.  A run of
+// that scenario is tolerated if every property that it violates has such an entry.  Each entry
+// needs a reason, and an expiry date or an issue or both.  After its expiry date, an entry has no
+// effect.  `#` begins a comment.
 
 #include <cstdint>
 #include <functional>
@@ -47,9 +49,9 @@ struct FailedRun {
   const SeedRecord& record;
 };
 
-// Everything that a command has played.  It is used to find entries that are no longer needed.
+// All runs that a command has executed.  It is used to find entries that are no longer needed.
 struct Played {
-  // The names of the plan files of past failures that were played.  If this set is empty, no past
+  // The names of the plan files of past failures that were replayed.  If this set is empty, no past
   // failures were requested, and unused `capsule` entries are not reported.
   std::set<std::string, std::less<>> capsules;
   // The number of runs of each scenario.

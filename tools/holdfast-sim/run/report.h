@@ -1,7 +1,7 @@
 #pragma once
 
-// Formats the results of many runs (a Summary) as text, JSON, JUnit XML, Markdown and GitHub
-// annotations.
+// Formats the results of many simulated runs (a Summary) as text, JSON, JUnit XML, Markdown and
+// GitHub annotations.
 
 #include <cstdint>
 #include <string>
@@ -16,15 +16,18 @@ namespace holdfast::tools {
 
 enum class Detail : std::uint8_t {
   kShort,  // About one screen of text.
-  kWhole,  // Adds a line for each kind of fault and for each coverage point that was not reached.
+  // Adds a line for each kind of fault, and for each coverage point (a marker on a rare path of the
+  // code) that was not reached.
+  kWhole,
 };
 
 // Returns the progress line that is shown while seeds run, such as "412 seeds, 206.0 seeds/s, ...".
 std::string progress_text(const Summary& account);
 
-// Returns the command line that replays a failure, from its plan file if it has one and otherwise
-// from its seed.  `program` is the name under which this program was started, and `choice` holds
-// the arguments that selected the scenario and its settings.
+// Returns the command line that replays a failure, from its plan file (the saved settings, faults
+// and operations of the run) if it has one, and otherwise from its seed.  `program` is the name
+// under which this program was started, and `choice` holds the arguments that selected the scenario
+// (the simulated setup) and its settings.
 std::string replay_line(const FailedSeed& failed,
                         std::string_view program,
                         std::string_view choice);
@@ -44,7 +47,8 @@ using Rows = std::vector<std::pair<std::string, std::string>>;
 
 std::string to_text(const Rows& rows);
 
-// Returns the counts of outcomes, such as "1,199 passed, 1 failed, 0 undecided".
+// Returns the counts of outcomes, such as "1,199 passed, 1 failed, 0 undecided".  An undecided run
+// neither passed nor failed, for example because it reached its limit of events.
 std::string outcome_text(const Summary& account);
 
 // Returns the statistics of the summary, except for the counts of seeds.  `real_time` is the label
@@ -70,14 +74,14 @@ struct Incident {
   std::string crash;
   // The check that failed, as FILE:LINE if it has a source location.
   std::string check;
-  // If not empty, the failure is quarantined (does not count) and this text gives the reason.
+  // If not empty, the failure is quarantined (known and tolerated), and this text gives the reason.
   std::string quarantined;
   // The command line that replays the run.
   std::string replay;
   // The run's violations, which make the JUnit test cases of their properties fail.
   std::vector<ViolationRecord> found;
-  // The impact of the violation (what a client could lose), and the timeline from
-  // FailedSeed::story.  Either may be empty.
+  // The impact of the violation (what a client could lose), and the readable list of the run's
+  // events from FailedSeed::story.  Either may be empty.
   std::string impact;
   std::string story;
 };
@@ -96,7 +100,7 @@ struct Notes {
 
 // The result of a command, from which every format except plain text is generated.
 struct Report {
-  // The title of the report, such as "holdfast-sim sweep wipes".
+  // The title of the report, which names the program and the scenario.
   std::string name;
   // The system under test; never null.  Each of its properties becomes a JUnit test case.
   const scenarios::Subject* subject = &scenarios::log_subject();

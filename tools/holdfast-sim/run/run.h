@@ -1,6 +1,7 @@
 #pragma once
 
-// The command `run`, which plays a range of seeds in the simulator and reports the results.
+// The command `run`, which plays a range of seeds (runs one simulation for each) and reports the
+// results.
 
 #include <cstdint>
 #include <span>
@@ -15,7 +16,8 @@ namespace holdfast::tools {
 
 struct RunCommand {
   Campaign campaign;
-  // Optional.  A folder of plan files that are played before the seeds.
+  // Optional.  A folder of plan files that are played before the seeds.  A plan file stores the
+  // settings, faults and operations of one run.
   std::string first;
   // Optional.  The path of a file that lists known failures (quarantine.h).
   std::string quarantine;
@@ -28,7 +30,8 @@ struct RunCommand {
   // If true, the command fails when some kind of fault was never injected
   // (tools/holdfast-sim/run/fault_coverage.h).
   bool gate_faults = false;
-  // The coverage points and source files toward which the choice of seeds is steered (guide.h).
+  // Names of coverage points and source files.  The command prefers seeds that are likely to reach
+  // them, which is called steering (guide.h).
   std::vector<std::string> toward;
   // Optional.  The path of a file that lists changed source files.  A fifth of the runs are steered
   // toward the coverage points in those files.
@@ -50,7 +53,7 @@ struct RunResult {
   const RunCommand& command;
   const CampaignResult& seeds;
   std::span<const PastRun> past;
-  // One message for each quarantine entry that should be removed.
+  // One message for each entry of the list of known failures that should be removed.
   std::vector<std::string> stale;
   // The guide that steered the choice of seeds, or null if there was no steering.
   const Guide* guide = nullptr;

@@ -1,6 +1,7 @@
 #pragma once
 
-// Describes which seeds a command of the simulator plays.
+// Describes which seeds a command of the simulator plays.  To play a seed is to execute the
+// simulated run that the seed determines.
 
 #include <cstdint>
 #include <optional>
@@ -18,8 +19,8 @@ struct SeedRange {
   bool operator==(const SeedRange&) const = default;
 };
 
-// Selects the seeds that a command plays: a range, or one shard of a range, without any seeds that
-// were already played.
+// Selects the seeds that a command plays: a range, or one shard (part) of a range, without any
+// seeds that were already played.
 struct Seeds {
   std::uint64_t first = 1;
   std::uint64_t count = 1;

@@ -1,7 +1,8 @@
 #pragma once
 
-// The combined results of many seeds.  `run` prints such a summary, `soak` adds it to its ledger,
-// `sweep` saves one for each shard, and `merge` adds up the shards' summaries.
+// The combined results of the simulated runs of many seeds.  The command `run` prints such a
+// summary, and `soak` adds it to its file of results (ledger.h).  `sweep` saves one for each shard
+// (part of a range of seeds), and `merge` adds up the shards' summaries.
 
 #include <compare>
 #include <cstdint>
@@ -27,11 +28,12 @@ std::uint64_t number_of(const Counts& counts, std::string_view name, std::uint64
 
 void add(Counts& sums, const Counts& more);
 
-// Groups failures that probably have the same cause, as far as that can be told without shrinking:
-// by the first violation, and by the kind of event that showed it.
+// Groups failures that probably have the same cause, as far as that can be told without shrinking
+// (minimising) the runs: by the first property violation, and by the kind of event at which it was
+// detected.
 struct FailureClass {
   FailureName name;
-  // Empty if no event showed the failure.
+  // Empty if the failure was not detected at an event.
   std::string event_kind;
 
   auto operator<=>(const FailureClass&) const = default;
@@ -41,12 +43,12 @@ struct FailureClass {
 FailureClass class_of(const SeedRecord& record);
 
 // Formats the class, for example as "agreement (safety), check properties/safety/agreement.cc:32,
-// on accepted".
+// on accepted".  Here "accepted" is the kind of event.
 std::string to_string(const FailureClass& failure);
 
-// Returns the sorted names of the kinds of faults in the plan, without duplicates.  For a shrunk
-// plan these are the faults that the failure needs, which helps to tell apart two bugs of the same
-// class.
+// Returns the sorted names of the kinds of faults in the plan (the settings, faults and operations
+// of one run), without duplicates.  For a shrunk plan these are the faults that the failure needs,
+// which helps to tell apart two bugs of the same class.
 std::vector<std::string> fault_set(const scenarios::RunPlan& plan);
 
 struct FailedSeed {
@@ -57,19 +59,20 @@ struct FailedSeed {
   std::uint64_t event = 0;
   std::string text;
   std::vector<std::string> faults;
-  // The paths of the run's plan file and of the shrunk plan file.  Each is empty if that file was
-  // not written.
+  // The paths of the run's plan file and of the shrunk plan file.  A plan file stores a plan for
+  // replay.  Each path is empty if that file was not written.
   std::string file;
   std::string small_file;
   // A readable timeline of the shrunk run.  If the run was not shrunk, the timeline of the calls to
   // a user's state machine, if any.
   std::string story;
 
-  // The remaining fields are not saved in a shard's file, so only the process that played the seed
-  // has them.
+  // The remaining fields are not saved in a shard's file, so only the process that ran the seed has
+  // them.
   SeedRecord record;
   std::optional<PlanSize> small;
-  // If not empty, the failure is quarantined and this text gives the reason (quarantine.h).
+  // If not empty, the failure is quarantined (known and tolerated), and this text gives the reason
+  // (quarantine.h).
   std::string quarantined;
 
   const std::string& smallest_file() const { return small_file.empty() ? file : small_file; }
@@ -98,15 +101,16 @@ struct Summary {
   std::uint64_t simulated_ns = 0;
   // The elapsed real time, summed over all processes that contributed a summary.
   std::uint64_t real_ns = 0;
-  // The sum of a hash of each run's seed and fingerprint.  As a sum, it does not depend on the
-  // order of the runs or on how they were divided among machines.
+  // The sum of a hash of each run's seed and fingerprint (the hash of all its events).  As a sum,
+  // it does not depend on the order of the runs or on how they were divided among machines.
   std::uint64_t digest = 0;
   // The fingerprint of the run if there was only one, otherwise a hash of all runs' fingerprints in
   // order.  It is not kept when summaries are saved or added up.
   std::uint64_t fingerprint = 0;
   Counts undecided_reasons;
-  // The counts of injected faults, and of planned faults that were skipped because of the fault
-  // budget or for lack of a target.  The counts of skipped faults are not saved by to_json().
+  // The counts of injected faults, and of planned faults that were skipped because too many faults
+  // were already active or because no node matched their target.  The counts of skipped faults are
+  // not saved by to_json().
   Counts faults;
   Counts faults_over_budget;
   Counts faults_without_target;

@@ -1,7 +1,8 @@
 #pragma once
 
-// Resolves the targets toward which the choice of seeds can be steered (guide.h).  A target is a
-// coverage point, and a source file stands for all coverage points in it.
+// Resolves the targets that the simulator can try to reach by its choice of seeds (guide.h).  A
+// target is a coverage point: a named marker on a path of the code (protocol/model/points.h).  A
+// source file stands for all coverage points in it.
 
 #include <set>
 #include <string>
@@ -18,8 +19,8 @@ using Targets = std::set<Point>;
 
 // Returns the coverage points of a source file, or an empty set if it has none.  `path` is relative
 // to the root of the source tree, or is any path that ends with such a path.  A header stands for
-// its .cc file.  A file that has no points itself because its callers record them, such as the
-// acceptor's, gets those points.
+// its .cc file.  Some files, such as the Paxos acceptor's, have no points because their callers
+// record them.  For such a file, the result is those points of the callers.
 Targets points_of_file(std::string_view path);
 
 // Resolves `name`, which is a coverage point or a source file.  A file's folder may be omitted:
