@@ -68,7 +68,7 @@ class JudgeSet {
   Steady* steady() { return steady_; }
 
   // Returns the judge for listeners, which are nodes that copy the log from another node without
-  // voting.  It limits how long listeners may copy from each other in a cycle.
+  // voting.  The judge limits how long listeners may copy from each other in a cycle.
   Feeds* feeds() { return feeds_; }
 
   // Returns the judge to which the simulation reports that a resource limit was exceeded.
@@ -96,8 +96,8 @@ class JudgeSet {
   std::vector<const PropertyInfo*> active_properties() const;
 
  private:
-  // State about truncated positions is discarded once per this many kBegin events, which report
-  // that the start of a node's log has moved.
+  // A kBegin event reports that a truncation has moved the start of a node's log.  After every
+  // kForgetEvery such events, the judges discard their state about truncated positions.
   static constexpr std::uint64_t kForgetEvery = 64;
 
   void forget();

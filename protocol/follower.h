@@ -77,8 +77,8 @@ class Follower {
   // The start of the log that the last kTruncated batch reported.  Cleared when seek() moves the
   // follower to that position or beyond.
   std::optional<Position> reported_begin_;
-  // The highest position that seek() has moved the follower back to.  If seek() moves back to this
-  // position or a lower one again, the caller is making no progress, so the following next() pauses
+  // The highest target of any seek() that moved backwards.  If another seek() moves back to this
+  // position or a lower one, the caller is making no progress, so the following next() pauses
   // first.
   std::optional<Position> rewound_to_;
   bool must_pause_ = false;

@@ -86,8 +86,9 @@ class Host {
   Host(const Host&) = delete;
   Host& operator=(const Host&) = delete;
 
-  // Call each of these from the callback of the same name in Node::Callbacks: when the log is open,
-  // when this member has become the coordinator, and when it has stopped being the coordinator.
+  // Call each of these from the callback of the same name in Node::Callbacks (node.h): when the log
+  // is open, when this member has become the coordinator, and when it has stopped being the
+  // coordinator.
   void ready();
   void elected();
   void lost();

@@ -48,8 +48,8 @@ template <typename T>
 using ReadResult = tl::expected<T, ReadError>;
 
 class Log {
-  // State that all readers and writers share: the tracer, and the functions given to record_calls()
-  // and take_time_from().  Either function may be empty.
+  // State that all readers and writers share: the tracer, which records events, and the functions
+  // given to record_calls() and take_time_from().  Either function may be empty.
   struct Calls {
     Tracer& tracer;
     std::function<std::uint64_t()> next_number;
@@ -184,8 +184,8 @@ class Log {
     WriteResult append(Payload bytes, IdempotencyKey key = {});
 
     // Like append(), but the caller gives the entry's Unix time in milliseconds, which append()
-    // reads from the machine's clock.  Entries get times only after the list of members has first
-    // been written to the log, for example by `holdfast upgrade --finish`.
+    // reads from the machine's clock.  Entries store no time until the log contains a member list.
+    // A membership change or `holdfast upgrade --finish` writes such a list.
     WriteResult append_at(std::uint64_t time_ms, Payload bytes, IdempotencyKey key = {});
 
     // Removes every position below `to`.  Fails with kBadTruncate if `to` is below the start of the

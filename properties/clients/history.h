@@ -59,8 +59,8 @@ class History : public Judge {
 
   struct Op {
     std::uint64_t digest = 0;
-    // The highest position that had been acknowledged when the operation was called.  For appends
-    // that share an idempotency key, the time of the first call counts.
+    // The highest position that had been acknowledged when the operation was called.  Appends that
+    // share an idempotency key all use the value from the first of those calls.
     std::optional<Claim> floor;
     bool keyed = false;
   };

@@ -39,9 +39,10 @@ class Refusals : public Judge {
     bool reason_given = false;
   };
 
-  // Sequence numbers of one node's events, which the message of a violation cites as evidence that
-  // a refusal was wrong.  In these events the node learned each position's chosen value, last
-  // restored its state from disk, and last reported that it may vote.
+  // Sequence numbers of some of one node's events.  The message of a violation cites them as
+  // evidence that a refusal was wrong.  `learned` has, for each position, the event in which the
+  // node learned the chosen value.  `restored` is the last event in which it restored its state
+  // from disk, and `status` the last in which it reported that it may vote.
   struct Said {
     PositionWindow<std::uint64_t> learned;
     std::uint64_t restored = 0;

@@ -28,9 +28,11 @@ inline constexpr PropertyInfo kTimes{
 // clients request and what they read.
 //
 // The judge does not apply to runs without simulated clients, or if at least half of the members
-// have wrong clocks.  Members compare their clocks, and a fault can prevent that comparison.  So in
-// a run with faults and a clock that is ahead, the judge tolerates later timestamps
-// (allow_lateness()).
+// have wrong clocks.
+//
+// The leader takes an entry's timestamp from the clocks of several members.  If a fault keeps it
+// from reading enough correct clocks, it may use a clock that is ahead.  So after a fault in a run
+// with such a clock, the simulation calls allow_lateness() with that clock's error.
 class Times : public Judge {
  public:
   // The largest error allowed in the timestamp of an entry.

@@ -28,7 +28,7 @@ inline constexpr PropertyInfo kTruthful{
 //
 // The judge does not apply:
 // - to runs without simulated clients;
-// - until the time given to allow() has passed since a fault or other change last began or ended;
+// - for the time given to allow(), after a fault or other change to the cluster begins or ends;
 // - while any machine, disk or link is slow or unreliable, as opposed to completely down;
 // - while there is a running member that the client cannot reach.
 class Truthful : public Judge {

@@ -4,7 +4,8 @@
 // independently of the protocol's code.
 //
 // A member that loses its disk comes back with a higher incarnation number.  A vote from the lost
-// disk cannot form a quorum with the vote of a member that already knew the higher number.
+// disk cannot form a quorum with a vote that another member cast after it heard of the higher
+// number.
 
 #include <cstdint>
 #include <map>
@@ -93,8 +94,8 @@ struct ChosenSlot {
   ValueName value;
 };
 
-// A value has been chosen: a quorum accepted it at one ballot, and none of these voters knew that
-// another of them had lost its disk since voting.
+// A value has been chosen: a quorum accepted it at one ballot, and every two of these voters
+// satisfy Voter::agrees_with().
 struct Decision {
   Position position;
   Ballot ballot;

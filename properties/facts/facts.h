@@ -64,8 +64,9 @@ class Facts {
   // and no node has learned that it is chosen.
   std::optional<Position> truncate_target(std::uint64_t digest) const;
 
-  // Returns true during the node's first boot with its original disk.  What that data directory
-  // contains dates from before the run, and is accepted without checking.
+  // Returns true if the node has started only once in this run and has not lost its disk.  What its
+  // data directory contained at that start dates from before the run, and is accepted without
+  // checking.
   bool inherits(NodeId node) const { return inherits(views_[node.value]); }
 
   // Returns the lowest position that a member, or a read in progress, may still refer to.

@@ -64,9 +64,9 @@ struct ReplicaView {
   // The status stored on the node's disk, which says whether the node may vote.  It is nullopt if
   // the node has not reported a status.
   std::optional<Status> status;
-  // True if the node lost its disk, but has found the status VOTING on disk at every boot since
-  // then.  An empty disk would not have that status, so the disk must be an older copy of the lost
-  // one.  The node must not vote with such a disk.
+  // True if the node lost its disk, but at every boot since then has found a disk with the status
+  // VOTING (allowed to vote).  An empty disk would not have that status, so the disk must be an
+  // older copy of the lost one.  The node must not vote with such a disk.
   bool may_be_copy = false;
   Incarnation incarnation;
   // The first position of the node's log that is not truncated.  This is the highest such position

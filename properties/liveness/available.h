@@ -25,10 +25,10 @@ inline constexpr PropertyInfo kAvailable{
 //
 // The judge does not apply:
 // - to runs without simulated clients;
-// - until the time given to allow() has passed since a fault or other change last began or ended;
+// - for the time given to allow(), after a fault or other change to the cluster begins or ends;
 // - while any machine, disk or link is slow or unreliable, as opposed to completely down;
 // - while the client cannot reach a quorum of healthy, connected members;
-// - while the client cannot reach the coordinator, because members do not forward appends.
+// - while the client cannot reach the leader, because members do not forward its appends.
 class Available : public Judge {
  public:
   explicit Available(const JudgeContext& context)

@@ -23,14 +23,14 @@ inline constexpr PropertyInfo kBounded{
 };
 
 // Events do not show the use of resources, so the code that runs the simulation measures it and
-// reports an exceeded limit by calling Judge::object().
+// reports an exceeded limit by calling Judge::object() (properties/facts/judge.h).
 //
 // Disks are checked only with the setting judge.disks.  Connections, requests, waiting reads and
 // log output are checked only in runs with simulated clients.  Frames are counted at the end of a
 // run, when every machine has read the log.
 //
 // The only memory that is measured is data waiting to be written to disk
-// (CommitQueue::waiting_bytes()).
+// (CommitQueue::waiting_bytes() in protocol/replica/commit_queue.h).
 class Bounded : public Judge {
  public:
   explicit Bounded(const JudgeContext& context) : Judge(kBounded, {}, context) {}

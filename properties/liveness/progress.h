@@ -55,7 +55,7 @@ struct Requirement {
 };
 
 // The scenario (the code that sets up and drives the run) calls require() for each goal that must
-// be reached in the last phase.  Only operations that are called after that count.
+// be reached in the last phase.  Only operations that begin after that call can reach the goal.
 //
 // This judge cannot detect slowness within the deadline, starvation of a client for which the
 // scenario required nothing, or problems with a healed quorum that no run selects.

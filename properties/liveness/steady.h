@@ -31,8 +31,8 @@ struct SteadyLimits {
   std::int64_t leaderless_ns_max = 0;
 };
 
-// Needless elections violate no other property, so this judge counts them.  It reports nothing
-// unless allow() has set limits.
+// An unnecessary election violates no other property, so this judge counts elections.  It reports
+// nothing unless allow() has set limits.
 //
 // It does not notice failed elections, unless they depose a coordinator.  A deposed coordinator
 // counts as a coordinator until it finds out that it was deposed.

@@ -26,8 +26,8 @@ inline constexpr PropertyInfo kConflict{
 // The check is made at the end of the run, and only if watch() was called.
 //
 // A member looks for such a conflict only when it hears of a new coordinator (leader), and only at
-// the positions that it learned most recently.  The test must therefore keep the member running and
-// connected at that time.
+// the positions that it learned most recently.  A test that calls watch() must therefore keep the
+// member running and connected while a new coordinator is elected.
 class Conflict : public Judge {
  public:
   explicit Conflict(const JudgeContext& context)

@@ -22,8 +22,9 @@ inline constexpr PropertyInfo kElectionCompleteness{
 };
 
 // The new coordinator must know what was acknowledged before its election began (the call of
-// elect()), but not what was acknowledged later.  During the election, the old coordinator may
-// still acknowledge entries that its quorum accepted earlier.
+// Coordinator::elect() in protocol/paxos/coordinator.h).  It need not know what was acknowledged
+// later: during the election, the old coordinator may still acknowledge entries that its quorum
+// accepted earlier.
 //
 // This judge cannot detect the loss of a value that was chosen but never acknowledged; the judge in
 // agreement.h covers that.
@@ -44,8 +45,8 @@ class ElectionCompleteness : public Judge {
 
   struct Tenure {
     Ballot ballot;
-    // During its election, the coordinator gets a value chosen at every undecided position up to
-    // the end of the log.  This is that end.
+    // The last position of the log when the coordinator was elected.  The coordinator must know the
+    // chosen values up to this position, and may propose new values only above it.
     std::optional<Position> end;
     std::uint64_t seq = 0;
   };

@@ -19,9 +19,9 @@ inline constexpr PropertyInfo kLearnedIsChosen{
 };
 
 // Compares learned values with the votes that members reported, not with the contents of disks, so
-// the property holds even with more faults than the protocol promises to survive.  It does not
-// apply while a member runs on an older copy of its disk, or to a new log started after all disks
-// were lost.
+// the property holds even with more faults than the protocol promises to survive.  The property
+// does not apply while a member runs on an older copy of its disk, or to a new log started after
+// all disks were lost.
 //
 // This judge cannot tell whether a vote was durable when it was reported.  The judge in monotonic.h
 // checks that when the node next starts.

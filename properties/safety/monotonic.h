@@ -65,10 +65,10 @@ class Monotonic : public Judge {
     bool empty() const { return promised.value == 0; }
   };
 
-  // A member that has lost its disk takes a higher incarnation number.  It registers that number
-  // with the other members, and later announces to them that it is about to vote under that number.
-  // These are the sequence numbers of the events in which a node confirmed a member's highest
-  // registration and highest announcement.
+  // A member that has lost its disk takes a higher incarnation number.  It first registers that
+  // number with the other members.  Later it announces to them that it is about to vote under that
+  // number.  The fields are the sequence numbers of two events of one node: its confirmation of the
+  // highest number that the member registered, and of the highest number that the member announced.
   struct Vouched {
     std::uint64_t registered = 0;
     std::uint64_t voted = 0;
@@ -126,7 +126,8 @@ class Monotonic : public Judge {
     std::vector<Proposal> more;
   };
 
-  // Describes which part of `record` is missing from a disk whose vote has the ballot `performed`.
+  // Says whether the vote or the promise of `record` was lost, for the message of a violation.
+  // `performed` is the ballot of the vote that was found on the disk.
   static std::string lost_text(const Record& record, Ballot performed);
   static void note_vouched(const Event& e, NodeDisk& d);
   static void note_voted(const Event& e, NodeDisk& d);

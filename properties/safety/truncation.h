@@ -21,8 +21,9 @@ inline constexpr PropertyInfo kTruncation{
     .reference = "docs/internals/proofs.md 4, I5, I6, I16",
 };
 
-// This judge cannot detect records below `begin` that were not deleted; they only waste space.
-// Events that a node emits at the same simulated time may come in any order.
+// This judge cannot detect records below `begin` that were not deleted; they only waste space.  A
+// node must not vote or learn below its `begin`, but the judge allows such an event at the same
+// simulated time at which `begin` moved, because the order of simultaneous events means nothing.
 class Truncation : public Judge {
  public:
   explicit Truncation(const JudgeContext& context);

@@ -29,12 +29,13 @@ inline constexpr PropertyInfo kVoting{
 // learn different values.
 //
 // A vote still counts after its disk is lost, because a proposer may have counted it.  A member
-// that loses its disk comes back with a higher incarnation number, and its old vote cannot form a
-// quorum with members that knew that number.  When the member starts to vote again, only the
-// promises on its new disk bind it.  All earlier votes are therefore checked again at that point.
+// that loses its disk comes back with a higher incarnation number.  Its old vote cannot form a
+// quorum with a vote that another member cast after it heard of the higher number.  When the member
+// starts to vote again, only the promises on its new disk bind it.  All earlier votes are therefore
+// checked again at that point.
 //
 // This judge cannot see a promise that exists only in memory and was never reported.  Nor can it
-// detect a wrong rule as long as the resulting votes happen to be safe.
+// detect a bug in the protocol as long as the resulting votes happen to be safe.
 class Voting : public Judge {
  public:
   explicit Voting(const JudgeContext& context);
@@ -53,9 +54,10 @@ class Voting : public Judge {
   struct Acceptor {
     // The promise for all positions that have no promise of their own.
     Ballot promised;
-    // The ballot of the last election whose final phase the member accepted
-    // (PromiseRequest::settles in protocol/model/messages.h).  It is a promise for all positions,
-    // including those that have a promise of their own.
+    // At the end of an election, the candidate asks the members to repeat their promise
+    // (PromiseRequest::settles in protocol/model/messages.h).  This is the highest ballot for which
+    // the member did so.  It is a promise for all positions, including those that have a promise of
+    // their own.
     Ballot settled;
     // The members' incarnations as stored on this member's disk, by index; empty if none are
     // stored.

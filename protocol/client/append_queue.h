@@ -103,9 +103,9 @@ class AppendQueue {
   // The largest frame that the member accepts, or nullopt while there is no connection.
   std::optional<std::size_t> frame_bytes_max_;
   std::uint16_t version_ = 0;
-  // The time since which the queue has been waiting for a reply.  This is the time of the last
-  // reply or, if no request was unanswered then, the time of the next request.  A request whose
-  // deadline has passed still counts as unanswered.
+  // The time since which the queue has been waiting for a reply.  Normally this is the time of the
+  // last reply.  If that reply left no request unanswered, it is the time at which the next request
+  // was sent.  A request whose deadline has passed still counts as unanswered.
   std::optional<Instant> silent_since_;
   // The outstanding appends by request id.  Ids ascend in the order of the calls of append().
   std::map<std::uint64_t, Pending> pending_;

@@ -10,7 +10,7 @@ namespace holdfast::protocol_client {
 
 enum class ChangeProgress : std::uint8_t {
   kDone,      // the list already has the requested state
-  kUnderWay,  // the change has begun, and its target (ListOfMembers::goal) has the requested state
+  kUnderWay,  // the change has begun, and the list will have the requested state when it ends
   kAbsent,    // the change has not begun, or was cancelled or replaced
 };
 

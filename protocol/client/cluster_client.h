@@ -27,7 +27,7 @@ struct Followed {
   Kind kind = Kind::kNothingYet;
   std::vector<ReadEntry> entries = {};
   // The position at which to continue: the first one that was neither returned nor found to hold no
-  // entry.  It never advances past truncated positions.
+  // entry.  After kTruncated it does not move to `begin`, so that no entry is skipped unnoticed.
   Position next = {};
   Position begin = {};
 };
@@ -61,10 +61,10 @@ class ClusterClient {
   ClientResult<std::optional<Position>> catchup(NodeId member, Duration patience);
   ClientResult<ListOfMembers> members(NodeId member, Duration patience);
 
-  // Returns the next entries starting at `from`, as soon as the member has any.  It waits for new
-  // entries for at most `patience`, and each reply may take the timeout ClientOptions::silence
-  // longer.  After an error, continue at the same position with any member.  The call pauses before
-  // it returns an error or kTruncated, so a loop around it does not spin.
+  // Returns the next entries starting at `from`, as soon as the member has any.  The member waits
+  // at most `patience` for new entries, and the client waits an additional ClientOptions::silence
+  // (options.h) for each reply.  After an error, continue at the same position with any member.
+  // The call pauses before it returns an error or kTruncated, so a loop around it does not spin.
   ClientResult<Followed> follow(NodeId member, Position from, Duration patience);
 
   // These overloads ask the machine with the client address `at`, which need not be a member.  A
@@ -96,15 +96,16 @@ class ClusterClient {
 
   // Returns the member list.  It asks the first member that answers, and then the coordinator if
   // that member knows one.  The client also adopts the list, so from then on it can reach members
-  // that joined after its configuration was written.
+  // that are missing from its own configuration.
   ClientResult<ListOfMembers> members(Duration patience);
 
-  // Asks the coordinator to change the members.  The reply may take ClientOptions::silence longer
-  // than `patience`.
-  // * If the returned list has a goal, the change is under way and continues by itself unless it is
-  //   cancelled.  Use progress_of() to check later lists.
-  // * After kNewcomerWaits nothing has changed, and the error text says what the change waits for.
-  //   Ask again.
+  // Asks the coordinator to change the members.  The client waits for the reply for `patience` plus
+  // ClientOptions::silence.
+  // * If the returned list has a `goal` (the members after the change), the change is under way and
+  //   continues by itself unless it is cancelled.  To see whether it has finished, pass a later
+  //   list to progress_of() (change_progress.h).
+  // * After kNewcomerWaits (a joining machine is not ready), nothing has changed, and the error
+  //   text says what the change waits for.  Ask again.
   // * After kUnknown the list may have changed, and not necessarily to the requested one.
   ClientResult<ListOfMembers> change_members(const ChangeMembersRequest& request,
                                              Duration patience);

@@ -20,7 +20,7 @@ namespace holdfast::protocol_client {
 inline constexpr std::size_t kClientOverheadBytes = 4096;
 
 // Returns an error if `request` is too new for a connection with the client protocol `version` (see
-// kClientVersion), or nullopt if the other end supports it.
+// kClientVersion in protocol/link/hello.h), or nullopt if the other end supports it.
 std::optional<Failed> too_new_for(std::uint16_t version, const Request& request);
 
 // These two encode a message for a connection with the client protocol `version`, omitting fields

@@ -78,8 +78,8 @@ struct ListedClient {
   // address in the configuration applies.
   std::string address{};
   std::string client_address{};
-  // The member's HTTP and gRPC addresses.  An empty string means that it has none, or that the
-  // address in the configuration applies.
+  // The member's HTTP and gRPC addresses.  If a string is empty, the address in the configuration
+  // applies.  If the configuration has none either, the member has no such address.
   std::string http_address{};
   std::string grpc_address{};
 
@@ -280,7 +280,7 @@ struct DiskStatus {
   // The free space that a coordinator needs to accept appends.  Set only if the disk has too
   // little.
   std::optional<std::uint64_t> wanted_bytes{};
-  // For how long the disk has failed to complete a pending job, or 0 if the disk responds in time.
+  // How long the disk has been unresponsive, or 0 if the disk responds in time.
   Duration silent{};
 
   bool operator==(const DiskStatus&) const = default;
@@ -336,8 +336,9 @@ struct HandedOver {
 
 // The reply to a MembersRequest or a ChangeMembersRequest.
 struct ListOfMembers {
-  // Increases by one each time the list is rewritten.  Version 0 lists the members with which the
-  // log began.
+  // Increases by one with each new member list, including the intermediate lists of a change.  A
+  // change of the retention settings (RetentionRequest) does not count.  Version 0 lists the
+  // members with which the log began.
   std::uint64_t version = 0;
   std::vector<ListedClient> members{};
   // While a change is under way, the members that the cluster will have after it; otherwise empty.
@@ -362,8 +363,9 @@ struct Branch {
   std::optional<std::string> upstream{};
   // The number of hops from a member to this machine, or 0 if the machine has no upstream.
   std::uint32_t depth = 0;
-  // The staleness of this machine's data: the time since that data left a member that was in
-  // contact with the coordinator.
+  // The staleness of this machine's copy of the log.  Updates start at a member that is in contact
+  // with the coordinator, and travel down the tree.  This is the time since the latest update
+  // received here left that member.
   Duration age{};
   // Has the same meaning as MemberStatus::learned.
   std::optional<Position> learned{};
@@ -396,8 +398,8 @@ struct Found {
   bool operator==(const Found&) const = default;
 };
 
-// The reply to a RetentionRequest.  Its byte counts exclude entries that have no stamp (the time
-// and size data that the coordinator attaches to new entries).
+// The reply to a RetentionRequest.  Its byte counts include only the entries that have a timestamp
+// (see `has_times`).
 struct RetentionReport {
   Retention retention{};
   // True if new entries get a timestamp, which is so once an upgrade from an older release has been

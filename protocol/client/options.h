@@ -40,8 +40,8 @@ struct ClientOptions {
   // key is never sent twice; it waits until the deadline of its call.
   Duration silence = Duration::seconds(3);
 
-  // The pause before the next attempt after a temporary refusal.  The actual pause is random,
-  // between half of this value and the full value.
+  // The pause before the next attempt after a member has refused a request with a temporary error.
+  // The actual pause is random, between half of this value and the full value.
   Duration pause = Duration::milliseconds(100);
 
   // If true, the client talks only to the addresses in `members`, and those machines forward its

@@ -26,8 +26,9 @@ std::size_t next_target(const ClientOptions& options, std::size_t target, const 
 // and changes nothing if no member would remain.
 bool follow_list(ClientOptions& options, const std::vector<ListedClient>& list);
 
-// Returns the member's entry in `options.configured`, which has its original address.  Returns null
-// if there is no such entry, or if that address is also in `options.members`.
+// `options.configured` holds the members' addresses as the client was first given them, before
+// follow_list() replaced any.  Returns the entry of `member` there.  Returns null if there is no
+// such entry, or if its address is also in `options.members`.
 const ClientOptions::Member* fallback_of(const ClientOptions& options, NodeId member);
 
 // Returns the member's index in `options.members`, or 0 if it is not in the list.

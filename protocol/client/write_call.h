@@ -38,8 +38,8 @@ class WriteCall {
   const bool is_retention_;
   std::size_t attempts_ = 0;
   std::optional<Failed> unknown_;
-  // The most recent failure, kept to explain the call's final error.  A connection attempt that
-  // failed only because the call's deadline passed does not replace it.
+  // The most recent failure, kept to explain the call's final error.  It is not updated when a
+  // connection attempt fails only because the call's deadline has passed.
   std::optional<Failed> reason_;
   std::map<NodeId, std::string> last_of_;
 };

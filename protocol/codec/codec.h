@@ -39,8 +39,8 @@ using Record = std::variant<Metadata, Action, LegacyPromise>;
 // turns out to be chosen, its record is not written again.  Instead, a record at a higher position
 // says that the lower records are *learned*, that is, known to be chosen.
 struct RecordMark {
-  // All records at positions below this one hold learned values, except those with `alone` set.  It
-  // is at most the action's position plus one.
+  // All records at positions below `learned_below` hold learned values, except those with `alone`
+  // set.  `learned_below` is at most the position of this record's action plus one.
   Position learned_below{};
   // If true, this record's action is not learned, whatever the `learned_below` of other records
   // says.

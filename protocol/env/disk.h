@@ -20,9 +20,9 @@ enum class Lane : std::uint8_t {
 // Runs a node's blocking storage jobs outside the node's steps.
 class Disk {
  public:
-  // Blocking work on files.  A job must not touch any fiber, any interface of the node's
-  // environment except Files, or any state that the node reads before the job's `done` callback
-  // runs.
+  // Blocking work on files.  A job must not touch any fiber, or any state that the node reads
+  // before the job's `done` callback runs.  It may use the file system (files.h), but not the
+  // node's clock, network or other interfaces.
   using Job = std::function<void()>;
   // The completion callback.  It runs as a separate step, on the node's thread, after the job has
   // finished.

@@ -1,11 +1,11 @@
 #pragma once
 
-// The interface to a machine's file system.  The storage engine (LevelDB) reaches the disk only
-// through this interface, so production and the simulator run the same storage code.
+// The interface to a machine's file system.  A running member's storage engine (LevelDB) reaches
+// the disk through this interface, so production and the simulator run the same storage code.
 //
-// Calls return an errno value, or 0 for success.  A call that fails may have had a partial effect.
-// Paths are absolute, or relative to the process's working directory.  In production, any thread
-// may make these calls.
+// Calls that return an int return an errno value, or 0 for success.  A call that fails may have had
+// a partial effect.  Paths are absolute, or relative to the process's working directory.  In
+// production, any thread may make these calls.
 
 #include <cstddef>
 #include <cstdint>

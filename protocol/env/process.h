@@ -29,10 +29,10 @@ struct Ports {
 
 // One process lifetime of a node, from boot to crash or shutdown.
 //
-// Every call below, and every `done` callback of a disk job, is one *step*. A step runs until all
-// of the node's fibers wait.  The sends, disk jobs and alarm that it requested take effect together
-// when the call returns.  Steps never nest.  A crash happens between steps, and may drop the last
-// few requests of the preceding step.
+// Every call below, and every completion callback of a disk job (disk.h), is one *step*.  A step
+// runs until all of the node's fibers wait.  The sends, disk jobs and alarm that it requested take
+// effect together when the call returns.  Steps never nest.  A crash happens between steps, and may
+// drop the last few sends or disk jobs that the preceding step requested.
 class Process {
  public:
   // Unwinds all fibers that are still waiting.

@@ -175,8 +175,9 @@ class Engine {
   bool small_stacks_ = false;
 
   const StateWatch* watch_ = nullptr;
-  // Used only while the model checker hashes states: the hash that begin_step() computed, and the
-  // number of calls of moment() since then.  scheduler.h describes both functions.
+  // Used only while the model checker hashes states.  `step_` is a hash of the event that the node
+  // is handling and of the state that the StateWatch saw at begin_step().  `moments_` counts the
+  // calls of moment() since then.  scheduler.h describes both functions.
   StateName step_;
   std::uint64_t moments_ = 0;
 };

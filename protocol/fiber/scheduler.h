@@ -93,16 +93,19 @@ class Scheduler {
   // Call before the node handles an event, such as a frame or an alarm.  `input` is a hash of that
   // event.
   void begin_step(const StateName& input);
-  // Returns a hash that identifies the current point of execution, and with it all values that a
-  // closure created here could capture.  A closure cannot be hashed directly, so code that stores a
-  // callback outside a fiber's stack hashes this result in its place.
+  // Returns a hash to use in place of a closure created here, because a closure cannot be hashed
+  // directly.  Code that stores a callback outside a fiber's stack keeps this hash with the
+  // callback.  Inside a fiber, the result is derived from the hash of that fiber's stack; outside,
+  // from the event and the node's state at begin_step().  Each call since begin_step() gives a
+  // different result.
   StateName moment();
   // Declares that nothing on the calling fiber's stack affects what it does after its next wait.
   // The fiber's hash is reset to that of `site`, a label that distinguishes this call site from
   // others.  Call only from a fiber.
   void rest(std::string_view site);
-  // Hashes the state that determines what the fibers will do when they are woken, except for the
-  // state that the StateWatch hashes.  Call only between calls of run().
+  // Adds to `hash` the state that determines what the fibers will do when they are woken.  State
+  // outside the fibers is left out, because the StateWatch given to watch() hashes it.  Call only
+  // between calls of run().
   void add_state(StateHash& hash) const;
 
  private:

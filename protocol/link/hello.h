@@ -58,7 +58,7 @@ struct Hello {
   std::uint16_t version_max = kWireVersion;
   std::uint64_t cluster = 0;
   std::uint64_t log = 0;
-  // A member sends the digest of the member list here.  A client sends 0.
+  // A member sends the digest of the member list with which the log began.  A client sends 0.
   std::uint64_t config = 0;
   // The caller's member id, even if the member connects as a client.  0 if the caller is not a
   // member.
@@ -76,7 +76,7 @@ enum class Verdict : std::uint8_t {
   kParty = 3,          // a client connected to the members' port, or the reverse
   kCluster = 4,        // the caller belongs to another cluster
   kLog = 5,            // the caller belongs to another log
-  kMemberList = 6,     // the caller has a different member list
+  kMemberList = 6,     // the caller's `config` (its initial member list) differs
   kWrongReceiver = 7,  // the hello is addressed to another member
   kNoMember = 8,       // the sender is not in the member list, or is this member itself
   kFull = 9,           // too many connections

@@ -36,12 +36,12 @@ class Changer {
   // the new members has the list on disk, or when this member cannot continue.  Call only from a
   // fiber, on the coordinator.
   //
-  // Newcomers are contacted at their addresses, and must learn the log within the timeout
+  // Newcomers are contacted at their addresses, and must catch up with the log within the timeout
   // `patience`.  A newcomer without an id gets an unused one.  If `version` is given, it is the
   // version of the member list that the caller saw, and the change is refused if the list has
   // changed since.
   //
-  // The meaning of a failure depends on whether ChangeResult::why is set:
+  // A ChangeResult (protocol/paxos/coordinator.h) has a failure code and an optional text `why`:
   // * kDeadline without `why`: the change has begun, and continues in the background.
   // * kNewMembers with `why`: the change began, but another goal has replaced it.
   // * kNotElected, kBusy, or any other failure with `why`: nothing was written.
@@ -56,9 +56,9 @@ class Changer {
   using Edit = std::function<std::string(Retention&)>;
 
   // Applies `edit` to the retention settings.  They are stored in the member list, so this writes a
-  // new list with the same members and goal.  During a membership change, this happens between two
-  // of the change's writes.  Fails with kBadMembers if `edit` refuses.  Call only from a fiber, on
-  // the coordinator.  Requires: the log already stores a member list.
+  // new list with the same members and goal.  If a membership change is under way, the new list is
+  // written between two of that change's lists.  Fails with kBadMembers if `edit` refuses.  Call
+  // only from a fiber, on the coordinator.  Requires: the log already stores a member list.
   ChangeResult change_retention(const Edit& edit, Instant deadline);
 
   // The background loop that continues an unfinished change while this member is the coordinator.

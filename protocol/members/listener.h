@@ -6,10 +6,10 @@
 // The listener receives the log by long polling (feeds.h) from one other machine, its *upstream*.
 // Listeners thus form trees whose roots are members.
 //
-// To find an upstream, the listener asks the members in random order.  A machine that refuses names
-// its own listeners, which are asked next, so the trees fill from the top.  The coordinator (the
-// leader) normally refuses.  If all machines refuse, the listener asks the members again with
-// FeedRequest::last_resort set, and then the coordinator accepts too.
+// To find an upstream, the listener asks the members in random order.  If a machine refuses, its
+// reply lists its own listeners, and those are asked next.  So the trees fill from the top.  The
+// coordinator (the leader) normally refuses.  If all machines refuse, the listener asks the members
+// again with the flag `last_resort` set in its request, and then the coordinator accepts too.
 
 #include <cstddef>
 #include <cstdint>
@@ -64,8 +64,8 @@ class Listener {
   // Returns the chain of listeners between a member and this one, as the upstream last reported it.
   const std::vector<DirectoryId>& path() const { return path_; }
 
-  // Returns the time at which the latest update that this listener received left the member at the
-  // root of its tree, while that member was in contact with the coordinator.
+  // Updates start at the member at the root of the tree, while that member is in contact with the
+  // coordinator.  Returns the time at which the latest update received here left that member.
   Instant heard() const { return heard_; }
 
   // Says in words why the machine that was asked last does not serve this listener.  Empty if there

@@ -27,8 +27,9 @@ class Newcomers {
 
   // Polls the newcomers in `list.goal`, and returns their status.  Waits until each newcomer has
   // caught up with this member's current log or is found unable to join, but at most for the
-  // timeout `patience`.  The goal identifies each newcomer's data directory by a random id; if that
-  // id is still missing, it is filled in from the newcomer's reply.  Call only from a fiber.
+  // timeout `patience`.  Each entry of `list.goal` has a field for the random id of the newcomer's
+  // data directory.  If that field is empty, this call fills it in from the newcomer's reply.  Call
+  // only from a fiber.
   std::vector<MachineStatus> look(MemberList& list, Duration patience);
 
   // Sends the current member list to the newcomers.  Call when the members have changed, so that a

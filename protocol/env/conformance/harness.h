@@ -36,9 +36,9 @@ class PortsHarness {
   // Returns the path of a directory that exists on the disk of `node`.
   virtual std::string directory(NodeId node) = 0;
 
-  // Called from a disk job in the disk's queue for bulk work (Lane::kBulk in protocol/env/disk.h).
-  // If disk jobs in this world take as long as the code that they run, this call must take a few
-  // milliseconds, to keep that queue busy.
+  // Keeps the disk's queue for bulk work (Lane::kBulk in protocol/env/disk.h) busy, and is called
+  // from a job in that queue.  In a world that runs jobs in real time, the call must take a few
+  // milliseconds.  In a world that simulates the duration of jobs, it may return at once.
   virtual void linger() = 0;
 
   // Returns true if this kind of world is deterministic: two worlds that are set up alike and run
