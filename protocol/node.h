@@ -118,8 +118,8 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // it could hand over.  Call only from a fiber.
   bool hand_over(NodeId to) { return elector_.hand_over(to); }
 
-  // Changes the members of the log to `goal`; see Changer::change().  Call only from a fiber, on
-  // the coordinator.
+  // Changes the members of the log to `goal`; see Changer::change() in protocol/members/changer.h.
+  // Call only from a fiber, on the coordinator.
   ChangeResult change_members(std::vector<ListedMember> goal,
                               std::optional<std::uint64_t> version,
                               Duration patience,
@@ -127,8 +127,9 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
     return changer_.change(std::move(goal), version, patience, open);
   }
 
-  // Changes the retention settings; see Changer::change_retention().  Call only from a fiber, on
-  // the coordinator.
+  // Changes the retention settings, which limit the log's age and size; see
+  // Changer::change_retention() in protocol/members/changer.h.  Call only from a fiber, on the
+  // coordinator.
   ChangeResult change_retention(const Changer::Edit& edit, Instant deadline) {
     return changer_.change_retention(edit, deadline);
   }
@@ -142,7 +143,9 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
 
   std::size_t listeners() const { return feeds_.count(); }
 
-  // See Feeds::kick() and Listener::reset().  Call both only from a fiber.
+  // kick_listener() disconnects a listener from this machine (protocol/members/feeds.h).
+  // reset_upstreams() sets the addresses from which this machine, as a listener, receives the log
+  // (protocol/members/listener.h).  Call both only from a fiber.
   bool kick_listener(std::string_view address) { return feeds_.kick(address); }
 
   void reset_upstreams(std::vector<std::string> upstreams) {
@@ -171,9 +174,10 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // while this member is the coordinator.
   std::optional<NodeId> successor() const { return elector_.successor(); }
 
-  // A watermark says how far a voting member's data directory has advanced.  watermark() returns
-  // this member's own, or nullopt if it does not vote.  watermarks() returns those that the other
-  // members have announced.
+  // A watermark holds the highest promise and the last position that are durable in a voting
+  // member's data directory (protocol/model/watermark.h).  watermark() returns this member's own,
+  // or nullopt if it does not vote.  watermarks() returns those that the other members have
+  // announced.
   const std::optional<Watermark>& watermark() const { return replica_.watermark(); }
 
   const Watermarks& watermarks() const { return witness_.remembered(); }
@@ -268,7 +272,8 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   Callbacks callbacks_;
   std::function<void(StateHash&)> outside_;
   State state_ = State::kOpening;
-  // True if Witness::ask() has returned during the current step.
+  // True if this member has finished asking the others, during the current step, whether its data
+  // directory is an outdated copy (protocol/recovery/witness.h).
   bool has_asked_ = false;
   std::optional<StoreError> failure_;
 

@@ -2,7 +2,7 @@
 
 // The catalogue of the trace events that a node records.  There is one kind of event for each
 // protocol action that a judge (a checker in tests) or a reader of a trace needs to see.  An
-// event's arguments are 64-bit numbers called *words*. Judges, traces and logs get the names and
+// event's arguments are 64-bit numbers called *words*.  Judges, traces and logs get the names and
 // types of the words from here.
 //
 // A new event needs a row below and a list of its words in protocol/model/events.cc.  It may also
@@ -14,8 +14,9 @@
 // replica believes that the effect of the request is durable.
 //
 // A position is *learned* when a replica knows its chosen value.  A *listener* is a machine that
-// keeps a copy of the log but does not vote.  An *incarnation* numbers the disks of a member; after
-// losing a disk, the member *registers* a higher incarnation with the other members.
+// keeps a copy of the log but does not vote.  An *incarnation* numbers the disks of a member.
+// After losing a disk, the member *registers* a higher incarnation with the other members, catches
+// up, and then announces that this incarnation is about to vote.
 
 #include <cstddef>
 #include <cstdint>
@@ -106,10 +107,10 @@ inline constexpr EventWord kEventWords[] = {
   X(kRefused, 14, "refused")                                                                    \
   /* A change of the replica's status became durable. */                                        \
   X(kStatus, 15, "status")                                                                      \
-  /* A replica noted in memory the highest incarnation (disk number) that a member has          \
-     registered, and the highest that was about to vote. */                                     \
+  /* A replica noted in memory two incarnations of a member: the highest that the member has    \
+     registered, and the highest that the member has announced as about to vote. */             \
   X(kKnown, 16, "known")                                                                        \
-  /* A replica answered a member that registers, and reported the same two numbers to it. */    \
+  /* A replica answered a member that registers.  The words are the same as for kKnown. */      \
   X(kVouched, 17, "vouched")                                                                    \
   /* A new member list took effect in memory.  The words "ids" have one bit for each member. */ \
   X(kMembersChanged, 18, "members_changed")                                                     \
@@ -136,10 +137,10 @@ inline constexpr EventWord kEventWords[] = {
   /* A replica began, or finished, catching up on a range of positions. */                      \
   X(kCatchingUp, 30, "catching_up")                                                             \
   X(kCaughtUp, 31, "caught_up")                                                                 \
-  /* A recovering replica is registered at a quorum, and must learn [begin, end]. */            \
+  /* A recovering replica has registered with a quorum, and must learn [begin, end]. */         \
   X(kRegistered, 32, "registered")                                                              \
-  /* A replica answered ACCEPT in the last phase of an election or, with "whole", confirmed     \
-     before a new member list that its disk has the whole log. */                               \
+  /* A replica answered ACCEPT in the last phase of an election.  If the word "whole" is 1,     \
+     it instead confirmed, before a membership change, that its disk has the whole log. */      \
   X(kSettled, 33, "settled")                                                                    \
   /* A member list became durable. */                                                           \
   X(kMembersStored, 34, "members_stored")                                                       \
@@ -149,8 +150,8 @@ inline constexpr EventWord kEventWords[] = {
   /* This machine accepted another listener.  The words give the number of its listeners and    \
      the limit. */                                                                              \
   X(kFeeding, 36, "feeding")                                                                    \
-  /* The given member remembers a later state of this member than this member's directory       \
-     shows, so the directory is an older copy. */                                               \
+  /* This member's data directory is an older copy: the member in the word "member"             \
+     remembers a later state of that directory. */                                              \
   X(kOlderCopy, 37, "older_copy")                                                               \
   /* Client operations, as the application saw them. */                                         \
   X(kAppendCalled, 40, "append_called")                                                         \

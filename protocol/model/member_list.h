@@ -33,11 +33,12 @@ struct ListedMember {
   Incarnation first_life;
   DirectoryId directory;
   // The addresses at which other members and clients reach this member.  If an address is empty,
-  // the one in the configuration applies.
+  // the one in the configuration file applies.
   std::string address;
   std::string client_address;
-  // The addresses for browsers and for clients of the gRPC API.  If an address is empty, the member
-  // has none, or the one in the configuration applies.
+  // The addresses for browsers and for clients of the gRPC API.  If an address is empty here, it is
+  // taken from the configuration file.  If that file gives none either, the member has no such
+  // address.
   std::string http_address{};
   std::string grpc_address{};
 
@@ -78,8 +79,8 @@ struct MemberList {
   std::uint64_t version = 0;
   // Sorted by id.
   std::vector<ListedMember> members;
-  // The target members of a membership change that is in progress.  Empty if there is no such
-  // change.
+  // The members that the log should have at the end of the membership change that is in progress.
+  // Empty if there is no such change.
   std::vector<ListedMember> goal;
   // The highest incarnation that each member had announced to the others when this list was written
   // (protocol/model/incarnations.h).

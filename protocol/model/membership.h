@@ -24,7 +24,7 @@ struct Configuration {
 };
 
 // The members that a log was first configured with (its founders).  For the current members, see
-// class Members.
+// class Members (protocol/replica/members.h).
 class Membership {
  public:
   // Requires: `members` is not empty, is in ascending order, has no duplicates, and does not

@@ -46,10 +46,10 @@ struct PromiseRequest {
   Ballot ballot;
   std::optional<Position> position;
   // Allowed only without `position`.  It is set in the last phase of an election ("settling"), when
-  // the candidate has learned everything up to this position.  The request asks the replica to
-  // repeat its promise and to store the pair (ballot, settles).  An ACCEPT means that this pair is
-  // durable.  It also means that no position above `settles` was decided or promised to a higher
-  // ballot at this replica.
+  // the candidate has learned everything up to the position `settles`.  The request asks the
+  // replica to repeat its promise and to store the pair (ballot, settles).  An ACCEPT means that
+  // this pair is durable.  It also means that no position above `settles` was decided or promised
+  // to a higher ballot at this replica.
   std::optional<Position> settles{};
   // Allowed only with `settles`.  It is set before the coordinator writes a new member list.  An
   // ACCEPT then also means that every position up to `settles` is learned or truncated on the
@@ -199,8 +199,8 @@ struct CloseRequest {
   Position upto;
 };
 
-// A voting member announces its *watermark*, which says how far the durable contents of its data
-// directory have advanced (protocol/model/watermark.h).  Has no reply.
+// A voting member announces its *watermark*: the incarnation, the highest implicit promise and the
+// last position that are durable in its data directory (protocol/model/watermark.h).  Has no reply.
 struct WatermarkNotice {
   Watermark watermark;
 };
@@ -251,7 +251,8 @@ struct Envelope {
   // In a request, an id that the sender chose and that is unique within its boot.  A reply repeats
   // the id of its request.  In a message that has no reply, 0.
   RequestId request;
-  // The most recent statement that the sender knows about which positions are chosen.
+  // The position up to which the sender knows the log to be chosen, with the ballot of the
+  // coordinator that announced this.
   ChosenUpto chosen;
   // The incarnations that members have registered with the sender.
   Incarnations known;

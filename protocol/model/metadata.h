@@ -50,9 +50,10 @@ struct Metadata {
   // The addresses from which this machine must receive the log while it is a listener (a machine
   // without a vote).  If empty, the machine chooses a source itself.
   std::vector<std::string> upstreams{};
-  // How far the disks of the other members have advanced, as those members announced it
-  // (protocol/model/watermark.h).  The watermarks are stored only if `list` is set.  A record
-  // without a list must stay readable by release 0.1.0, which would refuse this field.
+  // The watermark that each other member has announced: the incarnation, the highest implicit
+  // promise and the last position on that member's disk (protocol/model/watermark.h).  The
+  // watermarks are stored only if `list` is set.  Metadata without a list must stay readable by
+  // release 0.1.0, which would refuse this field.
   Watermarks watermarks{};
 
   // This replica has never used a ballot with a round above this number.  The round is the counter

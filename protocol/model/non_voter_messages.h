@@ -57,8 +57,9 @@ struct FeedReply {
   // The chain of listeners through which the entries came, from the one whose upstream is a member
   // to the sender of this reply.  Empty if the sender is a member.
   std::vector<DirectoryId> path{};
-  // The staleness of the reply.  Its information comes from a member that was in contact with the
-  // coordinator, and `age` is the time since that member supplied it.
+  // The staleness of the reply.  The entries in the reply originate at a member that was in contact
+  // with the coordinator, and may have passed through listeners.  `age` is the time since that
+  // member sent its reply.
   Duration age{};
   // Set in a refusal: the addresses of the sender's own listeners, which the refused listener may
   // try instead.
@@ -89,8 +90,9 @@ struct StandingReply {
   bool operator==(const StandingReply&) const = default;
 };
 
-// A listener asks a member for a position that is at or above every entry that was acknowledged to
-// any client before this request.  The listener needs that position for a linearizable read.
+// A listener asks a member for an upper bound on the positions of all entries that were
+// acknowledged to clients before this request.  The listener needs that position for a linearizable
+// read.
 struct BarrierRequest {
   bool operator==(const BarrierRequest&) const = default;
 };
@@ -115,7 +117,8 @@ struct LineMessage {
   // Digest of the member list that the log was founded with, or 0 if the sender is a listener that
   // does not know it yet.
   std::uint64_t founders = 0;
-  // The most recent statement that the sender knows about which positions are chosen.
+  // The position up to which the sender knows the log to be chosen, with the ballot of the
+  // coordinator that announced this.
   ChosenUpto chosen;
   // The version of the sender's member list.
   std::uint64_t version = 0;

@@ -91,7 +91,7 @@ struct ChosenUpto {
   Ballot ballot;
   Position upto;
 
-  // Compares by ballot first.  The greater statement covers at least as much, because a
+  // Compares by ballot first.  The greater statement covers at least as many positions, because a
   // coordinator's first statement includes everything that was chosen under lower ballots.
   constexpr auto operator<=>(const ChosenUpto&) const = default;
 };

@@ -7,11 +7,13 @@
 
 namespace holdfast {
 
-// A watermark says how far the data directory of a voting member has advanced.  Members remember
-// each other's watermarks in order to detect a directory that was replaced by an older copy.
+// A watermark summarises, in three numbers, what a voting member has made durable in its data
+// directory.  Members remember each other's watermarks in order to detect a directory that was
+// replaced by an older copy.
 //
-// As long as the disk keeps what was synced, `incarnation` (the number of the member's directory)
-// never decreases, and within one incarnation neither do `promised` and `end`.
+// `incarnation` numbers the member's directories, and rises when the member replaces a lost disk.
+// As long as the disk keeps what was synced, `incarnation` never decreases, and within one
+// incarnation neither do `promised` and `end`.
 struct Watermark {
   Incarnation incarnation;
   // The highest ballot that the member has promised for all positions that have no record.
@@ -19,8 +21,8 @@ struct Watermark {
   // The highest position that has any record.
   Position end;
 
-  // Returns true if this watermark is behind `other`.  A directory that has once reached `other`
-  // can then show this watermark only if it has lost data.
+  // Returns true if this watermark describes an earlier state than `other`.  A directory that once
+  // had the watermark `other`, and later has this one, has then lost data.
   bool is_below(const Watermark& other) const {
     if (incarnation != other.incarnation) return incarnation < other.incarnation;
     return promised < other.promised || end < other.end;

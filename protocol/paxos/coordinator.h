@@ -173,8 +173,9 @@ class Coordinator {
   // the list on disk.  Call only from a fiber.
   ChangeResult change_members(MemberList next, const std::vector<NodeId>& required);
 
-  // Call when another component has just broadcast a message.  Every message says which positions
-  // are chosen, so the next ChosenNotice, a message that says only that, can wait.
+  // Call when another component has just broadcast a message.  Every message tells its receivers
+  // which positions are chosen, so the coordinator can postpone its next ChosenNotice (a message
+  // sent only for that purpose).
   void note_broadcast() { last_broadcast_ = w_.scheduler.now(); }
 
   // Returns the last acknowledged position, which initially is the end of the log that the election
@@ -313,8 +314,7 @@ class Coordinator {
   // True while a new member list is being prepared or written.  No other write may enter the window
   // then.
   bool changing_ = false;
-  // True while this coordinator puts into effect a member list that it proposed itself and that was
-  // chosen.
+  // True while this coordinator is switching to a newly chosen member list that it proposed itself.
   bool decided_list_ = false;
   Event work_;
   // Notified when the window has become empty, and when a term has ended.

@@ -170,10 +170,10 @@ class Elector {
   // Coordinators with ballots up to this one have stepped down, so their late messages are not
   // signs of life.
   Ballot over_;
-  // Disk monitoring.  `staged_` and `durable_` are the latest queued and the latest durable write
-  // batch as of one interval ago.  `disk_lags_` is true if a batch is still not durable an interval
-  // after it was queued.  `disk_silent_` counts the consecutive intervals in which the disk lagged
-  // and finished no batch.
+  // Disk monitoring.  `staged_` and `durable_` are the numbers of the latest queued and of the
+  // latest durable batch of disk writes, as of one interval ago.  `disk_lags_` is true if a batch
+  // is still not durable an interval after it was queued.  `disk_silent_` counts the consecutive
+  // intervals in which the disk lagged and finished no batch.
   CommitQueue::Sequence staged_ = 0;
   CommitQueue::Sequence durable_ = 0;
   bool disk_lags_ = false;

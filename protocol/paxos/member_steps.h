@@ -67,11 +67,12 @@ MemberStep next_step(const MemberList& now,
 // all are ready.
 std::string missing_newcomer(const MemberList& now, const std::vector<MachineStatus>& standing);
 
-// Sets the incarnation numbers (which distinguish the data directories used under one id) in the
-// list `next` before it is written.  A joining member gets its first incarnation, and the number of
-// a leaving member is raised so that its directory can never vote again.  Both numbers are above
-// every number that a machine with that id has ever announced to the members.  `seen` holds the
-// numbers that the coordinator has heard of.
+// Sets the incarnation numbers in the list `next` before it is written.  An incarnation number
+// distinguishes the data directories used under one member id, and only the votes of the highest
+// incarnation count.  A joining member gets its first incarnation.  The incarnation of a leaving
+// member is raised, so that its directory can never vote again.  In both cases the new incarnation
+// is above all that `next` or `seen` holds for that id.  `seen` holds the incarnations that the
+// coordinator has heard of.
 void seal(MemberList& next, const MemberList& before, const Incarnations& seen);
 
 }  // namespace holdfast

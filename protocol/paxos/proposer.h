@@ -114,8 +114,9 @@ class Proposer {
     NodeId member;
     BootNonce boot;
     Incarnation incarnation;
-    // The answering member remembers which incarnations of the *asking* member have announced that
-    // they are about to vote.  This is the highest of them.
+    // Before a member votes under a new incarnation, it announces this to the others.  This is the
+    // highest incarnation that the *asking* member has announced, as far as the answering member
+    // knows.
     Incarnation knows_voting;
     RecoverReply reply;
   };

@@ -19,9 +19,11 @@
 namespace holdfast {
 
 // The sender of a reply: its member id, the random number that identifies the current run of its
-// process (`boot`), and its incarnation.  `knows_voting` is about the *requesting* member: it is
-// the highest incarnation of that member which, as far as the sender knows, has announced that it
-// will vote.
+// process (`boot`), and its incarnation.
+//
+// Before a member votes under a new incarnation, it announces this to the others.  `knows_voting`
+// is the highest incarnation that the *requesting* member has announced, as far as the sender of
+// the reply knows.
 struct ReplySender {
   NodeId node;
   BootNonce boot;

@@ -104,8 +104,8 @@ class Recovery {
   using PeerStatuses = std::vector<PeerStatus>;
 
   // Whether the data directory is current.  It is an old copy (kNo) if a later incarnation of this
-  // member may have voted.  No later incarnation can arise while this process runs, so kYes stays
-  // true once it is established.
+  // member may have voted.  No later incarnation can arise while this process runs, so the answer
+  // kYes remains valid until the process ends.
   enum class Current : std::uint8_t { kUnknown, kYes, kNo };
 
   bool outnumbered() const;

@@ -2,11 +2,12 @@
 
 // Detects, before a member votes, that its data directory was replaced by an older copy.
 //
-// Every voting member announces its *watermark*, which says how far its directory has advanced, and
-// the other members remember it.  A starting member asks the others which watermark they remember
-// for it.  It takes no part in the protocol until all have answered or
-// NodeOptions::witness_deadline has passed.  If a remembered watermark is ahead of the directory,
-// the member recovers as if it had lost its disk (docs/internals/protocol.md, 9.2).
+// Every voting member announces its *watermark*, which holds the highest promise and the last
+// position that are durable in its directory (protocol/model/watermark.h).  The other members
+// remember the watermark.  A starting member asks the others which watermark they remember for it.
+// It takes no part in the protocol until all have answered or NodeOptions::witness_deadline has
+// passed.  If a remembered watermark is higher than that of the directory, the member recovers as
+// if it had lost its disk (docs/internals/protocol.md, 9.2).
 
 #include <optional>
 #include <set>
@@ -53,7 +54,8 @@ class Witness {
   Watermarks remembered_;
   // The members whose replies ask() is still waiting for.
   std::set<NodeId> awaited_;
-  // The sender and the watermark of the first reply that was ahead of this member's directory.
+  // The sender and the watermark of the first reply whose watermark was higher than that of this
+  // member's directory.
   std::optional<std::pair<NodeId, Watermark>> objection_;
   Event answered_;
   Watermark announced_;

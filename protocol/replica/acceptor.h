@@ -39,11 +39,12 @@ struct AcceptorView {
   // The record at the request's position, if the request has a position and that position has a
   // record.
   std::optional<Action> action;
-  // For a request to settle: true if a position above the request's end is already decided, or is
-  // promised to a higher ballot than the request's.
+  // For a request to settle: true if a position above the log end in the request is already
+  // decided, or is promised to a higher ballot than the request's.
   bool overtaken = false;
-  // For a request with PromiseRequest::whole: true if every position up to the request's end is
-  // learned or truncated.
+  // Before a membership change, a request to settle has PromiseRequest::whole set, and asks whether
+  // the acceptor has the whole log.  For such a request: true if every position up to the log end
+  // in the request is learned or truncated.
   bool complete = false;
   // For tests: the Mesos rules that this acceptor follows instead of holdfast's.
   MesosCompat mesos;

@@ -24,10 +24,10 @@ namespace holdfast {
 // next batch, but do not start one.  They do start a batch once there are many of them, because a
 // replica that only learns would otherwise keep the log in memory and forget it at a restart.
 //
-// Records that a voting member fetches to catch up can be staged *apart*: they collect in a
-// separate buffer, to be written in large pieces, and so may miss several batches.  Only learned
-// records may wait this long.  The buffer joins the next batch as soon as another change depends on
-// it or replaces one of its records.
+// Learned records that a voting member fetches to catch up can be staged *apart*.  They collect in
+// a separate buffer, which is written only when it is full, so several batches may be written
+// before them.  The buffer joins the next batch early if another change depends on it or replaces
+// one of its records.
 class CommitQueue {
  public:
   // The number of a batch.  Batches become durable in the order of their numbers.
@@ -107,9 +107,13 @@ class CommitQueue {
  private:
   struct Job {
     WriteBatch batch;
-    // The records that were staged apart.  They are written after `batch`.  The reason is that
-    // `batch` may do no more than mark earlier votes as learned, and the store keeps such marks in
-    // the same range of positions as these records.
+    // The records that were staged apart.  The store writes them after `batch`, and the order
+    // matters only for speed.
+    //
+    // The store, LevelDB, puts these records into a file of their own, and starts another file for
+    // later writes.  It has to merge files whose ranges of positions overlap.  `batch` may rewrite
+    // a recent vote to mark that vote as learned.  If `batch` is written first, the rewritten
+    // record goes into the same file as the vote, and causes no overlap.
     WriteBatch apart;
     std::optional<StoreError> error;
     // True once the store has written the batch.  A deliberately faulty disk in tests reports

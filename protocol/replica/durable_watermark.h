@@ -1,9 +1,9 @@
 #pragma once
 
-// Tracks the watermark of a replica's disk, which says how far the disk's contents have advanced.
-// It consists of the incarnation (a number that rises when the member replaces a lost disk), the
-// highest promise and the last position, counting only what is durable.  The other members remember
-// this watermark, so that they notice when the member restarts from an older copy of its disk
+// Tracks the watermark of a replica's disk.  The watermark consists of three numbers that are
+// durable on that disk: the incarnation (a number that rises when the member replaces a lost disk),
+// the highest promised ballot and the last position.  The other members remember this watermark, so
+// that they notice when the member restarts from an older copy of its disk
 // (protocol/recovery/witness.h).
 
 #include <optional>

@@ -126,9 +126,10 @@ struct NodeOptions {
   Duration recovery_pause = Duration::milliseconds(500);
   Duration close_deadline = Duration::seconds(3);
 
-  // How long a starting member waits for the other members to report how far its data directory had
-  // advanced, which reveals an outdated copy (protocol/recovery/witness.h).  With 0, the member
-  // neither asks for this nor announces its own progress.
+  // How long a starting member waits for the other members to report the highest promise and the
+  // last position that it had announced to them.  If its data directory has less, the directory is
+  // an outdated copy (protocol/recovery/witness.h).  With 0, the member neither asks for these
+  // numbers nor announces them.
   Duration witness_deadline;
 
   // About this many bytes may wait in memory for a slow disk.  Above the limit, the replica drops
@@ -172,8 +173,8 @@ struct NodeOptions {
   std::string invalid() const;
 
   // Returns a copy of these options with `key_positions` at its maximum.  A member that is started
-  // from a configuration file runs with this copy.  Configuration files may differ between members,
-  // so no setting in them may affect the meaning of the log.
+  // from a configuration file runs with this copy.  The reason is that `key_positions` must be the
+  // same on all members, while their configuration files may differ.
   NodeOptions as_deployed() const;
 
   // settings() returns a description of all fields that can be set by name.  It is defined in

@@ -39,11 +39,12 @@ class Peers {
 
   BootNonce boot() const { return boot_; }
 
-  // Returns the most recent statement about chosen positions that this member has received or made.
-  // It is sent in every envelope.
+  // Returns the position up to which this member knows the log to be chosen, with the ballot of the
+  // coordinator that announced this.  The pair is sent in every envelope.
   const ChosenUpto& chosen() const { return chosen_; }
 
-  // Replaces chosen() by `chosen` if that is more recent.
+  // Replaces chosen() by `chosen` if that has a higher ballot, or the same ballot and a higher
+  // position.
   void raise_chosen(const ChosenUpto& chosen);
 
   Incarnation incarnation() const { return incarnation_; }
@@ -51,8 +52,9 @@ class Peers {
   void set_incarnation(Incarnation incarnation) { incarnation_ = incarnation; }
 
   // Sets the incarnations that members have registered with this member.  They are sent in every
-  // envelope.  The number of a removed member is left out if the current member list already
-  // records that number.  Call this again whenever the member list changes.
+  // envelope.  To keep envelopes small, the incarnation of a removed member is left out if the
+  // current member list already records that incarnation.  Call this again whenever the member list
+  // changes.
   void set_known(const Incarnations& known);
 
   // Returns the highest incarnation of each member that this process has heard of from any source.
@@ -88,10 +90,10 @@ class Peers {
   void settle_lists(const Envelope& envelope);
 
   // Decodes and checks a frame.  Returns nullopt, and reports the reason to the tracer, if the
-  // frame is damaged, belongs to another log, does not come from another member, replies to an
-  // earlier boot of this member, or is a vote of an outdated incarnation (whose sender is then told
-  // that it is outdated).  A RecoverReply (a member's status) from an outdated incarnation is
-  // returned nevertheless, so the code that requested it must check counts().
+  // frame is damaged, belongs to another log, does not come from another member, or replies to an
+  // earlier boot of this member.  The same applies to a vote of an outdated incarnation, whose
+  // sender is also told that it is outdated.  A RecoverReply (a member's status) from an outdated
+  // incarnation is returned nevertheless, so the code that requested it must check counts().
   std::optional<Envelope> accept(const Frame& frame);
 
   // Hashes all state that affects future behaviour, so that the model checker can compare states.

@@ -118,19 +118,21 @@ class Replica {
   void hear_founders(std::uint64_t digest) { membership_.hear_founders(digest); }
 
   // Puts `list` into effect at once, if it is newer than the present list.  No reply that counts
-  // towards a quorum leaves before the list is durable.  Requires: the list is chosen.
+  // towards a quorum is sent before the list is durable.  Requires: the list is chosen.
   void take_over(const MemberListPtr& list);
 
   // Stores the addresses from which this machine receives the log while it is a listener, a machine
   // without a vote (Metadata::upstreams).
   void keep_upstreams(std::vector<std::string> upstreams);
 
-  // Stores the watermarks of the other members, which say how far their disks have advanced
-  // (Metadata::watermarks).  Does nothing if the directory's format has no place for them.
+  // Stores the watermarks that the other members have announced (see watermark() below).  Does
+  // nothing until the log has stored a member list, because the older format of the metadata has no
+  // field for watermarks.
   void keep_watermarks(const Watermarks& watermarks);
 
-  // The watermark of this replica's disk, which says how far its durable contents have advanced
-  // (protocol/model/watermark.h).  Empty unless the status on the disk is VOTING.
+  // The watermark of this replica: the incarnation, the highest promised ballot and the last
+  // position that are durable on its disk.  Other members remember it, to detect a disk that was
+  // replaced by an older copy.  Empty unless the status on the disk is VOTING.
   const std::optional<Watermark>& watermark() const { return watermark_.value(); }
 
   Event& watermark_rose() { return watermark_.rose(); }
@@ -216,12 +218,12 @@ class Replica {
   // Handles the discovery that the directory was replaced by an older copy of itself.  The replica
   // starts to recover, and never votes under its present incarnation again.
   void disown();
-  // Gives a VOTING replica that has lost no data a higher incarnation, which the other members have
-  // already registered.
+  // Gives a VOTING replica that has lost no data a higher incarnation, which this member has
+  // already registered with the other members.
   void renumber(Incarnation incarnation);
   // Ends recovery: the status changes from RECOVERING to VOTING, in one batch with everything
-  // learned before.  The replica promises `floor` for all positions.  `known` holds the
-  // incarnations that the other members have registered, and this replica's own.
+  // learned before.  The replica promises the ballot `floor` for all positions.  `known` holds the
+  // highest known incarnation of each member, including this one.
   void become_voting_again(Ballot floor, const Incarnations& known);
 
  private:

@@ -49,9 +49,10 @@ class ReplicaMembers {
   // Returns a new random id for a data directory; never zero.
   DirectoryId draw_directory();
 
-  // These functions write trace events, which tests use to check invariants.  The events hold,
-  // respectively, the replica's status, the present member list, and the incarnation (the number of
-  // the data directory) that the replica knows for each member.
+  // These functions write trace events, which tests use to check invariants.  record_status()
+  // reports the replica's status, and record_list() the present member list.  record_known()
+  // reports the highest incarnation that the replica knows for each member.  An incarnation is a
+  // number that rises when a member replaces a lost disk.
   void record_status();
   void record_list();
   void record_known();

@@ -4,11 +4,11 @@
 // them before the change starts.  A wrong address in the list cuts a member off, and the cluster
 // may then lack the quorum that it needs to correct the address.
 //
-// The machine that is added or moved must answer at both of its addresses: the one for other
-// members and the one for clients.  In some networks members cannot reach client addresses at all.
-// The guard assumes such a network if none of the other members can be reached at their client
-// addresses either.  It then accepts the client address if the machine's own configuration names
-// that address.
+// A machine that is added, or that gets new addresses, must answer at both of its addresses: the
+// one for other members and the one for clients.  In some networks members cannot reach client
+// addresses at all.  The guard assumes such a network if none of the other members can be reached
+// at their client addresses either.  It then accepts the client address if the machine's own
+// configuration names that address.
 
 #include <cstdint>
 #include <functional>

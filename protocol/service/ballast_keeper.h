@@ -20,8 +20,8 @@ struct BallastSizes {
   std::uint64_t bytes = 32 << 20;
 
   // The size of the ballast if the disk has enough room; otherwise its size is `bytes`.  The larger
-  // size helps because one compaction of the store, LevelDB, copies up to five memtables, and needs
-  // space for the copies.
+  // size helps because one compaction of the store, LevelDB, needs space for copies of up to five
+  // memtables (LevelDB's write buffers).
   constexpr std::uint64_t bytes_max() const { return 2 * bytes; }
 
   // The ballast is deleted when fewer bytes than this are free.

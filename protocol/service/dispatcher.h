@@ -46,7 +46,7 @@ class Dispatcher {
     // While this gauge reports low space and no other member can take over as coordinator, appends
     // are refused.  Null if the disk is not watched.
     const DiskGauge* disk = nullptr;
-    // These two are passed on to RequestHandler::Host, which describes them.
+    // These two are passed on to RequestHandler::Host (request_handler.h), which describes them.
     std::vector<ListedMember> founders = {};
     std::function<void(MemberStatus&)> describe = {};
   };

@@ -4,11 +4,12 @@
 // redirects.
 //
 // Writes that succeed are in the log in the order in which they arrived here.  Three rules ensure
-// this: all writes go to one member at a time; when that target changes, the new target gets
-// nothing until the old one has answered all its writes; and a refused write is sent again only if
-// no later write may have been written.  A write whose outcome is unknown is never sent again; its
-// client decides what to do.  A forwarded write is not forwarded a second time, so there are no
-// cycles.
+// this.  First, all writes go to one member at a time, the target.  Second, when the target
+// changes, the new target gets nothing until the old one has answered all its writes.  Third, a
+// refused write is sent again only if it is certain that no later write is in the log.
+//
+// A write whose outcome is unknown is never sent again; its client decides what to do.  A forwarded
+// write is not forwarded a second time, so there are no cycles.
 //
 // A listener (a machine that keeps a copy of the log but does not vote) is not told who the
 // coordinator is.  It tries the members in turn, and follows their redirects.
@@ -38,7 +39,8 @@ class Forwarder {
             std::size_t writes_max);
 
   // Forwards the request if it is a write with Request::forward set, and otherwise gives it to the
-  // dispatcher.  The rules of Dispatcher::handle() apply.
+  // dispatcher, which runs requests on this member.  The rules of Dispatcher::handle()
+  // (dispatcher.h) apply.
   void handle(Request request, Dispatcher::Reply reply);
 
   // The coordinator grants a listener the rights of a member.  So a listener that does not check
@@ -109,8 +111,8 @@ class Forwarder {
   // On a listener, the member that is presumed to be the coordinator.
   NodeId guess_;
   std::unique_ptr<ClientConnection> connection_;
-  // Since when the target has been silent: the time of its last response or, if later, the time at
-  // which it was sent a write while no other write was unanswered.
+  // The time at which the target's present silence began.  It is reset by each response, and by
+  // sending a write while no other write is unanswered.
   Instant heard_at_;
   // Like `heard_at_`, except that a write counts as unanswered until the target responds, even if
   // the write has already timed out in this forwarder.  `responses_due_` is the number of such

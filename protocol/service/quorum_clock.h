@@ -1,8 +1,8 @@
 #pragma once
 
-// Reads the wall clocks of the other members, through their client addresses, and gives the
-// Dispatcher, which starts clients' appends, the timestamps for new log entries
-// (docs/operate/retention.md, Clocks).
+// Reads the wall clocks of the other members, through their client addresses, and computes the
+// timestamps for new log entries from them (docs/operate/retention.md, Clocks).  The timestamps go
+// to the Dispatcher, which starts clients' appends.
 //
 // If the log's entries carry timestamps, every member reads the clocks, and not only the
 // coordinator.  This way a newly elected coordinator already has readings.

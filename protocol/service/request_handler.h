@@ -50,8 +50,8 @@ class RequestHandler {
   struct Host {
     // Returns the number of other members to which this member is connected.
     std::function<std::uint32_t()> connected;
-    // While disk space is low, returns the number of bytes that must be free for space to stop
-    // counting as low.  Otherwise returns nothing.
+    // While disk space is low, returns the number of free bytes that the disk needs before space
+    // counts as sufficient again.  Otherwise returns nothing.
     std::function<std::optional<std::uint64_t>()> wanted_bytes;
     // Returns the state of the disk for status responses.  It may be left empty if the disk is not
     // watched.

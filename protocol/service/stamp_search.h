@@ -4,7 +4,8 @@
 // (protocol/model/action.h) holds an entry's time and the total size of the log up to that entry.
 //
 // Entries without a stamp come before all stamped ones.  Their age is unknown, except that they are
-// older than the first stamped entry, so they are removed together with that entry.
+// older than the first stamped entry.  So a limit on the log's age removes them together with that
+// entry.
 
 #include <cstdint>
 #include <functional>
@@ -21,7 +22,8 @@ struct LearnedLog {
   Position end;
   // The stamp of the last entry that has one.
   Stamp last;
-  // Reads entries as Log::Reader::read() does, but may return only the first entry of the range.
+  // Reads entries as Log::Reader::read() (protocol/log.h) does, but is allowed to stop after the
+  // first entry of the range.
   std::function<ReadResult<std::vector<Entry>>(Position from, Position to)> read;
 };
 

@@ -7,9 +7,9 @@
 namespace holdfast::protocol_service {
 
 // Returns the hold that the command `holdfast restore` adds to a log that it restores from a
-// backup.  A hold is a named position from which on no entry is deleted automatically.  Without
-// this hold, an age limit would at once delete all entries of an old backup.  The hold is removed
-// when an operator next sets a limit on the log's age or size.
+// backup.  A hold has a name and a position, and prevents the automatic deletion of entries at or
+// above that position.  Without this hold, an age limit would at once delete all entries of an old
+// backup.  The hold is removed when an operator next sets a limit on the log's age or size.
 Retention::Hold restored_hold();
 
 // Changes `retention` as `request` asks.  Returns "" on success, and otherwise the reason for

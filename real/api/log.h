@@ -5,7 +5,7 @@
 //   Log::Reader, Log::Writer   read the log and append to it; their result types are included
 //   Follower                   reads the log's entries in order as they arrive
 //   StateMachine               the base class of an application's replicated state
-//   Host                       what the member offers to a StateMachine
+//   Host                       a StateMachine's interface to the member that runs it
 //   OwnFiles                   files in which a StateMachine can keep its own data
 
 #include "protocol/fiber/event.h"

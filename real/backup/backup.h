@@ -27,7 +27,8 @@ struct BackupHead {
   // When the backup was taken, in Unix seconds.
   std::uint64_t taken = 0;
   // The log's retention settings, or nullopt if the backup does not record them.  They consist of
-  // limits on age and size, and of *holds*: named positions from which on no entry is deleted.
+  // limits on age and size, and of *holds*.  A hold has a name and a position, and prevents the
+  // automatic deletion of entries at or above that position.
   std::optional<Retention> retention{};
 
   bool operator==(const BackupHead&) const = default;
