@@ -57,9 +57,9 @@ struct FeedReply {
   // The chain of listeners through which the entries came, from the one whose upstream is a member
   // to the sender of this reply.  Empty if the sender is a member.
   std::vector<DirectoryId> path{};
-  // The staleness of the reply.  The entries in the reply originate at a member that was in contact
-  // with the coordinator, and may have passed through listeners.  `age` is the time since that
-  // member sent its reply.
+  // The staleness of the reply.  The entries come from a member, directly or through the listeners
+  // in `path`.  `age` is the time since that member last had news from the coordinator, as far as
+  // the sender knows.  It is 0 if the sender is the coordinator.
   Duration age{};
   // Set in a refusal: the addresses of the sender's own listeners, which the refused listener may
   // try instead.
