@@ -1,8 +1,8 @@
 #pragma once
 
-// The replicated log as a Subject, that is, a system that the simulator's commands can test.  Tests
-// of an earlier release and of a user's state machine also run on a cluster of the log, so their
-// subjects derive from this one.
+// The replicated log as a Subject (plan/subject.h), that is, a system that the simulator's commands
+// can test.  The subjects for an earlier release and for a user's state machine derive from this
+// one, because they also simulate a cluster that runs the log.
 
 #include <cstdint>
 #include <span>

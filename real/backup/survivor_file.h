@@ -18,8 +18,9 @@
 namespace holdfast::real {
 
 // Returns the founding members (those with which the log began) that the file `identity` of a data
-// directory lists.  Returns an empty vector if the file is missing, or if the hash of the listed
-// members is not `digest`.  The hashes can differ on a machine that joined the cluster later.
+// directory lists.  `digest` is the expected hash of that list.  Returns an empty vector if the
+// file is missing or its list has another hash, which can happen on a machine that joined the
+// cluster later.
 std::vector<NodeId> founders_in(const std::string& identity_file, std::uint64_t digest);
 
 class SurvivorWriter {

@@ -45,8 +45,9 @@ class AppendStream {
 
   std::size_t outstanding() const { return queue_.outstanding(); }
 
-  // Sends and receives until an append completes, or until `until` on the clock of monotonic_now().
-  // May take longer by ClientOptions::connect_deadline if it has to connect.
+  // Sends and receives until an append completes, or until the time `until` on the monotonic clock
+  // (real/wire/monotonic.h).  If it has to connect, it may return up to
+  // ClientOptions::connect_deadline later.
   void wait(Instant until);
 
   // For programs with their own event loop: wait until the poll events in events() occur on the

@@ -24,7 +24,8 @@ namespace holdfast::real {
 
 struct SocketAddress;
 
-// Use a ClientSocket on one thread only.  Deadlines refer to the clock of monotonic_now().
+// Use a ClientSocket on one thread only.  Deadlines refer to the monotonic clock
+// (real/wire/monotonic.h).
 class ClientSocket final : public Channel {
  public:
   // Connects, with TLS if `tls` is set, and performs the client protocol's handshake, in which it
@@ -43,7 +44,8 @@ class ClientSocket final : public Channel {
   // Returns the file descriptor, for poll().
   int handle() const { return fd_; }
 
-  // Returns the version of the client protocol that both sides agreed on (see kClientVersion).
+  // Returns the version of the client protocol that both sides agreed on (see
+  // protocol/link/hello.h).
   std::uint16_t version() const override { return version_; }
 
   // Returns the largest frame that the member accepts.

@@ -37,7 +37,8 @@ using ConfigErrors = std::vector<ConfigError>;
 struct ClusterConfig {
   struct Member {
     NodeId id;
-    // The member's addresses for other members and for clients.
+    // The addresses at which other members (`address`) and clients (`client_address`) reach this
+    // member.
     Address address;
     Address client_address;
     // The address at which the member serves metrics, health checks and the status page, if it has

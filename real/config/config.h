@@ -38,8 +38,9 @@ struct Config {
     NodeId id;
     // An absolute path.
     std::string data_directory;
-    // The addresses at which others reach this machine.  They come from its [[members]] table or,
-    // for a machine that may join the cluster later, from [member].
+    // The addresses at which others reach this machine.  They come from the machine's entry in the
+    // file's [[members]] list or, for a machine that may join the cluster later, from the [member]
+    // table.
     Member reached{};
 
     // The [listen] table: addresses to listen at instead of those in `reached`.
@@ -88,16 +89,17 @@ struct Config {
   // set.
   void give_id(NodeId id);
 
-  // Returns the options that the member runs with.  They equal `node`, except that options which
-  // must be the same on all members have their fixed values, whatever the file says.
+  // Returns the options that the member runs with.  They equal `node`, except that `key_positions`
+  // (for how many positions idempotency keys are remembered) is always at its maximum, because it
+  // must be the same on all members.
   NodeOptions member_options() const;
 
   // Returns the largest frame that a member accepts from another member.  client_frame_bytes_max()
   // is the same limit for frames from clients.
   std::size_t member_frame_bytes_max() const;
-  // Returns how many bytes may be queued for sending to one member: enough for the most appends
-  // that may be in flight (NodeOptions::window), each of the maximum size.  The result is at least
-  // 64 MiB and at most 256 MiB.
+  // Returns how many bytes may be queued for sending to one member.  This is the maximum number of
+  // appends in flight (NodeOptions::window) times the maximum size of an entry, but at least 64 MiB
+  // and at most 256 MiB.
   std::size_t member_queue_bytes_max() const;
   std::size_t client_frame_bytes_max() const;
 

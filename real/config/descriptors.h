@@ -15,9 +15,9 @@ std::uint64_t descriptor_limit();
 // derives the number of files that it keeps open from the limit at that time.
 void raise_descriptor_limit();
 
-// The maximum number of simultaneous connections of each kind.  `strangers` limits the pending
-// connections, which have not completed their handshake.  In addition, up to `strangers` refused
-// connections may stay open until they have been sent the refusal.
+// The maximum number of simultaneous connections of each kind.  `strangers` limits the connections
+// that have not completed their handshake.  The same limit applies separately to refused
+// connections, which stay open until the refusal has been sent.
 struct ConnectionLimits {
   std::size_t clients = 0;
   std::size_t grpc = 0;

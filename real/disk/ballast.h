@@ -11,7 +11,8 @@
 
 namespace holdfast::real {
 
-// A BallastKeeper, which creates and deletes that file, for the real file system.
+// The real file system's version of BallastKeeper (protocol/service/ballast_keeper.h), the class
+// that creates and deletes the ballast.
 class Ballast : public BallastKeeper {
  public:
   static constexpr std::uint64_t kBytes = BallastSizes{}.bytes;

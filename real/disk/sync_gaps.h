@@ -1,8 +1,8 @@
 #pragma once
 
-// Schedules the writing of LevelDB tables into the gaps between syncs of the write-ahead log.
-// Right after such a sync the disk is idle, while the member sends its Paxos votes and collects the
-// next batch of writes.
+// Schedules the writing of LevelDB's table files, piece by piece, into the gaps between syncs of
+// the write-ahead log.  Right after such a sync the disk is idle, while the member sends its Paxos
+// votes and collects the next batch of writes.
 //
 // A sync waits until the disk has made all earlier writes durable, so a sync of the log also waits
 // for any piece of a table that was written before it.  A piece written in a gap is already durable
@@ -19,9 +19,9 @@ namespace holdfast::real {
 // All methods may be called from any thread.
 class SyncGaps {
  public:
-  // `patience` is the timeout of wait().  Once wait() has blocked that long, it returns at the next
-  // gap, even if synced_bytes() is still below its argument.  If no sync happens for that long,
-  // wait() returns false.
+  // `patience` limits how long wait() blocks.  Once wait() has blocked that long, it returns at the
+  // next gap, even if synced_bytes() has not reached the requested number.  If no sync happens for
+  // that long, wait() returns false.
   explicit SyncGaps(Duration patience) : patience_(patience) {}
 
   // Reports a completed sync of a write-ahead log, to which `bytes` bytes were written since its

@@ -20,8 +20,9 @@ class DataDirectory {
  public:
   // Locks the directory for the member in `config`, first creating it if necessary (its parent must
   // exist).  Fails with kForeign if it belongs to another member or contains unrelated files, and
-  // with kLocked if another process is using it.  Existing data is not changed, except that
-  // `identity` is updated from the previous format version.  Requires: config.self is set.
+  // with kLocked if another process is using it.  Existing data is not changed, except that an
+  // `identity` file in the previous format is converted to the current format.  Requires:
+  // config.self is set.
   static StoreResult<DataDirectory> take(const Config& config);
 
   DataDirectory(DataDirectory&& other) noexcept;

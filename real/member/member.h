@@ -43,8 +43,9 @@ Certificates::Source certificate_source(const Config& config);
 // Reads the files of the [tls] section; the error names the file that failed.
 tl::expected<Security, std::string> load_security(const Config& config);
 
-// These two log warnings for the operator to `journal`.  The first logs Config::warnings, and the
-// second logs the results of Certificates::overlap() and Certificates::warnings().
+// These two log warnings for the operator to `journal`.  The first logs settings that are probably
+// mistakes.  The second logs certificates that have expired or expire soon, and a certificate
+// authority that is listed for both members and clients (real/wire/certificates.h).
 void say_warnings(const Config& config, Journal& journal);
 void say_warnings(const Certificates& certificates, Journal& journal);
 

@@ -15,9 +15,9 @@
 
 namespace holdfast::real {
 
-// Starts to connect to `to`.  Events::connected or Events::closed is called later.  If `tls` is set
-// and its mode is not TlsMode::kAllow (which connects in plain text), `connected` is called only
-// after the TLS handshake.
+// Starts to connect to `to`.  Later either `events.connected` or `events.closed` is called.  The
+// connection uses TLS if `tls` is set and its mode is not TlsMode::kAllow.  With TLS, `connected`
+// is called only after the TLS handshake.
 ConnectionPtr dial(EventLoop& loop,
                    const Address& to,
                    const Connection::Limits& limits,

@@ -31,7 +31,8 @@ struct HttpAnswer {
   // query string, and again every few milliseconds while it returns nullopt.  There is no timeout,
   // so the function must eventually return an answer.
   std::function<std::optional<HttpAnswer>(std::string_view query, Duration waited)> instead = {};
-  // The origins ("http://HOST:PORT") whose pages a browser allows to read this answer (CORS).
+  // The origins ("http://HOST:PORT") of the web pages that may read this answer in a browser
+  // (CORS).
   std::vector<std::string> readers = {};
 };
 

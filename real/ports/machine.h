@@ -21,7 +21,7 @@ struct MachineOptions {
   NetworkOptions network;
   // The number of recent trace events to keep in memory.
   std::size_t trace_events = 4096;
-  // Called for every trace event; see TraceRing.
+  // Called for every trace event; see real/trace/trace_ring.h.
   std::function<void(const TracedEvent&)> watch;
   StorageThreads::Watch watch_jobs;
   ClockRate clock_rate;

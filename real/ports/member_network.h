@@ -25,7 +25,7 @@ class MemberNetwork final : public Mesh {
   // Starts listening and connecting to the other members.  The error says what to do.
   tl::expected<void, std::string> open();
 
-  // Stops listening and closes all connections with Mesh::end().
+  // Stops listening and closes all connections.
   void close();
 
  private:

@@ -22,8 +22,8 @@ class FlightRecord {
   FlightRecord(FlightRecord&&) noexcept;
   ~FlightRecord();
 
-  // The number of processes before this one that crashed in a row, each within ten minutes of its
-  // start.
+  // The number of consecutive runs of the member, just before this one, that crashed within ten
+  // minutes of starting.
   std::uint64_t crashes() const { return crashes_; }
 
   // Starts to record events.  If the previous process was killed or crashed, its record is kept

@@ -30,8 +30,9 @@ std::uint64_t given_to_write(Codec& codec, const WriteBatch& batch);
 std::uint64_t given_to_read(Position from, Position to, std::size_t bytes_max);
 std::uint64_t given_to_erase(Position bound, std::size_t records_max);
 
-// The set_ functions put the result of a store call into `call`, and the _in functions read it
-// back.  Reading returns an error message if `call` does not hold a valid result of that kind.
+// The functions named set_...() put the result of a store call into `call`, and those named
+// ..._in() read it back.  Reading returns an error message if `call` does not hold a valid result
+// of that kind.
 void set_error(recording::Call& call, const StoreError& error);
 void set_restored(recording::Call& call, Codec& codec, const Restored& restored);
 void set_records(recording::Call& call, Codec& codec, const std::vector<Action>& actions);
@@ -41,9 +42,10 @@ tl::expected<Restored, std::string> restored_in(const recording::Call& call, Cod
 tl::expected<std::vector<Action>, std::string> records_in(const recording::Call& call,
                                                           Codec& codec);
 
-// A recording holds one digest (a 64-bit hash) for each output of a step: a trace event, a frame to
-// a member, or an action (connect, send or close) on a connection with a machine that does not
-// vote.  These functions compute the digests, and extract the kind or the receiver from a digest.
+// A recording holds one digest (a 64-bit hash) for each output of a step.  An output is a trace
+// event, a frame to a member, or a connect, send or close on a connection with a non-voting
+// machine.  These functions compute the digests.  A digest also encodes the kind of the event or
+// action, or the receiver of the frame, which the other functions here extract.
 std::uint64_t digest_of_event(EventKind kind,
                               std::initializer_list<std::uint64_t> words,
                               std::string_view bytes);

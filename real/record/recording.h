@@ -56,9 +56,9 @@ class Recording {
   std::shared_ptr<ReplicaStore> wrap(std::shared_ptr<ReplicaStore> store);
   Process& wrap(Process& process);
 
-  // requests() records a step that starts client requests, and other() records a step that an
-  // application runs.  Both call `body`, which does the work of the step.  Each response is
-  // recorded when it is given.
+  // requests() records a step that starts client requests, and other() records a step in which an
+  // application that embeds the member calls into it.  Both call `body`, which does the work of the
+  // step.  The response to a request is recorded when the member answers.
   void requests(std::vector<StartingRequest>& asked,
                 std::optional<std::uint64_t> wanted_bytes,
                 const std::function<void()>& body);

@@ -26,16 +26,17 @@ struct MetricsSnapshot {
   struct RefusedFrames {
     std::uint64_t corrupt = 0;             // undecodable, which includes frames of a later version
     std::uint64_t foreign = 0;             // from another cluster, log or member list
-    std::uint64_t stale = 0;               // late replies, or replies to pre-restart requests
-    std::uint64_t former_incarnation = 0;  // votes cast from a disk that has since been lost
+    std::uint64_t stale = 0;               // replies that are late or predate a restart
+    std::uint64_t former_incarnation = 0;  // votes whose voter has since lost its disk
   };
 
   MemberStatus status;
   std::size_t members = 0;
   std::uint64_t members_version = 0;
   bool members_change = false;
-  // This machine's place in a tree of listeners, which are machines that copy the log but do not
-  // vote: the machine from which it gets the log, and the listeners that get the log from it.
+  // Listeners are machines that copy the log but do not vote, and they pass the log on to each
+  // other in a tree.  This is the machine's place in that tree: the machine from which it gets the
+  // log, and the listeners that get the log from it.
   Branch branch{};
   NetworkCounters network;
   std::map<NodeId, LinkState> links;

@@ -1,7 +1,8 @@
 #pragma once
 
-// Logs the progress of a machine that is catching up with the log: `catching_up` after two seconds
-// and then every five seconds, and `caught_up` at the end.
+// Reports the progress of a machine that is catching up with the replicated log.  It writes the
+// line `catching_up` for the operator after two seconds and then every five seconds, and the line
+// `caught_up` at the end.
 
 #include <cstdint>
 #include <functional>
@@ -23,8 +24,8 @@ class ProgressLog {
     Position next;
     // How often the machine has learned entries by fetching them from others instead of by voting.
     std::uint64_t fetches = 0;
-    // Set while the machine recovers from the loss of its disk.  It has to learn the positions
-    // below this one.
+    // Set while the machine recovers from the loss of its disk.  To finish the recovery, the
+    // machine must learn all positions below this one.
     std::optional<Position> recovers_to{};
     // True if the machine is a listener, which does not vote and therefore fetches all entries.
     bool listens = false;

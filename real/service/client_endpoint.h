@@ -1,6 +1,6 @@
 #pragma once
 
-// An additional endpoint at which clients connect with another protocol than the native one, such
+// An additional endpoint at which clients connect with a protocol other than holdfast's own, such
 // as gRPC.
 
 #include <cstddef>

@@ -14,7 +14,7 @@
 namespace holdfast::real {
 
 // The address and the TLS settings of the port.  The other fields are described in
-// ClientConnectionsOptions.
+// ClientConnectionsOptions (protocol/service/client_connections.h).
 struct ClientPortOptions {
   Address address;
   Hello hello;

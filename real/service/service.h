@@ -24,7 +24,7 @@ Dispatcher::Host dispatcher_host(Machine& machine, Recording* recording);
 
 class Service : public Dispatcher {
  public:
-  // All fields but `recording` are described in Dispatcher::Limits.
+  // All fields but `recording` are described in Dispatcher::Limits (protocol/service/dispatcher.h).
   struct Limits {
     std::size_t requests_max = Dispatcher::Limits().requests_max;
     RequestHandler::Limits answers = {};

@@ -100,8 +100,8 @@ class TraceFile {
   bool is_ring() const { return size_.windows > 0; }
 
   // Returns the size of the part that stays mapped while the file is open: the header and, for a
-  // ring, all windows.  Mapping a ring's windows one at a time would cost up to a fifth of the
-  // member's append throughput, because each newly mapped page causes a page fault on the event
+  // ring, all windows.  Mapping a ring's windows one at a time would reduce the member's append
+  // throughput by up to a fifth, because each newly mapped page causes a page fault on the event
   // loop's thread.
   std::size_t first_bytes() const;
 

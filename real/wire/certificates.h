@@ -68,9 +68,11 @@ class Certificates {
   // reject the new certificates for a reason that does not apply to the current ones.
   tl::expected<CertificatesPtr, std::string> read_again(WithRoles roles) const;
 
-  // Decides whether the first certificate of `chain` belongs to a member or a client.  The nearest
-  // of its issuers that is a configured authority decides.  If that issuer is an authority of both
-  // members and clients, the result is kMember if it signed our certificate, and kClient otherwise.
+  // Decides whether the first certificate of `chain` belongs to a member or a client.  The function
+  // follows the certificate's issuers up to the first one that is a configured authority.  The
+  // members' authority gives kMember, and the clients' authority gives kClient.  An authority that
+  // is configured for both gives kMember if it signed our certificate, and kClient otherwise.
+  //
   // Authorities are compared by public key, so two certificates with the same key count as one
   // authority.  The certificates in `extra` are also considered as issuers, but can only lead to
   // kClient, never to kMember.  Validity dates are ignored.
@@ -92,8 +94,9 @@ class Certificates {
   std::string why_dates_invalid(std::int64_t now) const;
 
   // Returns the date after which no client can connect, which is the earlier of two dates.  One is
-  // the earliest expiry in our certificate's chain, including its authority.  The other is the date
-  // by which all certificates in one of the authority files have expired.
+  // the earliest expiry in our certificate's chain, including its authority.  The other is the
+  // first date on which the members' or the clients' authority file holds only expired
+  // certificates.
   const Expiry& end() const { return end_; }
 
   // Returns the earlier of end() and the next date on which any authority expires.

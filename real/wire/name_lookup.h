@@ -49,8 +49,8 @@ class NameLookup {
   std::shared_ptr<Shared> shared_;
 };
 
-// Looks up `host` and waits for the result, at most until `deadline` on the clock of
-// monotonic_now().
+// Looks up `host` and waits for the result, at most until `deadline` on the monotonic clock
+// (monotonic.h).
 FoundAddresses look_up(const Address& host, Instant deadline);
 
 }  // namespace holdfast::real

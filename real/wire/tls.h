@@ -51,8 +51,8 @@ class Tls {
  public:
   enum class Side : std::uint8_t { kCaller, kCalled };
 
-  // The kinds of peers that the context accepts.  If [roles] is configured, kMembers refuses a peer
-  // with a client's certificate.
+  // The kinds of peers that the context accepts.  With kMembers, a peer with a client's certificate
+  // is refused, but only if [roles] is configured.
   enum class Others : std::uint8_t { kMembers, kMembersAndClients };
 
   // Creates a context from certificates that have been read already.  The error names the file that
@@ -81,7 +81,8 @@ class Tls {
   bool knows_members_only() const;
 
   // Makes every context in `all` read its files again, for new connections.  If any of them fails,
-  // all keep their old certificates.  Certificates::read_again() describes the errors.
+  // all keep their old certificates.  The errors are those of Certificates::read_again() in
+  // certificates.h.
   static tl::expected<void, std::string> reload(std::span<const std::shared_ptr<Tls>> all);
 
   // Makes every context in `all` use `certificates` for new connections.  On an error, no context

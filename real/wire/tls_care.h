@@ -14,9 +14,9 @@ struct x509_store_ctx_st;
 
 namespace holdfast::real {
 
-// Returns why members that trust the same certificate authority would reject the certificate of
-// `tls`, on either incoming or outgoing connections.  Returns an empty string if they would accept
-// it.  Validity dates are ignored.
+// Checks whether other members, trusting the same certificate authority as `tls`, would accept the
+// certificate of `tls` on both incoming and outgoing connections.  Returns the reason if they would
+// not, and otherwise an empty string.  Validity dates are ignored.
 std::string why_members_refuse(const Tls& tls);
 
 // The number of TLS records after which the key is renewed.  RFC 8446, 5.5, allows 2^24.5 records
@@ -28,7 +28,8 @@ inline constexpr std::uint64_t kRecordsPerKey = std::uint64_t{1} << 23;
 // expects no data.
 void renew_key_if_due(ssl_st* session, std::uint64_t records_per_key = kRecordsPerKey);
 
-// Returns why the verification of a certificate failed, including the date if a date is the cause.
+// Returns why the verification of a certificate failed.  If the certificate has expired or is not
+// yet valid, the text includes the date.
 std::string why_rejected(x509_store_ctx_st* check);
 
 // Converts a date in a certificate to Unix seconds.  Returns nullopt if the date is invalid.

@@ -10,8 +10,8 @@
 
 namespace holdfast::scenarios {
 
-// One process searches a[0..writers] backwards for a zero, while writer j sets a[j] to a[j - 1] +
-// 1.  The program has 2^(writers - 2) * (writers + 3) traces (Abdulla et al., JACM 2017).
+// One process searches a[0..writers] backwards for a zero, while each writer j sets a[j] to
+// a[j-1]+1.  The program has 2^(writers - 2) * (writers + 3) traces (Abdulla et al., JACM 2017).
 std::unique_ptr<explore::Program> last_zero(std::uint32_t writers);
 
 // One process writes a variable and `readers` others read it.  The program has 2^readers traces.

@@ -35,11 +35,13 @@ class Voting {
   // The action VoteFor: the acceptor votes for `value` in `ballot`.
   std::optional<std::string> vote(Acceptor acceptor, Ballot ballot, Value value);
 
-  // The predicate ShowsSafeAt: counts the ways in which votes and promises prove that no lower
-  // ballot can choose a different value.  The result is a sum over the minimal quorums whose
-  // members have all promised `ballot` or a higher one.  A quorum adds 1 if none of its members has
-  // voted below `ballot`.  Otherwise, take the highest ballot below `ballot` in which one of them
-  // voted: the quorum adds 1 for each member that voted for `value` in that ballot.
+  // The predicate ShowsSafeAt, as a count.  It returns the number of ways in which votes and
+  // promises prove that no ballot below `ballot` can choose a value other than `value`.
+  //
+  // The result is a sum over the minimal quorums whose members have all promised `ballot` or a
+  // higher one.  A quorum adds 1 if none of its members has voted below `ballot`.  Otherwise, let b
+  // be the highest ballot below `ballot` in which one of them voted.  The quorum then adds 1 for
+  // each member that voted for `value` in b.
   std::size_t ways_to_show(Ballot ballot, Value value) const;
 
   std::size_t acceptors() const { return acceptors_.size(); }

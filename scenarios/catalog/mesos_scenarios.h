@@ -17,7 +17,7 @@ RunPlan draw_mesos_g1(std::uint64_t seed, sim::Profile profile);
 
 // Gap G2: after a member loses its disk, its promise is forgotten (scenario g2a), or its lost vote
 // still counts (scenario g2b).  Gap G3: a coordinator (leader) whose ballot was rejected adopts the
-// winner's ballot and continues to write for its client.
+// higher ballot of its rival, and continues to append entries under that ballot.
 RunPlan draw_mesos_g2a(std::uint64_t seed, sim::Profile profile);
 RunPlan draw_mesos_g2b(std::uint64_t seed, sim::Profile profile);
 RunPlan draw_mesos_g3(std::uint64_t seed, sim::Profile profile);

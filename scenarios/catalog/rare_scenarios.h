@@ -21,9 +21,9 @@ RunPlan draw_deposed_by_truncation(std::uint64_t seed, sim::Profile profile);
 // `profile`.
 RunPlan draw_restored_backup(std::uint64_t seed, sim::Profile profile);
 
-// A member restarts from an older copy of its disk while the only member that could notice is down.
-// The plan always has the fault profile sim::Profile::kBeyond (no limits on faults), regardless of
-// `profile`.
+// A member restarts from an older copy of its disk.  The only other member that remembers a later
+// state of that disk, and so could detect the copy, is down.  The plan always has the fault profile
+// sim::Profile::kBeyond (no limits on faults), regardless of `profile`.
 RunPlan draw_older_copy_unseen(std::uint64_t seed, sim::Profile profile);
 
 }  // namespace holdfast::scenarios

@@ -27,7 +27,7 @@ struct RecoveryScenario {
   bool from_nothing = false;
 };
 
-// Returns the scenarios that can be chained.  Each leaves a working log behind.  They need at least
+// Returns the scenarios that can be chained.  Each ends with a working cluster.  They need at least
 // three members, except `recovery_dead_votes` and `recovery_outnumbered`, which need five.
 std::span<const RecoveryScenario> recovery_scenarios();
 

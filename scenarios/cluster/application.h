@@ -76,7 +76,7 @@ class Application {
     bool careless = false;
     // If true, each append carries the time of the node's clock (Log::Writer::append_at).
     bool gives_times = false;
-    // Returns true if that machine is up and has never been a member.
+    // Returns true if the given machine is up and has never been a member of the cluster.
     std::function<bool(NodeId)> is_newcomer = [](NodeId) { return false; };
   };
 

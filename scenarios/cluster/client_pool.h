@@ -55,8 +55,8 @@ class ClientPool final : public Process {
   // Starts the clients that perform `operation`.  Must be called as a step (one run of an event
   // handler) of this process.
   void perform(const Operation& operation);
-  // Makes the probe and all clients that follow the log (the readers) stop after their current
-  // round.
+  // Makes the probe, and the readers (the clients that keep reading new entries), stop after their
+  // current round of requests.
   void close();
 
   bool finds_name_of(NodeId member) const;

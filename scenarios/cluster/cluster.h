@@ -103,8 +103,8 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
 
   using List = MembershipTracker::List;
 
-  // The member lists that some member may still be using, newest first.  The last one is the newest
-  // list that a quorum of its members has stored.
+  // The member lists that some member may still be using, newest first.  The result goes back as
+  // far as the newest list that a quorum of that list's members has stored.
   std::vector<List> lists_in_use() const { return membership_.lists_in_use(); }
 
   // See MembershipTracker::has_quorums().

@@ -37,7 +37,8 @@ class Conditions {
 
   void on_fault(const sim::FaultNote& note);
 
-  // Reports that conditions have changed, so the judges give the cluster the time `bound` again.
+  // Reports a change, such as the start or end of a fault.  The cluster then has the time `bound`
+  // from `now` to become available again.
   void disturb(Instant now);
 
   // Determines whether the cluster must be available now, and tells the judges.  Call it at short

@@ -1,8 +1,8 @@
 #pragma once
 
-// Tracks the members of a simulated cluster by observing their events: which of them vote, and
-// which member lists are still in use.  The cluster asks it whether the protocol can survive the
-// loss of a disk.
+// Tracks the members of a simulated cluster by observing their events: which of them may vote in
+// Paxos, and which member lists are still in use.  The cluster asks the tracker whether the
+// protocol can survive the loss of a disk.
 
 #include <cstdint>
 #include <map>
@@ -22,7 +22,7 @@ class MembershipTracker {
     int quorum = 0;
   };
 
-  // Initially the only member list is `founders`, and no member votes.
+  // Initially the only member list is `founders`, and no member may vote.
   explicit MembershipTracker(List founders) : lists_{{0, founders}} {}
 
   const sim::NodeSet& founders() const { return lists_.at(0).members; }
@@ -30,8 +30,8 @@ class MembershipTracker {
   // The members that may vote, because their data directories have the status VOTING.
   sim::NodeSet voting() const { return voting_; }
 
-  // The lists that some member may still be using, newest first.  The last one is the newest list
-  // that a quorum of its voting members has stored.
+  // The lists that some member may still be using, newest first.  The result goes back as far as
+  // the newest list that a quorum of that list's voting members has stored.
   std::vector<List> lists_in_use() const;
 
   // True if the other members can recover `id` after it loses its disk.  That needs a quorum of

@@ -27,7 +27,7 @@ class OlderCopies {
   // while that member is down.
   void take(std::uint64_t copy, const Node* node, const storage::MemoryImage& image);
 
-  // True if one of `others` remembers a later state of member `id` than the copy holds.
+  // True if one of `others` remembers a later state of the disk of member `id` than the copy holds.
   bool would_be_noticed(NodeId id, std::uint64_t copy, const std::vector<Other>& others) const;
 
   // Replaces the contents of `image` by the copy.  Member `id` then counts as suspect, which means
@@ -41,8 +41,8 @@ class OlderCopies {
 
   void clear(NodeId id) { suspects_.erase(id); }
 
-  // Reports that member `id` stopped waiting before all other members had answered.  (A member that
-  // starts asks the others what they remember of its disk.).
+  // A member that starts asks the others what they remember of its disk.  This function reports
+  // that member `id` stopped waiting before all of them had answered.
   void gave_up_waiting(NodeId id);
 
   // True if a vote by the suspect member `id` must not be reported as a bug, because no witness
@@ -52,16 +52,19 @@ class OlderCopies {
  private:
   struct Copy {
     storage::MemoryImage image;
-    // An upper bound on the copy's watermark, which says how far its data directory had advanced
+    // An upper bound on the copy's watermark.  A watermark summarises a disk by values that only
+    // grow, such as the highest promised ballot and the last log position
     // (protocol/model/watermark.h).
     Watermark watermark;
-    // The members that the copy's owner would ask, after a restart, what they remember of its disk.
-    // Empty if the copy is of a member that did not vote.
+    // The members that the copy's owner, after a restart, would ask about the last state of its
+    // disk that they remember.  Empty if the owner was down or not allowed to vote when the copy
+    // was taken.
     std::vector<NodeId> members;
   };
 
   struct Suspect {
-    // The witnesses when the copy was put back, each with the number of its boot at that time.
+    // The members that were witnesses when the copy replaced the disk, each with how often it had
+    // booted by then.
     std::map<NodeId, std::uint64_t> witnesses;
     bool gave_up_waiting = false;
   };

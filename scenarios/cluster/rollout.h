@@ -76,7 +76,8 @@ class EarlierRelease {
   virtual ~EarlierRelease() = default;
 
   // Returns true if the release supports changes of the member list.  In such a release, each entry
-  // after the first change carries its time and a running byte count.
+  // that is appended after the first such change also stores a timestamp and the total bytes
+  // appended so far.
   virtual bool has_member_lists() const = 0;
 
   // Initialises the member's data directory, as an operator does once before the first start.

@@ -110,7 +110,7 @@ class SimServer final : private protocol_link::Journal, private protocol_link::L
 
   void on_term() { server_.on_term(); }
 
-  // Makes the connections between members follow the node's member list, as real::Member does.
+  // Updates the connections to other members so that they match the node's current member list.
   void follow_members();
 
   // Starts an orderly shutdown, as SIGTERM does in holdfastd.

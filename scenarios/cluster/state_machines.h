@@ -36,8 +36,9 @@ class StateMachines : public sim::Observer {
   virtual void after_event() = 0;
 
   // Starts the final client calls, which check liveness.  `core` is a quorum of members whose
-  // faults the simulator has ended, and this function is called once all of them vote.  The final
-  // calls are over when all have succeeded, or when a liveness violation has been reported.
+  // faults the simulator has ended.  This function is called once all of those members have the
+  // status VOTING, which allows them to take part in Paxos.  The final calls are over when all have
+  // succeeded, or when a liveness violation has been reported.
   virtual void begin_last_calls(sim::NodeSet core) = 0;
   virtual bool last_calls_are_over() const = 0;
 
@@ -46,8 +47,8 @@ class StateMachines : public sim::Observer {
 
   virtual std::uint64_t calls() const = 0;
 
-  // Returns the timeline of calls and faults for RunResult::story.  Requires: a violation of a
-  // property has been reported.
+  // Returns a readable timeline of the run's calls and faults, for the failure report.  Requires: a
+  // violation of a property has been reported.
   virtual std::string story() const = 0;
 };
 

@@ -1,8 +1,8 @@
 #pragma once
 
 // Builds the requested member list for a change of members (protocol/members/changer.h) in a
-// simulated world.  There, a machine's member id equals its node id, and its address is the one
-// that SimNonVoterNetwork gives the node.
+// simulated world.  There, a machine's member id equals its node id, and its address comes from the
+// simulated network (sim/network/sim_non_voter_network.h).
 
 #include <vector>
 

@@ -1,9 +1,9 @@
 #pragma once
 
 // A fixture for testing the simulated disk with LevelDB.  It opens a database on the files of a
-// simulated machine in the same way as the store does, but with a small write buffer so that it
-// flushes and compacts early.  The test chooses whether directories are synced after a file is
-// created or renamed.
+// simulated machine in the same way as a member's production store does, but with a small write
+// buffer so that LevelDB flushes and compacts early.  The test chooses whether directories are
+// synced after a file is created or renamed.
 
 #include <memory>
 #include <string>

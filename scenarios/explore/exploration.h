@@ -19,8 +19,8 @@ struct Configuration {
   std::string name;
   std::string text;
   LogNodeFactoryOptions node_factory;
-  // The commands that lead from the state in which all members are down to the initial state of the
-  // search.
+  // The setup commands, which lead from the state in which all members are down to the initial
+  // state of the search.
   std::vector<explore::Command> script;
   // The budget of operations and faults for the search, not counting those of the script.
   explore::Bounds bounds;
@@ -41,7 +41,7 @@ struct ExploreOptions {
   explore::Reductions reductions;
   // If true, the changes that the members' stores make are recorded in Explored::stores.
   bool trace_stores = false;
-  // If true, checks for each state that a fair run from that state reaches the liveness goal, in
+  // If true, the search also checks liveness: from each state, a fair run must reach a state in
   // which an append is acknowledged (goal_of_the_log() in log_node_factory.h).  Only Engine::kMemo,
   // the engine that caches the nodes' transitions, supports this check.
   bool liveness = false;

@@ -55,8 +55,9 @@ struct LogNodeFactoryOptions {
   MesosCompat compat{};
   // If true, the disks start uninitialised, and the members initialise the log themselves.
   bool blank = false;
-  // If true, a lost disk is replaced by a copy from the time when the log was initialised, and a
-  // starting member asks the others what they remember of its disk, in order to detect such a copy.
+  // If true, a lost disk is replaced by a copy from the time when the log was initialised.  To
+  // detect such a copy, each member that starts asks the others for the latest state of its disk
+  // that they know of.
   bool older_copies = false;
   // If not null, the changes that the stores make are recorded here.  Must outlive the node
   // factory.

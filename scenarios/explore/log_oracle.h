@@ -12,9 +12,10 @@
 // loses its disk.
 //
 // When the member list changes, each vote is counted under the list that was in force when the vote
-// was cast.  The oracle also checks the conditions that make this sound.  Each version number
-// stands for one list.  Each list differs from the previous list by at most one member.  A list
-// takes effect only after a quorum has confirmed that it has the whole log.
+// was cast.  The oracle also checks the three conditions that make this sound.  No two different
+// lists have the same version number.  Each list differs from the previous list by at most one
+// member.  A list takes effect only after a quorum of members has confirmed that they store the
+// whole log.
 
 #include <cstdint>
 #include <map>

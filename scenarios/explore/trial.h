@@ -35,8 +35,8 @@ struct ReplayVerdict {
   // bug in one of them.
   std::string problem;
 
-  // Returns true if the replay matched the search: all `of` events of the schedule were possible,
-  // and LevelDB agreed with the disk model.
+  // Returns true if the replay matched the search: every event of the schedule was possible, and
+  // LevelDB agreed with the disk model.  `of` is the number of events in the schedule.
   bool agrees(std::size_t of) const { return events == of && problem.empty(); }
 };
 

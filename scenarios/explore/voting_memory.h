@@ -50,7 +50,7 @@ struct VotingMemory {
 
   // The promises and votes of one incarnation of a member.
   struct Acceptor {
-    // The promise that applies to all positions that have no entry in `spots`.
+    // The promised ballot for all positions that have no entry in `spots`.
     Ballot promised = 0;
     std::map<Position, PositionState> spots;
 
@@ -71,14 +71,15 @@ struct VotingMemory {
   struct Member {
     std::uint16_t incarnation = 0;
     bool voting = false;
-    // True if the member lost its disk and then started with a disk whose status (VOTING) allows it
-    // to vote.  That disk can only be an older copy, so the member must not vote.
+    // True if the member lost its disk, but then started with a disk that has the status VOTING.  A
+    // new disk never has that status, so this disk is an older copy, and the member must not vote.
     bool may_be_copy = false;
     // The version of the member list that the member last reported as in force, and the version on
     // its disk.
     Version version = 0;
     Version stored_version = 0;
-    // The member's latest confirmation.  Cleared once the next version of the member list appears.
+    // The member's latest confirmation.  Cleared once any member reports the next version of the
+    // member list.
     std::optional<Confirmed> confirmed;
     // The incarnation numbers of all members as this member knows them, in memory and on its disk.
     Numbers known;

@@ -59,8 +59,8 @@ struct ClusterOptions : NodeOptions {
   // The size of LevelDB's memtable.  With a small memtable, flushes and compactions happen even in
   // a short run.
   std::int64_t write_buffer_bytes = 256 << 10;
-  // The store compacts its deleted range after this many deletions, or once this many bytes hold
-  // only deleted records (see storage::LevelDbOptions).
+  // The store makes LevelDB compact the range of deleted keys after this many deletions, or once
+  // this many bytes of table files hold only deleted records (see storage/leveldb_store.h).
   std::int64_t compact_after_erased = 10'000;
   std::int64_t compact_after_bytes = 8 << 20;
   // If 0, LevelDB runs without our leveldb::Env that syncs directories.  On a simulated disk that
@@ -73,8 +73,9 @@ struct ClusterOptions : NodeOptions {
   // reports that the node is not the elected leader.  This is careless, but the API allows it.
   std::int64_t careless_clients = 0;
 
-  // The first position of the log.  A high value makes the run cross 2^31, 2^32 or 10^10, where
-  // storage keys change their width or, in old releases, their sign.
+  // The first position of the log.  A value just below 2^31, 2^32 or 10^10 makes the run cross that
+  // number.  At these numbers the storage keys, which encode positions, change their width or, in
+  // old releases, their sign.
   std::uint64_t first_position = 0;
 
   // The number of nodes, counted from the last one, that are not members at the start of the run.
@@ -90,14 +91,14 @@ struct ClusterOptions : NodeOptions {
   std::int64_t elections_max = 0;
   Duration leaderless_max;
 
-  // If 1, it is a violation when a member keeps too much data waiting in memory for its disk, or
-  // leaves too much data on its disk.  Do not use this in runs with short resend intervals.  A
+  // If 1, the simulator reports a violation when a member has too much data in memory waiting to be
+  // written, or uses too much disk space.  Do not use this in runs with short resend intervals.  A
   // member also resends protocol requests to itself, and the queued answers to those would count as
   // waiting data.
   std::int64_t judges_disks = 0;
 
-  // If 1, it is a violation when members consider different values chosen for a position and no
-  // member has noticed the conflict by the end of the run.
+  // If 1, the simulator checks that members detect disagreement.  If two members consider different
+  // values chosen for one position, some member must have noticed that by the end of the run.
   std::int64_t judges_conflicts = 0;
 
   ClientSettings clients;

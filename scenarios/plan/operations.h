@@ -31,7 +31,7 @@ enum class OperationKind : std::uint8_t {
   kAwait = 8,      // Waits for the highest position acknowledged to any client, then reads it.
   kCopy = 9,       // Like kCatchUp, but starts over if unread entries get truncated.
   kOversize = 10,  // Appends an entry that is `arg` bytes too large, which must be refused.
-  kStranger = 11,  // Sends all other nodes a foreign cluster's frame, chosen by `arg`.
+  kStranger = 11,  // Sends the other nodes a frame of another cluster; `arg` picks it.
   // Asks the coordinator (the leader), if there is one, to change the member list to `members`.
   kChange = 12,
 
@@ -41,22 +41,23 @@ enum class OperationKind : std::uint8_t {
   kCallAgain = 14,     // A client repeats `arg` earlier appends with their idempotency keys.
   kStream = 15,        // A client has `arg` appends in flight on one connection.
   kCallTruncate = 16,  // A client truncates all but the last `arg` acknowledged positions.
-  kTail = 17,          // `arg` reading clients each choose a member and follow the log there.
+  kTail = 17,          // `arg` clients each choose a member and keep reading new entries.
   kTailAt = 18,        // Like kTail, but all of the clients read at `node`.
-  kLeave = 19,         // `arg` of the clients that follow the log disconnect.
-  kStall = 20,         // A client sends `arg` reads to `node` and does not receive the answers.
+  kLeave = 19,         // `arg` of the clients from kTail or kTailAt disconnect.
+  kStall = 20,         // A client sends `arg` reads to `node` and never reads the answers.
   kHandOver = 21,      // A client asks the coordinator to hand its role over to `node`.
   kBlockName = 22,     // Name look-ups for `node` hang for `arg` ms.
   kBlockLog = 23,      // The consumer of the node's diagnostic log output hangs for `arg` ms.
   kStop = 24,          // The node is told to shut down, and is then restarted.
 
   // kAsk and kStrike need a run in which a user's state machine runs on the members
-  // (scenarios/cluster/state_machines.h).  In kAsk, a client makes the state machine's call named
-  // Operation::call for Operation::key, and contacts `node` first.  `arg` seeds the call's random
-  // numbers.
+  // (scenarios/cluster/state_machines.h).  In kAsk, a client sends a call to the state machine, and
+  // contacts `node` first.  Operation::call names the call, Operation::key is the key that the call
+  // acts on, and `arg` seeds the call's random numbers.
   kAsk = 25,
-  // The node loses power at its next crash point whose name `arg` selects.  A crash point is a
-  // named place in the state machine's code (Host::moment()).  The value 1 selects every name.
+  // The node loses power when it next reaches a selected crash point.  A crash point is a named
+  // place in the state machine's code (Host::moment() in protocol/host.h).  If `arg` is 1, all
+  // crash points are selected; a higher value selects a pseudo-random third of them.
   kStrike = 26,
 
   // kUpgrade and kDowngrade need a run with an earlier release (scenarios/cluster/rollout.h).  From
@@ -65,9 +66,10 @@ enum class OperationKind : std::uint8_t {
   kUpgrade = 27,
   kDowngrade = 28,
 
-  // Needs a run with clients.  A client enables automatic truncation in three requests.  It
-  // declares the cluster's upgrade finished, protects the last `arg` acknowledged positions from
-  // truncation, and sets the age after which entries are truncated to one second.
+  // Needs a run with clients.  A client enables automatic truncation in three requests.  The first
+  // allows the log to use features that older releases cannot read.  The second protects the last
+  // `arg` acknowledged positions from truncation.  The third has entries truncated once they are
+  // one second old.
   kRetain = 29,
 };
 

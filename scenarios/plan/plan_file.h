@@ -74,9 +74,9 @@ std::string save_plan_file(const RunPlan& plan,
                            std::string_view comment = {});
 
 // Parses a plan file, and returns a plan that is complete and valid.  `subjects` lists the systems
-// that can be tested (subject.h), and the plan is assigned to the one that has the scenario named
-// in the file.  If none has that scenario, the plan is assigned to the replicated log; in a program
-// that tests a user's code, this is an error instead.  An error message names the line and the
+// that can be tested (subject.h).  RunPlan::subject is set to the system that has the scenario
+// named in the file.  If no system has that scenario, the replicated log is assumed, except in a
+// program that tests a user's code, where parsing fails.  An error message names the line and the
 // item, and says what to do.
 tl::expected<PlanFile, std::string> parse_plan_file(std::string_view text, Subjects subjects = {});
 

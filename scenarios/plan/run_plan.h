@@ -24,13 +24,14 @@ struct RunPlan {
   ClusterOptions cluster;
   std::vector<sim::Fault> faults;
   std::vector<Operation> operations;
-  // The maximum numbers of simulator events in the first phase of the run (faults and workload) and
-  // in the second phase (in which an append must be acknowledged).  See scenarios/run.h.
+  // The maximum numbers of simulator events in the two phases of the run.  The first phase has the
+  // faults and the workload.  In the second phase, faults are healed and an append must be
+  // acknowledged.  See scenarios/run.h.
   std::uint64_t events_max = 3'000'000;
   std::uint64_t liveness_events_max = 400'000;
 
-  // The names of the enabled options (`--with`) of a user-written protocol under test, in sorted
-  // order.
+  // If the run tests a protocol that a user wrote: the names of its optional behaviours that the
+  // command-line flag `--with` has turned on, in sorted order.
   std::vector<std::string> switches = {};
   // The system under test, which must outlive the plan.  Null stands for holdfast's replicated log.
   const Subject* subject = nullptr;

@@ -42,9 +42,9 @@ struct Scenario {
   RunPlan (*draw)(std::uint64_t seed, sim::Profile profile) = nullptr;
   // True if the scenario has a deliberate bug, so that its runs are expected to fail.
   bool planted = false;
-  // The coverage points (markers on rare code paths) that `holdfast-sim soak`, which runs many
-  // seeds, must reach with this scenario.  With the log's default scenario, that command must reach
-  // all points that no scenario lists.
+  // The coverage points (markers on rare code paths) that this scenario must reach when
+  // `holdfast-sim soak` runs it with many seeds.  A point that no scenario lists must be reached by
+  // the log's default scenario.
   std::span<const Point> reaches{};
 };
 

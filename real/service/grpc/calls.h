@@ -46,7 +46,8 @@ class Calls {
   bool add(const std::shared_ptr<Call>& call);
   void remove(const std::shared_ptr<Call>& call);
 
-  // Makes ask() refuse all further requests with kStopping.  Call it on the loop's thread.
+  // Makes ask() refuse all further requests with the error kStopping (the member is shutting down).
+  // Call it on the loop's thread.
   void wind_down() { winding_down_ = true; }
 
   // Ends all calls in progress with Call::stop(), and lets no new call begin.  Call it on the
@@ -99,9 +100,9 @@ class Call : public std::enable_shared_from_this<Call> {
   // asks the member where the log begins, and adds that position to the error.
   void fail(const Failed& failed);
 
-  // Ends the call because the member is shutting down.  If the member has received a write and the
-  // client has not been sent its result, the error is kUnknown (outcome unknown).  Otherwise the
-  // error is kStopping.
+  // Ends the call because the member is shutting down.  If this call has passed a write to the
+  // member and has not sent the result to the client, the error is kUnknown (outcome unknown).
+  // Otherwise the error is kStopping.
   void stop();
 
   bool ended() const { return ended_; }
@@ -282,9 +283,9 @@ class AppendStreamCall final
   void OnReadDone(bool ok) override;
 
  private:
-  // At most kEntriesMax entries wait for the member's response at a time.  The call reads no
-  // further request while its unfinished batches (one batch per request message) reach any of these
-  // three limits.
+  // Each request message carries one batch of entries.  The call reads no further request while
+  // there are kBatchesMax unfinished batches, or while those hold kEntriesMax entries or kBytesMax
+  // bytes.  In addition, at most kEntriesMax entries wait for the member's response at a time.
   static constexpr std::size_t kEntriesMax = 4096;
   static constexpr std::size_t kBatchesMax = 256;
   static constexpr std::size_t kBytesMax = 32 << 20;

@@ -15,7 +15,8 @@
 
 namespace holdfast::plugged {
 
-// Adds sync_directory(), which the Disk interface of this release requires but never needs here.
+// Adds sync_directory() to the class `Base`.  The Disk interface of this release declares that
+// function, but nothing calls it in the simulator.
 template <typename Base>
 class WithDirectorySync : public Base {
  public:

@@ -57,11 +57,12 @@ inline scenarios::Application::Settings application_of(const plug::Settings& set
   return application;
 }
 
-// The node's ports (its interfaces to the clock, network, disk and tracer).  They also keep the
-// release's Notebook in sync with the one shared by the whole run.  Sharing gives operations unique
-// ids, and lets a client retry an append on a member that runs another release.  The process writes
-// to a private Notebook, page(), which is updated from the shared one before each step (one run of
-// an event handler) and copied back after it.
+// The node's ports (its interfaces to the clock, network, disk and tracer).  This class also keeps
+// two Notebooks in sync: a private one of the release's own type, page(), and the one that the
+// whole run shares.  The shared Notebook gives operations unique ids, and lets a client retry an
+// append on a member that runs another release.  The process writes only to page(), which is
+// updated from the shared Notebook before each step (one run of an event handler) and copied back
+// after the step.
 class NotebookPorts : public WorldPorts {
  public:
   NotebookPorts(plug::Ports& world, plug::Notebook& shared) : WorldPorts(world), shared_(shared) {}

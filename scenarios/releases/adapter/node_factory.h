@@ -63,8 +63,8 @@ class Actor final : public plug::Actor {
   const std::unique_ptr<explore::Actor> actor_;
 };
 
-// `OwnPorts` gives a node of the release its clock, network and disk.  It is the class WorldPorts,
-// extended with any further functions that the release's interfaces require.
+// `OwnPorts` gives a node of the release its clock, network and disk.  It is the class WorldPorts
+// (world_ports.h), extended with any further functions that the release's interfaces require.
 template <typename OwnPorts>
 class NodeFactory final : public plug::NodeFactory {
  public:
