@@ -49,8 +49,8 @@ struct RunResult {
   // The reason why the run is undecided or, after a liveness failure, what each member is waiting
   // for.
   std::string note;
-  // The timeline of calls and faults, one per line.  Set only if a run of a user's state machine
-  // violated a property.
+  // A timeline of the clients' calls and the faults, one per line.  Set only if the run tested a
+  // user's state machine and violated a property.
   std::string story;
 };
 
@@ -76,7 +76,8 @@ struct RunHooks {
   std::function<void(Cluster&)> at_end;
 };
 
-// Executes `plan` and returns the result.  Requires: validate(plan) reports no problem.
+// Executes `plan` and returns the result.  Requires: validate(plan), in scenarios/plan/run_plan.h,
+// reports no problem.
 RunResult run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks = {});
 
 class EarlierRelease;

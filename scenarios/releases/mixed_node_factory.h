@@ -19,8 +19,8 @@ namespace holdfast::scenarios {
 class MixedNodeFactory final : public explore::NodeFactory {
  public:
   static constexpr std::uint8_t kMembers = 3;
-  // Two additional kinds of operation.  The lower numbers are the client operations (values of
-  // LogOperation) that all releases support.
+  // Two additional kinds of operation.  The numbers below 8 are for the client operations that all
+  // releases support (LogOperation in scenarios/explore/log_node_factory.h).
   static constexpr std::uint8_t kUpgrade = 8;
   static constexpr std::uint8_t kDowngrade = 9;
 

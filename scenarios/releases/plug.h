@@ -76,7 +76,8 @@ class Files {
   virtual void pause(std::int64_t time) = 0;
 };
 
-// The record of operations that all simulated clients of a run share (scenarios::Notebook).
+// The record of operations that all simulated clients of a run share.  It mirrors the class
+// Notebook in scenarios/cluster/application.h.
 class Notebook {
  public:
   struct Attempt {
@@ -106,8 +107,8 @@ struct Settings {
   std::string address;
   std::vector<std::string> contacts;
   std::string directory;
-  // The tuning parameters that the current code defines for the node, the store and the client
-  // application, by name.  A release reads the ones that it supports.
+  // The current code's tuning parameters for the node, the store and the client application, by
+  // name.  The earlier release reads those that it supports.
   std::map<std::string, std::int64_t> numbers;
 };
 

@@ -17,9 +17,9 @@ namespace holdfast::scenarios {
 
 class Release final : public EarlierRelease {
  public:
-  // A function that returns the lowest version of the wire protocol that supports `frame`, an
-  // encoded message.  It must give the same results as the function that real connections between
-  // members use.
+  // A function that returns the lowest version of the wire protocol that can carry `frame`, an
+  // encoded message.  It must give the same results as the function with which real connections
+  // between members decide this (protocol/link/mesh.cc).
   using VersionOf = std::uint16_t (*)(std::string_view frame);
 
   // Loads the plug-in at the path `plug_in`, which then stays loaded until the process ends.  An

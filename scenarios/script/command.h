@@ -62,7 +62,8 @@ class Command {
 struct ScriptContext {
   std::unique_ptr<ScriptCluster> stage;
   Trace::Shown shown = Trace::Shown::kNo;
-  // The violations of correctness properties that were found in earlier clusters of this script.
+  // The violations of correctness properties that were found in the clusters that this script
+  // created before the current one.
   std::vector<std::string> violations;
 };
 

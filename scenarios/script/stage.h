@@ -28,7 +28,8 @@ struct Client {
 
 class ScriptCluster {
  public:
-  // Requires: validate() reports no error for `world` or for `cluster`.
+  // Requires: the validate() functions in sim/plan/options.h and scenarios/plan/cluster_options.h
+  // report no error for `world` and `cluster`.
   ScriptCluster(const sim::WorldOptions& world, const ClusterOptions& cluster, Trace::Shown shown);
   ~ScriptCluster();
 
@@ -36,7 +37,7 @@ class ScriptCluster {
   ScriptCluster& operator=(const ScriptCluster&) = delete;
 
   // The default settings for scripts.  Delays are fixed, and timeouts are much longer than a round
-  // trip, so that a trace clearly shows whether a timeout or a reply caused an action.
+  // trip, so that a trace clearly shows whether a member reacted to a timeout or to a reply.
   static sim::WorldOptions quiet_world();
   static ClusterOptions calm_members();
 

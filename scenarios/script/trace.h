@@ -8,10 +8,10 @@
 //   n1                learns position=3 append "b"
 //
 // Within each step of a member (one run of an event handler), its actions are listed before its
-// messages, and a broadcast takes one line.  `chosen` gives a ballot and the position up to which
-// the sender knows values to be chosen.  It is shown only if it has advanced since the member's
-// previous message.  A member's votes and promises get their own line only if no message shows
-// them.
+// messages, and a broadcast takes one line.  `chosen=(1.1, 2)` means that, according to the leader
+// with ballot 1.1, all positions up to 2 are chosen.  This field is shown only if it has changed
+// since the sender's previous message.  A member's votes (acceptances of a value) and promises get
+// their own line only if no message shows them.
 
 #include <cstdint>
 #include <map>
@@ -39,11 +39,12 @@ class Trace final : public sim::Observer, public sim::EventSink {
   // Adds a free-form line, such as the result of a client operation.  `who` may be empty.
   void say(std::string_view who, std::string_view what);
 
-  // Remembers the text of `value`, so that events that carry only its digest can show it.
+  // Remembers the text of `value`, so that the trace can show that text for events that carry only
+  // the value's hash.
   void name(const Value& value);
 
-  // Returns the lines added since the last call.  The next line of the form "... ms later", which
-  // shows a pause in the trace, measures its time from this call.
+  // Returns the lines added since the last call.  The trace shows the passing of time with lines of
+  // the form "... ms later"; the next such line counts from this call.
   std::vector<std::string> take();
 
   // Says whether messages and actions are traced.  Lines added with say() are always included.
@@ -54,7 +55,7 @@ class Trace final : public sim::Observer, public sim::EventSink {
   // Call this first.  `world` supplies the time, and must exist for as long as the trace is used.
   void watch(const sim::World& world) { world_ = &world; }
 
-  // Returns how often `node` has booted, or 0 while it is down.
+  // Returns how many times `node` has booted, or 0 while it is down.
   std::uint32_t life(NodeId node) const;
 
   void on_event(const sim::TraceEvent& event) override;
@@ -97,7 +98,8 @@ class Trace final : public sim::Observer, public sim::EventSink {
   bool covered(std::string_view text);
   void line(std::string_view who, std::string_view what);
   std::string value_text(std::uint64_t flags, std::uint64_t digest) const;
-  // Returns `text` with each named placeholder replaced by the event's operand of that name.
+  // Returns the format string `text` with each placeholder, such as {position}, replaced by the
+  // field of `event` that has this name.
   std::string fill(std::string_view text, const sim::TraceEvent& event) const;
 
   Shown shown_ = Shown::kNo;
