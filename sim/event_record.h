@@ -9,13 +9,14 @@
 
 namespace holdfast::sim {
 
-// These numbers are hashed into a run's fingerprint (the hash of all its events), so never reuse
-// one.
+// The numeric values of these kinds are hashed into a run's fingerprint (the hash of all its
+// events), so never reuse a value.
 enum class WorldEventKind : std::uint8_t {
   kDelivery = 1,
   kAlarm = 2,
   kDisk = 3,
-  // The delayed sends and disk requests of a slowed-down node are carried out.
+  // A fault has slowed down a node, and the sends and disk requests that it delayed are carried
+  // out.
   kDeparture = 4,
   kBoot = 5,
   kFaultBegins = 6,

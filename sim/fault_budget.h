@@ -5,7 +5,7 @@
 //
 // That promise covers all crashes and all network faults.  How many disks may be lost depends on
 // which members have recovered from earlier losses; NodeFactory::may_wipe() (node_factory.h)
-// decides that.  A run whose options have Profile::kBeyond has no limits.
+// decides that.  The option Profile::kBeyond (plan/options.h) removes all limits.
 
 #include <array>
 #include <cstdint>

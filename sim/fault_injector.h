@@ -26,8 +26,9 @@
 
 namespace holdfast::sim {
 
-// The effects of faults that the world carries out itself, because it reports them to its observer
-// or because they involve more than one machine.
+// The interface through which the injector asks the world to carry out some effects of faults.
+// These are the effects that the world reports to its Observer (observer.h), and those that involve
+// more than one machine.
 class FaultHost {
  public:
   virtual ~FaultHost() = default;
@@ -74,8 +75,8 @@ class FaultInjector {
   // Requires: each fault is valid in a world of this size.
   void schedule(std::span<const Fault> faults);
 
-  // Handle the events kFaultBegins and kFaultEnds.  They return false, and do nothing, after
-  // stop().
+  // These two handle the queued events at which a fault begins and ends.  After stop(), they do
+  // nothing and return false.
   bool begin_fault(const QueuedEvent& event);
   bool end_fault(const QueuedEvent& event);
 
@@ -98,7 +99,8 @@ class FaultInjector {
   void copy_counts_to(WorldCounters& counters) const;
 
  private:
-  // A derived fault is a part of another fault.  It is neither counted nor reported by itself.
+  // A planned fault was passed to schedule().  A derived fault is created by the injector as one
+  // part of a planned fault, and is neither counted nor reported by itself.
   enum class FaultOrigin : std::uint8_t { kPlanned, kDerived };
 
   struct ScheduledFault {

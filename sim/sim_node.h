@@ -64,7 +64,7 @@ class SimNode final : private Clock, private Network, private Disk, private Rand
 
   void adopt(std::unique_ptr<Process> process) { process_ = std::move(process); }
 
-  // Destroys the process.  Requires: crash() was called on the disk.
+  // Destroys the process.  Requires: disk().crash() has been called.
   void end_life();
 
   // The ports accept requests only between begin_step() and end_step().

@@ -4,13 +4,13 @@
 // time, and faults.
 //
 // The world takes events from one queue in order of time: a frame (a message) arrives, an alarm (a
-// timer) fires, a disk job ends, a machine boots, a fault begins or ends, an action of the test
-// scenario runs.  An event runs at most one step, which is one call into one process.  The frames
-// and disk jobs that the step requests are sent and submitted when the step returns.  Time jumps
-// from one event to the next, so idle time costs nothing.
+// timer) fires, a disk job ends, a machine boots, a fault begins or ends, or an action (a callback
+// that the test scheduled) runs.  An event runs at most one step, which is one call into one
+// process.  The frames and disk jobs that the step requests are sent and submitted when the step
+// returns.  Time jumps from one event to the next, so idle time costs nothing.
 //
-// A run is deterministic.  The same options, faults, node factory and scenario actions always give
-// the same events, and so the same fingerprint, which is a hash of all events.
+// A run is deterministic.  The same options, faults, node factory and actions always give the same
+// events, and so the same fingerprint, which is a hash of all events.
 //
 // Node ids run from 1 to options.nodes.  All instants here are in the world's time; each node has
 // its own clock, which may differ.
@@ -62,7 +62,7 @@ class World final : private DiskHost, private FaultHost {
   using Action = std::function<void()>;
 
   // Creates a world in which all machines are down.  `node_factory` and `observer` must outlive the
-  // world.  Requires: validate(options) found no problem.
+  // world.  Requires: validate(options), in plan/options.h, found no problem.
   World(const WorldOptions& options, NodeFactory& node_factory, Observer& observer);
   ~World() override;
 

@@ -114,7 +114,8 @@ class WorldMachine {
   std::uint64_t planned_boot_ = 0;
   std::uint32_t pauses_ = 0;
   std::vector<QueuedEvent> parked_;
-  // The time and the number of the only alarm event that is still valid; never if there is none.
+  // The time and the number of the only alarm event that is still valid.  The time is
+  // Instant::never() if there is no such event.
   Instant alarm_event_at_ = Instant::never();
   std::uint32_t alarm_event_ = 0;
   // The process's alarm, on its own clock, when schedule_alarm() last looked at it.

@@ -158,8 +158,8 @@ struct DiskOptions {
   LaneLatency bulk{.base = Duration::microseconds(300), .spread = Duration::milliseconds(1)};
   // The failure rate of each kind of operation, in parts per million, indexed by DiskOperation.
   std::array<std::uint32_t, kDiskOperationCount> errors_per_million{};
-  // The number of zero bytes written ahead of the end of LevelDB's log files
-  // (storage/files/file_env.h); 0 turns this off.
+  // How many zero bytes are written at a time after the end of a LevelDB write-ahead log, to
+  // preallocate space (storage/files/file_env.h); 0 turns this off.
   std::uint32_t log_padding = 0;
   // The share of file operations, in parts per million, at which the disk may switch to another job
   // in progress (disk_threads.h).  With 0, each job runs without interruption.

@@ -112,9 +112,9 @@ class FileSystem {
   // If `at` is beyond the end of the file, the gap is filled with zeros.
   void write(File& file, std::uint64_t at, std::string_view bytes);
   void truncate(File& file, std::uint64_t bytes);
-  // Returns the offset at which a write that starts at `at` effectively ends if it is interrupted
-  // at offset `cut`.  The result can differ from `cut`, because existing bytes are overwritten only
-  // in whole sectors.
+  // A write starts at offset `at` and is interrupted at offset `cut`.  Returns the offset up to
+  // which the write takes effect.  The result can be less than `cut`, because existing bytes are
+  // overwritten only in whole sectors.
   static std::uint64_t torn_end(const File& file, std::uint64_t at, std::uint64_t cut);
   void sync(File& file);
   // Simulates a failed sync: no further data of the file becomes durable, and the data that is
@@ -129,10 +129,10 @@ class FileSystem {
   // choices.  Requires: files that were opened earlier are not used again, except to close them.
   LossReport lose_power(const PowerLoss& loss, std::uint64_t key);
 
-  // Makes the first `units` units of each file's unsynced changes durable, and undoes the rest.
-  // Each of these counts as one unit: `unit_bytes` bytes of new data; one sector of overwritten
-  // data; one write that consists only of zeros.  Returns false if no file had more than `units`
-  // units.
+  // Simulates a power loss in which a prefix of each file's unsynced changes survives.  The prefix
+  // is `units` units long, and the remaining changes are undone.  Each of these counts as one unit:
+  // `unit_bytes` bytes of new data; one sector of overwritten data; one write that consists only of
+  // zeros.  Returns true if any change was undone.
   bool keep_first(std::size_t units, std::size_t unit_bytes);
 
   // Durably removes all files and directories.

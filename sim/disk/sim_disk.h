@@ -7,11 +7,11 @@
 // is submitted, so that a crash in between can still drop it or interrupt it at any file operation.
 // Each of the two job queues (lanes) has one job in progress, whose random latency is chosen when
 // it begins.  LevelDB's background work runs at the end of the job that caused it, and takes no
-// extra time.  The jobs of both lanes can be inside the database at the same time (disk_threads.h).
+// extra time.  The LevelDB calls of the two lanes' jobs may be interleaved (disk_threads.h).
 //
-// The sequences of calls are:
-//   submit -> DiskHost::disk_wakeup(node, ticket, after) ... complete(ticket): job, then done
-//   crash  -> the process is destroyed -> boot -> the next process
+// For each job, submit() asks for a wakeup with DiskHost::disk_wakeup().  At that time the host
+// calls complete(), which runs the job and then its `done` callback.  For a crash, the simulator
+// calls crash(), destroys the process, calls boot(), and then starts the next process.
 
 #include <array>
 #include <cstdint>
@@ -56,7 +56,8 @@ class SimDisk final : public Disk {
   // Returns this machine's files, for the node's store.  The object stays the same across reboots.
   SimFiles& files() { return port_; }
 
-  // Returns DiskOptions::log_padding.
+  // Returns how many zero bytes are preallocated at a time at the end of LevelDB's write-ahead
+  // logs.
   std::size_t log_padding() const { return options_.log_padding; }
 
   // Queues a job.  Between crash() and the next boot, jobs are ignored.
@@ -97,7 +98,7 @@ class SimDisk final : public Disk {
 
   void clear_full() { port_.clear_free_space(); }
 
-  // Prevents all jobs from completing.
+  // Stalls the disk: no job completes until clear_stalled().
   void set_stalled();
   void clear_stalled();
   // Multiplies the latency of jobs that begin from now on by `factor`; 1 restores the normal speed.
@@ -128,7 +129,8 @@ class SimDisk final : public Disk {
   // Returns a hash of all changes to files, across all boots.  Identical runs have equal digests.
   std::uint64_t digest() const { return port_.digest(); }
 
-  // Stops updating digest().  For benchmarks only; see World::keep_no_account.
+  // Stops updating digest(), so that a benchmark can measure what the hashing costs
+  // (sim/unaccounted_bench.h).
   void keep_no_account(const Unaccounted& key) { port_.keep_no_account(key); }
 
   // Returns the number of successful modifying file operations, across all boots.

@@ -5,8 +5,8 @@
 //
 // No real files or threads are involved.  LevelDB calls schedule() while holding its mutex, so
 // schedule() only queues the work, and drain() runs it later.  If a LevelDB call has to wait for
-// background work, the work runs during that wait, provided that a RunningFiles object (see below)
-// exists for this SimFiles (sim/disk/condition_variable_hook.cc).
+// background work, the work runs during that wait (sim/disk/condition_variable_hook.cc).  This
+// needs a RunningFiles object (see below) for this SimFiles.
 //
 // After die(), all operations fail until begin_life() starts the next boot.  Operations on a file
 // that was opened during an earlier boot always fail.
@@ -93,7 +93,8 @@ class SimFiles final : public Files {
   // Returns a hash of all changes, including file names and written bytes.
   std::uint64_t digest() const { return digest_; }
 
-  // Stops updating digest().  For benchmarks only; see World::keep_no_account.
+  // Stops updating digest(), so that a benchmark can measure what the hashing costs
+  // (sim/unaccounted_bench.h).
   void keep_no_account(const Unaccounted&) { accounts_ = false; }
 
   // --- The Files interface.

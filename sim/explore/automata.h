@@ -17,8 +17,9 @@
 
 namespace holdfast::explore {
 
-// These types are numbers that identify the values encountered so far.  Local states of different
-// nodes never share a number.
+// Each distinct local state, message, observation and judgement gets a number when the search first
+// meets it; these are the types of those numbers.  Local states of different nodes never share a
+// number.
 using LocalState = std::uint32_t;
 using Message = std::uint32_t;
 using Node = std::uint32_t;
@@ -71,7 +72,8 @@ class Behaviour {
 
 // The network is unordered and delivers each message at most once.  It models loss by delaying a
 // message forever.  A delivery that changes nothing and sends nothing is not a transition; the
-// message stays in flight instead.  An event's EventName is the number of the delivered message.
+// message stays in flight instead.  Each transition is identified (EventName) by the number of the
+// delivered message.
 //
 // The judge's state is part of the system's state.  Otherwise a violating path into an already
 // visited state would go unnoticed.

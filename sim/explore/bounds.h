@@ -1,8 +1,8 @@
 #pragma once
 
 // The bounds of a model-checking run: which events may happen, how often and at which nodes, and
-// which redundant states are skipped.  Both search engines (ClusterSpace and ReplaySpace) use these
-// definitions.
+// which redundant states are skipped.  Both search engines (cluster_space.h and replay_space.h) use
+// these definitions.
 
 #include <array>
 #include <compare>
@@ -59,7 +59,8 @@ constexpr bool is_fault(Kind kind) {
   }
 }
 
-// How many events of each kind may happen.  Deliveries, disk jobs and boots are unlimited.
+// A budget says how many events of each kind may happen.  Deliveries, disk jobs and boots are
+// unlimited.
 struct Budget {
   std::array<std::uint8_t, kOperationKinds> operations{};
   std::uint8_t alarms = 0;
@@ -136,11 +137,11 @@ struct BootHistory {
   friend bool operator==(const BootHistory&, const BootHistory&) = default;
 };
 
-// Returns which losses are still possible before a frame in flight is delivered: none, a node's
-// memory (in a crash), or also its disk.  `left` is the remaining budget.  `succeeded` says that
-// the sender has already lost the disk that it had when it sent the frame.  With
-// Links::kConnections a frame never reaches a later boot of its receiver, so the receiver cannot
-// lose its memory before the delivery.
+// Returns what the search must assume that nodes can lose before a frame in flight is delivered:
+// nothing, their memory (in a crash), or also their disks.  The search needs this to decide whether
+// the frame is dead.  `left` is the remaining budget.  `succeeded` is true if the sender's disk has
+// been wiped since it sent the frame.  With Links::kConnections a frame never reaches a later boot
+// of its receiver, so the receiver cannot lose its memory before the delivery.
 constexpr Losses losses(const Bounds& bounds, const Budget& left, bool succeeded) {
   if (succeeded || left.wipes > 0) return Losses::kDisks;
   if (bounds.links == Links::kConnections) return Losses::kNone;

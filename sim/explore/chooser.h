@@ -47,8 +47,8 @@ struct WalkOptions {
   // With the same seed, the n-th walk is always the same.
   std::uint64_t seed = 1;
   Choice choice = Choice::kUniform;
-  // For Choice::kPriorities: the number d of events whose order a bug needs (see above).  It must
-  // be at least 1.
+  // For Choice::kPriorities: the number d of events that must happen in a certain order to trigger
+  // the bugs that the walks look for.  It must be at least 1.
   std::uint32_t bug_depth = 3;
 };
 

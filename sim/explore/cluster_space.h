@@ -27,11 +27,11 @@ struct Named {
   Kind kind = Kind::kDeliver;
   // The node at which the event happens.  Unused for deliveries.
   Node node = 0;
-  // Depends on `kind`: the message, the disk's job queue, the kind of operation, or the index of
-  // the disk image that a crash leaves.
+  // Depends on `kind`: the number of the message, the index of the disk's job queue, or the kind of
+  // operation.  For a crash, it selects one of the possible contents of the disk afterwards.
   std::uint32_t argument = 0;
-  // For a crash while the node is handling an event: the index of the outcome among the possible
-  // ones.
+  // For a crash while the node is handling an event: selects one of the possible outcomes, which
+  // differ in how far the node got.
   std::uint32_t variant = 0;
 
   EventName name() const;
@@ -69,8 +69,8 @@ class ClusterSpace : public StateSpace {
   // impossible, otherwise an empty string.
   std::string start_after(const std::vector<Command>& script);
 
-  // From now on, also checks liveness: from each state, a run without further faults must make the
-  // progress that `fair_run` requires (fair_run.h).  `fair_run` must outlive this object.
+  // From now on, also checks liveness: from each state, a run without further faults must reach the
+  // goal with which `fair_run` was created (fair_run.h).  `fair_run` must outlive this object.
   void ask_for(FairRun& fair_run) { fair_run_ = &fair_run; }
 
   // Returns the events that led to the initial state of the search.
@@ -125,8 +125,9 @@ class ClusterSpace : public StateSpace {
   void drop_lost();
   bool only_lost(Words before) const;
 
-  // Returns true if events may be tried at `node`, given `nodes`, a bit mask from Bounds::where.
-  // While a script runs, events may be tried at every node.
+  // Returns true if the search may try an event at `node`.  `nodes` is the bit mask of the nodes at
+  // which that kind of event is allowed (Bounds::where in bounds.h).  While a script runs, every
+  // node is allowed.
   bool looked_for(std::uint32_t nodes, Node node) const { return scripted_ || is_at(nodes, node); }
 
   bool connected() const { return bounds_.links == Links::kConnections; }

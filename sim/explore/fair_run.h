@@ -35,7 +35,8 @@ struct Goal {
   };
 
   std::vector<Work> works;
-  // The message if `all_ask` is never satisfied, such as "not all members vote".
+  // The message if some node never becomes ready for the operations in `all_ask`, such as "not all
+  // members vote".
   std::string if_not;
 };
 
@@ -47,7 +48,9 @@ class FairRun {
   // `members` must outlive this object.
   FairRun(Members& members, Goal goal) : members_(members), goal_(std::move(goal)) {}
 
-  // Tries a fair run from the given state.  Returns what it fails to achieve, or an empty string.
+  // Tries a fair run from the state that consists of the nodes' states `locals` and the frames in
+  // flight `flying`.  Returns a message that says what the run fails to achieve, or an empty
+  // string.
   std::string stuck(Words locals, Words flying);
 
   // The number of states from which a run was tried, and the total number of steps.  A run ends

@@ -72,8 +72,8 @@ enum class Identity : std::uint8_t {
 struct ExecutionOptions {
   Disks disks = Disks::kSlow;
   Identity identity = Identity::kState;
-  // If true, verifies that different histories that were merged into one state really behave
-  // identically afterwards.
+  // If true, the checker verifies that two sequences of events that give a node the same state hash
+  // really leave the node behaving identically.
   bool audit = false;
 };
 

@@ -86,7 +86,7 @@ class Members {
   LocalState wiped(LocalState local);
 
   // Returns the node's reaction to `event`.  The reference is valid as long as this object.
-  // Requires: the state's EnabledEvents allows the event.
+  // Requires: the event is possible in this state, according to Local::standing.
   const Reaction& react(LocalState local, LocalEvent event);
 
   // Returns the distinct outcomes of a power loss during `event`.  This is for Disks::kEager
@@ -95,7 +95,8 @@ class Members {
   // and the requirement of react() holds.
   const std::vector<Reaction>& interrupted(LocalState local, LocalEvent event);
 
-  // Returns true if the message has no effect in this state and, according to the node, never will.
+  // Returns true if the message has no effect in this state, and the node's code declares that it
+  // never will have one (Actor::deaf_to() in node_factory.h).
   bool deaf(LocalState local, Message message, Losses losses);
 
   // Returns true if the reaction changes no state, sends nothing and records nothing.
@@ -134,8 +135,9 @@ class Members {
 
   const ExecutionOptions& terms() const { return terms_; }
 
-  // Returns an error message if a node behaved differently in a replay, or after two histories that
-  // it had reported as the same state.  Otherwise the string is empty.
+  // Returns an error message if a node behaved differently in a replay, or if it behaved
+  // differently after two sequences of events for which it had reported the same state hash.
+  // Otherwise the string is empty.
   const std::string& problem() const { return problem_; }
 
   std::size_t locals() const { return locals_.size(); }
@@ -159,8 +161,9 @@ class Members {
   // Describes the event for a human reader.
   std::string text_of(LocalEvent event) const;
 
-  // Returns how often an event was run again after a different history that leads to the same
-  // state, to verify that the reaction is the same (ExecutionOptions::audit).
+  // Returns the number of audits.  If two sequences of events lead to the same local state, an
+  // audit runs an event after the second sequence too, and verifies that the reaction is the same.
+  // ExecutionOptions::audit (life.h) enables audits.
   std::uint64_t audits() const { return audits_; }
 
  private:

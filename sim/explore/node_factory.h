@@ -22,8 +22,8 @@ constexpr NodeId id_of(Node node) {
   return NodeId{static_cast<std::uint8_t>(node + 1)};
 }
 
-// The contents of a disk, encoded so that equal images mean equal disks.  The image of a new disk
-// is empty.
+// The contents of a disk, encoded as a string so that equal strings mean equal disks.  The image of
+// a new disk is empty.
 using Image = std::string;
 
 // An operation that a client asks a node to perform.  The node factory defines the kinds.  `serial`

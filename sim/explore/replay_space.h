@@ -2,10 +2,10 @@
 
 // A state space that represents each state as the list of events that leads to it.  Every step of
 // the search replays all nodes from their first boot.  This is slow, but simple enough to serve as
-// a reference for the faster ClusterSpace.
+// a reference for the faster ClusterSpace (cluster_space.h).
 //
-// An event may leave messages in flight that can never have an effect.  These messages are
-// determined when the event first happens, and are stored with the event in the list.
+// After an event, some messages in flight may be unable ever to have an effect, and are removed.
+// The list stores these messages with the event, so that a replay need not determine them again.
 
 #include <utility>
 #include <vector>

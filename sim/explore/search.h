@@ -38,12 +38,13 @@ struct Progress {
   std::uint64_t visited_bytes = 0;  // The memory used by the visited set alone.
   // Breadth-first only: the number of states found at each distance from an initial state.
   std::vector<std::uint64_t> levels;
-  // Depth-first only: the work left for the states on the current path, which count as expanded.
+  // Depth-first only: the work left for the states on the current path.  Those states are already
+  // counted in `expanded`.
   Unfinished unfinished;
 };
 
-// Exposes the current position of a search, so that it can be reported if the code under test does
-// not return.
+// Exposes the current position of a search, so that the position can be reported if the code under
+// test hangs or crashes.
 struct SearchPosition {
   // Returns the events that lead to the state being expanded.  Empty while no search is running.
   std::function<std::vector<EventName>()> events;

@@ -37,10 +37,11 @@ struct SystemEvent {
   Origin frame{};
   // For all other events: the node.
   Node node = 0;
-  // Depends on `kind`: the disk's job queue, the kind of operation, or the index of the disk image
-  // that a crash leaves.
+  // Depends on `kind`: the index of the disk's job queue, or the kind of operation.  For a crash,
+  // it selects one of the possible contents of the disk afterwards.
   std::uint32_t argument = 0;
-  // For a crash within a step: the index of the outcome among the possible ones.
+  // For a crash within a step: selects one of the possible outcomes, which differ in how far the
+  // node got.
   std::uint32_t variant = 0;
 
   friend auto operator<=>(const SystemEvent&, const SystemEvent&) = default;
@@ -99,9 +100,9 @@ class System {
   // state.
   Fingerprint name() const;
 
-  // differs_in_frames_only() returns true if all nodes and the oracle's memory are the same as in
-  // `before`.  lost_frames_only() returns true if nothing at all has changed, except that frames
-  // may be gone.
+  // differs_in_frames_only() returns true if the states of all nodes and of the oracle are the same
+  // as in `before`.  lost_frames_only() returns true if nothing at all has changed, except that
+  // frames may be gone.
   bool differs_in_frames_only(const System& before) const;
   bool lost_frames_only(const System& before) const;
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// Two independent ways to count the traces of a Program.  A trace is a class of runs that differ
-// only in the order of independent steps.
+// Two independent ways to count the traces of a concurrent Program (program.h).  A trace is a class
+// of runs that differ only in the order of independent steps.
 
 #include <bitset>
 #include <cstdint>

@@ -44,9 +44,9 @@ class Visited {
 
   std::uint64_t size() const { return entries_.size(); }
 
-  // Sizes the index for `states` states.  Call it before adding states in the order of for_each(),
-  // because they would otherwise all collide in one region of the growing index.  Requires: the set
-  // is empty.
+  // Sizes the index for `states` states.  Call it before copying states from another set's
+  // for_each().  That function yields states in the order of their hashes, so they would all
+  // collide in one region of a small index.  Requires: the set is empty.
   void reserve(std::uint64_t states);
 
   struct Path {

@@ -72,8 +72,8 @@ class SimNetwork {
 
   enum class Arrival : std::uint8_t { kDelivered, kHeld, kCut };
 
-  // Call this when a copy reaches its arrival time.  If the result is kHeld, `frame` was moved
-  // from.
+  // Call this when a copy reaches its arrival time.  If the result is kHeld, the link is frozen and
+  // has taken `frame` (by a move), to release it later.
   Arrival arrive(NodeId from, NodeId to, Frame& frame);
 
   // Removes one copy from the link's count of frames in flight.  Call this if the receiver crashed

@@ -1,10 +1,10 @@
 #pragma once
 
-// Implements NonVoterNetwork (the connections used by nodes without a vote) for a simulated
-// process.  The simulator only carries frames (datagrams) between nodes, so each message is wrapped
-// in a frame.  The message is then subject to all network faults, which is harsher than a real
-// connection.  Only duplication is excluded, because a protocol that answers each reply with a new
-// request would multiply the duplicates.
+// Implements NonVoterNetwork for a simulated process.  That interface provides the connections of
+// nodes that are not voting members of the cluster.  The simulator only carries frames (datagrams)
+// between nodes, so each message is wrapped in a frame.  The message is then subject to all network
+// faults, which is harsher than a real connection.  Only duplication is excluded, because a
+// protocol that answers each reply with a new request would multiply the duplicates.
 //
 // For each incoming frame for which carries() is true, the process calls hear() and passes the
 // result to its node.

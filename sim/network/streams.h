@@ -35,8 +35,9 @@ class Streams {
   Streams(const Streams&) = delete;
   Streams& operator=(const Streams&) = delete;
 
-  // The simulated counterparts of real::TcpListener::open() and real::dial().  Incoming connections
-  // are refused while `accepted` is empty.
+  // listen() accepts incoming connections, and dial() opens a connection to the node `to`.
+  // Incoming connections are refused until listen() has been given an `accepted` callback that is
+  // not empty.
   void listen(const protocol_link::Connection::Limits& limits, Accepted accepted);
   protocol_link::ConnectionPtr dial(NodeId to,
                                     const protocol_link::Connection::Limits& limits,
@@ -47,8 +48,8 @@ class Streams {
   // incoming connection, passed to the `accepted` callback.
   static std::uint8_t port_of(const protocol_link::Connection& connection);
 
-  // Sets the identity that connection.peer() returns from now on.  Requires: `connection` is an
-  // incoming connection, passed to the `accepted` callback.
+  // Sets the identity of the other side, which connection.peer() returns from now on.  Requires:
+  // `connection` is an incoming connection, passed to the `accepted` callback.
   static void certify(protocol_link::Connection& connection, protocol_link::Peer peer);
 
   // Returns the connection's data that is wrapped in `frame`; it is empty for control frames such

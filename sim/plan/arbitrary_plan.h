@@ -2,9 +2,9 @@
 
 // RapidCheck generators of faults and of plans (the options, faults and operations of one simulated
 // run), for property-based tests.  The kind, target and links of a fault are generated with
-// RapidCheck's size parameter at its maximum, because small sizes would never produce the kinds at
-// the end of kFaultCatalogue.  Times are not shrunk, because moving a fault in time changes the
-// whole rest of the run.
+// RapidCheck's size parameter at its maximum, because small sizes would never produce the last
+// kinds in the list of all fault kinds (kFaultCatalogue in faults.h).  RapidCheck does not shrink
+// the times of faults, because moving a fault in time changes the whole rest of the run.
 
 #include <cstdint>
 #include <string>

@@ -21,8 +21,8 @@
 
 namespace holdfast::sim {
 
-// These numbers are hashed into a run's fingerprint (the hash of all its events), so never reuse
-// one.
+// The numbers of the fault kinds are hashed into a run's fingerprint (the hash of all its events),
+// so never reuse a number.
 #define HOLDFAST_FAULTS(X) \
   X(kCut, 1)               \
   X(kIsolate, 2)           \

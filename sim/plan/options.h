@@ -3,9 +3,9 @@
 // All settings of a simulation (a "world"), apart from its list of faults (faults.h).
 //
 // Each setting, called a knob, has a name, a unit, a range and a help text.  visit_knobs()
-// enumerates them; printing, parsing, validation and comparison all use it.  draw_world_options()
-// derives a value for every knob from a seed, and switches off whole classes of faults for some
-// seeds.
+// (knobs.h) enumerates the knobs for printing, parsing, validation and comparison.
+// draw_world_options() derives a value for every knob from a seed, and switches off whole classes
+// of faults for some seeds.
 
 #include <cstdint>
 #include <optional>
@@ -98,8 +98,8 @@ struct ScheduleOptions {
 struct WorldOptions {
   std::uint64_t seed = 1;
   // From this time on, random decisions use `rekey_seed` instead of `seed`; 0 means never.  This
-  // lets you test how much a failure depends on chance after that time.  Properties that a link or
-  // a clock has for the whole run do not change.
+  // lets you test how much a failure depends on chance after that time.  Random values that are
+  // fixed for the whole run, such as a link's extra delay or a clock's drift, do not change.
   Duration rekey_at;
   std::uint64_t rekey_seed = 0;
   std::int64_t nodes = 3;

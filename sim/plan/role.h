@@ -10,7 +10,7 @@ enum class Role : std::uint8_t {
   kCoordinator,
   kCatchingUp,
   kVoting,
-  kRecovering,  // The node is running but does not vote yet.
+  kRecovering,  // The node is running but is not yet allowed to vote on log entries.
 };
 
 }  // namespace holdfast::sim

@@ -24,13 +24,14 @@ std::optional<std::int64_t> parse_integer(std::string_view text);
 // Parses a decimal number, or a hexadecimal one with the prefix 0x.
 std::optional<std::uint64_t> parse_unsigned(std::string_view text);
 
-// Returns the field name of Fault::group in a plan file: "nodes", "links" or "key".
+// Returns the name under which a plan file stores Fault::group (faults.h): "nodes", "links" or
+// "key".
 std::string_view group_name(GroupMeaning meaning);
 std::string format_group(GroupMeaning meaning, const Group& group);
 std::optional<Group> parse_group(GroupMeaning meaning, std::string_view text);
 
-// Returns the field name of Fault::arg in a plan file: "direction", "variant", "n", "rate", "share"
-// or "by".
+// Returns the name under which a plan file stores Fault::arg (faults.h): "direction", "variant",
+// "n", "rate", "share" or "by".
 std::string_view arg_name(ArgMeaning meaning);
 std::string format_arg(ArgMeaning meaning, std::int64_t arg);
 std::optional<std::int64_t> parse_arg(ArgMeaning meaning, std::string_view text);

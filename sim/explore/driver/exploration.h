@@ -47,8 +47,7 @@ struct Activity {
 
 struct SearchOptions {
   Engine engine = Engine::kMemo;
-  // If the number of walks in these options is not 0, random walks are taken instead of an
-  // exhaustive search.
+  // If `walks.walks` is not 0, that many random walks are taken instead of an exhaustive search.
   WalkOptions walks;
   Order order = Order::kBreadthFirst;
   // If true, the search checks that a run without further faults makes the required progress
@@ -60,8 +59,8 @@ struct SearchOptions {
 
 struct Explored {
   Result result;
-  // If not empty, the model's initial script, which leads to the state in which the search begins,
-  // could not be executed and nothing was searched.  The text gives the reason.
+  // Empty unless the model's initial script could not be executed.  That script leads to the state
+  // in which the search begins, so nothing was searched.  The text gives the reason.
   std::string unreachable;
   // The statistics of the random walks, if walks were taken.  A violation that a walk found is
   // stored in `result`.
@@ -93,8 +92,8 @@ struct Explored {
   // True if the violation is that a node behaved differently in two runs from the same state.  The
   // oracle cannot report this kind of violation.
   bool not_deterministic = false;
-  // True if the violation is that a run without further faults does not reach the goal.  The oracle
-  // cannot report this kind either.
+  // True if the violation is that a run without further faults does not make the required progress
+  // (SearchOptions::liveness).  The oracle cannot report this kind either.
   bool is_stuck = false;
 
   // True if the reference engine confirms the violation that the search found.

@@ -13,7 +13,7 @@
 namespace holdfast::explore {
 
 // A Budget (sim/explore/bounds.h) says how many events of each kind may happen.  These are its
-// fields that limit faults.
+// fields that limit faults, among which the checker also counts alarms (timers that fire).
 inline constexpr std::array kFaultBudgets{&Budget::alarms,
                                           &Budget::crashes,
                                           &Budget::wipes,
@@ -35,9 +35,10 @@ struct Model {
   // not set, `code` is used.
   std::function<Code()> code_for_replay;
 
-  // The initial script.  It takes the state space from the state in which all nodes are down to the
-  // state in which the search begins.  It returns an error message, or an empty string on success.
-  // If it is not set, the search begins with all nodes down.
+  // The initial script, a function that applies a fixed series of events.  These events lead from
+  // the state in which all nodes are down to the state in which the search begins.  The function
+  // returns an error message, or an empty string on success.  If it is not set, the search begins
+  // with all nodes down.
   std::function<std::string(ClusterSpace&)> script;
   // The events that the script needs.  They are allowed in addition to the budget in `bounds`.
   Budget script_budget;
