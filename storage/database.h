@@ -73,8 +73,9 @@ class Database {
  private:
   struct WrittenLog {
     std::string name;
-    // The result of lengths_add_up() (files/log_file.h) for the file's last block that contains a
-    // byte other than zero.
+    // True if the record lengths in the file's last written block are consistent with where its
+    // data ends (lengths_add_up() in files/log_file.h).  Blocks that contain only zeros do not
+    // count as written.
     bool adds_up = false;
   };
 
@@ -92,8 +93,8 @@ class Database {
   // to contains only zeros and is omitted.
   StoreResult<std::map<std::uint64_t, WrittenLog>> logs();
   StoreResult<std::string> manifest();
-  // Applies lengths_add_up() to the last written block of the write-ahead log `name`.  Returns
-  // nullopt if the log is empty.
+  // Computes WrittenLog::adds_up for the write-ahead log `name`.  Returns nullopt if the log is
+  // empty.
   StoreResult<std::optional<bool>> end_adds_up(const std::string& name);
 
   std::string path_;

@@ -22,7 +22,7 @@ enum class Severity : std::uint8_t {
   kNote,        // normal after a crash
   kDamaged,     // a file or record differs from what was written
   kUnreadable,  // an I/O error or missing permissions prevent reading
-  kForeign,     // the directory does not hold a log
+  kForeign,     // the directory holds something other than a replica's store
   kLocked,      // a process has the directory open
 };
 

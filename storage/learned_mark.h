@@ -9,14 +9,14 @@
 //
 // A record at position q may carry a mark M <= q + 1.  The mark states that every record below
 // position M holds the value learned at its position, unless that record is `alone` or has no
-// value.  The statement is true when it is written, because it is in the same batch as the records
-// that make it true.  It stays true for these reasons:
-// - A learned value never becomes unlearned, and never changes.
-// - A vote that is written below the highest mark so far gets the flag `alone`.
-// - A record that may replace another at its position q carries the highest mark so far, capped at
-//   q + 1.  Its mark is therefore at least the mark of the replaced record.
-// - Records are deleted from the lowest position up, so the mark of a deleted record covers no
-//   remaining record.
+// value.  The statement is true when the mark is written, because any records that must change to
+// make it true are written in the same atomic batch.  It stays true for these reasons:
+//   - A learned value never becomes unlearned, and never changes.
+//   - A vote that is written below the highest mark so far gets the flag `alone`.
+//   - A record that may replace another at its position q carries the highest mark so far, capped
+//     at q + 1.  Its mark is therefore at least the mark of the replaced record.
+//   - Records are deleted from the lowest position up, so the mark of a deleted record covers no
+//     remaining record.
 
 #include <atomic>
 #include <cstdint>
@@ -36,24 +36,24 @@ inline bool is_learned(const Action& stored, const RecordMark& mark, Position le
 class LearnedMark {
  public:
   // Initializes the object from the records found when the store is opened.  `votes` are the votes
-  // that no mark covers, with or without their payloads.  `whole` has the complete records of some
-  // of those votes, and may have other records too.  `end` is the highest position with a record,
-  // and `below` is the highest mark.
+  // that no mark covers; their payloads may be missing.  `whole` supplies the complete records,
+  // with payloads, for some of those votes; any other records in it are ignored.  `end` is the
+  // highest position with a record, and `below` is the highest mark.
   void restore(const std::vector<Action>& votes,
                const std::vector<Action>& whole,
                std::optional<Position> end,
                Position below);
 
-  // An action (the contents of one position's record) of a batch that must be written, and the mark
-  // to store in its record.
+  // One record that must be written: its contents (`action`), and the mark to store with them.
   struct Written {
     const Action* action;
     RecordMark mark;
   };
 
-  // Returns the actions of `batch` that must be written: all except those whose stored vote a mark
-  // now covers.  The result is valid until the next call.  Call became_durable() once the batch is
-  // durable.  `first` is a position below which the store has no records.
+  // Returns the records that must be written for `batch`.  An action (the new state of one
+  // position) is left out if it only declares a stored vote to be learned, and a mark in the result
+  // covers that vote.  The result is valid until the next call.  Call became_durable() once the
+  // batch is durable.  `first` is a position below which the store has no records.
   const std::vector<Written>& plan(const WriteBatch& batch, Position first);
   void became_durable();
 

@@ -45,8 +45,9 @@ struct LevelDbOptions {
 // the commit lane, and read() and erase_below() run on the bulk lane.
 class LevelDbStore : public ReplicaStore {
  public:
-  // `env` must outlive the store.  In production and in the simulator it is a DirectorySyncingEnv;
-  // without one, a power failure may lose acknowledged writes.
+  // `env` must outlive the store.  In production and in the simulator it is a DirectorySyncingEnv
+  // (files/directory_syncing_env.h), which makes file names durable.  Without one, a power failure
+  // may lose acknowledged writes.
   LevelDbStore(leveldb::Env& env, std::string path, LevelDbOptions options = {});
 
   ~LevelDbStore() override;
@@ -67,8 +68,9 @@ class LevelDbStore : public ReplicaStore {
   struct Erasing;
 
   StoreResult<void> alive() const;
-  // Returns the real result of a LevelDB call that returned `said`: the file error that FailStopEnv
-  // hid from LevelDB if there is one, else `said`.
+  // Returns the real result of a LevelDB call that returned `said`.  `env_` hides file errors from
+  // LevelDB (files/fail_stop_env.h), so the result is the hidden error if there is one, else
+  // `said`.
   leveldb::Status outcome(const leveldb::Status& said) const;
   tl::unexpected<StoreError> die(StoreError error);
   tl::unexpected<StoreError> die(const leveldb::Status& status, std::string_view doing);
@@ -92,7 +94,8 @@ class LevelDbStore : public ReplicaStore {
   leveldb::WriteBatch write_batch_;
   std::string value_;
   // True if the last batch had WriteBatch::apart set, a hint that its positions are far below those
-  // of other batches.  The store begins a new table whenever this value changes.
+  // of other batches.  The store begins a new LevelDB table file whenever this value changes, so
+  // that distant positions do not share a file.
   bool apart_ = false;
   // The replica's status (such as recovering or voting) in the last metadata record, and whether
   // the last batch changed it.  After a change the store begins a new table, because the next

@@ -86,10 +86,11 @@ std::optional<StoreError> refuse_to_merge(const std::vector<Survivor>& survivors
 // vector.
 std::vector<NodeId> quorum_among(const std::vector<Survivor>& survivors);
 
-// Returns the rules for automatic truncation in the latest member list that is known to be chosen:
-// the limits on age and size, and the holds, by which readers keep positions from being truncated.
-// A later list that was only voted for may have been acknowledged too, so the result is widened to
-// keep every entry that such a list would keep.
+// Returns the rules for automatic truncation, which are stored in the member list.  The rules are
+// limits on the log's age and size, and holds, by which readers keep positions from being
+// truncated.  The result starts from the latest list that is known to be chosen.  A later list that
+// the survivors only voted for may have been chosen too, so the rules are relaxed to keep every
+// entry that such a list would keep.
 Retention retention_among(const std::vector<Survivor>& survivors);
 
 enum class Certainty : std::uint8_t {

@@ -13,12 +13,13 @@ namespace holdfast::storage {
 
 // Builds a Restored (protocol/model/replica_store.h) from records that are added one by one.  Each
 // record is an Action: the state of one log position, such as a vote (an accepted value).  A record
-// may also carry a mark, which declares the votes below some position to be learned, that is, known
-// to be chosen (learned_mark.h).
+// may also carry a mark, which is a position.  The mark declares the votes below that position to
+// be learned, that is, known to be chosen (learned_mark.h).
 class Restorer {
  public:
-  // Adds one record, with or without its payload.  Restored::unlearned will hold the actions
-  // exactly as they are passed here.  Requires: positions ascend from call to call.
+  // Adds one record, with or without its payload.  If the record is not learned, it appears in
+  // Restored::unlearned exactly as it is passed here.  Requires: positions ascend from call to
+  // call.
   void add(const Action& action, const RecordMark& mark = {});
 
   Restored take(Metadata metadata);
@@ -26,8 +27,8 @@ class Restorer {
   // Returns the highest mark in the records so far.
   Position learned_below() const { return learned_below_; }
 
-  // Returns the actions that are neither learned nor exempt from marks (RecordMark::alone), as they
-  // were passed to add(), including those below the beginning of the log.
+  // Returns the records that are not learned, as they were passed to add(), including those at
+  // truncated positions.  Records to which marks do not apply (RecordMark::alone) are left out.
   const std::vector<Action>& votes() const { return votes_; }
 
  private:

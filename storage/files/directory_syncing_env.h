@@ -30,9 +30,11 @@ class DirectorySyncingEnv : public leveldb::EnvWrapper {
   leveldb::Status CreateDir(const std::string& name) override;
 
   // Does not sync the removal, because LevelDB removes a file only after its replacement is
-  // durable, and ignores a file that reappears.  After a failed sync this method removes nothing.
-  // Otherwise LevelDB would assume that a failed rename of CURRENT did not happen, and would remove
-  // the MANIFEST that CURRENT already names.
+  // durable, and ignores a file that reappears.
+  //
+  // After a failed sync this method removes nothing.  If the sync after a rename of CURRENT fails,
+  // LevelDB assumes that the rename did not happen.  It then tries to remove the new MANIFEST,
+  // although CURRENT already names that file.
   leveldb::Status RemoveFile(const std::string& name) override;
 
  private:

@@ -43,9 +43,9 @@ struct LogScan {
 // Scans the contents of a whole file and verifies every checksum.
 LogScan scan_log(std::string_view file);
 
-// Returns true if the record lengths in the last block of a file lead exactly to the end of the
-// block, or to a point after which it has only zeros.  Does not verify checksums.  `last_block` is
-// the part of the file from last_block_start() on.
+// Follows the length fields from record to record through the last block of a file.  Returns true
+// if they lead exactly to the end of the block, or to a point after which the block has only zeros.
+// Does not verify checksums.  `last_block` is the part of the file from last_block_start() on.
 bool lengths_add_up(std::string_view last_block);
 
 constexpr std::uint64_t last_block_start(std::uint64_t file_bytes) {
