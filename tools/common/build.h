@@ -25,8 +25,8 @@ std::uint64_t source_hash(std::uint64_t code_digest = 0);
 // the result is a fixed value.
 std::uint64_t program_digest();
 
-// The file name that this process was started with.  The simulator's messages use it, because its
-// commands also run inside users' programs.
+// The file name that this process was started with.  The simulator's messages use this name instead
+// of a fixed one, because users can link the simulator's commands into their own programs.
 std::string simulator_name();
 
 // Formats `value` as 16 hexadecimal digits, the format of hashes in all output.

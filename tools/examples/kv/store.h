@@ -34,7 +34,7 @@ using holdfast::Position;
 
 enum class Bug : std::uint8_t {
   kNone,
-  kAppliedTwice,        // a restart applies the log again to the values from the file
+  kAppliedTwice,        // a restart reapplies entries that the snapshot file already covers
   kReadWithoutBarrier,  // a read returns this member's possibly stale value
   kTruncationIgnored,   // a member that has missed truncated entries skips them
   kSavedInPlace,        // the snapshot file is overwritten in place, piece by piece
@@ -92,7 +92,8 @@ struct Fields {
   }
 };
 
-// Call put, append, get, save and compact on fibers of the member; any number may run at once.
+// Call put(), append(), get(), save() and compact() on fibers of the member's scheduler; any number
+// of calls may run at once.
 class Store final : public holdfast::StateMachine {
  public:
   explicit Store(holdfast::Host& host, Bug bug = Bug::kNone)
@@ -220,8 +221,8 @@ class Store final : public holdfast::StateMachine {
   // The state of a search for a snapshot in the log, which begins when entries that this member
   // needs have been truncated.
   struct Gap {
-    // The log's current first position, and the last position to search.  A complete snapshot must
-    // have been found by then.
+    // `begin` is the log's current first position.  `search_end` is the last position to search: a
+    // complete snapshot must have been found by then.
     Position begin;
     Position search_end;
     // The bytes collected so far of each snapshot, keyed by the first position that the snapshot
@@ -290,8 +291,8 @@ class Store final : public holdfast::StateMachine {
       host_.stop("the entry at position " + std::to_string(entry.position.value) +
                  " is not one of this store; run the program that wrote it");
     }
-    // The log detects a repeated write only while it still has the original, so the state must keep
-    // the ids too.
+    // The log recognizes a repeated write by its id only while the log still has the original
+    // entry, so the state must keep the ids too.
     if (entry.key != IdempotencyKey{}) {
       const auto [last, is_new] = sequences_.try_emplace(entry.key.client, entry.key.sequence);
       if (!is_new && entry.key.sequence <= last->second) return;
