@@ -28,10 +28,10 @@ struct CommandInfo {
   // Adds the subcommand to the command-line parser, and returns the function that executes it.
   // Null if this row is not a subcommand and only provides `replay_file`.
   std::function<Action(CommandLine&)> add = nullptr;
-  // Lets the command `replay` handle a format other than its usual plan files, which store the
-  // settings, faults and operations of one run.  The function receives the program's name, quoted
-  // for a shell.  It returns the exit code, or nullopt if it does not recognise the file's format.
-  // May be null.
+  // Lets the command `replay` handle an additional file format.  Normally `replay` reads plan
+  // files, which store the settings, faults and operations of one run.  The function receives the
+  // program's name, quoted for a shell.  It returns the exit code, or nullopt if it does not
+  // recognise the file's format.  May be null.
   std::function<std::optional<int>(const ReplayCommand&, const std::string&)> replay_file = nullptr;
 };
 
@@ -58,8 +58,8 @@ CommandTable basic_commands_and(CommandTable others);
 CommandTable missing_commands();
 
 // Parses the command line, executes the command and returns its exit code.  Requires: there is at
-// least one subject, and all subjects are of the same Subject::Kind (for example, all are state
-// machines).
+// least one subject, and all subjects are of the same Subject::Kind (for example, all are users'
+// state machines).
 int simulator_main(int argc,
                    char** argv,
                    scenarios::Subjects subjects,

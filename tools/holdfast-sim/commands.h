@@ -1,6 +1,6 @@
 #pragma once
 
-// The complete tables of commands that a simulator program passes to simulator_main().
+// The complete tables of commands that a simulator program passes to simulator_main() (cli.h).
 
 #include "tools/holdfast-sim/cli.h"
 #include "tools/holdfast-sim/explore/command.h"
@@ -13,7 +13,8 @@ namespace holdfast::tools {
 CommandTable subject_commands(const Explorables& explorables);
 
 // Returns the commands of subject_commands(), and also those that apply only to holdfast's
-// replicated log: `script`, `calibrate`, `flight` and `judge`.
+// replicated log: `script` (recorded/script.h), `calibrate` (explore/calibrate.h), and `flight` and
+// `judge` (recorded/real_trace.h).
 CommandTable log_commands(const Explorables& explorables);
 
 }  // namespace holdfast::tools

@@ -17,9 +17,9 @@ namespace holdfast::tools {
 
 void add_backup_commands(CLI::App& app, const std::function<void(int exit_code)>& done);
 
-// Describes a backup's retention settings: its limits on age and size, and its holds (named
-// positions from which nothing is deleted).  An example is "age 7d, no size limit, hold billing
-// from 12".
+// Describes a backup's retention settings: its limits on age and size, and its holds.  A hold has a
+// name, and prevents the deletion of the entries at and after a given position.  An example of the
+// text is "age 7d, no size limit, hold billing from 12".
 std::string stored_retention_text(const std::optional<Retention>& retention);
 
 // Prints `summary` as one line of JSON, after adding the limits and holds as its field "retention".

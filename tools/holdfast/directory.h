@@ -14,9 +14,9 @@ namespace holdfast::tools {
 // `log` in it.
 std::string log_in(const std::string& directory);
 
-// If root has created the data directory inside a folder of another user, such as
+// If root has created the data directory inside a folder that another user owns, such as
 // /var/lib/holdfast, this function makes that user the directory's owner and reports the change on
-// stderr.  Otherwise that user could not start the member.
+// stderr.  Without the change, that user could not start the member.
 void give_to_owner_of_parent(const std::string& directory);
 
 // Adds these commands to `app`.  Each one runs when it is parsed, and passes its exit code to

@@ -1,7 +1,8 @@
 #pragma once
 
-// The command `holdfast listeners`, which shows and manages the trees of listeners.  A listener is
-// a machine that learns the log from a member or another listener, and does not vote.
+// The command `holdfast listeners`, which shows and manages listeners.  A listener is a machine
+// that keeps a copy of the log but takes no part in Paxos.  It receives the entries from a member
+// or from another listener, so the listeners form trees.
 
 #include <functional>
 

@@ -48,7 +48,7 @@ struct LoadSecond {
   Instant from;
   Instant until;
   Duration p99;
-  // The histogram, as LatencyHistogram::steps() returns it.
+  // The histogram, as LatencyHistogram::steps() in tools/common/latency_histogram.h returns it.
   std::vector<std::pair<Duration, std::uint64_t>> latencies;
 };
 
@@ -60,7 +60,7 @@ struct LoadResult {
   // The latencies second by second.  A single stall of a disk can dominate the percentiles of
   // `latencies`, but affects only one of these intervals.
   std::vector<LoadSecond> seconds;
-  // The number of failed appends, by the error's name (error_name()).
+  // The number of failed appends, by the error's name (error_name() in protocol/client/messages.h).
   std::map<std::string, std::uint64_t> errors;
   // Set if the load never began, because the first append on a connection failed with this error.
   std::optional<real::Failed> not_begun;
@@ -93,8 +93,8 @@ class LoadRun {
  private:
   struct Stream {
     std::unique_ptr<real::AppendStream> appends;
-    // The connection (AppendStream::connections()) and the poll events that were last registered
-    // with the epoll instance `ready_`.
+    // What was last registered for this stream with the epoll instance `ready_`: the number of the
+    // stream's connection (AppendStream::connections()), and the poll events.
     std::uint64_t connection = 0;
     short events = 0;
   };

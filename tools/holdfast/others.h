@@ -1,9 +1,10 @@
 #pragma once
 
-// Checks that a cluster is really new before a command creates the data directory of a member that
-// may vote immediately, without first recovering from the other members.  An empty directory may
-// also mean that the member lost its disk.  Creating the directory again would then let the member
-// vote although it has forgotten its Paxos promises.
+// Checks that a cluster is really new.  A command needs this check before it creates a data
+// directory with which a member acts as a Paxos acceptor (votes) at once, without first recovering
+// from the other members.  An empty directory does not prove that the cluster is new, because the
+// member may have lost its disk.  Such a member must not vote, because it has forgotten its
+// promises.
 
 #include <optional>
 #include <vector>
@@ -13,8 +14,8 @@
 
 namespace holdfast::tools {
 
-// The second half of an error message.  The first half says what shows that the cluster has been in
-// use.
+// The second half of an error message.  The caller writes the first half, which gives the evidence
+// that the cluster has been in use.
 inline constexpr const char* kInUse =
     ", so this cluster has been in use, and this member may have voted in it: start the member "
     "with an empty directory, and it recovers by itself (docs/operate/maintenance.md, A disk is "

@@ -46,7 +46,7 @@ Topic topic_of(EventKind kind, std::span<const std::uint64_t> words);
 // Returns an empty Topic if the frame cannot be decoded.
 Topic topic_of(Codec& codec, std::string_view frame);
 
-// Parses a ballot in the format of ballot_text().
+// Parses a ballot such as "3.0.1", in the format of ballot_text() in protocol/model/text.h.
 std::optional<Ballot> parse_ballot(std::string_view text);
 
 }  // namespace holdfast::tools

@@ -80,8 +80,8 @@ class Pool {
   Pool& operator=(const Pool&) = delete;
 
   // Returns the next record in order of index.  Returns nullopt if no records are left, or if none
-  // arrived within `tick`; over() tells these cases apart.  Indexes that stop() or interrupt() left
-  // without a result are skipped once no more results can arrive.
+  // arrived within `tick`; over() tells these cases apart.  After stop() or interrupt(), some runs
+  // have no record.  Their indexes are skipped once no more records can arrive.
   std::optional<SeedRecord> next(Duration tick);
 
   // Returns true if next() will return no more records.

@@ -74,8 +74,8 @@ struct SeedRecord {
   std::uint64_t seed = 0;
   RunFigures figures;
   std::vector<ViolationRecord> found;
-  // If the run is undecided (it neither passed nor failed, for example because it reached its limit
-  // of events): the reason.  After a liveness failure: what each member is waiting for.
+  // For a run that neither passed nor failed, for example because it reached its limit of events,
+  // this text gives the reason.  After a liveness failure, it says what each member is waiting for.
   std::string note;
   // When a user's state machine is tested: a readable list of the run's calls and faults.  See
   // scenarios::RunResult::story.
@@ -112,7 +112,7 @@ SeedRecord record_of(std::uint64_t index, std::uint64_t seed, const scenarios::R
 std::vector<ViolationRecord> found_of(const std::vector<properties::Violation>& violations);
 
 // Returns the record of a run whose process died.  Whatever the cause, the death counts as a
-// violation of the property `no_abort`, as it does when a member stops itself.  `before` lists the
+// violation of the property `no_abort` (properties/safety/no_abort.h).  `before` lists the
 // violations reported before the death.  The most serious of all violations determines the exit
 // code.
 SeedRecord record_of_death(std::uint64_t seed,

@@ -18,8 +18,8 @@ namespace holdfast::tools {
 struct MemberState {
   enum class Life : std::uint8_t {
     kDown,
-    // The member is still opening its data directory, or has stopped.  Its status and log are
-    // unknown.
+    // The member's process is running, but the member is still opening its data directory or has
+    // stopped working.  Its status and log are unknown.
     kOpening,
     kUp,
   };
@@ -44,7 +44,8 @@ struct MemberState {
 MemberState state_of(scenarios::Cluster& cluster, NodeId id);
 
 // Formats the state, for example as "VOTING, promised 3.0.1, begin 0, end 17, learned 0-15,17,
-// coordinating".
+// coordinating".  This member knows the chosen values at the positions 0 to 15 and 17, and is the
+// leader.
 std::string to_text(const MemberState& state);
 
 // Describes what the member holds at one position, for example "accepted append 5d0e0c1a by 3.0.1".

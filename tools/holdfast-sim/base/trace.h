@@ -69,8 +69,8 @@ class Trace final : public sim::Observer {
 // Returns the trace's name for a stage of a fault, such as "fault begins".
 std::string_view moment_text(sim::FaultMoment moment);
 
-// Returns one line per node, which says whether the node is up and gives its status, its highest
-// promised ballot and the part of the log that it has.
+// Returns one line per node.  The line says whether the node is up, and gives its status, its
+// highest promised ballot and the part of the log that it has.
 std::string state_text(scenarios::Cluster& cluster);
 
 }  // namespace holdfast::tools

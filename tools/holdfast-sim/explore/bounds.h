@@ -9,8 +9,8 @@
 
 namespace holdfast::tools {
 
-// Applies one budget item, such as "elect=2", to `model.bounds`.  Returns an error message, or an
-// empty string on success.
+// Applies one item of --budget to `model.bounds`.  For example, "elect=2" allows two elections.
+// Returns an error message, or an empty string on success.
 std::string set_budget(const std::string& text, ExploreModel& model);
 
 // Applies one item of --where to `model.bounds`.  For example, "wipe=2+3" allows the loss of a disk
@@ -26,9 +26,9 @@ std::string budget_setting(const ExploreModel& model,
                            const explore::Budget& budget,
                            bool lists_all_faults = false);
 
-// Returns the name that a budget uses for `call`, which is a client operation of a user's state
-// machine or protocol.  If a kind of fault has the same name, the result gets a prefix, as in
-// "call:crash".
+// `call` is the name of a client operation of a user's state machine or protocol.  Returns the name
+// that a budget uses for that operation.  This is `call` itself, unless a kind of fault has the
+// same name.  The result then gets a prefix, as in "call:crash".
 std::string budget_name_of(const std::string& call);
 
 // Formats the restrictions to certain members, for example as "wipe=2+3".  Returns an empty string

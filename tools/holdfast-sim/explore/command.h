@@ -19,8 +19,8 @@ class Explorable;
 // (for example, all are state machines).
 using Explorables = std::vector<std::shared_ptr<const Explorable>>;
 
-// Returns the log as a system to explore, with all configurations of
-// scenarios/explore/configurations.cc.
+// Returns the replicated log as a system to explore.  It offers all the configurations (named
+// initial states with limits on events) in scenarios/explore/configurations.cc.
 std::shared_ptr<const Explorable> explorable_log();
 
 // Returns true if the file is a schedule of the model checker (a list of events to replay), in the

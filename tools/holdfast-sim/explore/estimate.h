@@ -18,8 +18,9 @@ namespace holdfast::tools {
 // few levels.
 //
 // The result is a guess, not a bound.  Returns nullopt if few states have been found, or if they
-// are less than a third of the estimated total.  For five spaces of 0.5 to 2 million states, the
-// estimates were 1.0 to 1.7 times the true number, except for a single estimate of 0.3 times.
+// are less than a third of the estimated total.  In measurements on five state spaces of 0.5 to 2
+// million states, one estimate was 0.3 times the true number, and all others were 1.0 to 1.7 times
+// that number.
 std::optional<std::uint64_t> states_expected(std::span<const std::uint64_t> levels);
 
 }  // namespace holdfast::tools

@@ -102,11 +102,12 @@ struct ExploreModel : explore::Model {
   unsigned amount_max = 100;
   // The assumptions of the search, which the certificate lists.
   std::vector<std::string> assumptions;
-  // Advice that is printed if a node behaves differently in two runs from the same state.  It says
-  // where to look for the state that was not hashed.
+  // Advice that is printed if a node behaves differently in two runs from states with the same
+  // hash.  The hash then omits some of the node's state, and the advice says where to look for that
+  // state.
   std::string hidden_state;
-  // The flag --liveness checks that a goal state can be reached.  If the model defines no goal
-  // state, this text says why.
+  // The flag --liveness checks that a goal state, one in which the system has made the required
+  // progress, can be reached.  If the model defines no goal state, this text says why.
   std::string why_no_goal = "--liveness needs a goal, and only the log has one";
   // True if the nodes run a user's code.  The hash of holdfast's sources, which reports show, then
   // does not identify the code under test.
@@ -115,9 +116,8 @@ struct ExploreModel : explore::Model {
   // the exit code if those events cannot be executed.
   int exit_code_if_unreachable = kExitUsage;
 
-  // The settings that a schedule file must store to recreate this model.  The two settings of the
-  // network that every schedule file has (`links` and `dead-frames`, see schedule.h) are not
-  // included.
+  // The settings that a schedule file must store to recreate this model.  The settings of the
+  // network are not included, because every schedule file has them anyway (see schedule.h).
   std::map<std::string, std::string> schedule_settings;
   // The defaults for the flags --save, --memory and --states.  An empty string or 0 means that
   // there is no default.
@@ -166,10 +166,10 @@ class Explorable {
 // Returns the settings that every model accepts.
 std::vector<ModelSetting> common_settings();
 
-// Applies the values that `settings` has for common_settings() to `model`.  A budget in the
-// settings replaces the model's default budget.  Returns an error message, or an empty string on
-// success.  Requires: the model's explore::Model base, its `operations` and its defaults are
-// already filled in.
+// Applies to `model` those values in `settings` that belong to common_settings().  A budget in
+// `settings` replaces the model's default budget.  Returns an error message, or an empty string on
+// success.  Requires: the caller has filled in the fields that `model` inherits from
+// explore::Model, its `operations` and its `default_...` fields.
 std::string apply_common_settings(const ModelSettings& settings, ExploreModel& model);
 
 // Finds the Explorable that offers `name`.  If `name` is empty, sets it to the default name.

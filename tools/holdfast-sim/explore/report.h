@@ -24,8 +24,8 @@ struct ExploreReport {
   // events) was replayed instead of a search.
   std::string command = {};
   int exit_code = 0;
-  // If the explored code crashed or hung: the event in which it did so.  That event comes after the
-  // last event of the counterexample.  Absent if that event is not known.
+  // If the explored code crashed or hung, this is the event in which it did so.  It comes after the
+  // last event of the counterexample.  Absent if the event is not known.
   std::optional<explore::PlayedEvent> fatal = {};
 };
 
@@ -41,7 +41,7 @@ std::string counterexample_text(const ExploreReport& report, bool trace);
 std::string event_text(const ExploreModel& model, const explore::PlayedEvent& happened);
 
 // Returns the model's name and its limits on each kind of event, such as "running, append=2
-// crash=1".
+// crash=1" for the model named `running`.
 std::string title_of(const ExploreModel& model);
 
 nlohmann::ordered_json certificate_json(const ExploreReport& report);

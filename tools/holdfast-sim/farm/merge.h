@@ -50,10 +50,10 @@ tl::expected<Merged, std::string> merge(const std::vector<std::string>& folders)
 int exit_code_of(const Merged& merged);
 
 // Returns examples of the failures in one class (FailureClass: failures with the same first
-// violation).  There is one example for each distinct set of fault kinds, because such failures
-// probably come from different bugs.  Each example is the failure with the lowest seed.  If any
-// failures of the class were shrunk (minimised), only those are considered, because only a shrunk
-// run shows which faults it needs.
+// violation).  The failures are grouped by the set of kinds of faults in their runs, because
+// different sets probably mean different bugs.  The example for each group is the failure with the
+// lowest seed.  If any failures of the class were shrunk (minimised), only those are considered,
+// because only a shrunk run shows which faults it needs.
 std::vector<FailedSeed> stories_of(const Summary& account, const FailureClass& failure);
 
 // summary_text() formats the result as plain text, and report_of() builds the report for JSON,

@@ -106,7 +106,7 @@ struct PictureMessage {
 std::string_view name_of(PictureMessage::Fate fate);
 
 // Something that lasts from one row to a later one: a fault, a client's operation, an election, a
-// term as coordinator, or a member's fetching of missing entries (a catch-up).
+// term as coordinator (leader), or a member's fetching of missing entries (a catch-up).
 struct PictureSpan {
   enum class Kind : std::uint8_t { kFault, kOperation, kCandidacy, kReign, kCatchUp, kCount };
 
@@ -117,7 +117,7 @@ struct PictureSpan {
   RowIndex first = 0;
   // The last row of the span.  Absent if the span continues beyond the end of the picture.
   std::optional<RowIndex> last;
-  // True if the span began before the picture's window.
+  // True if the span began before the part of the run that is shown (PictureWindow).
   bool begun_before = false;
   // The label, such as "append", "cut at=1500ms for=200ms target=2" or "ballot 3.0.1".
   std::string text;
@@ -134,8 +134,8 @@ struct PictureState {
   MemberState state;
 };
 
-// What a member held at one log position, from the world event `step` on.  It applies at most until
-// the member's process ends.
+// What a member held at one log position, from the world event `step` on.  This holds until the
+// next PictureRecord for that member and position, or until the member's process ends.
 struct PictureRecord {
   std::uint64_t step = 0;
   NodeId node;

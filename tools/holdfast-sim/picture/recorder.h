@@ -36,8 +36,8 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
   // call of the functions below.
   void attach(scenarios::Cluster& cluster) { cluster_ = &cluster; }
 
-  // For callers that have no cluster to attach: sets a member's state, or its record at one
-  // position, from the current world event on.
+  // For callers that have no cluster to attach: sets a member's state, or the description of what
+  // it stores at one log position (its record), from the current world event on.
   void show(NodeId node, MemberState state);
   void show(NodeId node, Position position, std::string record);
 
@@ -60,8 +60,9 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
  private:
   using SpanKind = PictureSpan::Kind;
 
-  // A frame (network message) in flight on one link.  Frames are identified by address, so this
-  // struct keeps the bytes alive to prevent another frame from getting the same address.
+  // A frame (network message) in flight on one link.  Frames are identified by their memory
+  // address, so this struct keeps the bytes alive to prevent another frame from getting the same
+  // address.
   struct Flight {
     Frame frame;
     NodeId from;
@@ -147,10 +148,10 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
   std::optional<Departure> departing_;
   std::vector<OpenSpan> open_;
   std::vector<MemberState> states_;
-  // The boots, crashes and pauses during the current world event.  Used only if the nodes do not
-  // run the log.
+  // The boots, crashes and pauses during the current world event.  Used only if the system under
+  // test is not holdfast's replicated log.
   std::vector<sim::LifeNote> changed_lives_;
-  // The positions whose records members may have changed during the current world event.
+  // The log positions at which a member's record may have changed during the current world event.
   std::vector<std::pair<NodeId, Position>> named_;
   // Each member's records before the window begins, as indexes into Picture::texts.
   std::map<std::pair<NodeId, Position>, std::uint32_t> before_;

@@ -9,8 +9,8 @@
 
 namespace holdfast::tools {
 
-// The arguments of the command that prints the last events in a trace file, which covers one
-// process of a member from its start to its end.
+// The arguments of the command `flight`, which prints the last events in a trace file.  Each trace
+// file covers one process of a member, from its start to its end.
 struct FlightCommand {
   std::string file;
   // The number of events to print.  0 prints all of them.

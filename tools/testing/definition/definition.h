@@ -26,8 +26,8 @@ enum class To : std::uint8_t {
 // The categories of faults that a test can leave out with Simulation::without().
 enum class Faults : std::uint8_t {
   kNetwork,  // Cut or stalled links, and lost, late or duplicated messages.
-  // Killed processes and power failures, including those at the crash points that the state machine
-  // marks with Host::moment().
+  // Killed processes and power failures, including those at the places that the state machine's
+  // code marks by calling Host::moment() (protocol/host.h).
   kCrashes,
   kPauses,      // Processes that are paused or run slowly.
   kClocks,      // Clocks that drift or jump.

@@ -62,8 +62,8 @@ struct Call {
   // The member that received the last attempt.
   NodeId member = {};
   // The start of the first attempt, and the time of the last answer.  Checks use only the order of
-  // these times, and no two calls share a time.  `returned` is Instant::never() while the outcome
-  // is kUnknown.
+  // these times, and no two calls have an equal time.  `returned` is Instant::never() while the
+  // outcome is kUnknown.
   Instant called = {};
   Instant returned = Instant::never();
 

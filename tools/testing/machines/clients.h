@@ -17,10 +17,12 @@ namespace holdfast::testing {
 
 // A run's list of operations (scenarios/plan/run_plan.h) includes operations of the kind `ask`,
 // each of which makes a client perform a call.  The two constants below are bit masks for the field
-// `arg` of such an operation.  `arg` also seeds Call::draw().  The value 1 gives the simplest
-// behaviour: no answer is lost, and a write is retried after the shortest pause.
+// `arg` of such an operation.  `arg` also seeds the call's random numbers (Call::draw()).  An `arg`
+// of 1 gives the simplest behaviour: no answer is lost, and a write is retried after the shortest
+// pause.
 //
-// If both bits of kAnswerArrives are 0 in `arg`, the call's first successful answer is lost.
+// If (arg & kAnswerArrives) is 0, the call's first successful answer is lost, provided that the
+// client can still retry the call.
 inline constexpr std::uint32_t kAnswerArrives = 3;
 inline constexpr std::uint32_t kPauseBits = 12;  // Selects the pause before a retry.
 

@@ -18,7 +18,7 @@ struct GuardOptions {
   bool allows_clock = false;
   // True if the user's code is a distributed protocol (tools/testing/protocol.h) and not a state
   // machine on holdfast's log.  The guard then lets the code sleep and use real files and sockets,
-  // and its messages refer to the API for protocols.
+  // and the guard's error messages refer to the API for protocols.
   bool is_protocol = false;
 };
 

@@ -1,9 +1,9 @@
 #pragma once
 
 // Runs a user's ProtocolProcess (the code of one node, see protocol.h) from its start until it
-// ends.  The simulator and the model checker share this code.  It reports what happens to
-// Ports::tracer, as the text of the three kinds of trace events below.  Ports holds a node's
-// interfaces to the clock, the network, the disk and the tracer.
+// ends.  The simulator and the model checker both use this adapter.  A Ports struct holds a node's
+// interfaces to the clock, the network, the disk and the tracer.  The adapter reports what happens
+// to the tracer, as trace events of the three kinds below.
 
 #include <cstdint>
 #include <deque>
@@ -21,9 +21,10 @@
 
 namespace holdfast::testing::user {
 
-// kSaid carries an observation from NodeContext::emit(), for the user's property checks.  kRemarked
-// carries a word and a text that appear only in the printed timeline of the run.  kThrown carries
-// the message of an exception that the process threw.
+// Each of these events carries a text.  For kSaid, the text is what the process has reported with
+// NodeContext::emit() for the user's property checks.  For kRemarked, it is the adapter's note of
+// what happened, such as "alarm" or "disconnected from 2", and appears only in the printed timeline
+// of the run.  For kThrown, it is the message of an exception that the process threw.
 inline constexpr EventKind kSaid = EventKind::kNoted;
 inline constexpr EventKind kRemarked = EventKind::kMoment;
 inline constexpr EventKind kThrown = EventKind::kStopped;
@@ -47,8 +48,8 @@ class DurableState {
   // to Disk::submit()).
   virtual bool write(const std::string& bytes) = 0;
 
-  // Called during a step (one run of an event handler) after a write has failed.  It must end the
-  // process when that step ends.
+  // Called after a write has failed, during a step (one run of an event handler).  The
+  // implementation must end the node's process when that step ends.
   virtual void give_up() = 0;
 
   // Returns the node's file system, or null if the process may not use files or disk jobs.

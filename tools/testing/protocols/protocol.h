@@ -35,8 +35,8 @@ class NodeContext {
   virtual bool has(std::string_view name) const = 0;
 
   // Returns the node's interfaces to the clock, the network, random numbers and disk jobs
-  // (functions that run asynchronously and may use files).  Events that are given to the tracer are
-  // ignored.
+  // (functions that run asynchronously and may use files).  Ports also has an interface for
+  // recording trace events, but events recorded through it are ignored.
   virtual const Ports& ports() = 0;
 
   // Returns the durable state that the node found at its boot: the bytes of the last save() that
@@ -74,9 +74,9 @@ class ProtocolProcess : public Process {
   // Called when the bytes that were passed to save() have become durable.
   virtual void on_saved(const std::string& /*bytes*/) {}
 
-  // Returns all state of this object that affects its future behaviour.  The model checker uses the
-  // digest to recognise equal states.  Without a digest, states that were reached by different
-  // histories are never merged, so the search has many more states.
+  // Returns a digest: a string with all state of this object that affects its future behaviour.
+  // The model checker uses the digest to recognise equal states.  Without a digest, states that
+  // were reached by different histories are never merged, so the search has many more states.
   virtual std::optional<std::string> digest() const { return std::nullopt; }
 };
 
@@ -100,8 +100,8 @@ using Station = NodeContext;
 using Saying = Observation;
 
 // The only state that a judge may keep: named numbers, each initially 0.  The model checker stores
-// this memory as part of every state.  When a judge finds a violation, the report looks at the
-// numbers that the judge has just read, and names the events that set them.
+// this memory as part of every state.  When a judge finds a violation, the failure report names the
+// events that set the numbers which the judge has just read.
 class JudgeMemory {
  public:
   virtual ~JudgeMemory() = default;
@@ -158,8 +158,8 @@ struct Protocol {
   std::vector<sim::FaultKind> without = {sim::FaultKind::kCorrupt};
   // The maximum number of disks that are lost in one run or schedule.
   int wipes = 0;
-  // How long a simulated run continues after all faults have been healed.  Halfway through this
-  // time, each request is made once more at each of its nodes.
+  // How long a simulated run continues after all faults have ended.  Halfway through this time,
+  // clients make each kind of request once more, at every node that ProtocolRequest::nodes allows.
   Duration settle = Duration::seconds(200);
   ProtocolBounds bounds = {};
   // Optional.  Formats a frame for traces and reports.  By default, the frame's bytes are shown.

@@ -67,9 +67,9 @@ enum class Telling : std::uint8_t { kNothing, kStory };
 
 class RunRecorder final : public sim::Observer, public sim::EventSink {
  public:
-  // `watcher` is shown everything up to the first violation, with the events numbered as the judges
-  // see them.  `events` gets every world event.  Both may be null.  All arguments must outlive the
-  // recorder.
+  // `watcher` receives all notifications of a sim::Observer up to the first violation.  The events
+  // in them have the same numbers as for the judges.  `events` receives every world event.  Both
+  // may be null.  All arguments must outlive the recorder.
   RunRecorder(const Protocol& protocol,
               Telling telling,
               sim::Observer* watcher = nullptr,
@@ -106,8 +106,8 @@ class RunRecorder final : public sim::Observer, public sim::EventSink {
 
  private:
   void add(StoryLine line);
-  // Passes an event to the watcher.  Its `sequence` is the event's number, or 0 for a line that the
-  // judges do not see.
+  // Passes an event to `watcher_`.  `event.sequence` is the event's number, or 0 if the event is
+  // not passed to the judges.
   void show(const sim::TraceEvent& event);
 
   bool is_watched() const { return watcher_ != nullptr && !breached(); }

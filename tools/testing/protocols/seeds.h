@@ -20,8 +20,8 @@ namespace holdfast::testing::user {
 
 scenarios::RunPlan draw_plan(const Protocol& protocol, std::uint64_t seed);
 
-// Generates random faults and requests for a plan whose settings of the simulated world are already
-// chosen.
+// Adds random faults and requests to `plan`.  The plan's settings for the simulated world must
+// already be chosen.
 void draw_items(const Protocol& protocol, scenarios::RunPlan& plan);
 
 // Runs the plan, and stops at the first violation.  Requires: the plan is valid, and its nodes and

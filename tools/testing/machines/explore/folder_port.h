@@ -51,8 +51,8 @@ class FolderPort final : public Files {
 
   bool has_failed() const { return has_failed_; }
 
-  // Describes the first unsupported operation, as a phrase that completes the sentence "the machine
-  // ...", which is about the user's state machine.  Empty if there was none.
+  // Describes the first unsupported operation of the user's state machine, as a phrase that can
+  // follow the words "the machine" in a report.  Empty if there was none.
   const std::string& unmodelled() const { return unmodelled_; }
 
   // Hashes all state that affects future behaviour.  Call this only while no job is running.

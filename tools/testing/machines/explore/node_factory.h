@@ -18,9 +18,10 @@
 // fiber runs.  The inputs are the digest, the clock, the log's first and last positions, the
 // member's status and term, the current coordinator (leader), the results of disk jobs, and the
 // results of calls to the log.  So the checker makes two assumptions.  First, the digest omits
-// nothing.  Second, no local variable holds any other data of the Node across a wait, such as the
-// reason for a failure or a record from Node::image().  With Setup::audit, the checker looks for
-// violations of both assumptions.
+// nothing.  Second, while a fiber waits, its local variables hold no data from the Node other than
+// these inputs.  Examples of such other data are the reason for a failure, and a log record read
+// through Node::image().  If Setup::audit (setup.h) is set, the checker looks for violations of
+// both assumptions.
 //
 // The rest of a global state consists of the messages in flight, the number of operations and
 // faults that may still happen, and the data that the property checks keep (oracle.h).
@@ -68,17 +69,18 @@ class NodeFactory final : public explore::NodeFactory {
 
   std::string name_of(std::uint8_t kind) const override { return setup_.name_of(kind); }
 
-  // Returns a live instance of the state machine whose member, role (coordinator or not) and digest
-  // have the hash `name`.  The hash comes from a Report::kInstance event (reports.h).  The user's
-  // invariants need live instances, because they examine those of all members at once.  Must not be
-  // called during a step.
+  // Returns an instance of the state machine (a C++ object) on which the user's invariants can be
+  // checked.  `name` selects the instance.  It is the hash of the instance's member, its role
+  // (coordinator or not) and its digest, and comes from a Report::kInstance event (reports.h).  The
+  // invariants need this function because they examine the instances of all members at once.  Must
+  // not be called during a step.
   const testing::Instance& instance(const StateName& name) const;
 
  private:
   class Member;
 
-  // The steps that produced an instance, and a process that has replayed them to recreate the
-  // instance.
+  // The steps that led to one state of an instance, and a process that has replayed them to
+  // recreate the instance in that state.
   struct InstanceReplay {
     std::uint32_t life = 0;
     explore::Image image;

@@ -1,25 +1,26 @@
 #pragma once
 
 // The oracle (the property checker) with which the model checker decides whether a user's state
-// machine behaves correctly.  It applies the user's checks and invariants, and
-// Simulation::standbys_agree().  It also applies LogOracle, which checks the replicated log's
-// votes, chosen values, truncations and reads.
+// machine behaves correctly.  It applies the user's checks and invariants.  If the user has called
+// Simulation::standbys_agree(), it checks that members which have applied the same entries have the
+// same state.  It also applies LogOracle (scenarios/explore/log_oracle.h), which checks the
+// replicated log itself.
 //
 // The verdicts depend only on the oracle's memory, the data that it keeps between steps (runs of an
 // event handler).  The memory is part of every state of the search.  Below, an instance is the
-// state machine's object on one member, and its digest is the result of the user's function
-// Simulation::digest().  The memory holds:
+// state machine's object on one member.  Its digest is a string with all its state, which the
+// user's function Simulation::digest() returns.  The memory holds:
 //
-//   * The history of calls, with their order but without times.  If no answer arrives between the
-//     starts of two calls, the starts are ordered by call number.  Likewise, if no call starts
-//     between two answers, the answers are ordered by call number.
-//     Clients could have observed this history, since requests and answers take time, and it
-//     preserves which calls ended before which others began.  For a retried write, only the answer
-//     to the last attempt counts; earlier answers are treated as lost.
+//   * The history of calls: the order of their starts and answers, without times.  Starts with no
+//     answer between them are sorted by call number, and so are answers with no start between
+//     them.  This sorting does not change which calls ended before which others began.  Clients
+//     could have observed the sorted history, since requests and answers take time to travel.
+//     For a retried write, only the answer to the last attempt counts; earlier answers are
+//     treated as lost.
 //   * For each log position, the state of the first instance that applied the log up to there, even
 //     if that instance has crashed since.
 //   * The digest of each running instance at the end of its last step.  Invariants are checked on
-//     instances with these digests (NodeFactory::instance()).
+//     instances with these digests (NodeFactory::instance() in node_factory.h).
 
 #include <cstdint>
 #include <map>

@@ -1,17 +1,18 @@
 #pragma once
 
-// A layer between a member and the model checker's network, disk and tracer.  It gives the checker
-// two more kinds of places at which to insert events.  Below, a step is one run of an event
-// handler, a disk job is an asynchronous disk operation, and a frame is a network message.
+// A layer between a member and the model checker's network, disk and tracer.  Below, a step is one
+// run of an event handler, a disk job is an asynchronous disk operation, and a frame is a network
+// message.  The layer lets the checker do two more things.
 //
-// Crash points, which a user's state machine marks by calling Host::moment().  The checker can
-// crash a member before each disk job of a step, so a crash point is turned into an empty disk job.
-// The member's code keeps running, as it does in production, but its later frames, trace events and
-// jobs are queued here until the empty job has completed.  If the member crashes there, nothing
-// that it did after the crash point has any effect.
+// First, the checker can crash a member at a crash point, which a user's state machine marks by
+// calling Host::moment().  The checker itself can crash a member before each disk job of a step, so
+// this layer turns a crash point into an empty disk job.  The member's code keeps running, as it
+// does in production, but its later frames, trace events and jobs are queued here until the empty
+// job has completed.  If the member crashes before that job, nothing that it did after the crash
+// point has any effect.
 //
-// Bulk jobs (the disk jobs other than the log's durable writes).  They can be queued here in order,
-// until an operation of the checker releases the oldest one.
+// Second, the checker can delay bulk jobs (the disk jobs other than the log's durable writes).
+// They are then queued here in order, and the checker decides when the oldest one completes.
 
 #include <cstddef>
 #include <deque>
@@ -66,8 +67,8 @@ class PortGate final : public Network, public Disk, public Tracer {
   // Discards the queued bulk jobs.  Called when the member has stopped.
   void drop_held();
 
-  // Returns true if a disk job that this object passed on to the checker's disk, during the
-  // checker's current event, has not completed yet.
+  // Returns true if a disk job is still pending on the checker's disk.  Such a job was passed on by
+  // this object during the checker's current event.
   bool is_busy() const { return jobs_ > 0; }
 
   std::size_t jobs_in_step() const { return jobs_in_step_; }

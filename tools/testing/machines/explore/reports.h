@@ -31,10 +31,10 @@ enum class Report : std::uint8_t {
   // kIdle when all its jobs have completed.  A step with kBusy but without kIdle ended in a crash.
   kBusy,
   kIdle,
-  // {the first log position that the state machine has not applied}, with the machine's state as
-  // the text.  Recorded when either changes.
+  // {the first log position that the state machine has not applied}, with the state machine's state
+  // as the text.  Recorded when the position or the state changes.
   kApplied,
-  // {two words that form a hash of the state machine on this member}.  Recorded at the end of a
+  // {two words that form a hash of this member's state machine object}.  Recorded at the end of a
   // step in which the hash changed.
   kInstance,
   kWrong,  // The text describes a violation.

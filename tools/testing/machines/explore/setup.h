@@ -15,14 +15,14 @@
 
 namespace holdfast::testing::checker {
 
-// The kinds of operations that the checker can perform on a member.  kFirstCall + i stands for
-// Setup::calls[i].
+// The kinds of operations that the checker can perform on a member.  kElect starts an election, and
+// kFirstCall + i stands for Setup::calls[i].
 constexpr std::uint8_t kElect = 0;
 // Retries a write.  The n-th retry repeats the n-th write, wrapping around after the last write.
 // The retry may reach a member before the original attempt does.
 constexpr std::uint8_t kRetry = 1;
-// Completes the oldest bulk job of the member's disk (see Setup::slow_files).  The budget does not
-// limit this operation.
+// Completes the oldest bulk job (a kind of disk operation, see Setup::slow_files) of the member.
+// The budget does not limit this operation.
 constexpr std::uint8_t kJob = 2;
 constexpr std::uint8_t kFirstCall = 3;
 
@@ -56,12 +56,12 @@ struct Setup {
   bool slow_files = true;
   // The number of offsets at which a power failure may cut a write short.
   std::size_t tears = 1;
-  // If true, the checker assumes that the result of the user's function Simulation::digest() also
-  // determines the local variables of the state machine's fibers
-  // (tools/testing/machines/explore/trails.h).
+  // Simulation::digest() is the user's function that returns the state of the state machine.  If
+  // this field is true, the checker assumes that equal results of that function also mean equal
+  // local variables in the state machine's fibers (tools/testing/machines/explore/trails.h).
   bool trusts_digest = false;
-  // The seed for Call::draw().  Without a seed, a call that uses draw() is reported as behaviour
-  // that the checker cannot model.
+  // The seed for Call::draw(), which gives random numbers to the user's calls.  Without a seed, a
+  // call that uses draw() is reported as behaviour that the checker cannot model.
   std::optional<std::uint64_t> seed = {};
   // If true, the checker verifies that two sequences of events which lead to the same state hash
   // really lead to the same behaviour.
@@ -71,9 +71,10 @@ struct Setup {
   // for kJob.
   explore::Bounds whole_bounds() const;
 
-  // Returns the call number for an operation.  Calls are numbered from 1, first all calls of one
-  // kind and then those of the next kind, regardless of the order in which they happen.  Requires:
-  // the operation is a call, or it is kRetry and the budget has a write.
+  // Returns the number of the call that `operation` performs.  All calls that the budget allows are
+  // numbered in advance, from 1: first those of the kind calls[0], then those of calls[1], and so
+  // on.  So a number does not depend on how the kinds are interleaved.  Requires: the operation is
+  // a call, or it is kRetry and the budget has a write.
   std::uint64_t number_of(explore::Operation operation) const;
 
   // For the call with this number, place_of() returns its index in `calls`, and call_of() returns

@@ -3,15 +3,18 @@
 // Computes hashes that stand for the local variables on the fiber stacks of a user's state machine,
 // which the model checker cannot read.
 //
-// The scheduler hashes a fiber by everything that the fiber could see in each of its turns (a turn
-// lasts from one wait to the next).  holdfast's own functions can instead list their local
-// variables for hashing, and then wait under a NotedWait object, which makes the scheduler discard
-// the hash of earlier turns (docs/internals/adr/0009-names-of-states.md).  A user's function that
-// calls such a function has not listed its own variables, so they would be missing from the hash.
-// So each of the user's fibers also has a trail, a hash that is never reset.  The trail covers
-// where the fiber started, what it could see in each turn, and what its calls returned, which
-// together determine its stack.  A fiber and its ancestors (the fibers that spawned it) may use
-// each other's local variables, so their trails also include each other's turns.
+// A fiber runs in turns, each of which lasts from one wait to the next.  Normally the scheduler's
+// hash of a fiber covers everything that the fiber could see in each of its turns.  But holdfast's
+// own functions can list their local variables for hashing when they wait (NotedWait in
+// protocol/fiber/stack_note.h).  The scheduler then hashes those variables, and discards the hash
+// of the earlier turns (docs/internals/adr/0009-names-of-states.md).  If the user's code has called
+// such a function, the user's local variables are missing from the hash, because nobody listed
+// them.
+//
+// So each of the user's fibers also has a trail, a hash that is never discarded.  The trail covers
+// where the fiber started, what it could see in each turn, and what its calls returned.  Together
+// these determine its stack.  A fiber and its ancestors (the fibers that spawned it) may use each
+// other's local variables, so their trails also include each other's turns.
 
 #include <cstdint>
 #include <functional>
@@ -37,12 +40,14 @@ class Trails {
   // `origin` is the hash of the data with which these fibers start.  Must not be called on a fiber.
   void adopt(const StateName& origin, const std::function<void()>& spawn);
 
-  // Call this whenever the scheduler hashes the state outside a fiber that the fiber can see.  If a
-  // turn of one of the user's fibers is starting, `view` is called for the hash of what that fiber
-  // can see.
+  // Call this whenever the scheduler hashes a fiber's surroundings, that is, the state that the
+  // fiber can see outside its own stack.  If a turn of one of the user's fibers is starting, this
+  // function calls `view` for the hash of that fiber's surroundings, and adds the hash to the
+  // fiber's trail.
   void on_surroundings(const std::function<StateName()>& view);
 
-  // Adds the hash of the result of a call into holdfast to the trail of the running fiber.
+  // Adds `result` to the trail of the running fiber.  `result` is the hash of what one of
+  // holdfast's functions has returned to that fiber.
   void on_result(const StateName& result);
 
   // Returns the trail of the running fiber, or a zero hash if that fiber has no trail.
@@ -66,7 +71,8 @@ class Trails {
   // following the scheduler's list from this one.
   std::weak_ptr<internal::FiberState> anchor_;
   std::vector<std::shared_ptr<Trail>> trails_;
-  // The trail of the fiber that is running or ran last, and its hash before that turn.
+  // The trail of the fiber that is running or ran last, and the trail's hash before that fiber's
+  // latest turn.
   std::shared_ptr<Trail> running_;
   StateName before_;
 };
