@@ -4,9 +4,10 @@
 // records the given event.  The stacks of all fibers of the node can then be inspected.
 //
 // The program starts gdb on itself with the same command line.  Under the debugger, the program
-// executes the run itself instead of in a worker process, and calls holdfast_sim_break() at the
-// event.  gdb loads the script tools/holdfast-sim/explain/in_gdb.py, which sets a breakpoint on
-// that function and can show the stacks of suspended fibers.
+// executes the run in its own process instead of in a worker process.  At the event it calls
+// holdfast_sim_break(), a function that exists for the debugger to stop in.  gdb loads the script
+// tools/holdfast-sim/explain/in_gdb.py, which sets a breakpoint on that function and can show the
+// stacks of suspended fibers.
 
 #include <cstdint>
 #include <string>

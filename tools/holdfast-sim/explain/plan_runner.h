@@ -26,11 +26,12 @@ class PlanRunner {
   enum class Until : std::uint8_t {
     // Stops each run at its first violation of a property.
     kViolation,
-    // Plays each run to its end.  The SeedRecord of a failed run also gets a hash of each event
-    // (base/trail.h) and, in its field `telling`, a readable timeline (story.h).
+    // Plays each run to its end.  For a failed run, the result (SeedRecord) also gets a hash of
+    // each event (tools/holdfast-sim/base/trail.h), and its field `telling` gets a readable
+    // timeline (story.h).
     kEnd,
-    // Like kViolation, and stores the trace in the record's `telling`, with one line per protocol
-    // event.
+    // Like kViolation, and stores the run's trace in SeedRecord::telling, with one line per
+    // protocol event.
     kViolationTold,
     // Like kViolationTold, but plays each run to its end.
     kEndTold,

@@ -9,7 +9,8 @@
 //   promise answer               the contents of a Paxos phase 1b message, at its arrival
 //   bounds answer                the end of a member's log, as reported to a member that asked for
 //                                it in order to read, to catch up or to recover
-//   own record, own end          the asking member's answer to itself, which is not sent
+//   own record, own end          like the two answers above, but from the asking member's own log,
+//                                so that no message is sent
 //
 // Disk jobs are detected only by watching whether a disk is busy.  If two jobs overlap, the second
 // is therefore shown only if it outlasts the first.  It then appears to begin when the first ends.

@@ -54,9 +54,9 @@ struct Campaign {
   // save it.  If it returns false, no further seed is started.
   std::function<bool(const CampaignResult&)> keep;
   Duration keep_every = Duration::seconds(30);
-  // Optional.  Receives the result of every run, and may skip seeds to steer toward coverage points
-  // (markers on rare paths of the code).  With a guide, `seeds.count` is the number of runs rather
-  // than the length of the range of seeds.
+  // Optional.  The guide (guide.h) receives the result of every run, and may skip seeds in favour
+  // of those that are likely to reach given coverage points (markers on rare paths of the code).
+  // With a guide, `seeds.count` is the number of runs rather than the length of the range of seeds.
   Guide* guide = nullptr;
   // Optional.  Records which kinds of faults were injected.
   FaultCoverage* strikes = nullptr;
@@ -87,7 +87,8 @@ CampaignResult play(const Campaign& campaign, Summary before = {});
 // Prints the opening lines, which identify the build and say what will be played.
 void print_banner(const Campaign& campaign, std::string_view seeds);
 
-// Returns the name of the plan file for a seed, such as "swarm-17.plan".
+// Returns the name of the plan file for a seed, such as "swarm-17.plan" for seed 17 of the scenario
+// (simulated setup) named `swarm`.
 std::string plan_file_name(const Choice& choice, std::uint64_t seed);
 
 // Shrinks (minimises) a failure that has a plan file, and writes the shrunk plan file beside the

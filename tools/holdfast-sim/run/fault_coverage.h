@@ -16,9 +16,9 @@ namespace holdfast::tools {
 // Observes simulated runs, and records which categories of faults were scheduled and which of them
 // took effect at least once.  A fault belongs to up to three categories:
 //
-//   * its kind, such as "crash_torn";
-//   * its group of kinds and the role of the member that it targets, such as "crashes aimed at
-//     recovering";
+//   * its kind, such as "crash_torn" (sim/plan/faults.h);
+//   * its group of kinds together with the role of the member that it targets, such as "crashes
+//     aimed at recovering" for any kind of crash of a member that is recovering;
 //   * "crashes within a step", if it is a crash in the middle of an event handler.
 class FaultCoverage final : public sim::Observer {
  public:

@@ -27,10 +27,11 @@ struct SteeringGoal {
   Targets targets;
   // The number of runs at the start that are not steered, and serve only as training data.
   std::uint64_t learning = 0;
-  // One in every `one_in` runs is steered.  The share is measured over all runs, including the
-  // training runs.  So after the training, every run is steered until the share is reached.
+  // After the training runs, runs are steered so that the steered ones make up 1 / `one_in` of all
+  // runs so far.  The training runs count towards that total, so at first every run after them is
+  // steered.
   std::uint64_t one_in = 1;
-  // If true, a target is dropped as soon as one run has reached it.
+  // If true, a point is dropped from the targets as soon as one run has reached it.
   bool once = false;
 
   // Returns how many of the first `runs` runs are steered.
@@ -55,8 +56,8 @@ class Guide {
   // before this function must be called again.
   std::uint64_t begin_stretch();
 
-  // Returns the first candidate seed for run number `run`, in a campaign that starts at the seed
-  // `first`.
+  // Returns the lowest of the seeds among which run number `run` is chosen, in a campaign that
+  // starts at the seed `first`.
   std::uint64_t first_seed_of(std::uint64_t run, std::uint64_t first) const;
 
   // Returns the seed to play for run number `run`.  For a steered run, this generates the plans

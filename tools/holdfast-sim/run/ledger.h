@@ -16,9 +16,10 @@
 
 namespace holdfast::tools {
 
-// One row of the ledger: the seeds `first` to `first` + `seeds` - 1.  If the seeds were selected to
-// reach rare code (guide.h), the row instead covers `seeds` groups of `among` consecutive seeds,
-// starting at `first`.  One seed of each group was played.
+// One row of the ledger.  Normally it covers the seeds `first` to `first` + `seeds` - 1.  If the
+// seeds were selected to reach rare code (guide.h), the row instead covers a series of groups that
+// starts at `first`.  There are `seeds` groups, each has `among` consecutive seeds, and one seed of
+// each group was played.
 struct SoakRange {
   // The date in UTC, such as "2026-11-22".
   std::string date;

@@ -18,7 +18,7 @@
 namespace holdfast::tools {
 
 struct PastPlanFile {
-  // The name of the file, such as "swarm-17.plan", and its path.
+  // The name of the file, without its folder, and its path.
   std::string name;
   std::string path;
   scenarios::PlanFile file;

@@ -20,8 +20,9 @@ namespace holdfast::tools {
 std::string missed_points(const Counts& points);
 
 // Lists the unreached points, including rare ones, that the long-running command `soak` must reach
-// with this scenario (simulated setup).  The default scenario must reach every point that is not
-// assigned to another scenario.  The simulation of a user's own code need not reach any.
+// with this scenario (simulated setup).  Some points are assigned to a particular scenario, and the
+// default scenario must reach all the others.  The simulation of a user's own code need not reach
+// any point.
 std::string missed_points(const Counts& points, const scenarios::Scenario& scenario);
 
 // Returns the same points as the function above, as targets for the selection of seeds (guide.h).
@@ -32,14 +33,16 @@ std::uint64_t seeds_to_reach(const scenarios::Scenario& scenario);
 
 struct Unreached {
   const PointInfo* point = nullptr;
-  // True if the point is in code that is responsible for a property that one of the runs violated.
+  // True if a run violated a property, and the point is in the code that is meant to ensure that
+  // property.
   bool related = false;
 };
 
 // Returns the points that no run reached.  A bug often makes a path unreachable, so the points that
-// are related to a failure come first.  Among those, common points come before rare ones, and ties
-// are ordered by how closely their code is tied to the violated property.  Returns an empty list
-// for a single seed, because one run misses most points anyway.
+// are related to a failure (Unreached::related) come first.  Among those, common points come before
+// rare ones.  Within each of these two groups, points in the code that matters most for the
+// violated property come first.  Returns an empty list for a single seed, because one run misses
+// most points anyway.
 std::vector<Unreached> unreached_points(const Summary& account);
 
 // Returns one line for each unreached point that is related to a failure and is not rare.

@@ -7,11 +7,11 @@
 //   property SCENARIO PROPERTY [until=DATE] [issue=REF] REASON...
 //
 // A `capsule` entry names one plan file, which stores the settings, faults and operations of one
-// simulated run.  The file may be kept from a past failure, or be the one that is written for a
-// failing seed.  A `property` entry names a scenario (a simulated setup) and a property.  A run of
-// that scenario is tolerated if every property that it violates has such an entry.  Each entry
-// needs a reason, and an expiry date or an issue or both.  After its expiry date, an entry has no
-// effect.  `#` begins a comment.
+// simulated run.  NAME is either a file that was kept from a past failure, or the file that `run`
+// writes when a particular seed fails.  A `property` entry names a scenario (a simulated setup) and
+// a property.  A run of that scenario is tolerated if every property that it violates has such an
+// entry.  Each entry needs a reason, and an expiry date or an issue or both.  After its expiry
+// date, an entry has no effect.  `#` begins a comment.
 
 #include <cstdint>
 #include <functional>

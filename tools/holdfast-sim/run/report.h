@@ -80,8 +80,8 @@ struct Incident {
   std::string replay;
   // The run's violations, which make the JUnit test cases of their properties fail.
   std::vector<ViolationRecord> found;
-  // The impact of the violation (what a client could lose), and the readable list of the run's
-  // events from FailedSeed::story.  Either may be empty.
+  // `impact` says what a client could lose through the violation, and `story` is a readable
+  // timeline of the run.  Either may be empty.
   std::string impact;
   std::string story;
 };
@@ -92,7 +92,8 @@ struct Notes {
   enum class Level : std::uint8_t { kError, kWarning, kNotice };
 
   Level level = Level::kNotice;
-  // A short name that is clear without the rest of the report, such as "sweep: missing".
+  // A short name that is clear without the rest of the report, such as "sweep: missing" for the
+  // parts of a range of seeds that have no result.
   std::string topic;
   std::string title;
   std::vector<std::string> lines;
@@ -113,7 +114,8 @@ struct Report {
   // The names of the test cases that passed, apart from the test cases for properties.
   std::vector<std::string> passed;
   std::vector<Notes> notes;
-  // The coverage points that no run reached and that are related to the failures (points.h).
+  // The coverage points that no run reached and that lie in the code which is meant to ensure a
+  // violated property (points.h).
   std::vector<std::string> unreached;
   // The complete report as JSON.  Each command has its own schema (docs/test/simulator.md).
   nlohmann::ordered_json json;

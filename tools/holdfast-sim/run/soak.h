@@ -20,9 +20,9 @@ struct SoakCommand {
   // The ledger determines the first seed.
   Campaign campaign;
   Resume resume = Resume::kNo;
-  // If true, seeds are played consecutively.  If false, the second half of the seeds or of the time
-  // budget goes to seeds that are likely to reach the marked code paths that the first half missed
-  // (guide.h).
+  // If true, seeds are played consecutively.  If false, only the first half of the runs (or of the
+  // time budget) uses consecutive seeds.  The second half prefers seeds that are likely to reach
+  // the rare code paths that the first half missed (guide.h).
   bool in_order = false;
   // The path of the ledger.  By default it is in the current folder, like the folder for failed
   // runs, because an installed program has no build tree.

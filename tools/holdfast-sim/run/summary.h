@@ -63,8 +63,8 @@ struct FailedSeed {
   // replay.  Each path is empty if that file was not written.
   std::string file;
   std::string small_file;
-  // A readable timeline of the shrunk run.  If the run was not shrunk, the timeline of the calls to
-  // a user's state machine, if any.
+  // A readable timeline of the shrunk run.  If the run was not shrunk, this lists the run's calls
+  // to a user's state machine, and is empty if no such state machine is tested.
   std::string story;
 
   // The remaining fields are not saved in a shard's file, so only the process that ran the seed has
@@ -101,8 +101,9 @@ struct Summary {
   std::uint64_t simulated_ns = 0;
   // The elapsed real time, summed over all processes that contributed a summary.
   std::uint64_t real_ns = 0;
-  // The sum of a hash of each run's seed and fingerprint (the hash of all its events).  As a sum,
-  // it does not depend on the order of the runs or on how they were divided among machines.
+  // The sum, over all runs, of a hash of the run's seed and its fingerprint.  A fingerprint is the
+  // hash of all events of a run.  The sum does not depend on the order of the runs or on how they
+  // were divided among machines.
   std::uint64_t digest = 0;
   // The fingerprint of the run if there was only one, otherwise a hash of all runs' fingerprints in
   // order.  It is not kept when summaries are saved or added up.

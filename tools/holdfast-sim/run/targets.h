@@ -19,8 +19,8 @@ using Targets = std::set<Point>;
 
 // Returns the coverage points of a source file, or an empty set if it has none.  `path` is relative
 // to the root of the source tree, or is any path that ends with such a path.  A header stands for
-// its .cc file.  Some files, such as the Paxos acceptor's, have no points because their callers
-// record them.  For such a file, the result is those points of the callers.
+// its .cc file.  For some files, such as the Paxos acceptor's, the points that mark the file's
+// paths are in the calling code.  For such a file, this function returns those points.
 Targets points_of_file(std::string_view path);
 
 // Resolves `name`, which is a coverage point or a source file.  A file's folder may be omitted:
