@@ -23,8 +23,11 @@ enum class Letters : std::uint8_t { kLower, kUpper };
 std::string_view type_name(ValueType type, Letters letters);
 
 enum class BallotText : std::uint8_t {
-  kFull,   // "3.0.1": the round, the incarnation (the number of the member's disk) and the member.
-  kShort,  // "3.1": like kFull, but an incarnation of 0 is left out.
+  // "3.0.1": the round, the incarnation and the member.  The incarnation is a counter that rises
+  // each time the member recovers from a lost disk.
+  kFull,
+  // "3.1": like kFull, but an incarnation of 0 is left out.
+  kShort,
 };
 
 // The Apache Mesos log uses plain counters as ballots.  Such a ballot, read from a Mesos directory,
