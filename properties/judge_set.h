@@ -64,7 +64,7 @@ class JudgeSet {
   // Returns the judge that is told which machines must read the log at the end of the run.
   WholeLog* whole_log() { return whole_log_; }
 
-  // Returns the judge that is told how often the coordinator may change.
+  // Returns the judge that limits how often the coordinator (the leader) may change.
   Steady* steady() { return steady_; }
 
   // Returns the judge for listeners, which are nodes that copy the log from another node without

@@ -56,7 +56,7 @@ class MembershipTracker {
   sim::NodeSet voting_;
   // The machines that lost a disk while the log existed, and have not voted since.
   sim::NodeSet lost_;
-  // The chosen lists, by version.
+  // The member lists that Paxos has chosen, by version.
   std::map<std::uint64_t, List> lists_;
   // For each member, the version of the list on its disk.  A missing entry means version 0.
   std::map<NodeId, std::uint64_t> stored_versions_;

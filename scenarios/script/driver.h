@@ -1,7 +1,7 @@
 #pragma once
 
 // Runs golden traces: text files that contain a script for a simulated cluster together with its
-// expected output (docs/test/simulator.md).
+// expected output (docs/internals/simulation.md).
 //
 //   # what the script tests
 //

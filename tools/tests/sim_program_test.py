@@ -43,7 +43,8 @@ def smoke(folder):
 
 def expect_failure(folder, scenario, wanted, **how):
     """A planted bug is found, and both ways to replay it find it again."""
-    found = call("run", scenario, "--seed", 1, "--seeds", 1000, "--no-shrink", "--json", "run.json", cwd=folder)
+    found = call("run", scenario, "--seed", 1, "--seeds", 1000, "--failures", 1, "--no-shrink", "--json", "run.json",
+                 cwd=folder)
     expect_exit(found, 12)
     failure = json.loads((folder / "run.json").read_text())["failures"][0]
     properties = {violation["property"] for violation in failure["violations"]}

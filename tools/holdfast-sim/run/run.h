@@ -21,11 +21,13 @@ struct RunCommand {
   std::string first;
   // Optional.  The path of a file that lists known failures (quarantine.h).
   std::string quarantine;
-  // Whether one failure of each kind is shrunk to a minimal plan.
+  // Says when one failure of each kind is shrunk (reduced to a minimal failing run): always, never,
+  // or only if the output is a terminal.
   bool shrinks = true;
   // The total real time that may be spent on shrinking.
   Duration shrink_budget = Duration::seconds(5);
-  // If true, the command fails when a coverage point that is not tagged as rare was never reached.
+  // If true, the command fails when a coverage point (a marked path of the code) that is not tagged
+  // as rare was never reached.
   bool gate_points = false;
   // If true, the command fails when some kind of fault was never injected
   // (tools/holdfast-sim/run/fault_coverage.h).

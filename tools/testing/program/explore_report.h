@@ -11,12 +11,13 @@
 
 namespace holdfast::tools {
 
-// The part of a certificate that only a state machine has.
+// Returns the additions to the certificate that are specific to state machines.
 Findings findings_of(const testing::checker::Setup& setup, const ExploreReport& report);
 
 std::vector<std::string> assumptions_of(const testing::checker::Setup& setup);
 
-// The numbered lines of the counterexample, and where the broken promise is made.
+// Formats the counterexample as numbered lines, and says where the user's code declares the
+// violated property.
 std::string story_text(const testing::checker::Setup& setup, const explore::Explored& explored);
 
 }  // namespace holdfast::tools
