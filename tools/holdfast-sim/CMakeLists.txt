@@ -28,11 +28,13 @@ holdfast_layer(sim_commands PARSED tool
 add_executable(holdfast-sim main.cc)
 target_link_libraries(holdfast-sim PRIVATE holdfast::sim_commands holdfast_warnings)
 
-holdfast_rest_is_for_developers()
-
 # What `./dev sim` builds, because it compiles much faster than holdfast-sim; not installed.
-add_executable(holdfast-run run_main.cc)
-target_link_libraries(holdfast-run PRIVATE holdfast::sim_cli holdfast_warnings)
+if(PROJECT_IS_TOP_LEVEL)
+  add_executable(holdfast-run run_main.cc)
+  target_link_libraries(holdfast-run PRIVATE holdfast::sim_cli holdfast_warnings)
+endif()
+
+holdfast_rest_is_for_developers()
 
 add_subdirectory(upgrades)
 

@@ -299,9 +299,10 @@ def test_plain(_: pathlib.Path, compiler: str, folder: pathlib.Path) -> None:
     write(folder, {".cmake/api/v1/query/codemodel-v2": ""})
     run(*configure, "-DBUILD_TESTING=OFF")
     names = targets(folder)
-    check({"holdfast", "holdfastd", "holdfast-sim"} <= names and not any(
-        re.search("_test$|_fuzz$|bench|^link_", name) for name in names),
-        f"there are the programs, and no tests: {names}")
+    check({"holdfast", "holdfastd", "holdfast-sim", "holdfast-run"} <= names
+          and not any(re.search("_test$|_fuzz$|bench|^link_", name)
+                      for name in names),
+          f"there are the programs, and no tests: {names}")
     commands = json.loads((folder / "compile_commands.json").read_text())
     check(all(" -O2 " in each["command"] and "-Werror" not in each["command"]
               for each in commands), "it is optimised, and warnings pass")
