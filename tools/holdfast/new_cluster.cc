@@ -1,11 +1,13 @@
 #include "tools/holdfast/new_cluster.h"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -29,9 +31,8 @@ using real::ExitCode;
 constexpr const char* kNewClusterFooter =
     "Contacts no machine.  Each member gets a folder, whose files go to /etc/holdfast on its "
     "host.\n"
-    "Members call each other at PORT, clients call PORT+100, and the status page is at PORT+200 "
-    "on\n"
-    "loopback.  A host that is named again gets the next ports.\n"
+    "The status page listens on loopback.  A host that is named again gets the next port of each\n"
+    "kind.\n"
     "Exit codes: 0 done, 2 bad usage, 4 the folder exists, 10 or 11 the files cannot be written.";
 
 constexpr std::size_t kMembersMax = 15;
@@ -42,9 +43,17 @@ struct NewClusterArguments {
   std::string output;
   std::string data = "/var/lib/holdfast";
   unsigned port = 7001;
+  // 0: not given.
+  unsigned client_port = 0;
+  unsigned http_port = 0;
+  unsigned grpc_port = 0;
   bool tls = false;
   // NAME:ROLE,ROLE
   std::vector<std::string> clients;
+
+  unsigned first_client_port() const { return client_port != 0 ? client_port : port + 100; }
+
+  unsigned first_http_port() const { return http_port != 0 ? http_port : port + 200; }
 };
 
 std::string name_in(const std::string& client) {
@@ -89,6 +98,32 @@ std::string problem_of_clients(const std::vector<std::string>& clients) {
   return "";
 }
 
+// Each kind of port takes as many consecutive ports as the fullest host has members.
+std::string problem_of_ports(const NewClusterArguments& arguments) {
+  unsigned count = 1;
+  for (const std::string& host : arguments.hosts)
+    count = std::max(count, static_cast<unsigned>(std::ranges::count(arguments.hosts, host)));
+  std::vector<std::pair<std::string, unsigned>> kinds{
+      {"--port", arguments.port},
+      {"--client-port", arguments.first_client_port()},
+      {"--http-port", arguments.first_http_port()}};
+  if (arguments.grpc_port != 0) kinds.emplace_back("--grpc-port", arguments.grpc_port);
+  const auto described = [&](std::size_t i) {
+    const unsigned first = kinds[i].second;
+    return count == 1 ? fmt::format("{} ({})", kinds[i].first, first)
+                      : fmt::format("{} ({} to {})", kinds[i].first, first, first + count - 1);
+  };
+  for (std::size_t i = 0; i < kinds.size(); ++i) {
+    if (kinds[i].second + count - 1 > 65'535)
+      return described(i) + " goes past the last port, 65535; choose a lower port";
+    for (std::size_t j = 0; j < i; ++j) {
+      if (kinds[i].second < kinds[j].second + count && kinds[j].second < kinds[i].second + count)
+        return described(i) + " overlaps " + described(j) + "; choose another port for one of them";
+    }
+  }
+  return "";
+}
+
 // All of them go into files and commands as they are.
 std::string problem_of(const NewClusterArguments& arguments) {
   if (!consists_of(arguments.name, "_-") || arguments.name.size() > 40)
@@ -105,8 +140,22 @@ std::string problem_of(const NewClusterArguments& arguments) {
       return "'" + host +
              "' cannot be called; give the address at which the others reach the machine";
   }
+  if (std::string problem = problem_of_ports(arguments); !problem.empty()) return problem;
   return problem_of_clients(arguments.clients);
 }
+
+bool is_loopback_address(const std::string& host) {
+  return host == "::1" ||
+         (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos);
+}
+
+struct MemberAddresses {
+  std::string address;
+  std::string client;
+  std::string http;
+  // Empty: gRPC is off.
+  std::string grpc;
+};
 
 class Layout {
  public:
@@ -125,6 +174,22 @@ class Layout {
   }
 
   static fs::path folder_of(std::size_t i) { return fmt::format("member{}", i + 1); }
+
+  MemberAddresses addresses_of(std::size_t i) const {
+    const auto& hosts = arguments_.hosts;
+    const std::string& host = hosts[i];
+    const auto earlier =
+        std::count(hosts.begin(), hosts.begin() + static_cast<std::ptrdiff_t>(i), host);
+    const auto at = [&](const std::string& where, unsigned first) {
+      return real::Address{where, static_cast<std::uint16_t>(first + earlier)}.text();
+    };
+    return {
+        .address = at(host, arguments_.port),
+        .client = at(host, arguments_.first_client_port()),
+        // Hosts that are all on loopback would otherwise share one page.
+        .http = at(is_loopback_address(host) ? host : "127.0.0.1", arguments_.first_http_port()),
+        .grpc = arguments_.grpc_port != 0 ? at(host, arguments_.grpc_port) : ""};
+  }
 
   // The administrator's first.
   std::vector<std::pair<fs::path, std::string>> folders_and_names_of_clients() const {
@@ -181,21 +246,16 @@ class Layout {
 
   std::string members_text() const {
     std::string text;
-    const auto& hosts = arguments_.hosts;
-    for (auto host = hosts.begin(); host != hosts.end(); ++host) {
-      const auto port = arguments_.port + std::count(hosts.begin(), host, *host);
-      const auto at = [&](const std::string& where, int above) {
-        return real::Address{where, static_cast<std::uint16_t>(port + above)}.text();
-      };
-      // Hosts that are all on loopback would otherwise share one page.
-      const bool is_loopback = host->starts_with("127.") || *host == "::1";
+    for (std::size_t i = 0; i < members(); ++i) {
+      const MemberAddresses addresses = addresses_of(i);
       text += fmt::format(
           "\n[[members]]\nid = {}\naddress = \"{}\"\nclient_address = \"{}\"\nhttp_address = "
           "\"{}\"\n",
-          host - hosts.begin() + 1,
-          at(*host, 0),
-          at(*host, 100),
-          at(is_loopback ? *host : "127.0.0.1", 200));
+          i + 1,
+          addresses.address,
+          addresses.client,
+          addresses.http);
+      if (!addresses.grpc.empty()) text += fmt::format("grpc_address = \"{}\"\n", addresses.grpc);
     }
     return text;
   }
@@ -287,13 +347,36 @@ std::string for_shell(const std::string& path) {
   return text + "'";
 }
 
+std::string address_table(const Layout& layout) {
+  std::vector<std::array<std::string, 5>> rows;
+  rows.push_back({"member", "address", "client address", "status page", "gRPC"});
+  for (std::size_t i = 0; i < layout.members(); ++i) {
+    const MemberAddresses at = layout.addresses_of(i);
+    rows.push_back(
+        {std::to_string(i + 1), at.address, at.client, at.http, at.grpc.empty() ? "off" : at.grpc});
+  }
+  std::array<std::size_t, 4> widths{};
+  for (const auto& row : rows) {
+    for (std::size_t column = 0; column < widths.size(); ++column)
+      widths[column] = std::max(widths[column], row[column].size());
+  }
+  std::string text;
+  for (const auto& row : rows) {
+    for (std::size_t column = 0; column < widths.size(); ++column)
+      text += fmt::format("{:<{}}  ", row[column], widths[column]);
+    text += row.back() + "\n";
+  }
+  return text;
+}
+
 std::string steps_of(const NewClusterArguments& arguments,
                      const Layout& layout,
                      const fs::path& folder) {
   std::string text =
-      fmt::format("The files of {} are in {}. With the package installed on each host:\n\n",
+      fmt::format("The files of {} are in {}.\n\n{}\nWith the package installed on each host:\n\n",
                   arguments.name,
-                  folder.string());
+                  folder.string(),
+                  address_table(layout));
   for (std::size_t i = 0; i < layout.members(); ++i) {
     const std::string& host = arguments.hosts[i];
     const std::string stem = layout.stem_of(i);
@@ -377,9 +460,20 @@ void add_new_cluster_command(CLI::App& app, const std::function<void(int)>& done
                    "truncate and administer; may be repeated")
       ->allow_extra_args(false)
       ->needs(tls);
-  command->add_option("--port", arguments->port, "The first port")
+  command->add_option("--port", arguments->port, "The first port at which members call each other")
       ->check(CLI::Range(1, 65'300))
       ->capture_default_str();
+  const auto add_port = [&](const char* flag, unsigned& port, const char* what) {
+    command->add_option(flag, port, what)->check(CLI::Range(1, 65'535));
+  };
+  add_port("--client-port",
+           arguments->client_port,
+           "The first port for clients (default: 100 above --port)");
+  add_port("--http-port",
+           arguments->http_port,
+           "The first port for the status page (default: 200 above --port)");
+  add_port(
+      "--grpc-port", arguments->grpc_port, "The first port for gRPC clients (default: no gRPC)");
   command
       ->add_option("--data", arguments->data, "The folder in which members keep their directories")
       ->capture_default_str();

@@ -4,7 +4,7 @@
 import re
 import sys
 
-from page_testing import ROOT, blocks_of, check, new_shell
+from page_testing import ROOT, blocks_of, check, commands_of, new_shell
 
 PAGE = (ROOT / "docs/program/grpc.md").read_text()
 PROTO = (ROOT / "real/service/grpc/holdfast.proto").read_text()
@@ -28,16 +28,19 @@ def check_tables():
 
 def check_code(shell):
     shell.must('export PATH="$PWD/build/release/bin:$PATH" HOLDFAST_CONFIG=orders/client')
-    shell.must("mkdir data")
-    shell.must('holdfast new-cluster --name orders --tls --port 7001 --data "$PWD/data" 127.0.0.1')
-    shell.must("""echo 'grpc_address = "127.0.0.1:7301"' >> orders/member1/orders.toml""")
-    shell.must("holdfast init --config orders/member1/orders.toml")
-    shell.must("holdfastd --config orders/member1/orders.toml 2> member.log &")
-    shell.must("holdfast status", "Appends work...")
+    blocks = [(language, code) for _, language, code in blocks_of(PAGE)]
+    (console,) = (code for language, code in blocks if language == "console")
+    for command, shown in commands_of(console):
+        shell.must(command, shown)
+    for n in (1, 2, 3):
+        shell.must(f"holdfast init --config orders/member{n}/orders-{n}.toml")
+    for n in (1, 2, 3):
+        shell.must(f"holdfastd --config orders/member{n}/orders-{n}.toml 2> {n}.log & pid[{n}]=$!")
+    shell.must("holdfast status", "Appends work.\n...")
     shell.must("holdfast upgrade --finish")
     shell.must("protoc -I real/service/grpc --python_out=. --grpc_python_out=. "
                "--plugin=protoc-gen-grpc_python=/usr/bin/grpc_python_plugin holdfast.proto")
-    shell.save("page.py", "".join(code for _, _, code in blocks_of(PAGE)))
+    shell.save("page.py", "".join(code for language, code in blocks if language == "python"))
     printed = shell.must("/usr/bin/python3 page.py")
     expected = r"(\d+)\n(\d+)\n\d+ one\n\1 two\n\2 three\ntruncated \1\n"
     check(re.fullmatch(expected, printed), f"the code appends, reads and truncates:\n{printed}")

@@ -161,6 +161,10 @@ def refusals(folder):
         (("0.0.0.0",), "cannot be called"),
         (("--name", "a b", "db1"), "--name"),
         (("--data", "here", "db1"), "absolute"),
+        (("--grpc-port", "7101", "db1"), "--grpc-port (7101) overlaps --client-port (7101)"),
+        (("--client-port", "7000", "db1", "db1"), "(7000 to 7001) overlaps --port (7001 to 7002)"),
+        (("--http-port", "65535", "db1", "db1"), "--http-port (65535 to 65536) goes past"),
+        (("--grpc-port", "0", "db1"), "--grpc-port"),
     ):
         refused = holdfast("new-cluster", "--output", folder / "new", *arguments, code=USAGE)
         check(
@@ -205,6 +209,22 @@ def refusals(folder):
     ):
         refused = holdfast(*arguments, code=USAGE)
         check(words in refused.stderr, f"{arguments}: {words}", result=refused)
+
+
+def chosen_ports(folder):
+    """The table and the files have the ports of the flags, also where the ranges touch."""
+    flags = "--port 8000 --client-port 8002 --http-port 8004 --grpc-port 65534".split()
+    made = holdfast("new-cluster", "--output", folder / "new", *flags, "db1", "db2", "db1")
+    expected = [
+        ["db1:8000", "db1:8002", "127.0.0.1:8004", "db1:65534"],
+        ["db2:8000", "db2:8002", "127.0.0.1:8004", "db2:65534"],
+        ["db1:8001", "db1:8003", "127.0.0.1:8005", "db1:65535"],
+    ]
+    rows = [row.split() for row in re.findall(r"^\d +(.*)", made.stdout, re.M)]
+    check(rows == expected, "the table has the addresses", result=made)
+    for file in ("member2/holdfast.toml", "client/holdfast-client.toml"):
+        written = re.findall(r'address = "(.*)"', (folder / "new" / file).read_text())
+        check(written == sum(expected, []), f"{file} has the addresses: {written}")
 
 
 def next_line(process):
@@ -357,7 +377,6 @@ def completions(folder):
 if __name__ == "__main__":
     PROGRAMS = pathlib.Path(sys.argv[1]).resolve()
     with tempfile.TemporaryDirectory() as scratch:
-        {case.__name__: case for case in (first_cluster, refusals, pipes, completions)}[
-            sys.argv[2]
-        ](pathlib.Path(scratch))
+        cases = (first_cluster, refusals, chosen_ports, pipes, completions)
+        {case.__name__: case for case in cases}[sys.argv[2]](pathlib.Path(scratch))
     print("passed")
