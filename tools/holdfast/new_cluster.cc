@@ -167,6 +167,12 @@ class Layout {
 
   std::size_t members() const { return arguments_.hosts.size(); }
 
+  bool is_local() const {
+    return std::ranges::all_of(arguments_.hosts, [](const std::string& host) {
+      return host == "localhost" || is_loopback_address(host);
+    });
+  }
+
   // Of the member's files, and of its unit; members on one host need different ones.
   std::string stem_of(std::size_t i) const {
     const bool shares = std::ranges::count(arguments_.hosts, arguments_.hosts[i]) > 1;
@@ -287,7 +293,10 @@ class Layout {
   }
 
   std::string member_text(std::size_t i) const {
-    const std::string data = (fs::path(arguments_.data) / stem_of(i)).string();
+    // Members at different loopback addresses share a machine, and so need different directories.
+    const std::string directory =
+        is_local() && members() > 1 ? fmt::format("{}-{}", name_, i + 1) : stem_of(i);
+    const std::string data = (fs::path(arguments_.data) / directory).string();
     return cluster_text() +
            fmt::format("\n[member]\nid = {}\ndata_directory = \"{}\"\n", i + 1, data) +
            tls_text(stem_of(i)) +
@@ -369,14 +378,25 @@ std::string address_table(const Layout& layout) {
   return text;
 }
 
-std::string steps_of(const NewClusterArguments& arguments,
-                     const Layout& layout,
-                     const fs::path& folder) {
-  std::string text =
-      fmt::format("The files of {} are in {}.\n\n{}\nWith the package installed on each host:\n\n",
-                  arguments.name,
-                  folder.string(),
-                  address_table(layout));
+std::string local_steps(const NewClusterArguments& arguments,
+                        const Layout& layout,
+                        const fs::path& folder) {
+  std::string text = fmt::format(
+      "On this machine, as a user who may write to {0}:\n\n  mkdir -p {0}\n", arguments.data);
+  std::string starts;
+  for (std::size_t i = 0; i < layout.members(); ++i) {
+    const std::string stem = (folder / Layout::folder_of(i) / layout.stem_of(i)).string();
+    const std::string config = for_shell(stem + ".toml");
+    text += fmt::format("  holdfast init --config {}\n", config);
+    starts += fmt::format("  holdfastd --config {} 2> {} &\n", config, for_shell(stem + ".log"));
+  }
+  return text + starts + fmt::format("  export HOLDFAST_CONFIG={}\n", for_shell(folder / "client"));
+}
+
+std::string remote_steps(const NewClusterArguments& arguments,
+                         const Layout& layout,
+                         const fs::path& folder) {
+  std::string text = "With the package installed on each host:\n\n";
   for (std::size_t i = 0; i < layout.members(); ++i) {
     const std::string& host = arguments.hosts[i];
     const std::string stem = layout.stem_of(i);
@@ -393,9 +413,20 @@ std::string steps_of(const NewClusterArguments& arguments,
                         arguments.hosts[i],
                         layout.stem_of(i));
   }
-  text +=
-      "\nThen run `holdfast status` on any of them. `holdfast upgrade --finish` there turns\n"
-      "on times of entries, retention and changes of the members.\n";
+  return text;
+}
+
+std::string steps_of(const NewClusterArguments& arguments,
+                     const Layout& layout,
+                     const fs::path& folder) {
+  std::string text = fmt::format(
+      "The files of {} are in {}.\n\n{}\n", arguments.name, folder.string(), address_table(layout));
+  text += layout.is_local() ? local_steps(arguments, layout, folder)
+                            : remote_steps(arguments, layout, folder);
+  text += fmt::format(
+      "\nThen run `holdfast status`{}. `holdfast upgrade --finish` turns\n"
+      "on times of entries, retention and changes of the members.\n",
+      layout.is_local() ? "" : " on any of them");
   text += fmt::format("{} need {}.\n",
                       arguments.clients.empty() ? "Other clients" : "Administrators elsewhere",
                       (folder / "client").string());

@@ -1,4 +1,4 @@
-foreach(case first_cluster refusals chosen_ports pipes completions)
+foreach(case first_cluster refusals chosen_ports local_steps pipes completions)
   add_test(NAME operator_${case}
     COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/daily_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${case})
   set_tests_properties(operator_${case} PROPERTIES

@@ -93,9 +93,7 @@ def first_cluster(folder):
         {key.stat().st_mode & 0o777 for key in files.rglob("*.key")} == {0o600}, "keys are private"
     )
     own = {member: files / f"member{member}" / "orders.toml" for member in ALL}
-    for member, config in own.items():
-        # One machine stands for three.
-        config.write_text(config.read_text().replace(f"{folder}/orders", f"{folder}/data{member}"))
+    for config in own.values():
         holdfast("init", "--config", config)
     members = {
         member: subprocess.Popen(
@@ -225,6 +223,24 @@ def chosen_ports(folder):
     for file in ("member2/holdfast.toml", "client/holdfast-client.toml"):
         written = re.findall(r'address = "(.*)"', (folder / "new" / file).read_text())
         check(written == sum(expected, []), f"{file} has the addresses: {written}")
+
+
+def local_steps(folder):
+    """The commands that are printed for loopback addresses start the cluster."""
+    hosts = [f"127.{os.getpid() % 250 + 1}.{os.getpid() // 250 % 250}.{member}" for member in ALL]
+    flags = ["--output", folder / "my files", "--data", folder / "data", "--port", free_ports(1)[0]]
+    made = holdfast("new-cluster", *flags, *hosts)
+    check("ssh" not in made.stdout, "no step needs another machine", result=made)
+    steps = re.findall(r"^  (\S.*)", made.stdout, re.M)
+    append = f"holdfast append --deadline {PATIENCE}s hello"
+    script = ["trap 'kill $(jobs -p); wait' EXIT", *steps, append]
+    done = subprocess.run(
+        ["bash", "-ec", "\n".join(script)],
+        text=True,
+        capture_output=True,
+        env={**os.environ, "PATH": f"{PROGRAMS}:{os.environ['PATH']}"},
+    )
+    check(done.returncode == DONE, f"the steps work: {steps}", result=done)
 
 
 def next_line(process):
@@ -377,6 +393,6 @@ def completions(folder):
 if __name__ == "__main__":
     PROGRAMS = pathlib.Path(sys.argv[1]).resolve()
     with tempfile.TemporaryDirectory() as scratch:
-        cases = (first_cluster, refusals, chosen_ports, pipes, completions)
+        cases = (first_cluster, refusals, chosen_ports, local_steps, pipes, completions)
         {case.__name__: case for case in cases}[sys.argv[2]](pathlib.Path(scratch))
     print("passed")
