@@ -418,14 +418,16 @@ int show_config(const MemberArguments& arguments) {
 
 // --- upgrades
 
+constexpr const char* kUpgradeFinished =
+    "finished: the members have left the formats of release 0.1.0, which cannot open their "
+    "directories";
+
 int check_upgrade(const MemberArguments& arguments) {
   const auto call = prepare(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
   Client client(call->client);
   if (const auto list = client.members(call->patience); list && list->version > 0) {
-    std::puts(
-        "finished: the members have left the formats of release 0.1.0, which cannot open "
-        "their directories");
+    std::puts(kUpgradeFinished);
     return static_cast<int>(ExitCode::kDone);
   }
   bool stands_in_the_way = false;
@@ -448,8 +450,10 @@ int upgrade(const MemberArguments& arguments) {
   if (arguments.check == arguments.finish) {
     return complain("upgrade: say --check or --finish", ExitCode::kUsage);
   }
-  return arguments.check ? check_upgrade(arguments)
-                         : change(arguments, ChangeMembersRequest::Purpose::kFinishUpgrade);
+  if (arguments.check) return check_upgrade(arguments);
+  const int code = change(arguments, ChangeMembersRequest::Purpose::kFinishUpgrade);
+  if (code == static_cast<int>(ExitCode::kDone)) std::puts(kUpgradeFinished);
+  return code;
 }
 
 }  // namespace
