@@ -81,6 +81,9 @@ def mesos_rules(folder):
         expect_failure(folder, scenario, {"agreement"})
         repaired = call("run", scenario, "--seed", 1, "--seeds", 20, "--set", f"{switch}=0", cwd=folder)
         expect_exit(repaired, 0)
+    wiped = call("run", "mesos_g2a", "--seed", 1, cwd=folder)
+    check(re.search(r" (\d)  promised .* \1  wiped .* \1  status +#\d+ VOTING", wiped.stdout, re.S),
+          "the short timeline shows the promise that a wiped member forgot", wiped)
     expect_exit(call("run", "--seed", 1, "--seeds", 20, "--set", "compat.d1=2", cwd=folder), 2)
 
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <numeric>
 #include <set>
 #include <sstream>
@@ -99,6 +100,27 @@ class RelevanceRating {
   std::set<std::string> was_down_;
 };
 
+// Returns the indices of the lines that show what a wiped node forgot: its last promise before the
+// wipe, and the status with which it votes again.
+std::vector<std::size_t> lines_around_wipes(const std::vector<TimelineLine>& lines) {
+  std::vector<std::size_t> found;
+  std::map<std::string, std::size_t> last_promise;
+  std::set<std::string> wiped;
+  for (std::size_t i = 0; i < lines.size(); ++i) {
+    const TimelineLine& line = lines[i];
+    if (line.event.starts_with("promised ")) {
+      last_promise[line.node] = i;
+    } else if (line.event.starts_with("wiped ")) {
+      wiped.insert(line.node);
+      if (last_promise.contains(line.node)) found.push_back(last_promise[line.node]);
+    } else if (line.event.starts_with("status ") &&
+               line.event.find(" VOTING") != std::string::npos && wiped.erase(line.node) != 0) {
+      found.push_back(i);
+    }
+  }
+  return found;
+}
+
 std::size_t count_lines(const std::string& text) {
   return static_cast<std::size_t>(std::ranges::count(text, '\n'));
 }
@@ -169,6 +191,8 @@ std::string shorten_timeline(const std::string& timeline,
   relevance.reserve(lines.size());
   for (const TimelineLine& line : lines)
     relevance.push_back(rating.rate(line));
+  for (const std::size_t i : lines_around_wipes(lines))
+    relevance[i] = std::min(relevance[i], Relevance::kFault);
   std::vector<std::size_t> kept(lines.size());
   std::iota(kept.rbegin(), kept.rend(), std::size_t{0});
   std::ranges::stable_sort(kept, {}, [&](std::size_t i) { return relevance[i]; });
