@@ -8,7 +8,7 @@ Needs grpcio and protobuf (Debian: python3-grpcio, python3-protobuf), and what p
     protoc -I DIR --python_out=. --grpc_python_out=. --plugin=protoc-gen-grpc_python=/usr/bin/grpc_python_plugin \\
         holdfast.proto
 
-with the folder of holdfast.proto (/usr/share/holdfast) as DIR.
+with the folder of holdfast.proto (/usr/share/doc/holdfast) as DIR.
 """
 
 import itertools

@@ -8,6 +8,20 @@ from page_testing import ROOT, blocks_of, check, commands_of, new_shell
 
 PAGE = (ROOT / "docs/program/grpc.md").read_text()
 PROTO = (ROOT / "real/service/grpc/holdfast.proto").read_text()
+# Runs after the page's code: the member that `news` follows dies.
+FAILOVER = """
+import os, sys
+os.kill(int(sys.argv[1]), 9)
+other = LogStub(grpc.secure_channel("127.0.0.1:7302", credentials))
+while True:
+    try:
+        other.Append(keyed(5, b"five"), timeout=10)
+        break
+    except grpc.RpcError:
+        time.sleep(0.1)
+print(next(news).entry.decode())
+news.close()
+"""
 
 
 def rows_of(heading):
@@ -40,10 +54,11 @@ def check_code(shell):
     shell.must("holdfast upgrade --finish")
     shell.must("protoc -I real/service/grpc --python_out=. --grpc_python_out=. "
                "--plugin=protoc-gen-grpc_python=/usr/bin/grpc_python_plugin holdfast.proto")
-    shell.save("page.py", "".join(code for language, code in blocks if language == "python"))
-    printed = shell.must("/usr/bin/python3 page.py")
-    expected = r"(\d+)\n(\d+)\n\d+ one\n\1 two\n\2 three\ntruncated \1\n"
-    check(re.fullmatch(expected, printed), f"the code appends, reads and truncates:\n{printed}")
+    program = "".join(code for language, code in blocks if language == "python")
+    shell.save("page.py", program + FAILOVER)
+    printed = shell.must("/usr/bin/python3 page.py ${pid[1]}")
+    expected = r"(\d+)\n(\d+)\n\d+ one\n\1 two\n\2 three\nfour\ntruncated \1\nfive\n"
+    check(re.fullmatch(expected, printed), f"the code prints what it wrote:\n{printed}")
     shell.must("holdfast retention show", "...billing...")
 
 
