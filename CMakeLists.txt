@@ -39,8 +39,9 @@ if(PROJECT_IS_TOP_LEVEL)
   set(common <algorithm> <array> <cstdint> <deque> <functional> <map> <memory> <optional> <set> <string> <string_view>
     <utility> <variant> <vector> <tl/expected.hpp>)
   holdfast_parsed_headers(common HEADERS ${common} LIBS tl::expected)
-  holdfast_parsed_headers(tool HEADERS ${common} <CLI/CLI.hpp> <fmt/format.h> <nlohmann/json.hpp>
-    LIBS tl::expected CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)
+  # CLI11 is left out: its header costs ten seconds of code generation in every file that includes it.
+  holdfast_parsed_headers(tool HEADERS ${common} <fmt/format.h> <nlohmann/json.hpp>
+    LIBS tl::expected fmt::fmt nlohmann_json::nlohmann_json)
 endif()
 
 # Innermost first; each folder's list names what it may link (docs/internals/architecture.md).
