@@ -16,9 +16,10 @@ namespace holdfast::tools {
 inline constexpr std::size_t kShortReportLines = 25;
 
 // Returns at most `lines_max` lines of `timeline`, in their order.  In order of preference these
-// are: the events that `violation` names, faults and crashes, the calls of clients and the events
-// at the position that `violation` names, the events of its node, and all others.  Among equals,
-// later lines are preferred.  If no line has the mark '*', the named events get it.
+// are: the events that `violation` names, faults and crashes (with a wiped node's last promise and
+// its return as a voter), the calls of clients and the events at the position that `violation`
+// names, the events of its node, and all others.  Among equals, later lines are preferred.  If no
+// line has the mark '*', the named events get it.
 std::string shorten_timeline(const std::string& timeline,
                              const ViolationRecord& violation,
                              std::size_t lines_max);
