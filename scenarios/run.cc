@@ -358,6 +358,11 @@ class Run {
             std::to_string(end.value) + "; " + behind->listener().refused_for());
   }
 
+  // True if the machine runs an earlier release, or would boot one.
+  bool is_earlier(NodeId id) const {
+    return rollout_ && (rollout_->has_earlier(id) || rollout_->member(id) != nullptr);
+  }
+
   // Phase 3.  With no fault left, nothing but lost disks can keep a machine from the log.
   bool read_everything() {
     if (is_cut_short()) return false;
@@ -366,8 +371,7 @@ class Run {
     const std::vector<NodeId> ids = everybody();
     // The application of an earlier release only catches up.
     for (const NodeId id : ids) {
-      const bool is_earlier = rollout_ && (rollout_->has_earlier(id) || rollout_->member(id));
-      if (!is_earlier && !is_stranded(id)) judge.require_read(id);
+      if (!is_earlier(id) && !is_stranded(id)) judge.require_read(id);
       with_earlier(id, [&](EarlierMember& member) {
         catching_up_ = catching_up_ | NodeSet::of(id);
         member.catch_up_then([this, id] { catching_up_ = catching_up_ - NodeSet::of(id); });
@@ -446,6 +450,9 @@ class Run {
   // frames, so the cluster fails only if it does not come to rest.
   void check_idle_frames() {
     const ClusterOptions& options = plan_.cluster;
+    // Earlier releases never finish a comparison of entries that do not fit into one answer.
+    const auto earlier = [&](NodeId id) { return is_earlier(id); };
+    if (options.comparisons != 0 && std::ranges::any_of(everybody(), earlier)) return;
     Duration period = options.chosen_interval;
     if (options.elections == Elections::kByElector)
       period = std::min(period, options.heartbeat_interval);
@@ -479,7 +486,8 @@ class Run {
     const auto& latest = *facts.chosen().lists().rbegin();
     std::vector<NodeId> ids = everybody();
     std::erase_if(ids, [&](NodeId id) {
-      return cluster_.node(id) == nullptr || facts.replica(id).version != latest.first ||
+      return cluster_.node(id) == nullptr || is_earlier(id) ||
+             facts.replica(id).version != latest.first ||
              latest.second.members.contains(*facts.member(id));
     });
     return ids;
