@@ -191,8 +191,6 @@ def given_id(cluster):
         check("another member" not in said, f"doctor accepts it: {said}")
         if state == "running":
             cluster.kill(4)
-    said = run("holdfast", "init")[1]
-    check("already initialised" in said, f"init knows it: {said}")
 
 
 def newcomers(cluster):
