@@ -452,7 +452,8 @@ class Run {
     const ClusterOptions& options = plan_.cluster;
     // Earlier releases never finish a comparison of entries that do not fit into one answer.
     const auto earlier = [&](NodeId id) { return is_earlier(id); };
-    if (options.comparisons != 0 && std::ranges::any_of(everybody(), earlier)) return;
+    if (options.comparisons == Comparisons::kOn && std::ranges::any_of(everybody(), earlier))
+      return;
     Duration period = options.chosen_interval;
     if (options.elections == Elections::kByElector)
       period = std::min(period, options.heartbeat_interval);
