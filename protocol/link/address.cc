@@ -8,7 +8,7 @@
 namespace holdfast::protocol_link {
 namespace {
 
-tl::unexpected<std::string> refuse(std::string_view text, std::string_view why) {
+tl::unexpected<std::string> bad_address(std::string_view text, std::string_view why) {
   return tl::unexpected("\"" + terminal_text(text) + "\" is not a valid address: " +
                         std::string(why) + "; write HOST:PORT, like 127.0.0.1:7000 or [::1]:7000");
 }
@@ -46,32 +46,33 @@ std::string Address::text() const {
 
 tl::expected<Address, std::string> Address::parse(std::string_view text) {
   const std::size_t colon = text.rfind(':');
-  if (colon == std::string_view::npos) return refuse(text, "the port is missing");
+  if (colon == std::string_view::npos) return bad_address(text, "the port is missing");
   std::string_view host = text.substr(0, colon);
   const std::string_view digits = text.substr(colon + 1);
   if (host.starts_with('[') && host.ends_with(']')) {
     host = host.substr(1, host.size() - 2);
   } else if (host.find(':') != std::string_view::npos) {
-    return refuse(text,
-                  host.find("://") != std::string_view::npos
-                      ? "it must not begin with a scheme such as http://"
-                      : "an IPv6 address must be in brackets");
+    return bad_address(text,
+                       host.find("://") != std::string_view::npos
+                           ? "it must not begin with a scheme such as http://"
+                           : "an IPv6 address must be in brackets");
   }
-  if (host.empty()) return refuse(text, "the host is missing");
+  if (host.empty()) return bad_address(text, "the host is missing");
   if (host.find_first_of(" \t") != std::string_view::npos) {
-    return refuse(text, "the host must not contain spaces");
+    return bad_address(text, "the host must not contain spaces");
   }
   if (host.size() > kHostBytesMax || !std::ranges::all_of(host, is_of_host)) {
-    return refuse(text,
-                  "the host must be an IP address, or a name of at most 254 ASCII letters, digits "
-                  "and . - _");
+    return bad_address(
+        text,
+        "the host must be an IP address, or a name of at most 254 ASCII letters, digits "
+        "and . - _");
   }
-  if (is_impossible(host)) return refuse(text, "a part of an IPv4 address is at most 255");
+  if (is_impossible(host)) return bad_address(text, "a part of an IPv4 address is at most 255");
   unsigned port = 0;
   const char* const end = digits.data() + digits.size();
   const auto [stopped, error] = std::from_chars(digits.data(), end, port);
   if (digits.empty() || error != std::errc() || stopped != end || port > 65'535) {
-    return refuse(text, "the port must be a number from 0 to 65535");
+    return bad_address(text, "the port must be a number from 0 to 65535");
   }
   return Address{std::string(host), static_cast<std::uint16_t>(port)};
 }

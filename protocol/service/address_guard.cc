@@ -25,7 +25,7 @@ std::string machine_text(NodeId id) {
 }
 
 // On every machine it leads to that machine itself.
-bool is_local(const std::string& text) {
+bool is_local_address(const std::string& text) {
   const auto address = Address::parse(text);
   if (!address) return false;
   const std::string& host = address->host;
@@ -123,9 +123,10 @@ class AddressGuard::Check {
   void check_self() {
     for (const auto field : {&ListedMember::address, &ListedMember::client_address}) {
       const auto is_elsewhere = [&](const ListedMember& other) {
-        return other.id != machine().id && !(other.*field).empty() && !is_local(other.*field);
+        return other.id != machine().id && !(other.*field).empty() &&
+               !is_local_address(other.*field);
       };
-      if (is_local(machine().*field) && std::ranges::any_of(list_.members, is_elsewhere)) {
+      if (is_local_address(machine().*field) && std::ranges::any_of(list_.members, is_elsewhere)) {
         return refuse(machine().*field + " leads to " + machine_text(machine().id) +
                       " only on its own machine; name an address that other machines reach");
       }

@@ -6,7 +6,7 @@
 namespace holdfast::protocol_service {
 namespace {
 
-ErrorKind kind_of(Failure failure) {
+ErrorKind error_kind_of_failure(Failure failure) {
   switch (failure) {
     case Failure::kTooFewVoters:
       return ErrorKind::kTooFewVoters;
@@ -41,7 +41,7 @@ ErrorKind kind_of(Failure failure) {
 }  // namespace
 
 Failed failed_write(Failure failure) {
-  return {.kind = kind_of(failure),
+  return {.kind = error_kind_of_failure(failure),
           .text = "nothing written: " + std::string(failure_text(failure))};
 }
 

@@ -70,13 +70,13 @@ State state_of(Words words, const ConsensusModel& model) {
   return state;
 }
 
-std::vector<std::uint32_t> words_of(State state) {
+std::vector<std::uint32_t> paxos_words_of(State state) {
   std::vector<std::uint32_t> words;
   visit(state, [&](const std::uint32_t& word) { words.push_back(word); });
   return words;
 }
 
-State renamed(const State& state, const Renaming& renaming) {
+State renamed_paxos_state(const State& state, const Renaming& renaming) {
   State result = state;
   const auto value = [&](std::uint32_t& word) {
     if (word != 0) word = renaming.values[word - 1] + 1;
@@ -121,7 +121,7 @@ class Actions {
   void add(const Change& change) {
     State next = now_;
     change(next);
-    const std::vector<std::uint32_t> words = words_of(std::move(next));
+    const std::vector<std::uint32_t> words = paxos_words_of(std::move(next));
     out_.add(event_, words);
     ++event_;
   }
@@ -191,7 +191,7 @@ PaxosSpace::PaxosSpace(const ConsensusModel& model)
       renamings_(renamings_of(model)) {}
 
 void PaxosSpace::initial(Transitions& out) {
-  out.add(0, words_of(empty_state(model_)));
+  out.add(0, paxos_words_of(empty_state(model_)));
 }
 
 void PaxosSpace::successors(Words state, Transitions& out) {
@@ -203,7 +203,7 @@ explore::Fingerprint PaxosSpace::fingerprint(Words state) {
   const State now = state_of(state, model_);
   std::vector<explore::Fingerprint> all;
   for (const Renaming& renaming : renamings_)
-    all.push_back(explore::fingerprint_of(words_of(renamed(now, renaming))));
+    all.push_back(explore::fingerprint_of(paxos_words_of(renamed_paxos_state(now, renaming))));
   return *std::min_element(all.begin(), all.end());
 }
 

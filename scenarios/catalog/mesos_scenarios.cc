@@ -43,7 +43,7 @@ RunPlan mesos_plan(std::string_view name, std::uint64_t seed, sim::Profile profi
   return plan;
 }
 
-void act(RunPlan& plan, std::int64_t at_ms, std::uint8_t node, OperationKind kind) {
+void add_operation_ms(RunPlan& plan, std::int64_t at_ms, std::uint8_t node, OperationKind kind) {
   plan.operations.push_back(
       {.at = ms(at_ms),
        .node = NodeId{node},
@@ -81,21 +81,21 @@ RunPlan draw_mesos_g1(std::uint64_t seed, sim::Profile profile) {
   plan.cluster.mesos_compat.d1 = true;
   constexpr std::int64_t kEnd = 3000;
 
-  act(plan, 10, 1, OperationKind::kElect);
+  add_operation_ms(plan, 10, 1, OperationKind::kElect);
   // y stays on its way to n5.
   during(plan, 300, 800, on_links(FaultKind::kFreeze, 1, {5}, Direction::kOut));
   during(plan, 300, 1000, on_links(FaultKind::kCut, 1, {2, 3, 4}, Direction::kBoth));
-  act(plan, 310, 1, OperationKind::kAppend);
+  add_operation_ms(plan, 310, 1, OperationKind::kAppend);
   // n2 is elected without n1 and n5.
   during(plan, 350, 600, on_links(FaultKind::kCut, 5, {2, 3, 4}, Direction::kBoth));
-  act(plan, 400, 2, OperationKind::kElect);
+  add_operation_ms(plan, 400, 2, OperationKind::kElect);
   // x reaches n3 and n5, and then nobody hears of n2 and n3 any more.
   during(plan, 600, 780, on_links(FaultKind::kCut, 4, {2, 3}, Direction::kBoth));
-  act(plan, 700, 2, OperationKind::kAppend);
+  add_operation_ms(plan, 700, 2, OperationKind::kAppend);
   during(plan, 780, kEnd, {.kind = FaultKind::kSplit, .group = {.nodes = nodes({2, 3})}});
   // y reaches n5 at 800.
-  act(plan, 1500, 4, OperationKind::kElect);
-  act(plan, 2500, 4, OperationKind::kRead);
+  add_operation_ms(plan, 1500, 4, OperationKind::kElect);
+  add_operation_ms(plan, 2500, 4, OperationKind::kRead);
   return plan;
 }
 
@@ -111,17 +111,17 @@ RunPlan draw_mesos_g2a(std::uint64_t seed, sim::Profile profile) {
   plan.cluster.mesos_compat.d2 = true;
   constexpr std::int64_t kEnd = 3000;
 
-  act(plan, 10, 1, OperationKind::kElect);
+  add_operation_ms(plan, 10, 1, OperationKind::kElect);
   during(plan, 300, kEnd, on_links(FaultKind::kCut, 2, {1, 5}, Direction::kBoth));
   // n4 promises; by the time n2 hears of it and is elected, it cannot tell anybody.
   during(plan, 390, 450, on_links(FaultKind::kFreeze, 4, {2}, Direction::kOut));
-  act(plan, 400, 2, OperationKind::kElect);
+  add_operation_ms(plan, 400, 2, OperationKind::kElect);
   during(plan, 420, 1200, on_links(FaultKind::kCut, 2, {3, 4}, Direction::kOut));
   during(plan, 600, 700, {.kind = FaultKind::kWipe, .target = NodeId{3}});
   // n4 would refuse x, and n1 step down.
   during(plan, 1300, kEnd, on_links(FaultKind::kCut, 1, {4}, Direction::kBoth));
-  act(plan, 1400, 1, OperationKind::kAppend);
-  act(plan, 1700, 2, OperationKind::kAppend);
+  add_operation_ms(plan, 1400, 1, OperationKind::kAppend);
+  add_operation_ms(plan, 1700, 2, OperationKind::kAppend);
   return plan;
 }
 
@@ -135,15 +135,15 @@ RunPlan draw_mesos_g2b(std::uint64_t seed, sim::Profile profile) {
   plan.cluster.mesos_compat.d2 = true;
   constexpr std::int64_t kEnd = 3000;
 
-  act(plan, 10, 1, OperationKind::kElect);
+  add_operation_ms(plan, 10, 1, OperationKind::kElect);
   during(plan, 300, 1300, on_links(FaultKind::kFreeze, 1, {2}, Direction::kOut));
   during(plan, 300, kEnd, on_links(FaultKind::kCut, 1, {3, 4}, Direction::kBoth));
-  act(plan, 310, 1, OperationKind::kAppend);
+  add_operation_ms(plan, 310, 1, OperationKind::kAppend);
   during(plan, 400, kEnd, on_links(FaultKind::kCut, 1, {5}, Direction::kBoth));
   during(plan, 450, 550, {.kind = FaultKind::kWipe, .target = NodeId{5}});
   // x reaches n2 at 1300.
   during(plan, 1200, kEnd, on_links(FaultKind::kCut, 2, {3, 4, 5}, Direction::kBoth));
-  act(plan, 1800, 4, OperationKind::kAppend);
+  add_operation_ms(plan, 1800, 4, OperationKind::kAppend);
   return plan;
 }
 
@@ -157,12 +157,12 @@ RunPlan draw_mesos_g3(std::uint64_t seed, sim::Profile profile) {
   plan.cluster.careless_clients = 1;
   plan.world.length = Duration::seconds(2);
 
-  act(plan, 10, 1, OperationKind::kElect);
-  act(plan, 300, 1, OperationKind::kAppend);
-  act(plan, 500, 2, OperationKind::kElect);
-  act(plan, 800, 1, OperationKind::kTruncate);
-  act(plan, 900, 2, OperationKind::kAppend);
-  act(plan, 1000, 1, OperationKind::kAppend);
+  add_operation_ms(plan, 10, 1, OperationKind::kElect);
+  add_operation_ms(plan, 300, 1, OperationKind::kAppend);
+  add_operation_ms(plan, 500, 2, OperationKind::kElect);
+  add_operation_ms(plan, 800, 1, OperationKind::kTruncate);
+  add_operation_ms(plan, 900, 2, OperationKind::kAppend);
+  add_operation_ms(plan, 1000, 1, OperationKind::kAppend);
   return plan;
 }
 

@@ -31,7 +31,8 @@ RunPlan rare_plan(const char* name, std::uint64_t seed, sim::Profile profile, in
   return plan;
 }
 
-void act(RunPlan& plan, Duration at, std::uint8_t node, OperationKind kind, std::uint32_t arg = 1) {
+void add_rare_operation(
+    RunPlan& plan, Duration at, std::uint8_t node, OperationKind kind, std::uint32_t arg = 1) {
   plan.operations.push_back({.at = at, .node = NodeId{node}, .kind = kind, .arg = arg});
 }
 
@@ -55,18 +56,18 @@ RunPlan draw_deposed_by_truncation(std::uint64_t seed, sim::Profile profile) {
   plan.cluster.resend_min = ms(20);
   plan.cluster.resend_max = ms(100);
 
-  act(plan, ms(10), 1, OperationKind::kAppend, 4);
+  add_rare_operation(plan, ms(10), 1, OperationKind::kAppend, 4);
   suffer(plan, ms(400), ms(1500) + later(0), FaultKind::kIsolate, 1);
   suffer(plan, ms(400), ms(800) + later(1), FaultKind::kIsolate, 5);
-  act(plan, ms(420) + later(2), 1, OperationKind::kAppend, 3);
-  act(plan, ms(520) + later(3), 2, OperationKind::kAppend, 12);
-  act(plan, ms(900) + later(4), 2, OperationKind::kTruncate, 1);
+  add_rare_operation(plan, ms(420) + later(2), 1, OperationKind::kAppend, 3);
+  add_rare_operation(plan, ms(520) + later(3), 2, OperationKind::kAppend, 12);
+  add_rare_operation(plan, ms(900) + later(4), 2, OperationKind::kTruncate, 1);
   plan.faults.push_back({.kind = FaultKind::kSplit,
                          .at = ms(1300),
                          .duration = ms(900),
                          .group = {.nodes = node(2) | node(3) | node(4)}});
   suffer(plan, ms(1320) + later(5), ms(1450), FaultKind::kCrashLost, 5);
-  act(plan, ms(2500), 3, OperationKind::kAppend, 2);
+  add_rare_operation(plan, ms(2500), 3, OperationKind::kAppend, 2);
   return plan;
 }
 
@@ -80,11 +81,11 @@ RunPlan draw_restored_backup(std::uint64_t seed, sim::Profile) {
   // Files are what is copied.
   plan.cluster.store = StoreKind::kLevelDb;
 
-  act(plan, ms(10), 1, OperationKind::kAppend, 4);
+  add_rare_operation(plan, ms(10), 1, OperationKind::kAppend, 4);
   suffer(plan, ms(400) + later(0), ms(3500) + later(1), FaultKind::kStaleCopy, 3);
   suffer(plan, ms(700) + later(2), ms(1000) + later(3), FaultKind::kWipe, 3);
   for (std::int64_t at = 1200; at < 6000; at += 150)
-    act(plan, ms(at), 1, OperationKind::kAppend, 2);
+    add_rare_operation(plan, ms(at), 1, OperationKind::kAppend, 2);
   return plan;
 }
 
@@ -102,15 +103,15 @@ RunPlan draw_older_copy_unseen(std::uint64_t seed, sim::Profile) {
   plan.cluster.witness_deadline = ms(200);
   plan.cluster.judges_conflicts = 1;
 
-  act(plan, ms(300), 1, OperationKind::kAppend, few(0));
+  add_rare_operation(plan, ms(300), 1, OperationKind::kAppend, few(0));
   suffer(plan, ms(800) + later(1), ms(2100) + later(2), FaultKind::kStaleCopy, 2);
   // Back after the copy is, or n2 would tell it how far it had come.
   suffer(plan, ms(950), ms(2200) + later(3), FaultKind::kCrashLost, 3);
   // The second takes to the disk what was learned of the first.
-  act(plan, ms(1000), 1, OperationKind::kAppend, few(4));
-  act(plan, ms(1400), 1, OperationKind::kAppend, 1);
+  add_rare_operation(plan, ms(1000), 1, OperationKind::kAppend, few(4));
+  add_rare_operation(plan, ms(1400), 1, OperationKind::kAppend, 1);
   suffer(plan, ms(1900) + later(5), ms(4000) + later(6), FaultKind::kRestart, 1);
-  act(plan, ms(2800), 3, OperationKind::kAppend, few(7));
+  add_rare_operation(plan, ms(2800), 3, OperationKind::kAppend, few(7));
   return plan;
 }
 

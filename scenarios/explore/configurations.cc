@@ -15,7 +15,7 @@ Command command(What what, explore::Node node = 0) {
   return {.what = what, .node = node, .operation = 0};
 }
 
-Command perform(LogOperation operation, explore::Node node) {
+Command perform_command(LogOperation operation, explore::Node node) {
   return {.what = What::kPerform, .node = node, .operation = static_cast<std::uint8_t>(operation)};
 }
 
@@ -28,12 +28,12 @@ std::vector<Command> boots(std::uint8_t members) {
 }
 
 // Member 1 coordinates, position 0 is filled, and `entries` are appended; everybody knows.
-std::vector<Command> run(std::uint8_t members, unsigned entries) {
+std::vector<Command> running_script(std::uint8_t members, unsigned entries) {
   std::vector<Command> script = boots(members);
-  script.push_back(perform(LogOperation::kElect, 0));
+  script.push_back(perform_command(LogOperation::kElect, 0));
   script.push_back(command(What::kSettle));
   for (unsigned i = 0; i < entries; ++i) {
-    script.push_back(perform(LogOperation::kAppend, 0));
+    script.push_back(perform_command(LogOperation::kAppend, 0));
     script.push_back(command(What::kSettle));
   }
   return script;
@@ -57,8 +57,8 @@ Bounds blank_bounds() {
 // of incarnations, and without.
 void add_lost_disks(std::vector<Configuration>& all) {
   // What only member 5 has voted for is lost with its disk.
-  std::vector<Command> lost_vote = run(5, 0);
-  lost_vote.push_back(perform(LogOperation::kAppend, 0));
+  std::vector<Command> lost_vote = running_script(5, 0);
+  lost_vote.push_back(perform_command(LogOperation::kAppend, 0));
   lost_vote.push_back({.what = What::kDeliver, .node = 0, .operation = 0, .to = 4});
   lost_vote.push_back(command(What::kWipe, 4));
   Bounds lost = bounds(1, 1);
@@ -117,8 +117,8 @@ void add_lost_disks(std::vector<Configuration>& all) {
 
 // Member 1 has an entry that 2 has forgotten and 3 has never heard of.
 void add_older_copy(std::vector<Configuration>& all) {
-  std::vector<Command> script = run(3, 0);
-  script.push_back(perform(LogOperation::kAppend, 0));
+  std::vector<Command> script = running_script(3, 0);
+  script.push_back(perform_command(LogOperation::kAppend, 0));
   script.push_back({.what = What::kSettle, .node = 0, .operation = 0, .to = 0, .among = 0b011});
   script.push_back(command(What::kWipe, 1));
   Bounds second = bounds(1, 1);
@@ -138,7 +138,7 @@ void add_gaps(std::vector<Configuration>& all) {
   all.push_back({.name = "mesos_g1",
                  .text = "as 'elected', but a vote does not raise the promise (gap G1; D1)",
                  .node_factory = {.compat = {.d1 = true}},
-                 .script = run(3, 0),
+                 .script = running_script(3, 0),
                  .bounds = bounds(1, 2, 1)});
   Bounds lost = bounds(1, 1);
   lost.budget.wipes = lost.budget.alarms = 1;
@@ -149,8 +149,8 @@ void add_gaps(std::vector<Configuration>& all) {
                  .node_factory = {.compat = {.d2 = true}},
                  .script = boots(3),
                  .bounds = lost});
-  std::vector<Command> two_terms = run(3, 0);
-  two_terms.push_back(perform(LogOperation::kElect, 1));
+  std::vector<Command> two_terms = running_script(3, 0);
+  two_terms.push_back(perform_command(LogOperation::kElect, 1));
   two_terms.push_back(command(What::kSettle));
   all.push_back({.name = "mesos_g3",
                  .text = "member 1 was elected, then member 2; a refused coordinator continues "
@@ -174,7 +174,7 @@ void add_special(std::vector<Configuration>& all) {
       {.name = "impatient",
        .text = "as 'running'; a write times out after a few alarms, and its client continues",
        .node_factory = {.careless = true, .impatient = true},
-       .script = run(3, 1),
+       .script = running_script(3, 1),
        .bounds = given_up});
   Bounds trimmed;
   for (const LogOperation operation : {LogOperation::kRead, LogOperation::kTrim})
@@ -183,15 +183,15 @@ void add_special(std::vector<Configuration>& all) {
   all.push_back({.name = "pieces",
                  .text = "as 'running', with three entries; reads fetch one entry at a time",
                  .node_factory = {.in_pieces = true},
-                 .script = run(3, 3),
+                 .script = running_script(3, 3),
                  .bounds = trimmed});
   // What is on its way to member 3 stays there.
   const Command settle_1_and_2{
       .what = What::kSettle, .node = 0, .operation = 0, .to = 0, .among = 0b011};
-  std::vector<Command> truncated = run(3, 1);
+  std::vector<Command> truncated = running_script(3, 1);
   for (const LogOperation operation :
        {LogOperation::kAppend, LogOperation::kTruncate, LogOperation::kAppend}) {
-    truncated.push_back(perform(operation, 0));
+    truncated.push_back(perform_command(operation, 0));
     truncated.push_back(settle_1_and_2);
   }
   Bounds late = bounds(0, 0, 1);
@@ -210,15 +210,15 @@ void add_special(std::vector<Configuration>& all) {
   all.push_back({.name = "duel",
                  .text = "as 'running'; members 1 and 2 may be elected, 3 only votes",
                  .node_factory = {},
-                 .script = run(3, 1),
+                 .script = running_script(3, 1),
                  .bounds = duel});
 }
 
 // Member 1 has made itself and 2 the members of the log, and only its disk has that; all were
 // started again since.
 std::vector<Command> two_lists() {
-  std::vector<Command> script = run(3, 0);
-  script.push_back(perform(LogOperation::kChange, 0));
+  std::vector<Command> script = running_script(3, 0);
+  script.push_back(perform_command(LogOperation::kChange, 0));
   const auto ask = [&](explore::Node member) {
     script.push_back({.what = What::kDeliver, .node = 0, .operation = 0, .to = member});
     script.push_back({.what = What::kDeliver, .node = member, .operation = 0, .to = 0});
@@ -247,7 +247,7 @@ void add_changes(std::vector<Configuration>& all) {
   all.push_back({.name = "grow",
                  .text = "one member, which coordinates, and a newcomer that is to join",
                  .node_factory = {.members = 2, .newcomers = 1, .wanted = 0b11},
-                 .script = run(2, 0),
+                 .script = running_script(2, 0),
                  .bounds = grow});
   // Alarms are left out: with one at member 1 and a crash, ten minutes are not enough.  Walks with
   // four of them show what happens when no member confirms in time.
@@ -256,12 +256,12 @@ void add_changes(std::vector<Configuration>& all) {
   all.push_back({.name = "shrink",
                  .text = "as 'running'; member 3 is to leave",
                  .node_factory = {.wanted = 0b011, .impatient = true},
-                 .script = run(3, 1),
+                 .script = running_script(3, 1),
                  .bounds = shrink});
   all.push_back({.name = "swap",
                  .text = "two members, of which member 1 coordinates; 3 is to take its place",
                  .node_factory = {.newcomers = 1, .wanted = 0b110},
-                 .script = run(3, 0),
+                 .script = running_script(3, 0),
                  .bounds = changes(1, 0, 2)});
   // Elections and crashes are left out: with one of either, five minutes are not enough.  Random
   // walks have them.
@@ -269,7 +269,7 @@ void add_changes(std::vector<Configuration>& all) {
       {.name = "replace",
        .text = "three members, of which member 1 coordinates; 4 is to take its place",
        .node_factory = {.members = 4, .newcomers = 1, .wanted = 0b1110, .impatient = true},
-       .script = run(4, 0),
+       .script = running_script(4, 0),
        .bounds = changes(0, 0, 1)});
   std::vector<Command> script = two_lists();
   all.push_back({.name = "two-lists",
@@ -313,12 +313,12 @@ std::vector<Configuration> all_configurations() {
   all.push_back({.name = "elected",
                  .text = "three members, of which member 1 coordinates a log without entries",
                  .node_factory = {},
-                 .script = run(3, 0),
+                 .script = running_script(3, 0),
                  .bounds = bounds(1, 1)});
   all.push_back({.name = "running",
                  .text = "three members, of which member 1 coordinates a log with one entry",
                  .node_factory = {},
-                 .script = run(3, 1),
+                 .script = running_script(3, 1),
                  .bounds = bounds(0, 2, 1)});
 
   add_special(all);

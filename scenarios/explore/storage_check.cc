@@ -26,7 +26,7 @@ struct Loss {
   std::uint64_t key = 0;  // of a subset
 };
 
-StateName name_of(const sim::FileSystemImage& image) {
+StateName name_of_files(const sim::FileSystemImage& image) {
   StateHash hash;
   for (const auto& [path, bytes] : image.files) {
     hash.add(path);
@@ -174,7 +174,7 @@ class Check {
                                 loss.key);
     machine->port().begin_life();
     ++checked_.losses;
-    const StateName name = name_of(machine->files().snapshot());
+    const StateName name = name_of_files(machine->files().snapshot());
     if (loss.entries == sim::UnsyncedEntries::kLost) name_when_lost_ = name;
     directories_matter_ = name != name_when_lost_;
     if (!known.insert(name).second) return more;

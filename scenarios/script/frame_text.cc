@@ -47,7 +47,7 @@ std::string outcome(const Action& action) {
   return fmt::format("position={} is {}", action.position.value, to_text(*action.value));
 }
 
-std::string body(const PromiseRequest& m) {
+std::string body_text(const PromiseRequest& m) {
   if (m.whole) {
     return fmt::format("confirm ballot={} everything upto={}", to_text(m.ballot), m.settles->value);
   }
@@ -55,7 +55,7 @@ std::string body(const PromiseRequest& m) {
   return fmt::format("promise ballot={}{}", to_text(m.ballot), at(m.position));
 }
 
-std::string body(const PromiseReply& m) {
+std::string body_text(const PromiseReply& m) {
   switch (m.answer) {
     case Answer::kAccept:
       if (!m.position) {
@@ -80,7 +80,7 @@ std::string body(const PromiseReply& m) {
   HOLDFAST_UNREACHABLE("answer");
 }
 
-std::string body(const WriteRequest& m) {
+std::string body_text(const WriteRequest& m) {
   std::string text = fmt::format(
       "write ballot={} position={} {}", to_text(m.ballot), m.position.value, to_text(m.value));
   for (const Value& value : m.rest)
@@ -88,7 +88,7 @@ std::string body(const WriteRequest& m) {
   return text;
 }
 
-std::string body(const WriteReply& m) {
+std::string body_text(const WriteReply& m) {
   switch (m.answer) {
     case Answer::kAccept:
       if (m.learned) return "learned already: " + outcome(*m.learned);
@@ -109,15 +109,15 @@ std::string body(const WriteReply& m) {
   HOLDFAST_UNREACHABLE("answer");
 }
 
-std::string body(const Learned& m) {
+std::string body_text(const Learned& m) {
   return "learned " + outcome(m.action);
 }
 
-std::string body(const FetchRequest& m) {
+std::string body_text(const FetchRequest& m) {
   return fmt::format("fetch from={} to={}", m.from.value, m.to.value);
 }
 
-std::string body(const FetchReply& m) {
+std::string body_text(const FetchReply& m) {
   std::string text = m.upto < m.from
                          ? fmt::format("fetched from={} nothing", m.from.value)
                          : fmt::format("fetched from={} to={}", m.from.value, m.upto.value);
@@ -132,13 +132,13 @@ std::string body(const FetchReply& m) {
   return text;
 }
 
-std::string body(const RecoverRequest& m) {
+std::string body_text(const RecoverRequest& m) {
   if (!m.registering) return "recover";
   return fmt::format(
       "recover registering={}{}", m.registering->value, m.about_to_vote ? " about to vote" : "");
 }
 
-std::string body(const RecoverReply& m) {
+std::string body_text(const RecoverReply& m) {
   if (m.status != Status::kVoting) return fmt::format("recovered {}", status_name(m.status));
   return fmt::format("recovered VOTING promised={} end={}{}",
                      to_text(m.promised),
@@ -146,23 +146,23 @@ std::string body(const RecoverReply& m) {
                      begin_text(m.begin));
 }
 
-std::string body(const ChosenNotice&) {
+std::string body_text(const ChosenNotice&) {
   return "chosen";
 }
 
-std::string body(const Heartbeat& m) {
+std::string body_text(const Heartbeat& m) {
   return fmt::format("{} ballot={}", m.elected ? "coordinates" : "is running", to_text(m.ballot));
 }
 
-std::string body(const HeartbeatReply& m) {
+std::string body_text(const HeartbeatReply& m) {
   return fmt::format("heard promised={}{}", to_text(m.promised), m.ready ? " ready" : "");
 }
 
-std::string body(const CanvassRequest&) {
+std::string body_text(const CanvassRequest&) {
   return "would you support me?";
 }
 
-std::string body(const CanvassReply& m) {
+std::string body_text(const CanvassReply& m) {
   std::string text = m.supports ? "yes" : "no";
   text += fmt::format(" promised={}", to_text(m.promised));
   if (m.coordinator != NodeId{}) {
@@ -171,11 +171,11 @@ std::string body(const CanvassReply& m) {
   return text;
 }
 
-std::string body(const HandOver& m) {
+std::string body_text(const HandOver& m) {
   return fmt::format("take over from ballot={}", to_text(m.ballot));
 }
 
-std::string body(const CloseRequest& m) {
+std::string body_text(const CloseRequest& m) {
   return fmt::format("close upto={}", m.upto.value);
 }
 
@@ -184,27 +184,27 @@ std::string watermark_text(const Watermark& m) {
       "incarnation={} promised={} end={}", m.incarnation.value, to_text(m.promised), m.end.value);
 }
 
-std::string body(const WatermarkNotice& m) {
+std::string body_text(const WatermarkNotice& m) {
   return "my disk has " + watermark_text(m.watermark);
 }
 
-std::string body(const RecallRequest&) {
+std::string body_text(const RecallRequest&) {
   return "what do you remember of me?";
 }
 
-std::string body(const RecallReply& m) {
+std::string body_text(const RecallReply& m) {
   return m.watermark ? "your disk had " + watermark_text(*m.watermark) : "nothing of you";
 }
 
-std::string body(const FeedRequest& m) {
+std::string body_text(const FeedRequest& m) {
   return fmt::format(
       "what comes next? from={}{}", m.from.value, m.last_resort ? " nobody else tells me" : "");
 }
 
-std::string body(const FeedReply& m) {
+std::string body_text(const FeedReply& m) {
   switch (m.refusal) {
     case FeedRefusal::kNone:
-      return body(m.learned);
+      return body_text(m.learned);
     case FeedRefusal::kCoordinates:
       return "ask another member: I coordinate";
     case FeedRefusal::kFull:
@@ -223,20 +223,20 @@ std::string body(const FeedReply& m) {
   HOLDFAST_UNREACHABLE("refusal");
 }
 
-std::string body(const StandingRequest& m) {
+std::string body_text(const StandingRequest& m) {
   if (m.id == NodeId{}) return "who are you?";
   return fmt::format("who are you? you would be n{}", m.id.value);
 }
 
-std::string body(const StandingReply& m) {
+std::string body_text(const StandingReply& m) {
   return fmt::format("{}, has everything below {}", status_name(m.status), m.missing.value);
 }
 
-std::string body(const BarrierRequest&) {
+std::string body_text(const BarrierRequest&) {
   return "how far must a read go?";
 }
 
-std::string body(const BarrierReply& m) {
+std::string body_text(const BarrierReply& m) {
   if (!m.is_known) return "ask another member how far to read";
   return m.upto ? fmt::format("read up to {}", m.upto->value) : "the log is empty";
 }
@@ -277,11 +277,11 @@ std::string to_text(const Action& action) {
 }
 
 std::string to_text(const Message& message) {
-  return std::visit([](const auto& each) { return body(each); }, message);
+  return std::visit([](const auto& each) { return body_text(each); }, message);
 }
 
 std::string to_text(const LineBody& message) {
-  return std::visit([](const auto& each) { return body(each); }, message);
+  return std::visit([](const auto& each) { return body_text(each); }, message);
 }
 
 }  // namespace holdfast::scenarios::script

@@ -8,7 +8,7 @@ namespace {
 
 constexpr Instant kBirth = Instant::at(1'000'000'000);
 
-std::size_t index_of(Lane lane) {
+std::size_t lane_index(Lane lane) {
   return lane == Lane::kCommit ? 0 : 1;
 }
 
@@ -34,12 +34,12 @@ class NodeProcess::Ports final : public Clock,
     alarm_ = Instant::never();
   }
 
-  bool has_job(Lane lane) const { return !lanes_[index_of(lane)].empty(); }
+  bool has_job(Lane lane) const { return !lanes_[lane_index(lane)].empty(); }
 
   // Requires: has_job(lane).
   std::pair<Job, Done> take_job(Lane lane) {
-    auto& jobs = lanes_[index_of(lane)];
-    HOLDFAST_REQUIRE(!jobs.empty(), index_of(lane));
+    auto& jobs = lanes_[lane_index(lane)];
+    HOLDFAST_REQUIRE(!jobs.empty(), lane_index(lane));
     auto job = std::move(jobs.front());
     jobs.pop_front();
     return job;
@@ -66,7 +66,7 @@ class NodeProcess::Ports final : public Clock,
   }
 
   void submit(Lane lane, Job job, Done done) override {
-    if (!dead_) lanes_[index_of(lane)].emplace_back(std::move(job), std::move(done));
+    if (!dead_) lanes_[lane_index(lane)].emplace_back(std::move(job), std::move(done));
   }
 
   std::uint64_t draw(RandomStream stream) override {
@@ -158,7 +158,7 @@ Effects NodeProcess::ring() {
 }
 
 Effects NodeProcess::finish_job(Lane lane) {
-  return step(name_of(Given::kFinishJob, static_cast<std::uint32_t>(index_of(lane))),
+  return step(name_of(Given::kFinishJob, static_cast<std::uint32_t>(lane_index(lane))),
               [&] { finish(lane); });
 }
 
@@ -177,7 +177,7 @@ EnabledEvents NodeProcess::standing() const {
                          .asks = actor_->asks(),
                          .jobs = {}};
   for (const Lane lane : kLanes)
-    standing.jobs[index_of(lane)] = ports_->has_job(lane);
+    standing.jobs[lane_index(lane)] = ports_->has_job(lane);
   return standing;
 }
 
@@ -192,7 +192,7 @@ Fingerprint NodeProcess::state_name() const {
 
 std::vector<Image> NodeProcess::crash(Cut cut) {
   for (const Lane lane : kLanes) {
-    if (cut.ran[index_of(lane)]) ports_->take_job(lane).first();
+    if (cut.ran[lane_index(lane)]) ports_->take_job(lane).first();
   }
   return actor_->survivors();
 }

@@ -22,7 +22,7 @@ Move move_of(const System& system, const SystemEvent& event) {
   return {.thread = folded(thread), .event = folded(name), .fault = is_fault(event.kind)};
 }
 
-void walk_once(System system, std::uint64_t key, Chooser& chooser, LivePath& path) {
+void live_walk_once(System system, std::uint64_t key, Chooser& chooser, LivePath& path) {
   std::vector<Move> moves;
   while (system.violation().empty()) {
     std::vector<SystemEvent> events = system.enabled();
@@ -57,7 +57,7 @@ Walked walk_alive(const std::function<System()>& begin,
   return walk_on(
       options,
       [&](std::uint64_t key, Chooser& chooser, std::uint64_t& steps) {
-        walk_once(begin(), key, chooser, path);
+        live_walk_once(begin(), key, chooser, path);
         steps = path.events.size();
         if (!path.violation.empty()) return false;
         path = {};

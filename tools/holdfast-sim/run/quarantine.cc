@@ -32,7 +32,7 @@ bool is_property(std::string_view name, scenarios::Subjects subjects) {
 }
 
 // What the entry names, is until when, and why.
-std::string text_of(const QuarantineEntry& entry) {
+std::string entry_text(const QuarantineEntry& entry) {
   std::string text = entry.reason;
   if (!entry.issue.empty()) text += fmt::format(" ({})", entry.issue);
   if (!entry.until.empty()) text += fmt::format(" (until {})", entry.until);
@@ -134,7 +134,7 @@ std::string Quarantine::excuse(const FailedRun& suspect) {
   };
   if (Row* row = find(names_capsule)) {
     row->used = true;
-    return text_of(row->entry);
+    return entry_text(row->entry);
   }
   // A run that was not the same twice breaks no property that a scenario could have.
   if (!suspect.record.divergence.empty() || suspect.record.found.empty()) return "";
@@ -145,7 +145,7 @@ std::string Quarantine::excuse(const FailedRun& suspect) {
       return entry.scenario == suspect.scenario && entry.property == found.property;
     });
     if (row == nullptr) return "";
-    if (rows.insert(row).second) text += (text.empty() ? "" : "; ") + text_of(row->entry);
+    if (rows.insert(row).second) text += (text.empty() ? "" : "; ") + entry_text(row->entry);
   }
   for (Row* row : rows)
     row->used = true;
