@@ -79,8 +79,8 @@ std::vector<const properties::PropertyInfo*> all_properties(Subjects subjects) {
         all.push_back(info);
   }
   const auto of_log = log_subject().properties();
-  std::ranges::stable_partition(all,
-                                [&](auto* info) { return std::ranges::count(of_log, info) == 0; });
+  std::stable_partition(
+      all.begin(), all.end(), [&](auto* info) { return std::ranges::count(of_log, info) == 0; });
   return all;
 }
 

@@ -23,8 +23,7 @@ constexpr const char* kAssumptions[] = {
     "time advances only when an alarm fires, to the time of that alarm",
     "random draws are fixed for each boot of a member",
     "a write to the store is atomic (--storage checks this)",
-    "what a member's fibers do next depends only on their inputs and on the state that they "
-    "declare",
+    "what a member's fibers do next depends only on their inputs and their declared state",
     "a lost frame is modelled as one that is never delivered",
 };
 
