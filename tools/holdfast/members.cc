@@ -456,6 +456,18 @@ int upgrade(const MemberArguments& arguments) {
   return code;
 }
 
+void add_upgrade_command(CLI::App& app, const std::function<void(int exit_code)>& done) {
+  const auto arguments = std::make_shared<MemberArguments>();
+  CLI::App* const command =
+      add_command(app, "upgrade", "Finish an upgrade, or check what blocks it", *arguments);
+  command->add_flag("--check", arguments->check, "Only check whether --finish is possible");
+  command->add_flag("--finish",
+                    arguments->finish,
+                    "Switch to the current formats, which release 0.1.0 cannot read");
+  command->footer(kUpgradeFooter);
+  command->callback([=] { done(upgrade(*arguments)); });
+}
+
 }  // namespace
 
 void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>& done) {
@@ -522,16 +534,7 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
   cancelling.first->add_flag(
       "--two", cancelling.second->two, "Cancel even if only two members remain");
   add("config", "Print the current [[members]] for configuration files", show_config);
-
-  const auto arguments = std::make_shared<MemberArguments>();
-  CLI::App* const command =
-      add_command(app, "upgrade", "Finish an upgrade, or check what blocks it", *arguments);
-  command->add_flag("--check", arguments->check, "Only check whether --finish is possible");
-  command->add_flag("--finish",
-                    arguments->finish,
-                    "Switch to the current formats, which release 0.1.0 cannot read");
-  command->footer(kUpgradeFooter);
-  command->callback([=] { done(upgrade(*arguments)); });
+  add_upgrade_command(app, done);
 }
 
 }  // namespace holdfast::tools

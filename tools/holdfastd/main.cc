@@ -77,6 +77,21 @@ int run(const holdfast::real::Config& config, holdfast::real::DaemonOptions opti
   return exit_with(holdfast::real::run_daemon(config, journal, options));
 }
 
+void add_manual_page(CLI::App& app) {
+  holdfast::tools::add_manual(
+      app,
+      {.section = 8,
+       .description =
+           "Runs the member that the configuration describes, until a signal ends it or its disk "
+           "fails.  The unit holdfastd@NAME runs the member of /etc/holdfast/NAME.toml.",
+       .see_also = "holdfast(1), /usr/share/doc/holdfast/operate/deploy.md, "
+                   "/etc/holdfast/example.toml",
+       .examples = {
+           {"See whether the member would start, also while it runs:",
+            "runuser -u holdfast -- holdfastd --check --config /etc/holdfast/orders.toml"},
+           {"Read changed certificates and roles:", "systemctl reload holdfastd@orders"}}});
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -113,18 +128,7 @@ int main(int argc, char** argv) {
       clock_rate,
       "Speed of the member's clock relative to the machine's, to test clock drift: 0.1 to 10");
   app.footer(kFooter);
-  holdfast::tools::add_manual(
-      app,
-      {.section = 8,
-       .description =
-           "Runs the member that the configuration describes, until a signal ends it or its disk "
-           "fails.  The unit holdfastd@NAME runs the member of /etc/holdfast/NAME.toml.",
-       .see_also = "holdfast(1), /usr/share/doc/holdfast/operate/deploy.md, "
-                   "/etc/holdfast/example.toml",
-       .examples = {
-           {"See whether the member would start, also while it runs:",
-            "runuser -u holdfast -- holdfastd --check --config /etc/holdfast/orders.toml"},
-           {"Read changed certificates and roles:", "systemctl reload holdfastd@orders"}}});
+  add_manual_page(app);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
