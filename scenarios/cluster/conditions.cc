@@ -6,19 +6,19 @@
 namespace holdfast::scenarios {
 namespace {
 
-using K = sim::FaultKind;
+using sim::FaultKind;
 
-constexpr K kDegradingFaults[] = {K::kClog,
-                                  K::kLoss,
-                                  K::kCorrupt,
-                                  K::kSlow,
-                                  K::kDrift,
-                                  K::kDiskSlow,
-                                  K::kOpenError,
-                                  K::kReadError,
-                                  K::kWriteError,
-                                  K::kSyncError,
-                                  K::kDirectoryError};
+constexpr FaultKind kDegradingFaults[] = {FaultKind::kClog,
+                                          FaultKind::kLoss,
+                                          FaultKind::kCorrupt,
+                                          FaultKind::kSlow,
+                                          FaultKind::kDrift,
+                                          FaultKind::kDiskSlow,
+                                          FaultKind::kOpenError,
+                                          FaultKind::kReadError,
+                                          FaultKind::kWriteError,
+                                          FaultKind::kSyncError,
+                                          FaultKind::kDirectoryError};
 
 }  // namespace
 
@@ -34,9 +34,10 @@ void Conditions::on_fault(const sim::FaultNote& note) {
   const bool began = note.moment == sim::FaultMoment::kBegan;
   if (!began && note.moment != sim::FaultMoment::kEnded) return;
   disturb(note.at);
-  const K kind = note.fault.kind;
+  const FaultKind kind = note.fault.kind;
   if (std::ranges::count(kDegradingFaults, kind) != 0) degrading_faults_ += began ? 1 : -1;
-  if (kind == K::kDiskFull || kind == K::kDiskStall) disk_faults_[note.node] += began ? 1 : -1;
+  if (kind == FaultKind::kDiskFull || kind == FaultKind::kDiskStall)
+    disk_faults_[note.node] += began ? 1 : -1;
 }
 
 void Conditions::disturb(Instant now) {

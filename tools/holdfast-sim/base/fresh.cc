@@ -19,7 +19,7 @@
 namespace holdfast::tools {
 namespace {
 
-using Error = tl::unexpected<std::string>;
+using FreshError = tl::unexpected<std::string>;
 
 // A file that goes when this goes.
 class TemporaryFile {
@@ -78,17 +78,17 @@ std::optional<pid_t> spawn(const std::vector<std::string>& arguments, int output
 // What a new process prints; exit codes that tell of a failed run are as good as 0.
 tl::expected<std::string, std::string> output_of(const std::vector<std::string>& arguments) {
   int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return Error("cannot make a pipe");
+  if (::pipe2(ends, O_CLOEXEC) != 0) return FreshError("cannot make a pipe");
   const std::optional<pid_t> pid = spawn(arguments, ends[1]);
   ::close(ends[1]);
   const std::string text = pid ? read_all(ends[0]) : "";
   ::close(ends[0]);
-  if (!pid) return Error(std::string("cannot start a new process: ") + std::strerror(errno));
+  if (!pid) return FreshError(std::string("cannot start a new process: ") + std::strerror(errno));
   int status = 0;
   while (::waitpid(*pid, &status, 0) < 0 && errno == EINTR) {
   }
   if (WIFSIGNALED(status)) {
-    return Error("the new process was killed by signal " + std::to_string(WTERMSIG(status)));
+    return FreshError("the new process was killed by signal " + std::to_string(WTERMSIG(status)));
   }
   return text;
 }
@@ -103,14 +103,14 @@ std::vector<std::string> replay_arguments(const FreshRun& run) {
 
 tl::expected<std::uint64_t, std::string> fingerprint_afresh(const FreshRun& run) {
   const auto output = output_of(replay_arguments(run));
-  if (!output) return Error(output.error());
+  if (!output) return FreshError(output.error());
   constexpr std::string_view kWord = "fingerprint ";
   const std::size_t at = output->find(kWord);
   if (at == std::string::npos) {
-    return Error("the new process found no fingerprint, but printed: " + *output);
+    return FreshError("the new process found no fingerprint, but printed: " + *output);
   }
   const auto value = sim::parse_unsigned("0x" + output->substr(at + kWord.size(), 16));
-  if (!value) return Error("the new process printed no fingerprint: " + *output);
+  if (!value) return FreshError("the new process printed no fingerprint: " + *output);
   return *value;
 }
 
@@ -119,9 +119,9 @@ tl::expected<sim::EventLog, std::string> events_afresh(const FreshRun& run) {
   std::vector<std::string> arguments = replay_arguments(run);
   arguments.insert(arguments.end(), {"--save-events", file.path()});
   const auto output = output_of(arguments);
-  if (!output) return Error(output.error());
+  if (!output) return FreshError(output.error());
   const auto bytes = read_file(file.path(), kEventsBytesMax);
-  if (!bytes) return Error(bytes.error());
+  if (!bytes) return FreshError(bytes.error());
   return sim::EventLog::load(*bytes);
 }
 

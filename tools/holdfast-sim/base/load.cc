@@ -11,20 +11,20 @@
 
 namespace holdfast::tools {
 
-using Error = tl::unexpected<std::string>;
+using LoadError = tl::unexpected<std::string>;
 
 tl::expected<scenarios::PlanFile, std::string> load_run(const std::string& what,
                                                         const Choice& choice) {
   if (const auto seed = sim::parse_unsigned(what)) {
     auto plan = plan_of(choice, *seed);
-    if (!plan) return Error(plan.error());
+    if (!plan) return LoadError(plan.error());
     scenarios::PlanFile file;
     file.plan = std::move(*plan);
     return file;
   }
   std::error_code ignored;
   if (!std::filesystem::exists(what, ignored)) {
-    return Error("'" + what + "' is neither a seed (a number) nor a file");
+    return LoadError("'" + what + "' is neither a seed (a number) nor a file");
   }
   return load_plan_file(what, choice.subjects);
 }
@@ -32,13 +32,13 @@ tl::expected<scenarios::PlanFile, std::string> load_run(const std::string& what,
 tl::expected<scenarios::PlanFile, std::string> load_plan_file(const std::string& path,
                                                               scenarios::Subjects subjects) {
   const auto text = read_text(path, kPlanBytesMax);
-  if (!text) return Error(text.error());
+  if (!text) return LoadError(text.error());
   auto file = scenarios::parse_plan_file(*text, subjects);
   const auto core = scenarios::recorded_core(*text);
   const std::uint64_t digest = subjects.empty() ? 0 : subjects.front()->code_digest();
   if (!file && core && *core != source_hash(digest))
     file = scenarios::parse_foreign_plan_file(*text, subjects);
-  if (!file) return Error(path + ": " + file.error());
+  if (!file) return LoadError(path + ": " + file.error());
   return file;
 }
 
@@ -53,8 +53,8 @@ tl::expected<std::vector<std::string>, std::string> list_files(const std::string
     if (name.starts_with(begin) && name.ends_with(end)) paths.push_back(entries->path().string());
   }
   if (problem) {
-    return Error("cannot list the folder '" + folder + "': " + problem.message() +
-                 "; make it, or name another");
+    return LoadError("cannot list the folder '" + folder + "': " + problem.message() +
+                     "; make it, or name another");
   }
   std::sort(paths.begin(), paths.end());
   return paths;
