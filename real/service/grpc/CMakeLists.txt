@@ -21,5 +21,7 @@ holdfast_layer(real_grpc APART
   LIBS gRPC::grpc++ protobuf::libprotobuf ZLIB::ZLIB)
 if(TARGET absl::log_initialize)
   target_link_libraries(holdfast_real_grpc PRIVATE absl::log_initialize absl::log_sink_registry)
+  # Without NDEBUG, Abseil's headers call a function that its release builds lack.  Our own checks do not depend on it.
+  target_compile_definitions(holdfast_real_grpc PRIVATE NDEBUG)
 endif()
 target_include_directories(holdfast_real_grpc SYSTEM PUBLIC ${generated})
