@@ -40,7 +40,7 @@ RC_GTEST_PROP(Plan, DamagedTextIsRefusedWithALineOrStillAPlan, (const Plan& plan
       static_cast<std::size_t>(arbitrary_within(0, static_cast<std::int64_t>(text.size()) - 1));
   text[at] = static_cast<char>(arbitrary_within(-128, 127));
   const auto read = parse_plan(text);
-  RC_ASSERT(read.has_value() || !read.error().empty());
+  if (!read) RC_ASSERT(!read.error().empty());
 }
 
 TEST(PlanErrors, NameTheLineTheFieldAndWhatToDo) {
