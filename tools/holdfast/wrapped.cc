@@ -9,14 +9,14 @@ namespace holdfast::tools {
 std::string wrapped(std::string_view first, std::string_view words, std::size_t indent) {
   const std::string safe = real::terminal_text(words);
   std::string_view text = safe;
-  constexpr std::size_t kColumns = 80;
+  constexpr std::size_t kWrappedColumns = 80;
   std::string out(first);
   std::size_t column = first.size();
   for (bool is_first = true; !text.empty(); is_first = false) {
     const std::string_view word = text.substr(0, text.find(' '));
     text.remove_prefix(std::min(word.size() + 1, text.size()));
     if (!is_first) {
-      const bool fits = column + 1 + word.size() <= kColumns;
+      const bool fits = column + 1 + word.size() <= kWrappedColumns;
       out += fits ? " " : "\n" + std::string(indent, ' ');
       column = fits ? column + 1 : indent;
     }
