@@ -17,7 +17,7 @@ namespace holdfast::scenarios {
 protocol_link::Address member_address_of(NodeId machine);
 
 // Returns a function that opens connections through `streams`, which must outlive the function.  If
-// `finds_name_of` returns false for the target at that moment, the attempt hangs for ever.
+// `finds_name_of` returns false for the target at that moment, the attempt hangs forever.
 protocol_link::Dial member_dial(sim::Streams& streams,
                                 std::function<bool(NodeId)> finds_name_of,
                                 std::uint8_t port = 0);

@@ -6,7 +6,7 @@
 // write-ahead log.  And if a write fails while a thread waits for a compaction, LevelDB 1.23
 // dereferences a null pointer.
 //
-// After the first error, LevelDB continues in memory and is told that every write succeeded.  The
+// After the first error, LevelDB continues in memory, and every write appears to succeed.  The
 // owner of the database must therefore check failure() before it relies on a write.
 
 #include <atomic>
