@@ -97,26 +97,20 @@ tl::expected<std::unique_ptr<Member>, ExitCode> Member::open(const Config& confi
     }
     recording = std::move(*made);
   }
-  return std::unique_ptr<Member>(new Member(config,
-                                            journal,
-                                            std::move(*security),
-                                            std::move(*directory),
-                                            std::move(recording),
-                                            extras.clock_rate));
+  Resources resources{.security = std::move(*security),
+                      .directory = std::move(*directory),
+                      .recording = std::move(recording)};
+  return std::unique_ptr<Member>(
+      new Member(config, journal, std::move(resources), extras.clock_rate));
 }
 
-Member::Member(const Config& config,
-               Journal& journal,
-               Security security,
-               DataDirectory directory,
-               std::unique_ptr<Recording> recording,
-               ClockRate clock_rate)
+Member::Member(const Config& config, Journal& journal, Resources resources, ClockRate clock_rate)
     : config_(config),
       journal_(journal),
-      security_(std::move(security)),
-      directory_(std::move(directory)),
+      security_(std::move(resources.security)),
+      directory_(std::move(resources.directory)),
       flight_(directory_.path()),
-      recording_(std::move(recording)),
+      recording_(std::move(resources.recording)),
       machine_(loop_, journal_, machine_options(clock_rate)),
       node_(config.member_options(), ports(), store(), node_callbacks()) {
   node_.log().take_time_from(wall_clock_ms);

@@ -141,12 +141,14 @@ class Member {
   Recording* recording() { return recording_.get(); }
 
  private:
-  Member(const Config& config,
-         Journal& journal,
-         Security security,
-         DataDirectory directory,
-         std::unique_ptr<Recording> recording,
-         ClockRate clock_rate);
+  // What open() has loaded or created for the member.
+  struct Resources {
+    Security security;
+    DataDirectory directory;
+    std::unique_ptr<Recording> recording;
+  };
+
+  Member(const Config& config, Journal& journal, Resources resources, ClockRate clock_rate);
 
   TraceHead trace_head() const;
   MachineOptions machine_options(ClockRate clock_rate);
