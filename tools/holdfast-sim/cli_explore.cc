@@ -124,7 +124,7 @@ void add_files(CLI::App& explore, ExploreCommand& command) {
       .add_option("--resume",
                   command.resume,
                   "depth first: continue the search saved in this file, if it exists, and save it "
-                  "there when a limit or Ctrl-C ends it")
+                  "there when --time, --memory or Ctrl-C ends it")
       ->type_name("FILE");
   explore.add_option("--json", command.json, "write the certificate to this file, as JSON")
       ->type_name("FILE");

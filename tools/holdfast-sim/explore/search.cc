@@ -160,6 +160,9 @@ std::string refusal_of(const ExploreCommand& command, const ExploreModel& model)
            "frontier";
   }
   if (walks) return "--resume is for searches; walks always start from the beginning";
+  if (command.states != 0) {
+    return "--resume cannot save a search that --states ends; limit it with --time or --memory";
+  }
   if (replay || options.liveness || storage || command.settings.has("audit")) {
     return "--resume cannot be combined with --engine replay, --liveness, --storage or --audit";
   }
@@ -213,7 +216,8 @@ class Exploration {
     if (const std::string problem = make_model(); !problem.empty()) return usage(problem);
     if (const std::string text = refusal_of(command_, *model_); !text.empty()) return usage(text);
     if (command_.save.empty()) command_.save = model_->default_save;
-    if (command_.states == 0) command_.states = model_->default_states;
+    // A search that reaches a limit of states cannot be saved.
+    if (command_.states == 0 && command_.resume.empty()) command_.states = model_->default_states;
     if (command_.limits.bytes == 0) command_.limits.bytes = model_->default_megabytes * 1'000'000;
     Resumed resumed(command_.resume, subject_json(*model_, command_.settings));
     if (!resumed.problem().empty()) return usage(resumed.problem());
