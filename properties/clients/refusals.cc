@@ -121,7 +121,7 @@ std::string Refusals::objection_to_read(const Event& e, const Call& call) const 
   const bool within = at >= call.range.first && at <= call.range.last;
   switch (static_cast<Kind>(e.word(1))) {
     case Kind::kBadRange:
-      return call.range.last < call.range.first ? "" : "but the range is invalid";
+      return call.range.last < call.range.first ? "" : "but the range is valid";
     case Kind::kTruncated:
       // What is on its way to the disk as a tombstone may show in a read before begin moves.
       return at < view.begin || at < facts().chosen().truncated() ? "" : "but it is not truncated";

@@ -9,7 +9,8 @@
 namespace holdfast::properties {
 namespace {
 
-// Reports look up the stakes of the catalog (stakes.h); that of another judge travels in its text.
+// Reports look up the impact of a built-in property in impacts.h.  The impact of any other property
+// is added to the text of its violation.
 std::string with_stake(std::string text, const PropertyInfo& info) {
   if (info.impact.empty()) return text;
   return fmt::format("{}; impact: {}", text, info.impact);

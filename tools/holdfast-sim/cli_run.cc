@@ -169,7 +169,8 @@ void set_default_seeds(const CLI::App& run, RunCommand& command, bool is_fixed) 
 void add_run(CommandLine& line, RunCommand& command) {
   CLI::App& run = *line.app.add_subcommand(
       "run", "run a scenario with many seeds, and check each run with the judges");
-  run.footer(kExitCodes);
+  run.footer(std::string(kExitCodes) +
+             "\nThe exit code is 14 if no seed was played, or if too many seeds are undecided.");
   Campaign& campaign = command.campaign;
   Seeds& seeds = campaign.seeds;
   add_campaign(run, "SCENARIO", campaign, line);

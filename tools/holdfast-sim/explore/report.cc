@@ -152,7 +152,7 @@ std::string certificate_text(const ExploreReport& report) {
                       explore::collision_exponent(progress.states));
   const auto left_out = reductions_of(report.model);
   text += fmt::format(
-      "  engine {}, {} first, {} disks, links: {}, one local state per {}; left out: {}\n",
+      "  engine {}, {} first, {} disks, links: {}, members compared by {}; left out: {}\n",
       engine_text(report.options.engine),
       order_text(report.options.order),
       disks_text(report.model.terms.disks),

@@ -78,7 +78,7 @@ std::string read_range(const std::vector<std::string>& cells, SoakRange& range) 
       !read_number(cells[8].substr(steered + kSteered.size()), range.among)) {
     return "'" + cells[8] + "' does not end with a number";
   }
-  if (!read_number("0x" + cells[1], range.core)) return "'" + cells[1] + "' is not a core hash";
+  if (!read_number("0x" + cells[1], range.core)) return "'" + cells[1] + "' is not a source hash";
   const std::pair<std::size_t, std::uint64_t*> numbers[] = {
       {4, &range.first}, {5, &range.seeds}, {6, &range.events}, {7, &range.simulated_s}};
   for (const auto& [cell, out] : numbers)
@@ -124,7 +124,7 @@ tl::expected<Ledger, std::string> Ledger::parse(std::string_view text) {
     } else if (line.starts_with(kCoreHeading)) {
       part = Part::kCore;
       if (!read_number("0x" + std::string(line.substr(kCoreHeading.size())), core)) {
-        return wrong("'" + std::string(line) + "' names no core");
+        return wrong("'" + std::string(line) + "' names no source hash");
       }
     } else if (part == Part::kTop) {
       ledger.preface_.append(text.substr(0, end)).append("\n");

@@ -114,7 +114,8 @@ TEST(Ledger, NamesTheLineItCannotRead) {
               AllOf(HasSubstr("line"), HasSubstr("'many' is not a number")));
   EXPECT_THAT(error_of(replaced(text, "| passed |", "|")), HasSubstr("9 cells, not 8"));
   EXPECT_THAT(error_of(replaced(text, "| cut | 8 |", "| cut |")), HasSubstr("a row of faults"));
-  EXPECT_THAT(error_of(replaced(text, "## Core 0", "## Core x")), HasSubstr("names no core"));
+  EXPECT_THAT(error_of(replaced(text, "## Core 0", "## Core x")),
+              HasSubstr("names no source hash"));
 }
 
 TEST(Ledger, GoesOnAfterTheSeedsThatASteeredRangeSkipped) {

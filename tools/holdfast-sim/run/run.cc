@@ -213,7 +213,7 @@ class FailureReporter {
   std::map<FailureName, std::uint64_t> first_seeds_;
 };
 
-// One run of the program: past capsules, seeds, account.
+// One execution of the command: it plays the saved plan files and the seeds, and reports on them.
 class Session {
  public:
   explicit Session(const RunCommand& command)
