@@ -265,7 +265,7 @@ void expect_refused(const client::Response& response, const char* why) {
   EXPECT_THAT(decoded.error(), HasSubstr("answer"));
 }
 
-TEST(ClientCodecRefusal, RequestHandler) {
+TEST(ClientCodecRefusal, Responses) {
   expect_refused(client::Response(), "nothing in it");
   expect_refused(response_head(), "no body");
 
