@@ -84,7 +84,7 @@ StoreResult<void> make_directory(const std::string& path) {
 }
 
 // The first line of `identity`: the version of the directory.  Before, LevelDB's logs were files as
-// it writes them (real/disk/log_sectors.h); such a directory is taken, and becomes one of this
+// it writes them (storage/files/log_sectors.h); such a directory is taken, and becomes one of this
 // version.
 constexpr std::string_view kVersion = "holdfast 2\n";
 constexpr std::string_view kVersionBefore = "holdfast 1\n";
