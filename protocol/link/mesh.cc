@@ -371,7 +371,7 @@ Mesh::Mesh(Host host, NetworkOptions options, Callbacks callbacks)
       options_(std::move(options)),
       callbacks_(std::move(callbacks)),
       refusals_(loop_, journal_, "members"),
-      lingering_connections_(options_.pending_max),
+      lingering_connections_(options_.strangers_max),
       lines_(loop_, dial_, options_, callbacks_.lines) {}
 
 Mesh::~Mesh() = default;
@@ -461,7 +461,7 @@ void Mesh::accept(ConnectionPtr connection) {
 
 // Members say their hello at once, so the caller silent for longest is the least likely one.
 void Mesh::make_room_for_stranger() {
-  while (strangers_.size() >= options_.pending_max) {
+  while (strangers_.size() >= options_.strangers_max) {
     Caller& oldest = *callers_.at(*strangers_.begin());
     note_refusal(oldest, "crowd", "too many connections without a hello: the oldest was closed");
     drop(oldest);

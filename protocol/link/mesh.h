@@ -58,10 +58,10 @@ struct NetworkOptions {
   // kernel alone would wait for minutes when packets are lost.
   Duration call_deadline = Duration::seconds(5);
 
-  // An incoming connection must send its hello within `hello_deadline`.  At most `pending_max`
+  // An incoming connection must send its hello within `hello_deadline`.  At most `strangers_max`
   // connections may wait for their hello; one more closes the oldest.
   Duration hello_deadline = Duration::seconds(5);
-  std::size_t pending_max = 64;
+  std::size_t strangers_max = 64;
 
   // Returns the kind of a frame, for NetworkCounters::by_kind.  If unset, frames are not counted by
   // kind.

@@ -344,25 +344,25 @@ void add_to(StateHash& hash, const Proposer::PeerStatus& testimony) {
   add_to(hash, Message(testimony.reply));
 }
 
-std::vector<Proposer::PeerStatus> Proposer::collect_statuses(const RecoverRequest& request,
-                                                             Instant deadline,
-                                                             const Until& enough,
-                                                             Witnesses witnesses) {
+std::vector<Proposer::PeerStatus> Proposer::interview(const RecoverRequest& request,
+                                                      Instant deadline,
+                                                      const Until& enough,
+                                                      Witnesses witnesses) {
   std::vector<PeerStatus> heard;
   while (true) {
     const std::uint64_t version = w_.members.version();
-    collect_statuses_once(request, deadline, enough, witnesses, heard);
+    interview_once(request, deadline, enough, witnesses, heard);
     const bool over = w_.scheduler.now() >= deadline || enough(heard);
     if (over || version == w_.members.version()) return heard;
   }
 }
 
 // Until the members change: then `heard` is empty.
-void Proposer::collect_statuses_once(const RecoverRequest& request,
-                                     Instant deadline,
-                                     const Until& enough,
-                                     Witnesses witnesses,
-                                     std::vector<PeerStatus>& heard) {
+void Proposer::interview_once(const RecoverRequest& request,
+                              Instant deadline,
+                              const Until& enough,
+                              Witnesses witnesses,
+                              std::vector<PeerStatus>& heard) {
   Event answered(w_.scheduler);
   bool ended = false;
   const auto known = [&](NodeId id) {
@@ -423,7 +423,7 @@ std::optional<Proposer::Bounds> Proposer::recover_bounds(Instant deadline) {
     return w_.members.quorum().reached(static_cast<std::size_t>(voting));
   };
   const StackNote note(w_.scheduler, "bounds", [](StateHash&) {});
-  const std::vector<PeerStatus> heard = collect_statuses({}, deadline, enough);
+  const std::vector<PeerStatus> heard = interview({}, deadline, enough);
   if (!enough(heard)) return std::nullopt;
   std::optional<Bounds> bounds;
   for (const PeerStatus& t : heard) {

@@ -121,9 +121,12 @@ class Proposer {
     RecoverReply reply;
   };
 
+  // The name in release 0.1.0.
+  using Testimony = PeerStatus;
+
   using Until = std::function<bool(const std::vector<PeerStatus>&)>;
 
-  // Selects which replies collect_statuses() accepts.
+  // Selects which replies interview() accepts.
   enum class Witnesses : std::uint8_t {
     kCounted,  // As for votes, ignore a reply from an outdated incarnation of a member.
     kAny,      // Also accept replies from members for which a higher incarnation is known.
@@ -133,10 +136,10 @@ class Proposer {
   // not answer.  Returns the replies received when `enough` returns true or at the deadline.  If
   // the member list changes, discards the replies, calls `enough` with an empty list, and asks all
   // members again.  Call only from a fiber.
-  std::vector<PeerStatus> collect_statuses(const RecoverRequest& request,
-                                           Instant deadline,
-                                           const Until& enough,
-                                           Witnesses witnesses = Witnesses::kCounted);
+  std::vector<PeerStatus> interview(const RecoverRequest& request,
+                                    Instant deadline,
+                                    const Until& enough,
+                                    Witnesses witnesses = Witnesses::kCounted);
 
   // recover_bounds() asks the members for the range of their logs, and combines the replies of at
   // least a quorum of VOTING members, which may include this one.  It returns nullopt if no such
@@ -168,11 +171,11 @@ class Proposer {
   PromiseOutcome promise(const PromiseRequest& request,
                          Instant deadline,
                          const Suffice& suffice = nullptr);
-  void collect_statuses_once(const RecoverRequest& request,
-                             Instant deadline,
-                             const Until& enough,
-                             Witnesses witnesses,
-                             std::vector<PeerStatus>& heard);
+  void interview_once(const RecoverRequest& request,
+                      Instant deadline,
+                      const Until& enough,
+                      Witnesses witnesses,
+                      std::vector<PeerStatus>& heard);
   bool fill_once(Position position, const RetryLimit& patience);
   bool is_void(Position position, const Action& vote) const;
   void learn_everywhere(Action action);

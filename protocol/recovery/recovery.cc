@@ -149,12 +149,12 @@ void Recovery::announce() {
     hash.add(pause);
   });
   while (!announced_ && !outnumbered() && !is_over()) {
-    announced_ = confirmed(
-        proposer_.collect_statuses({.registering = mine, .about_to_vote = true},
-                                   w_.scheduler.now() + w_.options.recovery_deadline,
-                                   [&](const PeerStatuses& so_far) {
-                                     return outnumbered() || is_over() || confirmed(so_far);
-                                   }));
+    announced_ =
+        confirmed(proposer_.interview({.registering = mine, .about_to_vote = true},
+                                      w_.scheduler.now() + w_.options.recovery_deadline,
+                                      [&](const PeerStatuses& so_far) {
+                                        return outnumbered() || is_over() || confirmed(so_far);
+                                      }));
     if (announced_ || outnumbered() || is_over()) return;
     const Duration drawn = w_.ports.random.between(RandomStream::kRecovery, pause, pause * 2);
     const NotedWait wait(w_.scheduler, "to announce again");
@@ -189,7 +189,7 @@ Recovery::Current Recovery::ask_whether_current() {
     return count_others(heard, doubts) >= to_doubt ? Current::kNo : Current::kUnknown;
   };
   const StackNote note(w_.scheduler, "whether current", [&](StateHash& hash) { hash.add(mine); });
-  return verdict(proposer_.collect_statuses(
+  return verdict(proposer_.interview(
       {},
       w_.scheduler.now() + w_.options.recovery_deadline,
       [&](const PeerStatuses& so_far) { return is_over() || verdict(so_far) != Current::kUnknown; },
@@ -232,11 +232,10 @@ bool Recovery::register_twice(Incarnation number) {
       return members().quorum().reached(count_others(heard, which) + 1);
     };
     const auto until = [&](const PeerStatuses& heard) { return is_over() || enough(heard); };
-    PeerStatuses heard =
-        proposer_.collect_statuses(request,
-                                   w_.scheduler.now() + w_.options.recovery_deadline,
-                                   until,
-                                   Proposer::Witnesses::kAny);
+    PeerStatuses heard = proposer_.interview(request,
+                                             w_.scheduler.now() + w_.options.recovery_deadline,
+                                             until,
+                                             Proposer::Witnesses::kAny);
     return !is_over() && enough(heard) ? std::optional(std::move(heard)) : std::nullopt;
   };
   first = round([this](const PeerStatus& t) { return votes(t); });
@@ -486,8 +485,8 @@ Recovery::PeerStatuses Recovery::ask(const RecoverRequest& request) {
     return is_over() || heard.size() == all || count(heard, Status::kVoting) >= voters;
   };
   const StackNote asking(w_.scheduler, "ask", [&](StateHash& hash) { hash.add(voters); });
-  PeerStatuses heard = proposer_.collect_statuses(
-      request, w_.scheduler.now() + w_.options.recovery_deadline, enough);
+  PeerStatuses heard =
+      proposer_.interview(request, w_.scheduler.now() + w_.options.recovery_deadline, enough);
   note(heard);
   return heard;
 }

@@ -180,7 +180,7 @@ MachineOptions Member::machine_options(ClockRate clock_rate) {
   options.network.tls = security_.members;
   options.network.kind_of = frame_kind;
   options.network.version_of = version_of_kind;
-  options.network.pending_max = connection_limits_for(descriptor_limit()).strangers;
+  options.network.strangers_max = connection_limits_for(descriptor_limit()).strangers;
   options.trace_events = kLastEvents;
   options.watch_jobs = [this](Lane lane, Duration waited, Duration ran) {
     if (callbacks_.watch_jobs) callbacks_.watch_jobs(lane, waited, ran);

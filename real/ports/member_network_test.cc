@@ -471,7 +471,7 @@ TEST_F(MemberNetworkTest, WhoSaysNothingIsSentAway) {
 
 TEST_F(MemberNetworkTest, SilentStrangersAreBoundedAndGiveWay) {
   NetworkOptions options = network_options(NodeId{1}, members_);
-  options.pending_max = 4;
+  options.strangers_max = 4;
   options.hello_deadline = Duration::seconds(60);
   const auto one = open(std::move(options));
   std::vector<ConnectionPtr> silent;

@@ -218,7 +218,7 @@ class Daemon {
     options.limits.frame_bytes_max = config_.client_frame_bytes_max();
     const ConnectionLimits connection_limits = connection_limits_for(descriptor_limit());
     options.connections_max = connection_limits.clients;
-    options.pending_max = connection_limits.strangers;
+    options.strangers_max = connection_limits.strangers;
     options.tls = member_.security().clients;
     return options;
   }
@@ -241,8 +241,8 @@ class Daemon {
   }
 
   tl::expected<void, std::string> open_endpoint() {
-    if (!options_.open_endpoint) return {};
-    auto endpoint = options_.open_endpoint(
+    if (!options_.open_door) return {};
+    auto endpoint = options_.open_door(
         member_.loop(), journal_, config_, std::bind_front(&Server::handle, &server_));
     if (!endpoint) return tl::unexpected(endpoint.error());
     endpoint_ = std::move(*endpoint);

@@ -17,7 +17,7 @@ struct DaemonOptions {
   // valid, this function is called with the new configuration.
   std::function<void(const Config&)> reread = nullptr;
   // Opens an additional endpoint for clients, such as gRPC.  It may be null.
-  OpenEndpoint open_endpoint = nullptr;
+  OpenEndpoint open_door = nullptr;
   // The file to which the member writes its protocol events (Member::trace_to()), or "" for no such
   // file.
   std::string trace_file;

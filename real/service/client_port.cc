@@ -10,7 +10,7 @@ ClientPort::ClientPort(EventLoop& loop, Journal& journal, ClientPortOptions opti
                         {.hello = options.hello,
                          .limits = options.limits,
                          .hello_deadline = options.hello_deadline,
-                         .pending_max = options.pending_max,
+                         .pending_max = options.strangers_max,
                          .connections_max = options.connections_max,
                          .requests_max = options.requests_max},
                         std::move(handle)),

@@ -22,7 +22,7 @@ struct ClientPortOptions {
   // If set, clients connect with TLS.
   TlsPtr tls;
   Duration hello_deadline = ClientConnectionsOptions().hello_deadline;
-  std::size_t pending_max = ClientConnectionsOptions().pending_max;
+  std::size_t strangers_max = ClientConnectionsOptions().pending_max;
   std::size_t connections_max = ClientConnectionsOptions().connections_max;
   std::size_t requests_max = ClientConnectionsOptions().requests_max;
 };

@@ -196,7 +196,7 @@ TEST_F(ClientPortTest, ConnectionsAreBounded) {
 }
 
 TEST_F(ClientPortTest, SilentStrangersGiveWayToClients) {
-  options_.pending_max = 3;
+  options_.strangers_max = 3;
   options_.connections_max = 4;
   options_.hello_deadline = Duration::seconds(60);
   open();

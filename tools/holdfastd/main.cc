@@ -72,7 +72,7 @@ int run(const holdfast::real::Config& config, holdfast::real::DaemonOptions opti
   // A file that may not grow (ulimit -f) is an error of the disk like others.
   ::signal(SIGXFSZ, SIG_IGN);
   holdfast::real::TextJournal journal(stderr, config.logging);
-  options.open_endpoint = holdfast::real::open_grpc_endpoint;
+  options.open_door = holdfast::real::open_grpc_endpoint;
   options.reread = [&](const auto& now) { journal.set_level(now.logging.lowest); };
   return exit_with(holdfast::real::run_daemon(config, journal, options));
 }

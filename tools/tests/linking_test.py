@@ -79,6 +79,49 @@ int main() {
 }
 """
 
+# The names of release 0.1.0 for things that have another name in our sources,
+# and fields, which cannot have an alias.
+OLD_NAMES = r"""
+#include <type_traits>
+#include "protocol/coordinator.h"
+#include "protocol/fiber/sanitizer.h"
+#include "protocol/proposer.h"
+#include "protocol/requests.h"
+#include "real/ports/connection.h"
+#include "real/ports/farewells.h"
+#include "real/ports/journal.h"
+#include "real/ports/member_network.h"
+#include "real/ports/refusal_log.h"
+#include "real/ports/trace_file.h"
+#include "real/server/answers.h"
+#include "real/server/client_door.h"
+#include "real/server/client_port.h"
+#include "real/server/daemon.h"
+#include "real/server/descriptors.h"
+#include "real/server/gathering.h"
+#include "real/server/metrics.h"
+#include "real/server/preflight.h"
+#include "protocol/listener.h"
+using namespace holdfast;
+template <typename... Types> struct Exist {};
+Exist<Speaker, Proposer::Testimony, real::Answers::World, real::Asked,
+      real::ClientDoor, real::Crowd, real::Farewells, real::LifeEnd,
+      real::MetricsMoment, real::OncePerMinute::Owed, real::OpenDoor> types;
+Exist<decltype(&Coordinator::spoke), decltype(&Proposer::interview),
+      decltype(&real::crowd_for), decltype(&real::look_before_start),
+      decltype(&real::Gathering::patience), decltype(&real::Listener::open),
+      decltype(&real::OncePerMinute::owes),
+      decltype(&real::OncePerMinute::take_owed),
+      decltype(&real::RefusalLog::note_deaf)> functions;
+Exist<decltype(internal::kAddressSanitizer),
+      decltype(real::ClientPortOptions::strangers_max),
+      decltype(real::DaemonOptions::open_door),
+      decltype(real::Gathering::kPatienceEach),
+      decltype(real::Gathering::kPatienceMax),
+      decltype(real::NetworkOptions::strangers_max)> values;
+static_assert(!std::is_same_v<Listener, real::Listener>);
+"""
+
 INSTALLED = """
 cmake_minimum_required(VERSION 3.25)
 project(user LANGUAGES CXX)
@@ -192,7 +235,8 @@ def by_cmake(prefix: pathlib.Path, compiler: str,
 
 def by_pkg_config(prefix: pathlib.Path, compiler: str,
                   folder: pathlib.Path) -> None:
-    source = write(folder / "plain", {"client.cc": CLIENT, "mixed.cc": MIXED})
+    source = write(folder / "plain", {"client.cc": CLIENT, "mixed.cc": MIXED,
+                                      "old_names.cc": OLD_NAMES})
     path = str(prefix / "lib/pkgconfig")
 
     def flags(*arguments: str) -> list[str]:
@@ -205,7 +249,7 @@ def by_pkg_config(prefix: pathlib.Path, compiler: str,
     check(said == SAID, f"the answer of a client by pkg-config: {said}")
     # The folder that programs for release 0.1 name by hand.
     run(compiler, "-std=c++20", "-fsyntax-only", source / "mixed.cc",
-        "-I", prefix / "include/holdfast",
+        source / "old_names.cc", "-I", prefix / "include/holdfast",
         *flags("--cflags", "holdfast-member"))
 
 
