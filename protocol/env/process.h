@@ -30,9 +30,10 @@ struct Ports {
 // One process lifetime of a node, from boot to crash or shutdown.
 //
 // Every call below, and every completion callback of a disk job (disk.h), is one *step*.  A step
-// runs until all of the node's fibers wait.  The sends, disk jobs and alarm that it requested take
-// effect together when the call returns.  Steps never nest.  A crash happens between steps, and may
-// drop the last few sends or disk jobs that the preceding step requested.
+// runs until all of the node's fibers wait.  The sends, disk jobs and alarm that it requests may
+// take effect before the call returns (on Linux a disk job starts at once), but the node sees their
+// results only in later steps.  Steps never nest.  A crash happens between steps, and may drop the
+// last few sends or disk jobs that the preceding step requested.
 class Process {
  public:
   // Unwinds all fibers that are still waiting.

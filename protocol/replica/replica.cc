@@ -229,7 +229,8 @@ void Replica::answer_promise(const Asker& asker, PromiseStep step, const Promise
   const auto position = word(reply.position);
   const auto ballot = reply.ballot.value;
   if (reply.answer == Answer::kReject || reply.answer == Answer::kIgnored) {
-    // Says nothing that a crash could take back, so it need not wait for the disk.
+    // A refusal does not wait for the disk, although a REJECT may rest on a promise that is not
+    // synced yet and that a crash would undo.  That is safe: the asker only retries or steps down.
     ports_.tracer.record(EventKind::kRefused,
                          {static_cast<std::uint64_t>(reply.answer), position, ballot});
     send(asker, std::move(step.reply));

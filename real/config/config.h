@@ -1,6 +1,7 @@
 #pragma once
 
-// The configuration file of a member; clients can read it as well (docs/operate/deploy.md).
+// The configuration file of a member; clients can read it as well
+// (docs/reference/configuration.md).
 
 #include <optional>
 #include <string>

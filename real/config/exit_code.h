@@ -1,6 +1,6 @@
 #pragma once
 
-// The exit codes of the programs (docs/operate/deploy.md lists them).
+// The exit codes of the programs (docs/reference/exit-codes.md lists them).
 
 #include "protocol/model/replica_store.h"
 

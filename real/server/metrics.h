@@ -1,6 +1,6 @@
 #pragma once
 
-// A member's metrics for Prometheus.  docs/operate/deploy.md lists their names.
+// A member's metrics for Prometheus.  docs/reference/metrics.md lists their names.
 
 #include <cstdint>
 #include <map>
