@@ -427,8 +427,9 @@ std::string Metrics::text(const MetricsSnapshot& now) const {
   gauge("holdfast_lag",
         "Positions up to holdfast_end that this member has not learned yet",
         static_cast<double>(lag_of(status)));
-  gauge(
-      "holdfast_incarnation", "How often this member has lost its disk", status.incarnation.value);
+  gauge("holdfast_incarnation",
+        "Rises when this member recovers, and may also rise although its disk is fine",
+        status.incarnation.value);
   gauge("holdfast_coordinating",
         "1 while this member coordinates",
         status.role == MemberRole::kCoordinator ? 1 : 0);
