@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -98,11 +99,24 @@ std::string problem_of_clients(const std::vector<std::string>& clients) {
   return "";
 }
 
+// The name localhost may stand for either address.  Other loopback addresses, such as 127.0.0.2,
+// have ports of their own.
+bool is_localhost(const std::string& host) {
+  return host == "localhost" || host == "127.0.0.1" || host == "::1";
+}
+
+// Returns how many of `hosts` are the same host as `host`.
+unsigned times_named(std::span<const std::string> hosts, const std::string& host) {
+  return static_cast<unsigned>(std::ranges::count_if(hosts, [&](const std::string& other) {
+    return other == host || (is_localhost(other) && is_localhost(host));
+  }));
+}
+
 // Each kind of port takes as many consecutive ports as the fullest host has members.
 std::string problem_of_ports(const NewClusterArguments& arguments) {
   unsigned count = 1;
   for (const std::string& host : arguments.hosts)
-    count = std::max(count, static_cast<unsigned>(std::ranges::count(arguments.hosts, host)));
+    count = std::max(count, times_named(arguments.hosts, host));
   std::vector<std::pair<std::string, unsigned>> kinds{
       {"--port", arguments.port},
       {"--client-port", arguments.first_client_port()},
@@ -175,7 +189,7 @@ class Layout {
 
   // Of the member's files, and of its unit; members on one host need different ones.
   std::string stem_of(std::size_t i) const {
-    const bool shares = std::ranges::count(arguments_.hosts, arguments_.hosts[i]) > 1;
+    const bool shares = times_named(arguments_.hosts, arguments_.hosts[i]) > 1;
     return shares ? fmt::format("{}-{}", name_, i + 1) : name_;
   }
 
@@ -184,8 +198,7 @@ class Layout {
   MemberAddresses addresses_of(std::size_t i) const {
     const auto& hosts = arguments_.hosts;
     const std::string& host = hosts[i];
-    const auto earlier =
-        std::count(hosts.begin(), hosts.begin() + static_cast<std::ptrdiff_t>(i), host);
+    const unsigned earlier = times_named({hosts.data(), i}, host);
     const auto at = [&](const std::string& where, unsigned first) {
       return real::Address{where, static_cast<std::uint16_t>(first + earlier)}.text();
     };

@@ -223,6 +223,14 @@ def chosen_ports(folder):
     for file in ("member2/holdfast.toml", "client/holdfast-client.toml"):
         written = re.findall(r'address = "(.*)"', (folder / "new" / file).read_text())
         check(written == sum(expected, []), f"{file} has the addresses: {written}")
+    made = holdfast("new-cluster", "--output", folder / "local", "localhost", "127.0.0.1", "::1")
+    expected = [
+        ["localhost:7001", "localhost:7101", "127.0.0.1:7201", "off"],
+        ["127.0.0.1:7002", "127.0.0.1:7102", "127.0.0.1:7202", "off"],
+        ["[::1]:7003", "[::1]:7103", "[::1]:7203", "off"],
+    ]
+    rows = [row.split() for row in re.findall(r"^\d +(.*)", made.stdout, re.M)]
+    check(rows == expected, "the spellings of localhost are one host", result=made)
 
 
 def local_steps(folder):
