@@ -2,13 +2,15 @@
 holdfast_layer(sim_base PARSED tool
   HEADERS
     plan_file_writer.h choice.h event_text.h failure.h fresh.h input.h load.h play.h pool.h print.h record.h state.h
-    text.h trace.h trail.h
+    service_text.h text.h trace.h trail.h
   SOURCES
     plan_file_writer.cc choice.cc event_text.cc failure.cc fresh.cc input.cc load.cc play.cc pool.cc print.cc record.cc
-    state.cc text.cc trace.cc trail.cc
+    service_text.cc state.cc text.cc trace.cc trail.cc
   DEPS tool_common scenarios codec
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(sim_base_test SOURCES event_text_test.cc play_test.cc pool_test.cc print_test.cc record_test.cc DEPS sim_base)
+holdfast_test(sim_base_test
+  SOURCES event_text_test.cc play_test.cc pool_test.cc print_test.cc record_test.cc service_text_test.cc
+  DEPS sim_base)

@@ -16,6 +16,7 @@
 #include "sim/plan/text.h"
 
 #include "tools/holdfast-sim/base/print.h"
+#include "tools/holdfast-sim/base/service_text.h"
 
 namespace holdfast::tools {
 namespace {
@@ -447,10 +448,9 @@ std::string frame_text(Codec& codec, std::string_view frame) {
   const auto unreadable = [&](const CodecError& error) {
     return fmt::format("{} bytes: {}", frame.size(), error.text);
   };
+  if (const auto message = decode_service_message(frame)) return service_text(*message);
   if (const auto said = sim::Streams::payload_of(frame)) {
     if (said->empty()) return "upkeep of a connection";
-    // Between members, or else a hello or of a client.
-    if (!codec.decode(*said)) return fmt::format("{} bytes on a connection", said->size());
     frame = *said;
   }
   if (const auto said = sim::SimNonVoterNetwork::payload_of(frame)) {
@@ -485,6 +485,7 @@ Topic topic_of(EventKind kind, std::span<const std::uint64_t> words) {
 }
 
 Topic topic_of(Codec& codec, std::string_view frame) {
+  if (const auto message = decode_service_message(frame)) return {.positions = message->positions};
   const auto envelope = codec.decode(sim::Streams::payload_of(frame).value_or(frame));
   if (!envelope) return {};
   Topic subject =

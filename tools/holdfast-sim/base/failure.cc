@@ -49,4 +49,14 @@ std::optional<SourceLine> source_line_of(std::string_view check) {
   return SourceLine{.file = std::string(check.substr(0, colon)), .line = std::string(line)};
 }
 
+std::set<std::string> numbers_after(std::string_view prefix, const std::string& text) {
+  std::set<std::string> numbers;
+  for (std::size_t at = text.find(prefix); at != std::string::npos; at = text.find(prefix, at)) {
+    at += prefix.size();
+    const std::string number = text.substr(at, text.find_first_not_of("0123456789", at) - at);
+    if (!number.empty()) numbers.insert(number);
+  }
+  return numbers;
+}
+
 }  // namespace holdfast::tools

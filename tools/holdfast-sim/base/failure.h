@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -55,5 +56,9 @@ struct SourceLine {
 // Splits `check`, which has the form FILE:LINE, for tools that link to the source.  Returns nullopt
 // if `check` has another form.
 std::optional<SourceLine> source_line_of(std::string_view check);
+
+// Returns the numbers that follow `prefix` in `text`.  With the text of a violation and the prefix
+// "#", these are the events that it names.
+std::set<std::string> numbers_after(std::string_view prefix, const std::string& text);
 
 }  // namespace holdfast::tools

@@ -20,7 +20,7 @@ inline constexpr int kExitCrash = 10;
 inline constexpr int kExitLiveness = 11;
 inline constexpr int kExitSafety = 12;
 inline constexpr int kExitNotDeterministic = 13;
-// A sweep (a range of seeds divided among processes) has seeds that have not been run yet.
+// The command did not finish: seeds are missing or undecided, or a limit ended a search.
 inline constexpr int kExitUnfinished = 14;
 // No run failed, but a required coverage point (a marker on a rare path of the code) was never
 // reached, or a required kind of fault was never injected.

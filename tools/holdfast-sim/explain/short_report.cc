@@ -13,6 +13,7 @@
 
 #include "scenarios/log_subject.h"
 #include "scenarios/plan/shrink.h"
+#include "tools/holdfast-sim/base/failure.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explain/story.h"
 
@@ -21,8 +22,18 @@ namespace {
 
 // The timeline keeps this many lines even beside a long description of the violation.
 constexpr std::size_t kTimelineLinesMin = 8;
+// So many of the requests and answers that concern the failure are preferred even to faults.
+constexpr std::size_t kRequestLinesMin = 6;
 
-enum class Relevance : std::uint8_t { kNamed, kFault, kCallOrPosition, kSameNode, kOther };
+enum class Relevance : std::uint8_t {
+  kNamed,
+  kLatestRequest,
+  kFault,
+  kRequest,
+  kCallOrPosition,
+  kSameNode,
+  kOther,
+};
 
 struct TimelineLine {
   std::string text;
@@ -37,7 +48,8 @@ std::vector<TimelineLine> parse_timeline(const std::string& timeline) {
   std::vector<TimelineLine> lines;
   for (const std::string& text : split_lines(timeline)) {
     TimelineLine line{.text = text, .is_marked = text.starts_with('*'), .node = "", .event = ""};
-    std::istringstream columns(text.substr(line.is_marked ? 1 : 0));
+    std::istringstream columns(
+        text.substr(line.is_marked || text.starts_with(kRequestMark) ? 1 : 0));
     std::string time;
     columns >> time >> line.node >> std::ws;
     if (!time.ends_with('s') || time.find_first_not_of("0123456789.") != time.size() - 1) continue;
@@ -49,23 +61,14 @@ std::vector<TimelineLine> parse_timeline(const std::string& timeline) {
   return lines;
 }
 
-// Returns the numbers that follow `prefix` in `text`.
-std::set<std::string> numbers_after(std::string_view prefix, const std::string& text) {
-  std::set<std::string> numbers;
-  for (std::size_t at = text.find(prefix); at != std::string::npos; at = text.find(prefix, at)) {
-    at += prefix.size();
-    const std::string number = text.substr(at, text.find_first_not_of("0123456789", at) - at);
-    if (!number.empty()) numbers.insert(number);
-  }
-  return numbers;
-}
-
 class RelevanceRating {
  public:
-  explicit RelevanceRating(const ViolationRecord& violation)
+  // `wants_errors`: whether errors that do not concern the failure count as calls of clients.
+  RelevanceRating(const ViolationRecord& violation, bool wants_errors)
       : events_(numbers_after("#", violation.text)),
         positions_(numbers_after("position ", violation.text)),
-        node_(std::to_string(violation.node)) {
+        node_(std::to_string(violation.node)),
+        wants_errors_(wants_errors) {
     events_.insert(std::to_string(violation.event));
   }
 
@@ -75,12 +78,14 @@ class RelevanceRating {
     const bool goes_down =
         is("power lost") || is("killed") || is("stopped") || is("wiped") || is("crashed");
     if (goes_down) was_down_.insert(line.node);
+    if (line.text.starts_with(kRequestMark)) return Relevance::kRequest;
     if (line.is_marked || mentions(line, "#", events_)) return Relevance::kNamed;
     if (goes_down || is("fault begins") || is("disk job ")) return Relevance::kFault;
     if (is("restored ") && was_down_.contains(line.node)) return Relevance::kFault;
     const std::string name = line.event.substr(0, line.event.find(' '));
     const bool is_call = (name.ends_with("_called") || name.ends_with("_returned")) && !is("elect");
-    if (is_call || name == "elected" || mentions(line, "position ", positions_)) {
+    const bool is_error = wants_errors_ && (name == "error" || is("connection refused"));
+    if (is_call || is_error || name == "elected" || mentions(line, "position ", positions_)) {
       return Relevance::kCallOrPosition;
     }
     return line.node == node_ ? Relevance::kSameNode : Relevance::kOther;
@@ -97,6 +102,7 @@ class RelevanceRating {
   std::set<std::string> events_;
   std::set<std::string> positions_;
   std::string node_;
+  bool wants_errors_;
   std::set<std::string> was_down_;
 };
 
@@ -121,6 +127,10 @@ std::vector<std::size_t> lines_around_wipes(const std::vector<TimelineLine>& lin
   return found;
 }
 
+bool has_marked_requests(const std::string& timeline) {
+  return ("\n" + timeline).find(std::string{'\n', kRequestMark}) != std::string::npos;
+}
+
 std::size_t count_lines(const std::string& text) {
   return static_cast<std::size_t>(std::ranges::count(text, '\n'));
 }
@@ -133,9 +143,11 @@ std::string timeline_section(const std::string& timeline,
   const std::size_t used = std::min(count_lines(rest) + 1, kShortReportLines - kTimelineLinesMin);
   const std::string lines = shorten_timeline(timeline, violation, kShortReportLines - used);
   const bool is_whole = count_lines(lines) == count_lines(timeline);
-  return fmt::format("timeline (* marks the failure){}\n{}",
-                     is_whole ? "" : ", shortened; --verbose shows more",
-                     lines);
+  return fmt::format(
+      "timeline (* marks the failure{}){}\n{}",
+      has_marked_requests(lines) ? fmt::format(", {} its requests", kRequestMark) : "",
+      is_whole ? "" : ", shortened; --verbose shows more",
+      lines);
 }
 
 // Returns the record with only this violation, if it has any, and without its timeline.
@@ -186,13 +198,18 @@ std::string shorten_timeline(const std::string& timeline,
                              const ViolationRecord& violation,
                              std::size_t lines_max) {
   const std::vector<TimelineLine> lines = parse_timeline(timeline);
-  RelevanceRating rating(violation);
+  RelevanceRating rating(violation, !has_marked_requests(timeline));
   std::vector<Relevance> relevance;
   relevance.reserve(lines.size());
   for (const TimelineLine& line : lines)
     relevance.push_back(rating.rate(line));
   for (const std::size_t i : lines_around_wipes(lines))
     relevance[i] = std::min(relevance[i], Relevance::kFault);
+  for (std::size_t i = lines.size(), preferred = 0; i-- > 0 && preferred < kRequestLinesMin;) {
+    if (relevance[i] != Relevance::kRequest) continue;
+    relevance[i] = Relevance::kLatestRequest;
+    ++preferred;
+  }
   std::vector<std::size_t> kept(lines.size());
   std::iota(kept.rbegin(), kept.rend(), std::size_t{0});
   std::ranges::stable_sort(kept, {}, [&](std::size_t i) { return relevance[i]; });

@@ -16,10 +16,11 @@ namespace holdfast::tools {
 inline constexpr std::size_t kShortReportLines = 25;
 
 // Returns at most `lines_max` lines of `timeline`, in their order.  In order of preference these
-// are: the events that `violation` names, faults and crashes (with a wiped node's last promise and
-// its return as a voter), the calls of clients and the events at the position that `violation`
-// names, the events of its node, and all others.  Among equals, later lines are preferred.  If no
-// line has the mark '*', the named events get it.
+// are: the events that `violation` names, the latest requests and answers that concern it, faults
+// and crashes (with a wiped node's last promise and its return as a voter), its other requests and
+// answers, the calls of clients (and their errors, if no request concerns `violation`) and the
+// events at the position that it names, the events of its node, and all others.  Among equals,
+// later lines are preferred.  If no line has the mark '*', the named events get it.
 std::string shorten_timeline(const std::string& timeline,
                              const ViolationRecord& violation,
                              std::size_t lines_max);

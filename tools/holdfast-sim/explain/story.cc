@@ -5,19 +5,25 @@
 #include <cstdlib>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include <fmt/format.h>
 
+#include "protocol/env/hash.h"
+
 #include "protocol/model/messages.h"
 #include "protocol/model/text.h"
+
+#include "sim/network/streams.h"
 
 #include "scenarios/run.h"
 #include "tools/holdfast-sim/base/state.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/base/trace.h"
+#include "tools/holdfast-sim/explain/request_lines.h"
 
 namespace holdfast::tools {
 namespace {
@@ -25,6 +31,8 @@ namespace {
 // A longer story is for `replay --trace`.
 constexpr std::size_t kLinesMax = 200;
 constexpr std::size_t kLastLines = 100;
+// Before the last lines, at most so many requests and answers that concern the failure are kept.
+constexpr std::size_t kEarlierRequestLinesMax = 40;
 
 // In the columns of the trace.
 std::string line_of(Instant at,
@@ -88,6 +96,7 @@ class Story final : public sim::Observer, public sim::EventSink {
   void on_event(const sim::TraceEvent& event) override {
     if (over_) return;
     trace_.on_event(event);
+    requests_.on_event(event);
     lines_.push_back(text_.take());
     over_ = event.sequence >= until_;
     if (!over_) tell_own(event);
@@ -122,9 +131,13 @@ class Story final : public sim::Observer, public sim::EventSink {
   bool wants_frames() const override { return true; }
 
   void on_frame(const sim::FrameNote& note) override {
-    if (over_ || note.moment != sim::FrameMoment::kDelivered) return;
-    const auto envelope = codec_.decode(*note.frame);
-    if (!envelope) return;
+    if (over_) return;
+    if (requests_.on_frame(note, lines_.size())) lines_.emplace_back();
+    if (note.moment != sim::FrameMoment::kDelivered) return;
+    const auto payload = sim::Streams::payload_of(*note.frame);
+    const auto envelope = codec_.decode(payload.value_or(*note.frame));
+    // A connection drops the copies of a frame that it has received.
+    if (!envelope || (payload && !received_.insert(hash_bytes(*note.frame)).second)) return;
     const std::string who = fmt::format("{}>{}", note.from.value, note.to.value);
     if (const auto* promise = std::get_if<PromiseReply>(&envelope->body)) {
       if (promise->answer != Answer::kAccept) return;
@@ -152,7 +165,12 @@ class Story final : public sim::Observer, public sim::EventSink {
     ended_ = over_;
   }
 
-  std::vector<std::string> take() {
+  std::vector<std::string> take(const ViolationRecord& failure) {
+    for (const RequestLines::Line& line : requests_.select(failure)) {
+      const std::string who = fmt::format("{}>{}", line.from.value, line.to.value);
+      lines_[line.index] = line_of(line.at, who, line.what, line.text);
+      if (line.concerns_failure) lines_[line.index].front() = kRequestMark;
+    }
     std::erase(lines_, std::string());
     return std::move(lines_);
   }
@@ -265,6 +283,9 @@ class Story final : public sim::Observer, public sim::EventSink {
   TraceText text_;
   Trace trace_;
   Codec codec_;
+  RequestLines requests_;
+  // The hashes of the members' frames that have arrived on connections.
+  std::set<std::uint64_t> received_;
   scenarios::Cluster* cluster_ = nullptr;
   std::map<NodeId, Member> members_;
   // Empty ones are left out in the end.
@@ -300,12 +321,15 @@ std::string tell_story(const scenarios::RunPlan& plan,
   hooks.at_start = [&](scenarios::Cluster& cluster) { story.attach(&cluster); };
   hooks.at_end = [&](scenarios::Cluster&) { story.attach(nullptr); };
   scenarios::run(plan, stacks, hooks);
-  const std::vector<std::string> lines = story.take();
+  const std::vector<std::string> lines = story.take(failure);
   const std::size_t first = lines.size() <= kLinesMax ? 0 : lines.size() - kLastLines;
+  std::set<std::size_t> requests;
+  for (std::size_t i = first; i-- > 0 && requests.size() < kEarlierRequestLinesMax;)
+    if (lines[i].starts_with(kRequestMark)) requests.insert(i);
   std::string text;
   std::size_t left_out = 0;
   for (std::size_t i = 0; i < lines.size(); ++i) {
-    if (i < first && !is_named(lines[i], failure.text)) {
+    if (i < first && !requests.contains(i) && !is_named(lines[i], failure.text)) {
       ++left_out;
       continue;
     }

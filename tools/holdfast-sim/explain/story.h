@@ -11,6 +11,9 @@
 //                                it in order to read, to catch up or to recover
 //   own record, own end          like the two answers above, but from the asking member's own log,
 //                                so that no message is sent
+//   request, forwarded request,  in a run with clients, the messages that request_lines.h selects
+//   answer, error,
+//   connection refused
 //
 // Disk jobs are detected only by watching whether a disk is busy.  If two jobs overlap, the second
 // is therefore shown only if it outlasts the first.  It then appears to begin when the first ends.
@@ -25,9 +28,12 @@
 
 namespace holdfast::tools {
 
+// The first character of the lines of requests and answers that concern the failure.
+inline constexpr char kRequestMark = '+';
+
 // Runs `plan` (the settings, faults and operations of one run) up to its first violation, which
 // must be `failure`, and returns the timeline.  For a long run, the timeline has only the last
-// lines and the events that the failure refers to.
+// lines, and the events and requests that the failure refers to.
 std::string tell_story(const scenarios::RunPlan& plan,
                        const ViolationRecord& failure,
                        StackPool& stacks);

@@ -1,0 +1,104 @@
+#include "tools/holdfast-sim/explain/story.h"
+
+#include <optional>
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "protocol/model/text.h"
+
+#include "scenarios/run.h"
+#include "tools/holdfast-sim/base/choice.h"
+#include "tools/holdfast-sim/base/service_text.h"
+#include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/explain/short_report.h"
+
+namespace holdfast::tools {
+namespace {
+
+using testing::ContainsRegex;
+using testing::HasSubstr;
+using testing::Not;
+
+// Finds the first append that is forwarded, and the last event of the run.
+class ForwardedAppend final : public sim::Observer {
+ public:
+  void on_event(const sim::TraceEvent& event) override { last_event = event.sequence; }
+
+  void on_point(NodeId, Point) override {}
+
+  void on_life(const sim::LifeNote&) override {}
+
+  void on_fault(const sim::FaultNote&) override {}
+
+  void on_heal(Instant, sim::NodeSet) override {}
+
+  bool wants_frames() const override { return true; }
+
+  void on_frame(const sim::FrameNote& note) override {
+    const auto message = decode_service_message(*note.frame);
+    if (!digest && message && message->kind == ServiceMessage::Kind::kForwarded)
+      digest = message->digest;
+  }
+
+  std::optional<std::uint64_t> digest;
+  std::uint64_t last_event = 0;
+};
+
+// A long run with clients, and a violation at its end that names an early, forwarded append.
+class StoryOfTheService : public testing::Test {
+ protected:
+  void SetUp() override {
+    Choice choice;
+    choice.scenario = scenarios::find_scenario("clients");
+    choice.sim_time = Duration::seconds(2);
+    StackPool stacks;
+    for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+      scenarios::RunPlan plan = *plan_of(choice, seed);
+      plan.faults.clear();
+      ForwardedAppend found;
+      scenarios::RunHooks hooks;
+      hooks.watcher = &found;
+      scenarios::run(plan, stacks, hooks);
+      if (!found.digest || found.last_event < 500) continue;
+      violation = {.event = found.last_event,
+                   .text = fmt::format("append {:016x} is wrong", *found.digest)};
+      append = "append " + hash_text(*found.digest);
+      timeline = tell_story(plan, violation, stacks);
+      return;
+    }
+    FAIL() << "no seed forwards an append";
+  }
+
+  void expect_the_whole_way(const std::string& text) const {
+    const std::string marked = "\\+ +[0-9.]+s +[0-9]+>[0-9]+  ";
+    EXPECT_THAT(text, ContainsRegex(marked + "request +" + append + "[^\n]*may be forwarded"));
+    EXPECT_THAT(text, ContainsRegex(marked + "forwarded request +" + append));
+    EXPECT_THAT(text, ContainsRegex(marked + "answer +" + append + ": written at position"));
+  }
+
+  ViolationRecord violation;
+  std::string append;
+  std::string timeline;
+};
+
+TEST_F(StoryOfTheService, KeepsTheRequestsOfTheFailureInALongRun) {
+  EXPECT_THAT(timeline, HasSubstr("lines left out"));
+  EXPECT_LE(split_lines(timeline).size(), 200U);
+  expect_the_whole_way(timeline);
+  for (const std::string& line : split_lines(timeline)) {
+    if (!line.starts_with(kRequestMark)) continue;
+    EXPECT_THAT(line, HasSubstr(append));
+  }
+  EXPECT_THAT(timeline, Not(ContainsRegex("request +status")));
+}
+
+TEST_F(StoryOfTheService, KeepsThemInTheShortReport) {
+  const std::string text = shorten_timeline(timeline, violation, 8);
+  EXPECT_EQ(split_lines(text).size(), 8U);
+  expect_the_whole_way(text);
+}
+
+}  // namespace
+}  // namespace holdfast::tools
