@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "protocol/client/member_change.h"
+
 namespace holdfast::protocol_client {
 namespace {
 
@@ -36,12 +38,7 @@ std::string change_text(const ListOfMembers& list) {
   if (list.goal.empty())
     return list.waits_for.empty() ? ""
                                   : "A change of the members waits: " + obstacle_of(list) + ".";
-  std::string goal;
-  for (const ListedClient& member : list.goal) {
-    goal += goal.empty() ? "" : ", ";
-    goal += member.id == NodeId{} ? member.address : std::to_string(int{member.id.value});
-  }
-  return "The members are changing to " + goal +
+  return "The members are changing to " + names_of(list.goal) +
          (list.waits_for.empty() ? "" : ", but that waits: " + obstacle_of(list)) + ".";
 }
 

@@ -15,12 +15,10 @@
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
-#include "protocol/client/change_progress.h"
+#include "protocol/client/member_change.h"
 #include "protocol/link/terminal_text.h"
 
-#include "real/client/retry.h"
 #include "real/config/exit_code.h"
-#include "real/wire/monotonic.h"
 
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/status.h"
@@ -30,12 +28,12 @@ namespace {
 
 using nlohmann::ordered_json;
 using real::ChangeMembersRequest;
-using real::ChangeProgress;
 using real::Client;
 using real::ErrorKind;
 using real::ExitCode;
 using real::ListedClient;
 using real::ListOfMembers;
+using real::names_of;
 
 struct MemberArguments : CommonArguments {
   std::vector<std::string> add;
@@ -64,48 +62,10 @@ constexpr const char* kUpgradeFooter =
     "2 bad usage or configuration, 6 something blocks it, 7 no answer in time, 8 outcome unknown:\n"
     "repeat the command.";
 
-// How often a change that is under way is looked at.
-constexpr Duration kLook = Duration::milliseconds(200);
-// How long a member may take to say how it is.  Of a change it is asked again and again, so that
-// a command that is stopped soon has its last answer.
+// How long a member may take to say how it is.
 constexpr Duration kAnswer = Duration::seconds(3);
 
-std::string member_name(const ListedClient& member) {
-  return member.id == NodeId{} ? member.address : std::to_string(int{member.id.value});
-}
-
-std::string names_of(const std::vector<ListedClient>& members) {
-  std::string names;
-  for (const ListedClient& member : members)
-    names += (names.empty() ? "" : ", ") + member_name(member);
-  return names;
-}
-
 // --- changes
-
-// What a change waits for, on one line of a terminal, or on a line of its own when it changes.
-class Progress {
- public:
-  // False: nothing has happened for `patience`.
-  bool say(const std::string& text, Duration patience) {
-    const Instant now = real::monotonic_now();
-    if (text == last_) return now < since_ + patience;
-    last_ = text;
-    since_ = now;
-    if (text.empty()) return true;
-    std::fprintf(stderr, is_terminal_ ? "\r\033[K%s" : "%s\n", real::terminal_text(text).c_str());
-    return true;
-  }
-
-  void end() {
-    if (is_terminal_ && !last_.empty()) std::fputs("\r\033[K", stderr);
-  }
-
- private:
-  const bool is_terminal_ = ::isatty(STDERR_FILENO) != 0;
-  std::string last_ = "?";
-  Instant since_ = real::monotonic_now();
-};
 
 // Holds SIGINT and SIGTERM back while it lives: a request that has left may still begin a change,
 // so the command waits for the answer and reports it.  The signal then ends the process.
@@ -146,113 +106,31 @@ class Interruption {
   sigset_t before_{};
 };
 
-class Change {
- public:
-  Change(const Call& call, ChangeMembersRequest request)
-      : client_(call.client),
-        patience_(call.patience),
-        request_(std::move(request)) {}
-
-  int run() {
-    auto first = client_.members(patience_);
-    if (!first) return complain(first.error());
-    list_ = std::move(*first);
-    const Interruption interruption;
-    while (true) {
-      request_.version = list_.version;
-      auto answer = client_.change_members(request_, kAnswer);
-      if (answer) {
-        list_ = std::move(*answer);
-        return follow(interruption);
-      }
-      const real::Failed& failed = answer.error();
-      may_have_begun_ |= failed.kind == ErrorKind::kUnknown;
-      ask_again(failed.members);
-      const bool has_changed = list_.version != request_.version;
-      // By an earlier attempt, or by another operator.  To ask again could undo a cancellation.
-      const bool decides = request_.purpose == ChangeMembersRequest::Purpose::kChange;
-      if (has_changed && (progress() != ChangeProgress::kAbsent || (may_have_begun_ && decides))) {
-        return follow(interruption);
-      }
-      const bool may_pass = has_changed || failed.kind == ErrorKind::kNewcomerWaits ||
-                            real::is_temporary_error(failed.kind) ||
-                            failed.kind == ErrorKind::kUnknown;
-      if (!may_pass || !progress_.say(failed.text, patience_) || !pause(interruption)) {
-        return give_up(failed);
-      }
-    }
-  }
-
- private:
-  ChangeProgress progress() const { return real::progress_of(request_, list_); }
-
-  // False: the command is to end.
-  static bool pause(const Interruption& interruption) {
-    real::sleep_until(real::monotonic_now() + kLook);
-    return !interruption.has_come();
-  }
-
-  // `named`: the members as a refusal has them.  The first that answers may be cut off, and lag.
-  void ask_again(const std::vector<ListedClient>& named = {}) {
-    const auto take = [this](real::ClientResult<ListOfMembers> list) {
-      if (list && list->version >= list_.version) list_ = std::move(*list);
-    };
-    take(client_.members(kAnswer));
-    for (const auto& member : std::vector(client_.options().members)) {
-      if (!named.empty() && named != list_.members) take(client_.members(member.id, kAnswer));
-    }
-  }
-
-  // The change has begun, and goes on whether or not anybody looks.
-  int follow(const Interruption& interruption) {
-    while (progress() == ChangeProgress::kUnderWay) {
-      const std::string text = fmt::format("members {} become {}{}{}",
-                                           names_of(list_.members),
-                                           names_of(list_.goal),
-                                           list_.waits_for.empty() ? "" : ": ",
-                                           list_.waits_for);
-      if (!progress_.say(text, patience_) || !pause(interruption)) {
-        progress_.end();
-        return complain(text +
-                            "; the change goes on by itself: see `holdfast member list`, or stop "
-                            "it with `holdfast member cancel`",
-                        ExitCode::kUnknown);
-      }
-      ask_again();
-    }
-    progress_.end();
-    if (progress() == ChangeProgress::kAbsent) {
-      return complain(real::overruled(list_).text, ExitCode::kUnknown);
-    }
-    std::printf("members: %s\n", names_of(list_.members).c_str());
-    return static_cast<int>(ExitCode::kDone);
-  }
-
-  // A refusal says nothing about the attempts before it.
-  int give_up(real::Failed failed) {
-    progress_.end();
-    if (may_have_begun_) {
-      return complain(
-          "outcome unknown: the members may have changed, or may still change; see `holdfast "
-          "member list`; last error: " +
-              failed.text,
-          ExitCode::kUnknown);
-    }
-    if (failed.kind == ErrorKind::kNewcomerWaits) {
-      failed.text += "; nothing was changed";
-      if (request_.moved) failed.kind = ErrorKind::kChangeRefused;
-    }
-    return complain(failed);
-  }
-
-  Client client_;
-  Duration patience_;
-  ChangeMembersRequest request_;
-  Progress progress_;
-  // The newest that was seen.
-  ListOfMembers list_;
-  bool may_have_begun_ = false;
-};
+// What the change waits for is shown on one line of a terminal, or else on a line for each reason.
+int run_change(const Call& call, ChangeMembersRequest request) {
+  Client client(call.client);
+  auto seen = client.members(call.patience);
+  if (!seen) return complain(seen.error());
+  const Interruption interruption;
+  const bool is_terminal = ::isatty(STDERR_FILENO) != 0;
+  const auto report = [&](const std::string& text) {
+    if (text.empty()) return;
+    std::fprintf(stderr, is_terminal ? "\r\033[K%s" : "%s\n", real::terminal_text(text).c_str());
+  };
+  const auto list =
+      real::change_and_wait(client,
+                            std::move(request),
+                            std::move(*seen),
+                            {.timeout = call.patience, .report = report, .is_interrupted = [&] {
+                               return interruption.has_come();
+                             }});
+  if (is_terminal) std::fputs("\r\033[K", stderr);
+  if (!list && list.error().kind == ErrorKind::kUnknown)
+    return complain(list.error().text, ExitCode::kUnknown);
+  if (!list) return complain(list.error());
+  std::printf("members: %s\n", names_of(list->members).c_str());
+  return static_cast<int>(ExitCode::kDone);
+}
 
 std::optional<std::vector<NodeId>> ids_of(const std::vector<unsigned>& numbers) {
   std::vector<NodeId> ids;
@@ -270,13 +148,12 @@ int change(const MemberArguments& arguments, ChangeMembersRequest::Purpose purpo
   const auto call = prepare(arguments);
   auto remove = ids_of(arguments.remove);
   if (!call || !remove) return static_cast<int>(ExitCode::kUsage);
-  return Change(*call,
-                {.add = arguments.add,
-                 .remove = std::move(*remove),
-                 .purpose = purpose,
-                 .instead = arguments.instead,
-                 .two = arguments.two})
-      .run();
+  return run_change(*call,
+                    {.add = arguments.add,
+                     .remove = std::move(*remove),
+                     .purpose = purpose,
+                     .instead = arguments.instead,
+                     .two = arguments.two});
 }
 
 int replace(MemberArguments arguments) {
@@ -290,7 +167,7 @@ int move(const MemberArguments& arguments) {
   const auto id = ids_of({arguments.id});
   if (!call || !id) return static_cast<int>(ExitCode::kUsage);
   const ListedClient moved{id->front(), arguments.address, arguments.client_address};
-  return Change(*call, {.moved = moved}).run();
+  return run_change(*call, {.moved = moved});
 }
 
 // --- what there is
@@ -355,7 +232,7 @@ int show_list(const MemberArguments& arguments) {
     const auto status = known[real::place_of(client.options(), member.id)].id == member.id
                             ? client.status(member.id, std::min(call->patience, kAnswer))
                             : tl::unexpected(real::Failed{});
-    text += line(member_name(member),
+    text += line(names_of({member}),
                  member.address,
                  member.client_address,
                  status ? real::status_name(status->status) : "no answer",

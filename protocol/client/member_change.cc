@@ -1,0 +1,137 @@
+#include "protocol/client/member_change.h"
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "protocol/client/change_progress.h"
+
+namespace holdfast::protocol_client {
+namespace {
+
+class MemberChange {
+ public:
+  MemberChange(ClusterClient& client,
+               ChangeMembersRequest request,
+               ListOfMembers seen,
+               const ChangeControl& control)
+      : client_(client),
+        control_(control),
+        request_(std::move(request)),
+        list_(std::move(seen)) {}
+
+  ClientResult<ListOfMembers> run() {
+    while (true) {
+      request_.version = list_.version;
+      auto answer = client_.change_members(request_, control_.request_timeout);
+      if (answer) {
+        list_ = std::move(*answer);
+        return follow();
+      }
+      const Failed& failed = answer.error();
+      may_have_begun_ |= failed.kind == ErrorKind::kUnknown;
+      ask_again(failed.members);
+      const bool has_changed = list_.version != request_.version;
+      // By an earlier attempt, or by another operator.  To ask again could undo a cancellation.
+      const bool decides = request_.purpose == ChangeMembersRequest::Purpose::kChange;
+      if (has_changed && (progress() != ChangeProgress::kAbsent || (may_have_begun_ && decides)))
+        return follow();
+      const bool may_pass = has_changed || failed.kind == ErrorKind::kNewcomerWaits ||
+                            is_temporary_error(failed.kind) || failed.kind == ErrorKind::kUnknown;
+      if (!may_pass || !wait_for(failed.text)) return give_up(failed);
+    }
+  }
+
+ private:
+  static tl::unexpected<Failed> unknown(std::string text) {
+    return tl::unexpected(Failed{.kind = ErrorKind::kUnknown, .text = std::move(text)});
+  }
+
+  ChangeProgress progress() const { return progress_of(request_, list_); }
+
+  // Pauses once.  Returns false if the call must end.
+  bool wait_for(const std::string& what) {
+    const Instant now = client_.dialer().now();
+    if (std::exchange(waits_for_, what) != what) {
+      waits_since_ = now;
+      control_.report(what);
+    } else if (now >= waits_since_ + control_.timeout) {
+      return false;
+    }
+    client_.dialer().sleep_until(now + control_.poll_interval);
+    return !control_.is_interrupted();
+  }
+
+  // `named`: the members as a refusal has them.  The first that answers may be cut off, and lag.
+  void ask_again(const std::vector<ListedClient>& named = {}) {
+    const auto take = [this](ClientResult<ListOfMembers> list) {
+      if (list && list->version >= list_.version) list_ = std::move(*list);
+    };
+    take(client_.members(control_.request_timeout));
+    for (const auto& member : std::vector(client_.options().members)) {
+      if (!named.empty() && named != list_.members)
+        take(client_.members(member.id, control_.request_timeout));
+    }
+  }
+
+  // The change has begun, and goes on whether or not anybody looks.
+  ClientResult<ListOfMembers> follow() {
+    while (progress() == ChangeProgress::kUnderWay) {
+      const std::string text = "members " + names_of(list_.members) + " become " +
+                               names_of(list_.goal) + (list_.waits_for.empty() ? "" : ": ") +
+                               list_.waits_for;
+      if (!wait_for(text)) {
+        return unknown(text +
+                       "; the change goes on by itself: see `holdfast member list`, or stop it "
+                       "with `holdfast member cancel`");
+      }
+      ask_again();
+    }
+    if (progress() == ChangeProgress::kAbsent) return tl::unexpected(overruled(list_));
+    return list_;
+  }
+
+  // A refusal says nothing about the attempts before it.
+  tl::unexpected<Failed> give_up(Failed failed) const {
+    if (may_have_begun_) {
+      return unknown(
+          "outcome unknown: the members may have changed, or may still change; see `holdfast "
+          "member list`; last error: " +
+          failed.text);
+    }
+    if (failed.kind == ErrorKind::kNewcomerWaits) {
+      failed.text += "; nothing was changed";
+      if (request_.moved) failed.kind = ErrorKind::kChangeRefused;
+    }
+    return tl::unexpected(std::move(failed));
+  }
+
+  ClusterClient& client_;
+  const ChangeControl& control_;
+  ChangeMembersRequest request_;
+  // The newest list that was seen.
+  ListOfMembers list_;
+  bool may_have_begun_ = false;
+  std::optional<std::string> waits_for_;
+  Instant waits_since_;
+};
+
+}  // namespace
+
+ClientResult<ListOfMembers> change_and_wait(ClusterClient& client,
+                                            ChangeMembersRequest request,
+                                            ListOfMembers seen,
+                                            const ChangeControl& control) {
+  return MemberChange(client, std::move(request), std::move(seen), control).run();
+}
+
+std::string names_of(const std::vector<ListedClient>& members) {
+  std::string names;
+  for (const ListedClient& member : members) {
+    names += names.empty() ? "" : ", ";
+    names += member.id == NodeId{} ? member.address : std::to_string(int{member.id.value});
+  }
+  return names;
+}
+
+}  // namespace holdfast::protocol_client
