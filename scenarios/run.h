@@ -50,7 +50,7 @@ struct RunResult {
   // for.
   std::string note;
   // A timeline of the clients' calls and the faults, one per line.  Set only if the run tested a
-  // user's state machine and violated a property.
+  // user's state machine or protocol, and violated a property.
   std::string story;
 };
 

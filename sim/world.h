@@ -133,7 +133,7 @@ class World final : private DiskHost, private FaultHost {
   // Starts the phase in which the cluster must make progress.  From now on no fault begins or ends.
   // The nodes in `core`, which should form a quorum, are repaired: the links between them have no
   // faults or extra delays, the nodes boot or resume, their clocks stop drifting, and their disks
-  // work.  All other nodes and links keep their faults forever.
+  // work.  All other nodes and links keep their faults until a later call heals them.
   void heal(NodeSet core);
 
   // --- Inspecting the world.

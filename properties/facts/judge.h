@@ -86,8 +86,8 @@ class Judge {
 
   // These report what the simulator did to the nodes.  A crash ends the node's process.  A wipe
   // erases its disk between two boots.  A storage fault is any error, false result or corruption of
-  // its disk.  on_heal() starts the last phase of the run, in which only the nodes in `core` run,
-  // and no more faults occur.
+  // its disk.  on_heal() reports that the faults of the nodes in `core` have ended.  It may be
+  // called again with more nodes.
   virtual void on_boot(NodeId node);
   virtual void on_crash(NodeId node);
   virtual void on_wipe(NodeId node);

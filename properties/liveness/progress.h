@@ -3,7 +3,7 @@
 // A judge checks one property against the events of a simulated run.  This judge checks that the
 // cluster makes progress once faults have stopped.
 //
-// In the last phase of a run, a set of nodes called the healed quorum (`core` in the code) runs
+// In the second phase of a run, a set of nodes called the healed quorum (`core` in the code) runs
 // without faults.
 
 #include <cstdint>
@@ -55,7 +55,7 @@ struct Requirement {
 };
 
 // The scenario (the code that sets up and drives the run) calls require() for each goal that must
-// be reached in the last phase.  Only operations that begin after that call can reach the goal.
+// be reached in the second phase.  Only operations that begin after that call can reach the goal.
 //
 // This judge cannot detect slowness within the deadline, starvation of a client for which the
 // scenario required nothing, or problems with a healed quorum that no run selects.

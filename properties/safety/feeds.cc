@@ -89,8 +89,9 @@ void Feeds::on_crash(NodeId node) {
 }
 
 void Feeds::on_heal(std::span<const NodeId> core) {
+  look_at_circles();
   healed_ns_ = facts().time_ns();
-  // The others do nothing any more.
+  // Cycles through the other nodes may last, because their faults do.
   std::erase_if(listeners_, [&](const auto& entry) {
     return std::ranges::find(core, entry.first) == core.end();
   });

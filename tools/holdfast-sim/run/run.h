@@ -21,8 +21,7 @@ struct RunCommand {
   std::string first;
   // Optional.  The path of a file that lists known failures (quarantine.h).
   std::string quarantine;
-  // Says when one failure of each kind is shrunk (reduced to a minimal failing run): always, never,
-  // or only if the output is a terminal.
+  // If true, the first failure of each kind is shrunk (reduced to a minimal failing run).
   bool shrinks = true;
   // The total real time that may be spent on shrinking.
   Duration shrink_budget = Duration::seconds(5);
