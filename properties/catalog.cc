@@ -7,6 +7,7 @@
 #include "properties/clients/once_per_key.h"
 #include "properties/clients/real_time_order.h"
 #include "properties/clients/refusals.h"
+#include "properties/clients/settings.h"
 #include "properties/clients/times.h"
 #include "properties/clients/truthful.h"
 #include "properties/liveness/available.h"
@@ -64,6 +65,7 @@ constexpr auto kCatalog = std::to_array<CatalogEntry>({
     {&kTimes, make<Times>},
     {&kWatermark, make<WatermarkJudge>},
     {&kWholeLog, make<WholeLog>},
+    {&kSettings, make<SettingsJudge>},
 });
 
 }  // namespace

@@ -54,6 +54,9 @@ constexpr std::pair<std::string_view, std::string_view> kImpacts[] = {
     {"whole_log",
      "a reader at this machine can wait forever for acknowledged entries, or a rescue from its "
      "disk can lack them"},
+    {"settings",
+     "an operator can switch off a machine that is still needed, or lose entries that a limit or a "
+     "hold should keep"},
 };
 
 }  // namespace

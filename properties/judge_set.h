@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "properties/catalog.h"
+#include "properties/clients/settings.h"
 #include "properties/clients/times.h"
 #include "properties/clients/truthful.h"
 #include "properties/facts/event.h"
@@ -74,12 +75,14 @@ class JudgeSet {
   // Returns the judge to which the simulation reports that a resource limit was exceeded.
   Bounded* bounded() { return bounded_; }
 
-  // These three return the judges to which the simulation reports what its clients observe.
+  // These four return the judges to which the simulation reports what its clients observe.
   Available* available() { return available_; }
 
   Truthful* truthful() { return truthful_; }
 
   Times* times() { return times_; }
+
+  SettingsJudge* settings() { return settings_; }
 
   // Returns the judge that is shown the members' watermarks.
   WatermarkJudge* watermark() { return watermark_; }
@@ -113,6 +116,7 @@ class JudgeSet {
   Available* available_ = nullptr;
   Truthful* truthful_ = nullptr;
   Times* times_ = nullptr;
+  SettingsJudge* settings_ = nullptr;
   WatermarkJudge* watermark_ = nullptr;
   Conflict* conflict_ = nullptr;
   std::array<std::vector<Judge*>, kEventNumbers> by_kind_;

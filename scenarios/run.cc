@@ -238,7 +238,7 @@ class Run {
         sim::below(KeyedRandom(plan_.world.seed).at("leader").draw(), ids.size());
     const auto by = automatic ? std::nullopt : std::optional(ids[pick]);
     properties::Progress& progress = *cluster_.judge_set().progress();
-    // The log of a guest takes no entry of ours; its last calls append.
+    // The log of a state machine takes no entry of ours; its last calls append.
     appended_ = state_machines_ != nullptr;
     if (!appended_)
       progress.require({.goal = properties::Goal::kAppend, .by = by, .outside = automatic});

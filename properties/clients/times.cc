@@ -12,6 +12,11 @@ constexpr std::int64_t kNsPerMs = 1'000'000;
 
 }  // namespace
 
+void Times::stop_watching() {
+  watches_ = false;
+  called_ns_.clear();
+}
+
 void Times::asked_for_age(std::int64_t age_ns) {
   age_ns_ = std::min(age_ns, age_ns_.value_or(age_ns));
 }
@@ -68,6 +73,18 @@ void Times::read(NodeId member, const Reading& entry, std::int64_t now_ns) {
     object_that(std::prev(at)->second - entry.time_ns, "before that of an earlier position");
   if (std::next(at) != read_ns_.end() && std::next(at)->second < entry.time_ns)
     object_that(entry.time_ns - std::next(at)->second, "after that of a later position");
+}
+
+void Times::found(NodeId member, const Search& search) {
+  for (auto at = read_ns_.lower_bound(search.begin); at != read_ns_.end(); ++at) {
+    const bool is_skipped = at->first < search.position;
+    if (at->first >= search.end || is_skipped == (at->second < search.since_ns)) continue;
+    return violated(member,
+                    fmt::format("a search by time returns position {}, but position {} is {}",
+                                search.position.value,
+                                at->first.value,
+                                is_skipped ? "new enough" : "too old"));
+  }
 }
 
 }  // namespace holdfast::properties

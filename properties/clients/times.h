@@ -27,7 +27,7 @@ inline constexpr PropertyInfo kTimes{
 // retention limits nor timestamps, so the code that runs the simulation reports to this judge what
 // clients request and what they read.
 //
-// The judge does not apply to runs without simulated clients, or if at least half of the members
+// The judge does not apply to runs without simulated clients, or once at least half of the members
 // have wrong clocks.
 //
 // The leader takes an entry's timestamp from the clocks of several members.  If a fault keeps it
@@ -46,6 +46,9 @@ class Times : public Judge {
   // Activates the judge.
   void watch() { watches_ = true; }
 
+  // Deactivates the judge for the rest of the run.
+  void stop_watching();
+
   // From now on, timestamps may be too late by `ns` in addition to kErrorMaxNs.
   void allow_lateness(std::int64_t ns) { lateness_ns_ = ns; }
 
@@ -63,6 +66,17 @@ class Times : public Judge {
 
   // Reports that `member` is sending `entry` to a client at time `now_ns`.
   void read(NodeId member, const Reading& entry, std::int64_t now_ns);
+
+  // Reports that `member` has searched the positions [begin, end) for the first entry with the time
+  // `since_ns` or a later one, and names `position` as the result.
+  struct Search {
+    std::int64_t since_ns = 0;
+    Position begin;
+    Position end;
+    Position position;
+  };
+
+  void found(NodeId member, const Search& search);
 
   void on_event(const Event& e) override;
 

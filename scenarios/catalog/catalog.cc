@@ -363,7 +363,8 @@ constexpr std::array<Scenario, 45> kScenarios{{
      "disks fail, fill up and stall while LevelDB compacts constantly",
      draw_broken_disks},
     {"clients",
-     "members serve hundreds of short-lived clients, while disks fill up and name lookups hang",
+     "members and listeners serve hundreds of clients under faults, while an operator changes "
+     "members, addresses, limits, holds and roles",
      draw_clients},
     {"steady", "one coordinator appends to five replicas, without faults", draw_steady},
     {"duel", "two coordinators repeatedly depose each other", draw_duel},

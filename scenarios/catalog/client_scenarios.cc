@@ -1,6 +1,7 @@
 #include "scenarios/catalog/client_scenarios.h"
 
 #include <algorithm>
+#include <array>
 #include <string_view>
 
 #include "sim/plan/keyed_random.h"
@@ -13,11 +14,18 @@ namespace {
 
 using sim::KeyedRandom;
 
+// In half of the runs there are listeners, which the operator may turn into members.
+std::int64_t draw_newcomers(const KeyedRandom& key) {
+  const KeyedRandom one = key.at("newcomers");
+  return sim::chance(one.draw(0), 500'000) ? sim::uniform(one.draw(1), 1, 2) : 0;
+}
+
 sim::WorldOptions draw_world(std::uint64_t seed, sim::Profile profile, const KeyedRandom& key) {
   sim::WorldOptions world;
   world.seed = seed;
   world.profile = profile;
-  const std::int64_t members = sim::chance(key.at("five").draw(), 250'000) ? 5 : 3;
+  const std::int64_t members =
+      (sim::chance(key.at("five").draw(), 250'000) ? 5 : 3) + draw_newcomers(key);
   world.nodes = members + 1;
   world.quorum = world.nodes / 2 + 1;
   world.broken_disks_max = members;
@@ -66,6 +74,8 @@ ClusterOptions draw_cluster(const KeyedRandom& key) {
   o.entry_bytes_max = number("entry_bytes_max", 32, 1 << 10);
   if (sim::chance(key.at("preferred").draw(0), 200'000))
     o.preferred = sim::uniform(key.at("preferred").draw(1), 1, 3);
+  o.newcomers = draw_newcomers(key);
+  if (o.newcomers != 0) o.recovery_pause = ms(100);
   ClientSettings& clients = o.clients;
   clients.on = 1;
   clients.connections_max = number("connections_max", 16, 64);
@@ -81,7 +91,8 @@ ClusterOptions draw_cluster(const KeyedRandom& key) {
 void draw_clocks(RunPlan& plan, const KeyedRandom& key) {
   if (!sim::chance(key.draw(0), 500'000)) return;
   ClientSettings& clients = plan.cluster.clients;
-  clients.wrong_clocks = sim::uniform(key.draw(1), 1, members_in(plan.world, plan.cluster) / 2);
+  const std::int64_t founders = members_in(plan.world, plan.cluster) - plan.cluster.newcomers;
+  clients.wrong_clocks = sim::uniform(key.draw(1), 1, founders / 2);
   clients.clocks_ahead = sim::chance(key.draw(2), 300'000) ? 1 : 0;
   clients.clock_error = sim::log_uniform(key.draw(3), ms(200), Duration::seconds(3600));
   if (sim::chance(key.draw(4), 400'000))
@@ -116,19 +127,46 @@ struct Share {
   std::int64_t arg_max;
 };
 
-constexpr Share kShares[] = {{OperationKind::kCall, 70, 12, 100},
-                             {OperationKind::kCallAgain, 50, 8, 8},
-                             {OperationKind::kStream, 50, 6, 100},
-                             {OperationKind::kCallTruncate, 40, 6, 50},
-                             {OperationKind::kTail, 40, 3, 100},
-                             {OperationKind::kTailAt, 30, 4, 80},
-                             {OperationKind::kLeave, 30, 3, 100},
-                             {OperationKind::kStall, 25, 4, 200},
-                             {OperationKind::kHandOver, 40, 4, 1},
-                             {OperationKind::kBlockName, 15, 2, 8000},
-                             {OperationKind::kBlockLog, 30, 3, 8000},
-                             {OperationKind::kStop, 25, 3, 1},
-                             {OperationKind::kRetain, 30, 8, 50}};
+constexpr Share kShares[] = {
+    {OperationKind::kCall, 70, 12, 100},          {OperationKind::kCallAgain, 50, 8, 8},
+    {OperationKind::kStream, 50, 6, 100},         {OperationKind::kCallTruncate, 40, 6, 50},
+    {OperationKind::kTail, 40, 3, 100},           {OperationKind::kTailAt, 30, 4, 80},
+    {OperationKind::kLeave, 30, 3, 100},          {OperationKind::kStall, 25, 4, 200},
+    {OperationKind::kHandOver, 40, 4, 1},         {OperationKind::kBlockName, 15, 2, 8000},
+    {OperationKind::kBlockLog, 30, 3, 8000},      {OperationKind::kStop, 25, 3, 1},
+    {OperationKind::kRetain, 40, 8, 50},          {OperationKind::kHold, 40, 10, 50},
+    {OperationKind::kRelease, 30, 10, 1},         {OperationKind::kMemberMove, 25, 3, 1},
+    {OperationKind::kMemberMistype, 25, 3, 1000}, {OperationKind::kSteerListeners, 25, 4, 1},
+    {OperationKind::kRevoke, 25, 2, 1},           {OperationKind::kFind, 40, 8, 50}};
+
+// The newcomers join, others leave, and some of these changes are cancelled soon after their start.
+void add_member_commands(std::vector<Operation>& operations,
+                         const RunPlan& plan,
+                         const KeyedRandom& key) {
+  const std::int64_t members = members_in(plan.world, plan.cluster);
+  const std::int64_t founders = members - plan.cluster.newcomers;
+  for (std::int64_t i = sim::uniform(key.draw(), 1, 6); i > 0; --i) {
+    const KeyedRandom one = key.at(static_cast<std::uint64_t>(i));
+    constexpr std::array kKinds{
+        OperationKind::kMemberAdd, OperationKind::kMemberReplace, OperationKind::kMemberRemove};
+    const OperationKind kind = kKinds[sim::below(one.draw(0), kKinds.size())];
+    // A machine that was removed can come back after it has lost its disk.
+    const bool names_any =
+        kind == OperationKind::kMemberRemove || sim::chance(one.draw(1), 200'000);
+    const std::int64_t node = sim::uniform(one.draw(2), names_any ? 1 : founders + 1, members);
+    const std::int64_t arg_max = kind == OperationKind::kMemberReplace ? members : 2;
+    const Operation command{
+        .at = sim::uniform(one.draw(3), ms(1), plan.world.length - ms(1)),
+        .node = NodeId{static_cast<std::uint8_t>(node)},
+        .kind = kind,
+        .arg = static_cast<std::uint32_t>(sim::uniform(one.draw(4), 1, arg_max))};
+    operations.push_back(command);
+    const Duration later = command.at + sim::log_uniform(one.draw(5), ms(1), ms(500));
+    if (sim::chance(one.draw(6), 300'000) && later < plan.world.length)
+      operations.push_back(
+          {.at = later, .node = command.node, .kind = OperationKind::kMemberCancel});
+  }
+}
 
 KeyedRandom clients_key(std::uint64_t seed) {
   return KeyedRandom(seed).at("clients");
@@ -167,6 +205,7 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
          .kind = OperationKind::kTailAt,
          .arg = static_cast<std::uint32_t>(plan.cluster.clients.connections_max * 5 / 4)});
   }
+  if (plan.cluster.newcomers != 0) add_member_commands(operations, plan, key.at("members"));
   std::ranges::stable_sort(operations, {}, &Operation::at);
   return operations;
 }

@@ -113,11 +113,22 @@ void Application::perform(const Operation& operation) {
     case OperationKind::kBlockLog:
     case OperationKind::kStop:
     case OperationKind::kRetain:
+    case OperationKind::kMemberAdd:
+    case OperationKind::kMemberReplace:
+    case OperationKind::kMemberRemove:
+    case OperationKind::kMemberMove:
+    case OperationKind::kMemberMistype:
+    case OperationKind::kMemberCancel:
+    case OperationKind::kHold:
+    case OperationKind::kRelease:
+    case OperationKind::kSteerListeners:
+    case OperationKind::kRevoke:
+    case OperationKind::kFind:
     case OperationKind::kAsk:
     case OperationKind::kStrike:
     case OperationKind::kUpgrade:
     case OperationKind::kDowngrade:
-      // These are for clients, guests and operators.
+      // These are for clients, state machines and operators.
       return;
   }
   HOLDFAST_UNREACHABLE("operation kind");

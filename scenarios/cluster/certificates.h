@@ -12,19 +12,29 @@
 
 namespace holdfast::scenarios {
 
-enum class Certificate : std::uint8_t { kOperator, kMember, kReader, kWriter, kCleaner };
+// kContractor may append until the operator takes that role away.
+enum class Certificate : std::uint8_t {
+  kOperator,
+  kMember,
+  kReader,
+  kWriter,
+  kCleaner,
+  kContractor
+};
 
 inline protocol_link::Peer peer_of(Certificate certificate) {
   return {.name = "client " + std::to_string(static_cast<int>(certificate)),
           .is_member = certificate == Certificate::kMember};
 }
 
-inline protocol_client::Roles roles_of_certificates() {
+inline protocol_client::Roles roles_of_certificates(bool is_contractor_revoked) {
   protocol_client::Roles roles;
   roles.grant(protocol_client::Role::kAdminister, peer_of(Certificate::kOperator).name);
   roles.grant(protocol_client::Role::kRead, peer_of(Certificate::kReader).name);
   roles.grant(protocol_client::Role::kAppend, peer_of(Certificate::kWriter).name);
   roles.grant(protocol_client::Role::kTruncate, peer_of(Certificate::kCleaner).name);
+  if (!is_contractor_revoked)
+    roles.grant(protocol_client::Role::kAppend, peer_of(Certificate::kContractor).name);
   return roles;
 }
 

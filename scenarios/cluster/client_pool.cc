@@ -61,7 +61,18 @@ ClientPool::ClientPool(const Ports& ports,
       loop_(ports.clock),
       streams_(ports.network, loop_, host_.self, host_.life),
       scheduler_(loop_, &stacks),
-      machine_{scheduler_, streams_, ports.random} {
+      machine_{scheduler_, streams_, ports.random},
+      operator_({.tracer = ports.tracer,
+                 .random = ports.random,
+                 .notebook = notebook,
+                 .judge = host_.settings,
+                 .machines = host_.members,
+                 .timeout = options.clients.bound / kCallParts,
+                 .connect =
+                     [this](NodeId first) {
+                       return std::make_unique<Client>(*this, first, Certificate::kOperator);
+                     },
+                 .is_closed = [this] { return is_closed_; }}) {
   scheduler_.use_small_stacks();
 }
 
@@ -114,13 +125,17 @@ void ClientPool::perform(const Operation& operation) {
     spawn(arg, [=, this] {
       const bool forward = forwards();
       append(node, new_entry(), forward);
-      if (ports_.random.below(RandomStream::kWorkload, kUnentitledParts) == 0)
-        append_without_role(node);
+      if (ports_.random.below(RandomStream::kWorkload, kUnentitledParts) != 0) return;
+      Client reader = writer(node, forwards(), Certificate::kReader);
+      append_without_role(reader);
     });
   if (kind == K::kCallAgain) spawn(1, [=, this] { append_again(node, arg); });
   if (kind == K::kStream) spawn(1, [=, this] { stream(node, arg); });
   if (kind == K::kCallTruncate) spawn(1, [=, this] { truncate(node, arg); });
-  if (kind == K::kRetain) spawn(1, [=, this] { retain(node, arg); });
+  if (kind == K::kRetain) spawn(1, [=, this] { retain(arg); });
+  if (Operator::performs(kind)) spawn(1, [=, this] { operator_.perform(operation); });
+  if (kind == K::kRevoke) spawn(1, [=, this] { append_until_revoked(node); });
+  if (kind == K::kFind) spawn(1, [=, this] { find(node, arg); });
   if (kind == K::kTail) spawn(arg, [this] { tail(std::nullopt); });
   if (kind == K::kTailAt) spawn(arg, [=, this] { tail(node); });
   if (kind == K::kLeave) readers_gone_ = std::min(readers_gone_ + arg, readers_);
@@ -201,27 +216,40 @@ bool ClientPool::forwards() {
   return ports_.random.below(RandomStream::kWorkload, kForwardingParts) == 0;
 }
 
-bool ClientPool::append(NodeId first, const Notebook::Attempt& entry, bool forward) {
+ClientPool::Client ClientPool::writer(NodeId first, bool forward, Certificate certificate) {
   protocol_client::ClientOptions options = options_for(first);
   options.forward = forward;
-  Client client(*this, std::move(options), Certificate::kWriter);
+  return {*this, std::move(options), certificate};
+}
+
+bool ClientPool::append(NodeId first, const Notebook::Attempt& entry, bool forward) {
+  Client client = writer(first, forward, Certificate::kWriter);
+  return append_by(client, entry);
+}
+
+// Requires: `client` has made no call yet.
+bool ClientPool::append_by(Client& client, const Notebook::Attempt& entry) {
   const Append append = called(entry);
   const auto result = client.append(*entry.bytes, options_.clients.bound / kCallParts, entry.key);
   returned(append, result, client.connections());
   return result.has_value();
 }
 
+void ClientPool::append_until_revoked(NodeId first) {
+  Client client = writer(first, forwards(), Certificate::kContractor);
+  append_by(client, new_entry());
+  host_.revoke();
+  append_without_role(client);
+}
+
 // The judges are told that it has failed, whatever the answer, so they object if it is in the log.
-void ClientPool::append_without_role(NodeId first) {
-  protocol_client::ClientOptions options = options_for(first);
-  options.forward = forwards();
+void ClientPool::append_without_role(Client& client) {
   const Notebook::Attempt entry = new_entry();
   const std::uint64_t op = notebook_.ids().next();
   const std::uint64_t digest = Value::append(entry.bytes, entry.key).digest();
   ports_.tracer.record(EventKind::kAppendCalled,
                        {op, digest, entry.key.client, entry.key.sequence});
   ports_.tracer.record(EventKind::kAppendReturned, {op, word(Outcome::kFailed), 0});
-  Client client(*this, std::move(options), Certificate::kReader);
   maybe(client.append(*entry.bytes, options_.clients.bound / kCallParts, entry.key).has_value());
 }
 
@@ -232,11 +260,10 @@ void ClientPool::probe() {
     const NodeId first = any_member();
     const bool acknowledged = append(first, new_entry(), forward);
     std::vector<ClientResult<protocol_client::MemberStatus>> all;
-    for (int i = 0; i < host_.members; ++i) {
-      const NodeId id = sim::node_at(i);
+    for_each_node(host_.listed(), [&](NodeId id) {
       all.push_back(Client(*this, id, Certificate::kWriter)
                         .status(id, options_.clients.bound / kConnectParts));
-    }
+    });
     host_.probed(acknowledged, protocol_client::health_of(all).appends_work());
     scheduler_.sleep_for(options_.clients.bound / kConnectParts);
   }
@@ -310,20 +337,14 @@ void ClientPool::truncate(NodeId first, std::uint32_t keep) {
 
 // For the judges every truncation below the hold is a call that never returns, and so they object
 // to one that goes further.
-void ClientPool::retain(NodeId first, std::uint32_t keep) {
-  using Purpose = protocol_client::RetentionRequest::Purpose;
-  const Duration patience = options_.clients.bound / kCallParts;
-  Client client(*this, first, Certificate::kOperator);
-  if (!client.change_members(
-          {.purpose = protocol_client::ChangeMembersRequest::Purpose::kFinishUpgrade}, patience))
-    return;
+void ClientPool::retain(std::uint32_t keep) {
+  if (!operator_.finish_upgrade()) return;
   const Position from = first_of_last(keep);
   while (released_ < from) {
     released_ = released_.next();
     ports_.tracer.record(EventKind::kTruncateCalled, {notebook_.ids().next(), released_.value});
   }
-  if (!client.retention({.purpose = Purpose::kHold, .hold = {"crowd", from}}, patience)) return;
-  maybe(client.retention({.purpose = Purpose::kSet, .age_ms = 1000}, patience).has_value());
+  if (operator_.hold("writers", from)) operator_.set_limits();
 }
 
 // --- readers
@@ -345,6 +366,17 @@ void ClientPool::tail(std::optional<NodeId> at) {
       where = *chosen;
     }
     if (is_first) from = barrier(client, *where);
+    if (!at && from && number % 2 == 1) {
+      const auto followed = client.follow(*where, *from, poll * 2);
+      if (!followed) {
+        where.reset();
+      } else if (followed->kind == protocol_client::Followed::Kind::kTruncated) {
+        from = followed->begin;
+      } else {
+        record_page(from, {followed->entries, followed->next});
+      }
+      continue;
+    }
     // Those of one member poll, as `holdfast tail` does, and so keep their connections.
     const auto page =
         client.read(*where, {.from = from, .await = at ? std::nullopt : from}, poll * 2);
@@ -371,11 +403,11 @@ std::optional<Position> ClientPool::barrier(Client& client, const protocol_link:
 
 // `from` moves behind it.
 void ClientPool::record_page(std::optional<Position>& from, const protocol_client::Entries& page) {
-  if (page.entries.empty()) {
+  if (page.entries.empty() && !(from && page.next > from)) {
     if (page.next) from = page.next;
     return;
   }
-  const Position first = from.value_or(page.entries.front().position);
+  const Position first = from ? *from : page.entries.front().position;
   const Position last = page.next ? page.next->previous() : page.entries.back().position;
   from = last.next();
   if (first < host_.forgotten()) return;
@@ -387,6 +419,17 @@ void ClientPool::record_page(std::optional<Position>& from, const protocol_clien
         {op, entry.position.value, Value::append(entry.bytes, entry.key).digest()});
   }
   ports_.tracer.record(EventKind::kReadReturned, {op, word(Outcome::kOk), first.value, last.value});
+}
+
+// The judge `times` sees the entries and the result of the search as the member sends them.
+void ClientPool::find(NodeId at, std::uint32_t back) {
+  const Duration timeout = options_.clients.bound / kCallParts;
+  Client client(*this, at, Certificate::kReader);
+  const auto page = client.read(at, {.from = first_of_last(back), .to = {}}, timeout);
+  if (!page || page->entries.empty()) return;
+  const std::uint64_t pick = ports_.random.below(RandomStream::kWorkload, page->entries.size());
+  const std::uint64_t time_ms = page->entries[pick].time_ms;
+  if (time_ms != 0) maybe(client.find(client_address_of(at), time_ms, timeout).has_value());
 }
 
 // Every other read waits for an entry that never comes.

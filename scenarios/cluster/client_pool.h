@@ -19,6 +19,7 @@
 #include "sim/network/step_loop.h"
 
 #include "scenarios/cluster/application.h"
+#include "scenarios/cluster/operator.h"
 #include "scenarios/cluster/stream_dialer.h"
 #include "scenarios/plan/cluster_options.h"
 
@@ -36,6 +37,12 @@ class ClientPool final : public Process {
     // Returns the position below which the judges have discarded their record of the log.  Reads
     // below that position cannot be checked, so they are not recorded.
     std::function<Position()> forgotten;
+    // Returns the members of the latest member list.
+    std::function<sim::NodeSet()> listed;
+    // Takes the role of Certificate::kContractor away, on all machines.
+    std::function<void()> revoke;
+    // The judge of the operator's commands; null if it is not active.
+    properties::SettingsJudge* settings = nullptr;
   };
 
   // The references must outlive the pool.
@@ -84,15 +91,19 @@ class ClientPool final : public Process {
   void probe();
   bool forwards();
   bool append(NodeId first, const Notebook::Attempt& entry, bool forward);
-  void append_without_role(NodeId first);
+  Client writer(NodeId first, bool forward, Certificate certificate);
+  bool append_by(Client& client, const Notebook::Attempt& entry);
+  void append_without_role(Client& client);
+  void append_until_revoked(NodeId first);
   void append_again(NodeId first, std::uint32_t count);
   void stream(NodeId first, std::uint32_t count);
   Position first_of_last(std::uint32_t count) const;
   void truncate(NodeId first, std::uint32_t keep);
-  void retain(NodeId first, std::uint32_t keep);
+  void retain(std::uint32_t keep);
   void tail(std::optional<NodeId> at);
   std::optional<Position> barrier(Client& client, const protocol_link::Address& at);
   void record_page(std::optional<Position>& from, const protocol_client::Entries& page);
+  void find(NodeId at, std::uint32_t back);
   void stall(NodeId at, std::uint32_t count);
 
   Ports ports_;
@@ -103,6 +114,7 @@ class ClientPool final : public Process {
   sim::Streams streams_;
   Scheduler scheduler_;
   ClientMachine machine_;
+  Operator operator_;
   bool is_closed_ = false;
   // Readers are numbered in the order in which they start.  Those with a number below
   // `readers_gone_` must stop.

@@ -8,6 +8,7 @@
 #include "sim/network/sim_non_voter_network.h"
 #include "storage/durable_store.h"
 
+#include "scenarios/cluster/addresses.h"
 #include "scenarios/cluster/eager_disk.h"
 #include "scenarios/cluster/rollout.h"
 #include "scenarios/cluster/sim_server.h"
@@ -89,7 +90,7 @@ class Cluster::Member final : public Process {
                     cluster.options_.canary != 0 ? eager_disk_ : ports_.disk,
                     ports_.random,
                     ports_.tracer,
-                    &non_voter_network_},
+                    server_ports_ ? ports_.lines : &non_voter_network_},
               server_ports_ ? store_with_ballast(files, std::bind_front(&Member::make_store, this))
                             : make_store(files),
               {.ready = [this] { on_ready(); },
@@ -185,7 +186,7 @@ class Cluster::Member final : public Process {
       server_->end_step();
       if (const std::string excess = server_->excess(); !excess.empty()) object(excess);
     }
-    // Nobody knows how many fibers a guest needs.
+    // Nobody knows how many fibers a state machine needs.
     if (!host_) check_fibers();
     check_unwritten();
   }
@@ -291,6 +292,7 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
         .notebook = notebook_,
         .stacks = stacks_,
         .members = nodes_,
+        .membership = membership_,
         .node = [this](NodeId id) { return node(id); },
         .server = [this](NodeId id) { return machine(id).server; },
         .coordinators = [this] { return with_role(sim::Role::kCoordinator); }});
@@ -303,6 +305,11 @@ Cluster::~Cluster() = default;
 NodeOptions Cluster::options_of(NodeId id) {
   NodeOptions options = member_options(options_, nodes_, id);
   options.mesos_compat.disks_lost = machine(id).disks_lost;
+  if (options_.clients.on == 0) return options;
+  options.address = member_address_of(id).text();
+  options.client_address = client_address_of(id).text();
+  for (unsigned i = 0; i < options.contacts.size(); ++i)
+    options.contacts[i] = member_address_of(sim::node_at(i)).text();
   return options;
 }
 
@@ -554,7 +561,9 @@ void Cluster::on_event(const sim::TraceEvent& event) {
   const Node* const member = node(event.node);
   if (member != nullptr && member->watermark() && judge_set_.watermark() != nullptr)
     judge_set_.watermark()->compare(judged, *member->watermark());
-  // Guests judge their own stops.
+  if (clients_ && member != nullptr && event.kind == EventKind::kMembersChanged)
+    clients_->on_list(event.node, member->members().describe());
+  // State machines judge their own stops.
   if (event.kind == EventKind::kStopped && state_machines_ == nullptr &&
       judge_set_.verdict().clean() && world_->options().profile == sim::Profile::kDefault &&
       is_corrupt_without_cause(event, world_->disk(event.node).faults())) {

@@ -25,6 +25,10 @@ void tell_of_request(properties::Times& times, const protocol_client::Request& r
     times.asked_for_age(static_cast<std::int64_t>(*retention->age_ms) * kNsPerMs);
 }
 
+std::int64_t simulated_ns(std::uint64_t wall_ms) {
+  return (static_cast<std::int64_t>(wall_ms) - kWallAtZeroMs) * kNsPerMs;
+}
+
 void tell_of_answer(properties::Times& times,
                     NodeId member,
                     const protocol_client::Response& response,
@@ -33,8 +37,7 @@ void tell_of_answer(properties::Times& times,
   if (page == nullptr) return;
   for (const protocol_client::ReadEntry& entry : page->entries) {
     if (entry.time_ms == 0) continue;
-    const std::int64_t time_ms = static_cast<std::int64_t>(entry.time_ms) - kWallAtZeroMs;
-    times.read(member, {entry.position, entry.key, time_ms * kNsPerMs}, now.ns());
+    times.read(member, {entry.position, entry.key, simulated_ns(entry.time_ms)}, now.ns());
   }
 }
 
@@ -49,13 +52,14 @@ ClusterClients::ClusterClients(Host host)
                         host_.options.clients.bound,
                         Conditions::Host{.members = host_.members,
                                          .clients = machine(),
+                                         .membership = host_.membership,
                                          .node = host_.node,
                                          .finds_name_of = [this](NodeId id) {
                                            return client_pool_->finds_name_of(id);
                                          }});
   }
-  if (judge_set_.times() != nullptr && 2 * host_.options.clients.wrong_clocks < host_.members)
-    judge_set_.times()->watch();
+  if (judge_set_.times() != nullptr) judge_set_.times()->watch();
+  check_clocks_of(host_.membership.founders());
   world_.at(Instant(), [this] { watch(); });
 }
 
@@ -65,6 +69,26 @@ void ClusterClients::on_life(const sim::LifeNote& note) {
 
 void ClusterClients::on_fault(const sim::FaultNote& note) {
   if (conditions_) conditions_->on_fault(note);
+}
+
+void ClusterClients::on_list(NodeId node, const MemberList& list) {
+  if (judge_set_.settings() != nullptr) judge_set_.settings()->adopted(node, list);
+  check_clocks_of(host_.membership.lists_in_use().front().members);
+}
+
+// The promises about times need a majority of members with right clocks.
+void ClusterClients::check_clocks_of(sim::NodeSet members) {
+  const auto wrong = sim::NodeSet::first(static_cast<int>(host_.options.clients.wrong_clocks));
+  if (judge_set_.times() != nullptr && 2 * (members & wrong).size() >= members.size())
+    judge_set_.times()->stop_watching();
+}
+
+// As an operator who edits every file, and sends SIGHUP to every machine that is up.
+void ClusterClients::revoke() {
+  is_revoked_ = true;
+  for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
+    if (SimServer* const server = host_.server(id)) server->set_roles(roles_of_certificates(true));
+  });
 }
 
 bool ClusterClients::faults_have_ended() const {
@@ -124,7 +148,10 @@ std::unique_ptr<Process> ClusterClients::boot(const Ports& ports, std::uint64_t 
                        .life = boot,
                        .members = host_.members,
                        .probed = probed,
-                       .forgotten = [this] { return judge_set_.facts().chosen().forgotten(); }});
+                       .forgotten = [this] { return judge_set_.facts().chosen().forgotten(); },
+                       .listed = [this] { return host_.membership.lists_in_use().front().members; },
+                       .revoke = [this] { revoke(); },
+                       .settings = judge_set_.settings()});
   client_pool_ = client_pool.get();
   if (faults_have_ended()) client_pool->close();
   return client_pool;
@@ -145,15 +172,10 @@ std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
   const auto finds_name_of = [this](NodeId other) {
     return faults_have_ended() || !world_.up(machine()) || client_pool_->finds_name_of(other);
   };
-  const auto asked = [this](const protocol_client::Request& request) {
-    if (judge_set_.times() != nullptr) tell_of_request(*judge_set_.times(), request);
-  };
-  const auto answered = [this, id](const protocol_client::Response& response) {
-    if (judge_set_.times() == nullptr) return;
-    const sim::FaultTable& injected = world_.counters().injected;
-    if (std::ranges::any_of(injected, [](auto count) { return count != 0; })) excuse_late_times();
-    tell_of_answer(*judge_set_.times(), id, response, world_.now());
-  };
+  // The operator keeps the members in the configuration files up to date.
+  std::vector<NodeId> later_members;
+  for_each_node(host_.membership.lists_in_use().front().members - host_.membership.founders(),
+                [&](NodeId member) { later_members.push_back(member); });
   return std::make_unique<SimServer>(
       ports,
       node,
@@ -161,12 +183,33 @@ std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
       SimServer::Host{.life = boot,
                       .files = world_.disk(id).files(),
                       .free_bytes = free_bytes,
-                      .clients = machine(),
+                      .later_members = std::move(later_members),
+                      .roles = roles_of_certificates(is_revoked_),
                       .finds_name_of = finds_name_of,
                       .end_process = [this, id] { world_.end_process(id); },
                       .wall_ms = [this, id] { return wall_ms(id); },
-                      .asked = asked,
-                      .answered = answered});
+                      .asked = std::bind_front(&ClusterClients::observe, this, std::cref(node))});
+}
+
+SimServer::Host::Answered ClusterClients::observe(const Node& node,
+                                                  const protocol_client::Request& request) {
+  properties::Times* const times = judge_set_.times();
+  if (times == nullptr) return [](const protocol_client::Response&) {};
+  tell_of_request(*times, request);
+  if (const auto* const find = std::get_if<protocol_client::FindRequest>(&request.body)) {
+    const Position end = node.image().first_missing(Position{});
+    return [times, &node, end, since_ns = simulated_ns(find->since_ms)](const auto& response) {
+      const auto* const found = std::get_if<protocol_client::Found>(&response.body);
+      if (found == nullptr) return;
+      times->found(node.options().self,
+                   {since_ns, node.image().begin().position, end, found->position});
+    };
+  }
+  return [this, times, id = node.options().self](const protocol_client::Response& response) {
+    const sim::FaultTable& injected = world_.counters().injected;
+    if (std::ranges::any_of(injected, [](auto count) { return count != 0; })) excuse_late_times();
+    tell_of_answer(*times, id, response, world_.now());
+  };
 }
 
 void ClusterClients::perform(const Operation& operation) {

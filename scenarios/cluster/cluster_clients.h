@@ -10,6 +10,7 @@
 #include <optional>
 #include <vector>
 
+#include "protocol/client/messages.h"
 #include "protocol/fiber/stack_pool.h"
 #include "protocol/node.h"
 
@@ -18,6 +19,7 @@
 #include "properties/judge_set.h"
 #include "scenarios/cluster/application.h"
 #include "scenarios/cluster/conditions.h"
+#include "scenarios/cluster/membership_tracker.h"
 #include "scenarios/plan/cluster_options.h"
 #include "scenarios/plan/operations.h"
 
@@ -36,8 +38,10 @@ class ClusterClients {
     properties::JudgeSet& judge_set;
     Notebook& notebook;
     StackPool& stacks;
-    // The number of machines that are members.  The clients run on the next machine.
+    // The number of machines that are members or may become members.  The clients run on the next
+    // machine.
     int members = 0;
+    const MembershipTracker& membership;
     // These two return the node and the server of a member, or null while that member is down.
     std::function<const Node*(NodeId)> node;
     std::function<SimServer*(NodeId)> server;
@@ -70,17 +74,26 @@ class ClusterClients {
   void on_life(const sim::LifeNote& note);
   void on_fault(const sim::FaultNote& note);
 
+  // The cluster calls this when the machine `node` has adopted `list`.
+  void on_list(NodeId node, const MemberList& list);
+
  private:
   bool faults_have_ended() const;
   std::uint64_t wall_ms(NodeId id) const;
   void excuse_late_times();
+  void check_clocks_of(sim::NodeSet members);
+  void revoke();
   void watch();
+  std::function<void(const protocol_client::Response&)> observe(
+      const Node& node, const protocol_client::Request& request);
 
   const Host host_;
   sim::World& world_;
   properties::JudgeSet& judge_set_;
   // The process on the clients' machine.  The pointer is valid only while that machine is up.
   ClientPool* client_pool_ = nullptr;
+  // True once the role of Certificate::kContractor has been taken away.
+  bool is_revoked_ = false;
   // Decides when the cluster must be available.  Present only in runs whose faults stay within what
   // the protocol promises to survive (sim::Profile::kDefault), and only until the faults end.
   std::optional<Conditions> conditions_;

@@ -64,11 +64,15 @@ sim::NodeSet Conditions::healthy_members(const sim::World& world) const {
   return well;
 }
 
-// Of those, with links to each other.
+// Of those, with links to each other.  It must be a quorum of every member list that is in use.
 bool Conditions::has_quorum(const sim::World& world, const sim::NodeSet& well) const {
+  const auto lists = host_.membership.lists_in_use();
   for (std::uint64_t bits = 1; bits < std::uint64_t{1} << host_.members; ++bits) {
     const sim::NodeSet some(bits);
-    if (some.size() != host_.members / 2 + 1 || !(some - well).empty()) continue;
+    const auto is_quorum_of = [&](const MembershipTracker::List& list) {
+      return (some & list.members).size() >= list.quorum;
+    };
+    if (!(some - well).empty() || !std::ranges::all_of(lists, is_quorum_of)) continue;
     bool linked = true;
     for_each_node(some, [&](NodeId a) {
       for_each_node(some, [&](NodeId b) { linked = linked && (a == b || world.linked(a, b)); });

@@ -15,6 +15,7 @@
 #include "sim/world.h"
 
 #include "properties/judge_set.h"
+#include "scenarios/cluster/membership_tracker.h"
 
 namespace holdfast::scenarios {
 
@@ -23,6 +24,7 @@ class Conditions {
   struct Host {
     int members = 0;
     NodeId clients;
+    const MembershipTracker& membership;
     // Returns the node of a member, or null while that member is down.
     std::function<const Node*(NodeId)> node;
     // Returns true if the clients can resolve that member's name.  Requires: the clients' machine

@@ -33,20 +33,15 @@ class HangingCall final : public protocol_link::Connection {
 
 }  // namespace
 
-protocol_link::Address member_address_of(NodeId machine) {
-  return {"node" + std::to_string(int{machine.value}), machine.value};
-}
-
-protocol_link::Dial member_dial(sim::Streams& streams,
-                                std::function<bool(NodeId)> finds_name_of,
-                                std::uint8_t port) {
-  return [&streams, port, finds_name_of = std::move(finds_name_of)](
+protocol_link::Dial member_dial(sim::Streams& streams, std::function<bool(NodeId)> finds_name_of) {
+  return [&streams, finds_name_of = std::move(finds_name_of)](
              const protocol_link::Address& to,
              const protocol_link::Connection::Limits& limits,
              protocol_link::Connection::Events events) -> protocol_link::ConnectionPtr {
-    const NodeId machine{static_cast<std::uint8_t>(to.port)};
+    const NodeId machine = machine_at(to);
     if (!finds_name_of(machine)) return std::make_shared<HangingCall>();
-    return streams.dial(machine, limits, std::move(events), port);
+    return streams.dial(
+        machine, limits, std::move(events), stream_port_of(to, Certificate::kMember));
   };
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// Addresses, dialing and options for the connections between simulated members
+// Dialing and options for the connections between simulated members
 // (protocol/link/mesh.h).
 
 #include <functional>
@@ -10,17 +10,13 @@
 
 #include "sim/network/streams.h"
 
-namespace holdfast::scenarios {
+#include "scenarios/cluster/addresses.h"
 
-// Returns the address of a simulated machine.  Its host equals Connection::remote_host() on
-// connections from that machine.
-protocol_link::Address member_address_of(NodeId machine);
+namespace holdfast::scenarios {
 
 // Returns a function that opens connections through `streams`, which must outlive the function.  If
 // `finds_name_of` returns false for the target at that moment, the attempt hangs forever.
-protocol_link::Dial member_dial(sim::Streams& streams,
-                                std::function<bool(NodeId)> finds_name_of,
-                                std::uint8_t port = 0);
+protocol_link::Dial member_dial(sim::Streams& streams, std::function<bool(NodeId)> finds_name_of);
 
 // Returns the options for the connections of a member with the options `node`: the first frame that
 // it sends on a connection (its hello), and the addresses of the members with which the log began.

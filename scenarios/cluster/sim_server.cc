@@ -17,8 +17,8 @@ namespace {
 constexpr std::int64_t kDiskSilenceParts = 6;
 // And a member has so long to welcome another one as its client.
 constexpr std::int64_t kWelcomeParts = 20;
-// What a member calls to be another one's client.
-constexpr std::uint8_t kClientPort = static_cast<std::uint8_t>(Certificate::kMember);
+// The sender of the frames with which a machine calls its own ports.
+constexpr NodeId kLoopback{255};
 // Callers that have not said hello yet, and requests of one connection.
 constexpr std::size_t kPendingMax = 32;
 constexpr std::size_t kRequestsEach = 16;
@@ -38,12 +38,11 @@ int allocate(Files& files, const std::string& path, std::uint64_t bytes) {
 std::vector<ListedMember> founders_of(const NodeOptions& options) {
   std::vector<ListedMember> all;
   for (const NodeId id : options.membership.founders().members) {
-    const std::string address = member_address_of(id).text();
     all.push_back({.id = id,
                    .first_life = {},
                    .directory = {},
-                   .address = address,
-                   .client_address = address});
+                   .address = member_address_of(id).text(),
+                   .client_address = client_address_of(id).text()});
   }
   return all;
 }
@@ -62,7 +61,19 @@ std::shared_ptr<ReplicaStore> store_with_ballast(
 }
 
 void SimServerPorts::send(NodeId to, Frame frame) {
-  if (members_ != nullptr) members_->send(to, std::move(frame));
+  if (mesh_ != nullptr) mesh_->send(to, std::move(frame));
+}
+
+void SimServerPorts::call(ConnectionId connection, const std::string& address) {
+  if (mesh_ != nullptr) mesh_->lines().call(connection, address);
+}
+
+void SimServerPorts::send(ConnectionId connection, Frame frame) {
+  if (mesh_ != nullptr) mesh_->lines().send(connection, std::move(frame));
+}
+
+void SimServerPorts::hang_up(ConnectionId connection) {
+  if (mesh_ != nullptr) mesh_->lines().hang_up(connection);
 }
 
 Duration SimServerPorts::commit_waits() const {
@@ -90,14 +101,14 @@ SimServer::SimServer(SimServerPorts& ports, Node& node, const ClientSettings& se
       node_(node),
       settings_(settings),
       host_(std::move(host)),
-      streams_(ports.network(), ports.loop(), node.options().self, host_.life),
-      mesh_({.loop = ports.loop(),
-             .random = ports.random(),
-             .journal = *this,
-             .dial = member_dial(streams_, host_.finds_name_of)},
+      streams_(*this, ports.loop(), node.options().self, host_.life),
+      loopback_(*this, ports.loop(), kLoopback, host_.life),
+      mesh_({.loop = ports.loop(), .random = ports.random(), .journal = *this, .dial = dial()},
             network_options(),
             {.deliver = [this](const Frame& frame) { node_.on_frame(frame); },
-             .disconnected = [this](NodeId member) { node_.on_disconnect(member); }}),
+             .disconnected = [this](NodeId member) { node_.on_disconnect(member); },
+             .lines = {.deliver = std::bind_front(&Node::on_line, &node_),
+                       .ended = std::bind_front(&Node::on_line_end, &node_)}}),
       ballast_(host_.files,
                std::bind_front(allocate, std::ref(host_.files)),
                "/ballast",
@@ -119,9 +130,27 @@ SimServer::~SimServer() {
   ports_.send_by(nullptr);
 }
 
+void SimServer::send(NodeId to, Frame frame) {
+  if (to != kLoopback && to != node_.options().self)
+    return ports_.network().send(to, std::move(frame));
+  sim::Streams& streams = to == kLoopback ? loopback_ : streams_;
+  ports_.loop().post([&streams, frame = std::move(frame)] { streams.hear(frame); });
+}
+
+protocol_link::Dial SimServer::dial() {
+  return [this](const protocol_link::Address& to,
+                const protocol_link::Connection::Limits& limits,
+                protocol_link::Connection::Events events) {
+    sim::Streams& streams = machine_at(to) == node_.options().self ? loopback_ : streams_;
+    return member_dial(streams, host_.finds_name_of)(to, limits, std::move(events));
+  };
+}
+
 // The times are to ClientSettings::bound as the defaults are to a client's deadline.
 protocol_link::NetworkOptions SimServer::network_options() const {
   protocol_link::NetworkOptions options = mesh_options(node_.options());
+  for (const NodeId id : host_.later_members)
+    options.members.push_back({id, member_address_of(id)});
   options.limits.queue_bytes_max = static_cast<std::size_t>(settings_.queue_bytes_max);
   options.reconnect_min = settings_.bound / 600;
   options.reconnect_max = settings_.bound / 15;
@@ -132,9 +161,9 @@ protocol_link::NetworkOptions SimServer::network_options() const {
 protocol_service::Server::Host SimServer::server_host() {
   using Reply = protocol_service::Server::Reply;
   const auto observe = [this](const protocol_client::Request& request, Reply reply) -> Reply {
-    host_.asked(request);
-    return [this, reply = std::move(reply)](protocol_client::Response response) {
-      host_.answered(response);
+    return [answered = host_.asked(request),
+            reply = std::move(reply)](protocol_client::Response response) {
+      answered(response);
       reply(std::move(response));
     };
   };
@@ -148,7 +177,7 @@ protocol_service::Server::Host SimServer::server_host() {
           .machine = {.step = [](const protocol_service::Dispatcher::Host::Body& body) { body(); },
                       .connected = [this] { return mesh_.versions(); },
                       .wall_ms = host_.wall_ms},
-          .dial = member_dial(streams_, host_.finds_name_of, kClientPort),
+          .dial = dial(),
           .free_bytes = host_.free_bytes,
           .commit_waits = [this] { return ports_.commit_waits(); },
           .set_short_of_space = [this](bool is_short) { node_.set_short_of_space(is_short); },
@@ -162,7 +191,7 @@ protocol_service::Server::Settings SimServer::server_settings() const {
                      .answers = {.page_bytes = 4 << 10, .page_positions = 64},
                      .awaiting_max = static_cast<std::size_t>(settings_.awaiting_max),
                      .founders = founders_of(node_.options())},
-          .roles = roles_of_certificates(),
+          .roles = host_.roles,
           .has_tls = true,
           .hello = connection_options_.hello,
           .connection_limits = connection_options_.limits,
@@ -170,7 +199,7 @@ protocol_service::Server::Settings SimServer::server_settings() const {
           .disk_reserve_bytes = static_cast<std::uint64_t>(settings_.reserve_bytes),
           .disk_silence = settings_.bound / kDiskSilenceParts,
           .retention_interval = settings_.bound / kDiskSilenceParts,
-          .configured_address_of = [](NodeId id) { return member_address_of(id).text(); }};
+          .configured_address_of = [](NodeId id) { return client_address_of(id).text(); }};
 }
 
 protocol_service::ClientConnectionsOptions SimServer::connection_options() const {
@@ -197,8 +226,7 @@ void SimServer::start() {
 
 void SimServer::accept(protocol_link::ConnectionPtr connection) {
   const std::uint8_t port = sim::Streams::port_of(*connection);
-  if (connection->remote_host() != member_address_of(host_.clients).host && port != kClientPort)
-    return mesh_.accept(std::move(connection));
+  if (port == kMembersStreamPort) return mesh_.accept(std::move(connection));
   sim::Streams::certify(*connection, peer_of(Certificate{port}));
   takes_clients_ ? client_connections_.accept(std::move(connection)) : connection->close();
 }

@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "protocol/link/journal.h"
 #include "protocol/link/lossy_lines.h"
@@ -33,11 +34,14 @@ std::shared_ptr<ReplicaStore> store_with_ballast(
 // The ports (interfaces to the clock, network, disk and tracer) for a node that has a server.  As
 // in production (real::Machine), they send the node's frames over the server's connections, and let
 // the server observe the node's commits (synced writes) and trace events.
-class SimServerPorts final : private Network, private Disk, private Tracer {
+class SimServerPorts final : private Network,
+                             private NonVoterNetwork,
+                             private Disk,
+                             private Tracer {
  public:
   explicit SimServerPorts(const Ports& world) : world_(world), loop_(world.clock) {}
 
-  Ports for_node() { return {loop_, *this, *this, world_.random, *this}; }
+  Ports for_node() { return {loop_, *this, *this, world_.random, *this, this}; }
 
   Network& network() { return world_.network; }
 
@@ -51,12 +55,15 @@ class SimServerPorts final : private Network, private Disk, private Tracer {
   // Sets a function that is called each time the node learns the chosen value of a log position.
   void tell_learned(std::function<void()> learned) { learned_ = std::move(learned); }
 
-  // From now on the node's frames are sent through `members`.  While that is null, they are
+  // From now on the node's frames are sent through `mesh`.  While that is null, they are
   // dropped.
-  void send_by(Network* members) { members_ = members; }
+  void send_by(protocol_link::Mesh* mesh) { mesh_ = mesh; }
 
  private:
   void send(NodeId to, Frame frame) override;
+  void call(ConnectionId connection, const std::string& address) override;
+  void send(ConnectionId connection, Frame frame) override;
+  void hang_up(ConnectionId connection) override;
   void submit(Lane lane, Job job, Done done) override;
   void record(EventKind kind,
               std::initializer_list<std::uint64_t> words,
@@ -66,30 +73,33 @@ class SimServerPorts final : private Network, private Disk, private Tracer {
 
   Ports world_;
   sim::StepLoop loop_;
-  Network* members_ = nullptr;
+  protocol_link::Mesh* mesh_ = nullptr;
   // The submission times of the unfinished commits, oldest first.
   std::deque<Instant> commits_;
   std::function<void()> learned_;
 };
 
-class SimServer final : private protocol_link::Journal, private protocol_link::LogOutput {
+class SimServer final : private protocol_link::Journal,
+                        private protocol_link::LogOutput,
+                        private Network {
  public:
   // What the server uses of the simulated world.
   struct Host {
     std::uint64_t life = 0;
     Files& files;
     std::function<std::uint64_t()> free_bytes;
-    // The machine on which all clients run.
-    NodeId clients;
+    // The members that the machine's configuration names besides the founders, and its roles.
+    std::vector<NodeId> later_members;
+    protocol_client::Roles roles;
     // Returns true if the simulated name server resolves that member's name now.
     std::function<bool(NodeId)> finds_name_of;
     std::function<void()> end_process;
     // Returns the machine's wall clock in Unix milliseconds.
     std::function<std::uint64_t()> wall_ms;
-    // These two show each client request and each response to the code that checks the log's
-    // properties.
-    std::function<void(const protocol_client::Request&)> asked;
-    std::function<void(const protocol_client::Response&)> answered;
+    // Shows a client's request to the code that checks the log's properties.  The result is called
+    // with the response.
+    using Answered = std::function<void(const protocol_client::Response&)>;
+    std::function<Answered(const protocol_client::Request&)> asked;
   };
 
   // The references must outlive the server.  The server's destructor ends the node's fibers.
@@ -117,6 +127,9 @@ class SimServer final : private protocol_link::Journal, private protocol_link::L
   void stop();
   void block_log(Duration time);
 
+  // Replaces the roles, as SIGHUP does in holdfastd.
+  void set_roles(protocol_client::Roles roles) { server_.set_roles(std::move(roles)); }
+
   // True if the member can serve clients, which is what /readyz reports in holdfastd.
   bool is_ready() const { return server_.is_ready(); }
 
@@ -133,6 +146,9 @@ class SimServer final : private protocol_link::Journal, private protocol_link::L
 
   void write(std::string_view) override { log_has_blocked_ |= !has_room(); }
 
+  // The world has no link from a machine to itself, so this function delivers such frames.
+  void send(NodeId to, Frame frame) override;
+  protocol_link::Dial dial();
   void accept(protocol_link::ConnectionPtr connection);
   protocol_link::NetworkOptions network_options() const;
   protocol_service::ClientConnectionsOptions connection_options() const;
@@ -149,6 +165,8 @@ class SimServer final : private protocol_link::Journal, private protocol_link::L
   bool is_stopping_ = false;
   bool takes_clients_ = true;
   sim::Streams streams_;
+  // The calling ends of the connections from this machine to its own ports.
+  sim::Streams loopback_;
   protocol_link::Mesh mesh_;
   protocol_service::BallastKeeper ballast_;
   const protocol_service::ClientConnectionsOptions connection_options_;

@@ -15,13 +15,11 @@ constexpr protocol_link::Connection::Limits kLimits{.frame_bytes_max = 1 << 30,
 
 }  // namespace
 
-protocol_link::Address client_address_of(NodeId member) {
-  return {"node" + std::to_string(int{member.value}), member.value};
-}
-
-StreamChannel::StreamChannel(ClientMachine& machine, NodeId to, Certificate certificate)
+StreamChannel::StreamChannel(ClientMachine& machine,
+                             const protocol_link::Address& to,
+                             Certificate certificate)
     : readable_(machine.scheduler),
-      connection_(machine.streams.dial(to,
+      connection_(machine.streams.dial(machine_at(to),
                                        kLimits,
                                        {.connected = nullptr,
                                         .frame =
@@ -34,7 +32,7 @@ StreamChannel::StreamChannel(ClientMachine& machine, NodeId to, Certificate cert
                                               ended_ = why;
                                               readable_.notify_all();
                                             }},
-                                       static_cast<std::uint8_t>(certificate))) {}
+                                       stream_port_of(to, certificate))) {}
 
 protocol_client::ClientResult<void> StreamChannel::greet(const protocol_link::Hello& hello,
                                                          Instant deadline) {
@@ -68,14 +66,14 @@ protocol_client::Channel::Error StreamChannel::receive_frame(Frame& frame, Insta
 
 protocol_client::ClientResult<std::unique_ptr<StreamChannel>> StreamDialer::open_stream(
     const protocol_link::Address& to, const protocol_link::Hello& hello, Instant deadline) {
-  const NodeId member{static_cast<std::uint8_t>(to.port)};
+  const NodeId member = machine_at(to);
   if (const Instant answers = machine_.unresolved_until[member]; answers > now()) {
     sleep_until(std::min(answers, deadline));
     if (now() >= deadline) {
       return tl::unexpected(Failed{.kind = ErrorKind::kUnreachable, .text = kLate});
     }
   }
-  auto channel = std::make_unique<StreamChannel>(machine_, member, certificate_);
+  auto channel = std::make_unique<StreamChannel>(machine_, to, certificate_);
   if (auto greeted = channel->greet(hello, deadline); !greeted)
     return tl::unexpected(greeted.error());
   ++opened_;

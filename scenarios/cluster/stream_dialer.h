@@ -15,12 +15,10 @@
 
 #include "sim/network/streams.h"
 
+#include "scenarios/cluster/addresses.h"
 #include "scenarios/cluster/certificates.h"
 
 namespace holdfast::scenarios {
-
-// Returns the address of a member's client port.
-protocol_link::Address client_address_of(NodeId member);
 
 // The resources that all clients on one machine share.
 struct ClientMachine {
@@ -33,8 +31,8 @@ struct ClientMachine {
 
 class StreamChannel final : public protocol_client::Channel {
  public:
-  // Starts to connect to member `to`.  `machine` must outlive the channel.
-  StreamChannel(ClientMachine& machine, NodeId to, Certificate certificate);
+  // Starts to connect to `to`.  `machine` must outlive the channel.
+  StreamChannel(ClientMachine& machine, const protocol_link::Address& to, Certificate certificate);
 
   ~StreamChannel() override { connection_->close(); }
 

@@ -18,7 +18,7 @@ struct KindName {
   std::string_view name;
 };
 
-constexpr std::array<KindName, 29> kKindNames{{
+constexpr std::array<KindName, 40> kKindNames{{
     {OperationKind::kElect, "elect"},
     {OperationKind::kAppend, "append"},
     {OperationKind::kTruncate, "truncate"},
@@ -48,6 +48,17 @@ constexpr std::array<KindName, 29> kKindNames{{
     {OperationKind::kUpgrade, "upgrade"},
     {OperationKind::kDowngrade, "downgrade"},
     {OperationKind::kRetain, "retain"},
+    {OperationKind::kMemberAdd, "member_add"},
+    {OperationKind::kMemberReplace, "member_replace"},
+    {OperationKind::kMemberRemove, "member_remove"},
+    {OperationKind::kMemberMove, "member_move"},
+    {OperationKind::kMemberMistype, "member_mistype"},
+    {OperationKind::kMemberCancel, "member_cancel"},
+    {OperationKind::kHold, "hold"},
+    {OperationKind::kRelease, "release"},
+    {OperationKind::kSteerListeners, "steer_listeners"},
+    {OperationKind::kRevoke, "revoke"},
+    {OperationKind::kFind, "find"},
 }};
 
 std::string_view name_of(OperationKind kind) {

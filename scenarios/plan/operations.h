@@ -66,11 +66,24 @@ enum class OperationKind : std::uint8_t {
   kUpgrade = 27,
   kDowngrade = 28,
 
-  // Needs a run with clients.  A client enables automatic truncation in three requests.  The first
-  // allows the log to use features that older releases cannot read.  The second protects the last
-  // `arg` acknowledged positions from truncation.  The third has entries truncated once they are
-  // one second old.
+  // The remaining kinds need a run with clients.  In kRetain, the operator
+  // (scenarios/cluster/operator.h) protects the last `arg` acknowledged positions by a hold, and
+  // then sets or removes a limit on the age or size of the log.
   kRetain = 29,
+
+  // Commands of the operator.  The first three need a run with newcomers.
+  kMemberAdd = 30,       // Adds `arg` machines, from `node` on, as members.
+  kMemberReplace = 31,   // Replaces the member `arg` with the machine `node`.
+  kMemberRemove = 32,    // Removes the member `node`.
+  kMemberMove = 33,      // Lists the member `node` under one of its two names.
+  kMemberMistype = 34,   // Adds or moves `node` with a wrong address; `arg` picks the mistake.
+  kMemberCancel = 35,    // Cancels the change of members that is under way.
+  kHold = 36,            // Holds the last `arg` acknowledged positions; `node` picks the name.
+  kRelease = 37,         // Releases a hold; `node` picks the name.
+  kSteerListeners = 38,  // Disconnects a listener of `node`, or changes the upstreams of `node`.
+
+  kRevoke = 39,  // A client appends, loses its role, and appends again on the same connection.
+  kFind = 40,    // A client reads entries at `node`, and searches there for one of their times.
 };
 
 struct Operation {

@@ -41,10 +41,9 @@ std::string validate(const RunPlan& plan) {
     return "log.newcomers must be below nodes, since the log needs at least one initial member";
   }
   if (plan.cluster.clients.on != 0) {
-    const bool fits = plan.world.nodes >= 2 && plan.world.nodes <= 8 &&
-                      plan.cluster.newcomers == 0 &&
+    const bool fits = plan.world.nodes >= plan.cluster.newcomers + 2 && plan.world.nodes <= 8 &&
                       plan.cluster.elections == Elections::kByElector;
-    if (!fits) return "service.on needs 2 to 8 nodes, log.elector 1 and log.newcomers 0";
+    if (!fits) return "service.on needs log.elector 1, and from log.newcomers + 2 to 8 nodes";
   }
   for (const sim::Fault& fault : plan.faults) {
     std::string wrong = sim::validate(fault, static_cast<int>(plan.world.nodes));
@@ -53,8 +52,14 @@ std::string validate(const RunPlan& plan) {
   for (const Operation& operation : plan.operations) {
     if (operation.at.ns() < 0) return to_string(operation) + ": at= is before the run begins";
     // Only with newcomers does the runner follow the lists; else it may wait for one that has left.
-    if (operation.kind == OperationKind::kChange && plan.cluster.newcomers == 0) {
+    const bool is_command = operation.kind >= OperationKind::kMemberAdd &&
+                            operation.kind <= OperationKind::kMemberRemove;
+    if ((operation.kind == OperationKind::kChange || is_command) && plan.cluster.newcomers == 0) {
       return to_string(operation) + ": a change of the members needs log.newcomers 1 or more";
+    }
+    if (operation.kind == OperationKind::kChange && plan.cluster.clients.on != 0) {
+      return to_string(operation) +
+             ": with service.on, use member_add, member_replace or member_remove";
     }
   }
   if (plan.events_max == 0) return "events_max must be positive";

@@ -449,12 +449,14 @@ std::string frame_text(Codec& codec, std::string_view frame) {
     return fmt::format("{} bytes: {}", frame.size(), error.text);
   };
   if (const auto message = decode_service_message(frame)) return service_text(*message);
+  auto of_listener = sim::SimNonVoterNetwork::payload_of(frame);
   if (const auto said = sim::Streams::payload_of(frame)) {
     if (said->empty()) return "upkeep of a connection";
     frame = *said;
+    if (codec.decode_line(frame)) of_listener = frame;
   }
-  if (const auto said = sim::SimNonVoterNetwork::payload_of(frame)) {
-    const auto message = codec.decode_line(*said);
+  if (of_listener) {
+    const auto message = codec.decode_line(*of_listener);
     if (!message) return unreadable(message.error());
     return "on a listener's connection: " + std::visit(any_body, message->body) +
            known_text(message->chosen) + list_text(message->list);

@@ -240,6 +240,8 @@ std::string_view client_text(Certificate certificate) {
       return "a writer";
     case Certificate::kCleaner:
       return "a client that truncates";
+    case Certificate::kContractor:
+      return "a writer whose role may be taken away";
   }
   return "an unknown client";
 }

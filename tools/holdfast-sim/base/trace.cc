@@ -75,7 +75,7 @@ void Trace::on_fault(const sim::FaultNote& note) {
 }
 
 void Trace::on_heal(Instant at, sim::NodeSet core) {
-  line(at, "-", "healed", "core " + to_string(core) + "; everything else stays as it is");
+  line(at, "-", "healed", "members " + to_string(core) + "; everything else stays as it is");
 }
 
 void Trace::on_frame(const sim::FrameNote& note) {

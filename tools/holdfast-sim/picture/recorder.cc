@@ -281,7 +281,7 @@ void PictureRecorder::on_fault(const sim::FaultNote& note) {
 void PictureRecorder::on_heal(Instant at, sim::NodeSet core) {
   add({.time_ns = at.ns(),
        .kind = kind_of("healed", PictureGroup::kFault),
-       .text = text_of("core " + to_string(core) + "; everything else stays as it is")});
+       .text = text_of("members " + to_string(core) + "; everything else stays as it is")});
   close_spans(
       [&](const OpenSpan& each) {
         return each.span.kind == SpanKind::kFault &&

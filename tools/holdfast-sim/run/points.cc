@@ -67,6 +67,7 @@ constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
     {"times", "coordinator elect"},
     {"watermark", "replica storage"},
     {"whole_log", "catch-up reader learner"},
+    {"settings", "members coordinator"},
 };
 
 // Lower is closer; none: it has nothing to do with any failure.

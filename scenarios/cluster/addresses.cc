@@ -1,0 +1,43 @@
+#include "scenarios/cluster/addresses.h"
+
+#include <charconv>
+#include <string_view>
+
+#include "protocol/env/check.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+constexpr std::string_view kHostPrefix = "node";
+constexpr std::uint16_t kPortForMembers = 7000;
+constexpr std::uint16_t kPortForClients = 7100;
+
+std::string host_of(NodeId machine, HostName name) {
+  return std::string(kHostPrefix) + std::to_string(int{machine.value}) +
+         (name == HostName::kSecond ? "-new" : "");
+}
+
+}  // namespace
+
+protocol_link::Address member_address_of(NodeId machine, HostName name) {
+  return {host_of(machine, name), kPortForMembers};
+}
+
+protocol_link::Address client_address_of(NodeId machine, HostName name) {
+  return {host_of(machine, name), kPortForClients};
+}
+
+NodeId machine_at(const protocol_link::Address& address) {
+  const std::string& host = address.host;
+  HOLDFAST_REQUIRE(host.starts_with(kHostPrefix), host);
+  NodeId machine;
+  maybe(std::from_chars(&host[kHostPrefix.size()], host.data() + host.size(), machine.value).ptr);
+  return machine;
+}
+
+std::uint8_t stream_port_of(const protocol_link::Address& address, Certificate certificate) {
+  return address.port == kPortForMembers ? kMembersStreamPort
+                                         : static_cast<std::uint8_t>(certificate);
+}
+
+}  // namespace holdfast::scenarios
