@@ -9,3 +9,4 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
 endif()
 
 add_test(NAME proofs COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/proofs_test.py)
+add_test(NAME drawn_mutants COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/draw_test.py)

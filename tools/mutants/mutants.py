@@ -8,6 +8,8 @@ fail with the mutant and pass without.  One whose scenario is a release is hunte
 must do no harm while all members run today's code.  If its header names an exploration, the model
 checker must find it there as well.
 
+For mutants that a machine makes at random lines, see ./dev mutants --draw --help.
+
 exit codes: 0 every mutant was found as its header says; 1 some were not; 2 bad usage, or a patch that does
 not apply or build; 130 interrupted
 """

@@ -1,0 +1,207 @@
+#!/usr/bin/env python3
+"""Measures the simulator: makes small random changes to the code, and counts how many it finds.
+
+Each mutant is one change in a .cc file of protocol/ or storage/ that the simulator links: a flipped
+or shifted comparison, a dropped statement or condition, or a wrong operand or operator.  The same
+N, S and sources give the same mutants.  All are built into one copy of the simulator, each behind a
+switch.  That copy must pass the seeds with all mutants off; then each mutant is hunted with the
+default run.  The table is build/drawn/SOURCE-N-S/table.md.
+
+exit codes: 0 done, also if mutants survived; 2 bad usage, or the sources do not build or fail
+without mutants; 130 interrupted
+"""
+
+import argparse
+import concurrent.futures
+import os
+import shlex
+import subprocess
+
+from draw_build import DrawBuild, export
+from draw_choice import choose, in_random_order
+from draw_hunt import Hunter
+from draw_record import Baseline, Draw, Mutant, Record, Result
+from draw_table import result_text, table, totals
+from mutant_bench import ROOT, Tree, run
+from source_copy import Failed, SourceCopy
+
+DEFAULT_SEEDS = 2000
+# drawn_switch.h.in has room for these and the spare ones.
+MUTANTS_MAX = 10000
+
+
+def positive(text: str) -> int:
+    if not text.isdecimal() or int(text) == 0:
+        raise argparse.ArgumentTypeError(f"'{text}' is not a number above 0")
+    return int(text)
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="./dev mutants", description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    # The number is optional here, so that `--draw --help` prints the help.
+    parser.add_argument("--draw", type=positive, nargs="?", metavar="N", help="how many mutants")
+    parser.add_argument("--seed", type=int, required=True, metavar="S", help="decides the mutants")
+    parser.add_argument("--commit", metavar="REV",
+                        help="take the sources of this commit (default: the working tree)")
+    parser.add_argument("--seeds", type=positive, metavar="M",
+                        help=f"hunt with the seeds 1 to M (default {DEFAULT_SEEDS}, or as before)")
+    parser.add_argument("--jobs", type=positive, default=os.cpu_count() or 1, metavar="J",
+                        help="processes that build and hunt (default: one per processor)")
+    action = parser.add_argument_group("for a draw that exists").add_mutually_exclusive_group()
+    action.add_argument("--resume", action="store_true",
+                        help="continue, with the sources as they were when it was built")
+    action.add_argument("--again", action="store_true",
+                        help="begin again from the present sources; keeps only the verdicts")
+    action.add_argument("--only", metavar="K", help="hunt mutant K again, with every seed")
+    action.add_argument("--patch", metavar="K", help="print mutant K as a patch")
+    action.add_argument("--harmless", nargs=2, metavar=("K", "REASON"),
+                        help="record that survivor K is harmless, because REASON; '' withdraws it")
+    arguments = parser.parse_args()
+    if not arguments.draw or arguments.draw > MUTANTS_MAX:
+        parser.error(f"--draw needs the number of mutants, at most {MUTANTS_MAX}")
+    return arguments
+
+
+def git(*arguments: str) -> str:
+    """Empty if git fails."""
+    done = subprocess.run(["git", *arguments], cwd=ROOT, capture_output=True, text=True)
+    return done.stdout.strip() if done.returncode == 0 else ""
+
+
+def commit_of(revision: str) -> str:
+    if commit := git("rev-parse", "--verify", "--end-of-options", f"{revision}^{{commit}}"):
+        return commit[:10]
+    raise Failed(f"--commit: {revision!r} is no commit of this repository; git log lists them")
+
+
+def say(text: str) -> None:
+    print(text, flush=True)
+
+
+class Measurement:
+    """The steps of one draw."""
+
+    def __init__(self, arguments: argparse.Namespace) -> None:
+        self.arguments = arguments
+        self.commit = "" if arguments.commit is None else commit_of(arguments.commit)
+        name = f"{self.commit or 'tree'}-{arguments.draw}-{arguments.seed}"
+        self.record = Record(ROOT / "build" / "drawn" / name)
+        self.command = (f"./dev mutants --draw {arguments.draw} --seed {arguments.seed}"
+                        + (f" --commit {self.commit}" if self.commit else ""))
+
+    def build(self) -> Draw:
+        folder = self.record.folder
+        if self.commit:
+            source = f"commit {self.commit}"
+            files = export(ROOT, self.commit, folder / "commit")
+            copy = SourceCopy(folder / "commit", files, folder)
+        else:
+            source = f"working tree at {git('describe', '--always', '--dirty') or 'no commit'}"
+            copy = SourceCopy(ROOT, Tree(ROOT).files, folder)
+        self.record.clear()
+        build = DrawBuild(copy, self.arguments.jobs)
+        say(f"drawing {self.arguments.draw} mutants that compile, from {len(build.sources)} files")
+        chosen = choose(in_random_order(build.sources, self.arguments.seed), self.arguments.draw,
+                        build.library_of, build.check)
+        mutations = dict(enumerate(chosen, 1))
+        say(f"building them; the progress is in {folder / 'build.log'}")
+        draw = Draw(source, str(build.build(mutations)), [
+            Mutant(number, m.path, m.line, m.kind, m.patch(build.sources[m.path]))
+            for number, m in mutations.items()])
+        self.record.put_draw(draw)
+        return draw
+
+    def mutant(self, number: str) -> tuple[Draw, Mutant]:
+        if not (draw := self.record.draw()):
+            raise Failed(f"this draw has not been built; run {self.command}")
+        if not number.isdecimal() or not 1 <= int(number) <= len(draw.mutants):
+            raise Failed(f"there is no mutant {number!r}; the numbers are 1 to {len(draw.mutants)}")
+        return draw, draw.mutants[int(number) - 1]
+
+    def hunter(self, draw: Draw) -> Hunter:
+        if not os.access(draw.program, os.X_OK):
+            raise Failed(f"{draw.program} is gone; run {self.command} --again")
+        return Hunter(draw.program, self.record.folder / "runs")
+
+    def baseline(self, hunter: Hunter) -> Baseline:
+        baseline = self.record.baseline()
+        seeds = self.arguments.seeds or (baseline.seeds if baseline else DEFAULT_SEEDS)
+        if not baseline or baseline.seeds != seeds:
+            say(f"running the seeds 1 to {seeds} with all mutants off")
+            baseline = hunter.baseline(seeds, self.arguments.jobs)
+            self.record.put_baseline(baseline)
+        return baseline
+
+    def write_table(self) -> None:
+        (self.record.folder / "table.md").write_text(table(self.record, self.command), "utf-8")
+
+    def keep(self, mutant: Mutant, result: Result) -> None:
+        self.record.put_result(mutant.number, result)
+        self.write_table()
+        say(f"{mutant.number} {mutant.path}:{mutant.line}, {mutant.kind}: {result_text(result)}")
+
+    def hunt_all(self) -> None:
+        draw = None if self.arguments.again else self.record.draw()
+        if draw and not self.arguments.resume:
+            raise Failed(f"this draw exists, in {self.record.folder}; add --resume to continue it, "
+                         "or --again to discard its results")
+        draw = draw or self.build()
+        say(f"sources: {draw.source}")
+        hunter = self.hunter(draw)
+        baseline, done = self.baseline(hunter), self.record.results()
+        with concurrent.futures.ThreadPoolExecutor(self.arguments.jobs) as pool:
+            try:
+                hunts = {pool.submit(hunter.hunt, m.number, baseline): m
+                         for m in draw.mutants if m.number not in done}
+                for hunt in concurrent.futures.as_completed(hunts):
+                    self.keep(hunts[hunt], hunt.result())
+            finally:
+                hunter.interrupted.set()
+                pool.shutdown(cancel_futures=True)
+
+    def hunt_one(self, number: str) -> None:
+        draw, mutant = self.mutant(number)
+        hunter, before = self.hunter(draw), self.record.baseline()
+        if before and self.arguments.seeds not in (None, before.seeds):
+            raise Failed(f"this draw is hunted with {before.seeds} seeds; to run others, type\n  "
+                         + self.run_line(draw, mutant, 1, self.arguments.seeds))
+        result = hunter.hunt_all_seeds(mutant.number, self.baseline(hunter), self.arguments.jobs)
+        self.keep(mutant, result)
+        seeds = (1, result.seeds) if result.seed is None else (result.seed, 1)
+        say(f"to see the run: {self.run_line(draw, mutant, *seeds)}")
+
+    @staticmethod
+    def run_line(draw: Draw, mutant: Mutant, first: int, count: int) -> str:
+        return (f"HOLDFAST_MUTANT={mutant.number} {shlex.quote(draw.program)} run "
+                f"--seed {first} --seeds {count}")
+
+    def call_harmless(self, number: str, reason: str) -> None:
+        mutant = self.mutant(number)[1]
+        result = self.record.results().get(mutant.number)
+        if not result:
+            raise Failed(f"mutant {number} has not been hunted; run {self.command} --resume")
+        if result.found:
+            raise Failed(f"mutant {number} is no survivor; it was {result_text(result)}")
+        self.record.put_verdict(mutant, reason.strip().removeprefix("because "))
+
+
+def main() -> int:
+    arguments = parse_arguments()
+    measurement = Measurement(arguments)
+    if arguments.patch is not None:
+        print(measurement.mutant(arguments.patch)[1].patch, end="")
+        return 0
+    if arguments.harmless:
+        measurement.call_harmless(*arguments.harmless)
+    elif arguments.only is not None:
+        measurement.hunt_one(arguments.only)
+    else:
+        measurement.hunt_all()
+    measurement.write_table()
+    say(f"{totals(measurement.record)}\nthe table is {measurement.record.folder / 'table.md'}")
+    return 0
+
+
+if __name__ == "__main__":
+    run("mutants", main)
