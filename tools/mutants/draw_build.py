@@ -13,6 +13,7 @@ from source_copy import Failed, SourceCopy, run
 
 _SWITCHES = pathlib.Path(__file__).resolve().with_name(f"{SWITCH_HEADER}.in")
 _MUTATED = re.compile(r"(protocol|storage)/.*\.cc")
+_GENERATED = re.compile(r"^(generated/(protocol/\S+)\.pb\.h):", re.M)
 _PLAYER = "tools/holdfast-sim/base/play.cc"
 _PLAYS_SEED = re.compile(r"Player::play\(std::uint64_t seed\b[^{;]*\{")
 
@@ -35,13 +36,15 @@ class DrawBuild:
         self._build, self._jobs = self._tree / "build" / "release", jobs
         copy.refresh()
         run(["cmake", "--preset", "release"], self._tree, self._work / "configure.log")
-        has_small = "bin/holdfast-run:" in self._ninja_tool("targets", "all")
-        self._target = "bin/holdfast-run" if has_small else "bin/holdfast-sim"
+        targets = self._ninja_tool("targets", "all")
+        self._target = "bin/holdfast-run" if "bin/holdfast-run:" in targets else "bin/holdfast-sim"
         self._commands: dict[str, list[str]] = {}
         self.library_of: dict[str, str] = {}  # of each source that may be mutated
-        self._find_libraries()
+        steps = self._ninja_tool("commands", self._target)
+        self._find_libraries(steps)
         self.sources = {path: self._read(path) for path in sorted(self.library_of)}
         shutil.copyfile(_SWITCHES, self._tree / SWITCH_HEADER)
+        self._build_headers(targets, steps)
 
     def _read(self, path: str) -> str:
         return (self._tree / path).read_text(encoding="utf-8")
@@ -56,8 +59,8 @@ class DrawBuild:
     def _ninja(self, *targets: str) -> None:
         run(["ninja", "-j", str(self._jobs), *targets], self._build, self._work / "build.log")
 
-    def _find_libraries(self) -> None:
-        linked = set(re.findall(r" -o (\S+\.o) ", self._ninja_tool("commands", self._target)))
+    def _find_libraries(self, steps: str) -> None:
+        linked = set(re.findall(r" -o (\S+\.o) ", steps))
         for entry in json.loads(self._read("build/release/compile_commands.json")):
             command = shlex.split(entry["command"])
             at = command.index("-o")
@@ -74,6 +77,14 @@ class DrawBuild:
         if not self.library_of:
             raise Failed(f"{self._target} links no source of protocol/ or storage/")
 
+    def _build_headers(self, targets: str, steps: str) -> None:
+        """The generated and the precompiled ones, which check() needs."""
+        headers = {header for header, schema in _GENERATED.findall(targets)
+                   if f"{schema}.proto" in steps}
+        headers.update(re.findall(r"\S+\.gch$", self._ninja_tool("query", *self._commands), re.M))
+        if headers:
+            self._ninja(*sorted(headers))
+
     def _plant(self, mutations: Mapping[int, Mutation]) -> None:
         for path, text in self.sources.items():
             here = {number: m for number, m in mutations.items() if m.path == path}
@@ -81,9 +92,6 @@ class DrawBuild:
 
     def check(self, library: str, mutations: Sequence[Mutation]) -> str:
         """The compiler's errors for the library with these mutations, without generating code."""
-        # Generated and precompiled headers.
-        if needed := re.findall(r"^ +\|\|? (\S+)$", self._ninja_tool("query", library), re.M):
-            self._ninja(*needed)
         self._plant(dict(enumerate(mutations, 1)))
         done = subprocess.run(["env", "LC_ALL=C", *self._commands[library], "-fsyntax-only", "-w"],
                               cwd=self._build, capture_output=True, text=True, errors="replace")
