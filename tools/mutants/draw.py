@@ -15,6 +15,7 @@ import argparse
 import concurrent.futures
 import os
 import shlex
+import signal
 import subprocess
 
 from draw_build import DrawBuild, export
@@ -188,6 +189,8 @@ class Measurement:
 
 def main() -> int:
     arguments = parse_arguments()
+    # The simulators have their own process groups, so this process must live to stop them.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
     measurement = Measurement(arguments)
     if arguments.patch is not None:
         print(measurement.mutant(arguments.patch)[1].patch, end="")

@@ -16,14 +16,16 @@ from source_copy import Failed
 
 _EXIT_UNDECIDED = 14
 _EXIT_INTERRUPTED = 130
+# Most hangs show in the first seeds, and a run of one seed is stopped sooner than a run of all.
+_SEEDS_ALONE = 10
 
 
 @dataclass(frozen=True)
 class Limits:
-    """The simulator stops a worker that hangs; these limits are for the rest of the program."""
+    """For each process of the simulator, which itself waits a quarter of an hour for a seed."""
 
-    seconds_min: float = 600
-    times_baseline: float = 10
+    seed_seconds: float = 60  # of processor time, so that a loaded machine finds no false hang
+    times_baseline: float = 3  # what a run of all seeds gets in addition
     worker_bytes: int = 3 << 30
 
 
@@ -34,16 +36,18 @@ class _Run:
     stopped: str  # why it was killed, if it was
 
 
-def _largest_process_bytes(group: int) -> int:
-    pages = 0
+def _largest_use(group: int) -> tuple[float, int]:
+    """The most processor seconds and bytes of memory that one process of the group has used."""
+    ticks, pages = 0, 0
     for stat in pathlib.Path("/proc").glob("[0-9]*/stat"):
         try:
             fields = stat.read_bytes().rpartition(b")")[2].split()
         except OSError:
             continue
         if fields and int(fields[2]) == group:
+            ticks = max(ticks, int(fields[11]) + int(fields[12]))
             pages = max(pages, int(fields[21]))
-    return pages * os.sysconf("SC_PAGE_SIZE")
+    return ticks / os.sysconf("SC_CLK_TCK"), pages * os.sysconf("SC_PAGE_SIZE")
 
 
 def _failure_of(run: _Run) -> tuple[str, int | None]:
@@ -74,15 +78,15 @@ class Hunter:
 
     def _wait(self, process: subprocess.Popen[bytes], seconds: float) -> str:
         """Why the process must be killed, or "" when it has ended."""
-        deadline = time.monotonic() + seconds
         while not self.interrupted.is_set():
             try:
                 process.wait(0.5)
                 return ""
             except subprocess.TimeoutExpired:
-                if time.monotonic() > deadline:
-                    return f"hang (no end within {seconds:.0f} s)"
-                if _largest_process_bytes(process.pid) > self._limits.worker_bytes:
+                used_seconds, used_bytes = _largest_use(process.pid)
+                if used_seconds > seconds:
+                    return f"hang (no end within {seconds:.0f} s of processor time)"
+                if used_bytes > self._limits.worker_bytes:
                     return f"more than {self._limits.worker_bytes >> 20} MiB of memory"
         raise KeyboardInterrupt
 
@@ -132,11 +136,9 @@ class Hunter:
         return Baseline(seeds, (time.monotonic() - began) * jobs, sorted(reached),
                         {number: sorted(found) for number, found in differs.items()})
 
-    def _seconds(self, baseline: Baseline) -> float:
-        return self._limits.seconds_min + self._limits.times_baseline * baseline.worker_seconds
-
     def hunt_all_seeds(self, number: int, baseline: Baseline, jobs: int) -> Result:
-        run = self._run(number, range(1, baseline.seeds + 1), jobs, self._seconds(baseline))
+        seconds = self._limits.seed_seconds + self._limits.times_baseline * baseline.worker_seconds
+        run = self._run(number, range(1, baseline.seeds + 1), jobs, seconds)
         if run.exit_code != 0:
             return Result(baseline.seeds, True, *_failure_of(run))
         return _survived(number, baseline)
@@ -144,16 +146,18 @@ class Hunter:
     def hunt(self, number: int, baseline: Baseline) -> Result:
         """As hunt_all_seeds, but leaves out the seeds that the mutant cannot change."""
         seeds = baseline.seeds_of(number)
-        if 0 in seeds or len(seeds) > baseline.seeds // 2:
+        if 0 in seeds:
             return self.hunt_all_seeds(number, baseline, 1)
-        undecided = False
-        for seed in seeds:
-            run = self._run(number, range(seed, seed + 1), 1, self._seconds(baseline))
+        needs_all = len(seeds) > baseline.seeds // 2
+        for seed in seeds[:_SEEDS_ALONE] if needs_all else seeds:
+            run = self._run(number, range(seed, seed + 1), 1, self._limits.seed_seconds)
             if run.exit_code not in (0, _EXIT_UNDECIDED):
                 return Result(baseline.seeds, True, _failure_of(run)[0], seed)
-            undecided = undecided or run.exit_code != 0 or run.report["totals"]["undecided"] > 0
-        # Only a run of all seeds can say whether too many are undecided.
-        if undecided:
+            # Only a run of all seeds can say whether too many are undecided.
+            if run.exit_code != 0 or run.report["totals"]["undecided"] > 0:
+                needs_all = True
+                break
+        if needs_all:
             return self.hunt_all_seeds(number, baseline, 1)
         return _survived(number, baseline)
 

@@ -170,7 +170,7 @@ class ChoiceTest(InFolder):
 
 # Mutant 1 is not reached, 2 never differs, and the others change the seeds 3 and 7 of 10.
 SIMULATOR = """
-import json, os, sys, time
+import json, os, sys
 first, count = (int(sys.argv[sys.argv.index(flag) + 1]) for flag in ("--seed", "--seeds"))
 mutant, seeds = int(os.environ["HOLDFAST_MUTANT"]), range(first, first + count)
 print(mutant, first, count, file=open("../../calls", "a"), flush=True)
@@ -187,7 +187,8 @@ if mutant == 7:
     os.kill(os.getpid(), 9)
 if mutant >= 8:
     ballast = b"x" * (200 << 20) if mutant == 9 else None
-    time.sleep(1000)
+    while True:
+        pass
 json.dump({"failures": failures, "totals": {"undecided": int(code == 14)}}, open("run.json", "w"))
 sys.exit(code)
 """
@@ -215,7 +216,7 @@ class HuntTest(InFolder):
     def test_a_hang_and_growing_memory_count_as_found(self):
         baseline = self.hunter().baseline(10, 1)
         self.assertEqual(self.hunter(Limits(0, 0)).hunt(8, baseline),
-                         Result(10, True, "hang (no end within 0 s)", 3))
+                         Result(10, True, "hang (no end within 0 s of processor time)", 3))
         self.assertEqual(self.hunter(Limits(worker_bytes=100 << 20)).hunt(9, baseline),
                          Result(10, True, "more than 100 MiB of memory", 3))
 
