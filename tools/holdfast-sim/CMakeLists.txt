@@ -14,8 +14,8 @@ add_subdirectory(recorded)
 
 # The command line, with the commands run, replay, shrink and list.
 holdfast_layer(sim_cli PARSED tool
-  HEADERS cli.h cli_replay.h cli_run.h commit.h flags.h list.h
-  SOURCES cli.cc cli_replay.cc cli_run.cc commit.cc flags.cc list.cc list_json.cc
+  HEADERS cli.h cli_replay.h cli_run.h commit.h flags.h guarantees.h list.h
+  SOURCES cli.cc cli_replay.cc cli_run.cc commit.cc flags.cc guarantees.cc list.cc list_json.cc
   DEPS sim_run
   LIBS fmt::fmt $<BUILD_INTERFACE:CLI11::CLI11> nlohmann_json::nlohmann_json)
 

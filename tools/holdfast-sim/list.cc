@@ -10,6 +10,7 @@
 
 #include "scenarios/log_subject.h"
 #include "tools/common/build.h"
+#include "tools/holdfast-sim/guarantees.h"
 
 namespace holdfast::tools {
 namespace {
@@ -39,6 +40,29 @@ std::string entry(std::string_view name, std::string_view text) {
 
 std::string fault_text(const sim::FaultInfo& fault) {
   return fmt::format("[{}] {}", name_of(fault.fault_class), fault.description);
+}
+
+std::string evidence_text(const Guarantee& guarantee) {
+  std::string text = "not tested";
+  if (!guarantee.judge.empty()) {
+    text = fmt::format("judge {}", guarantee.judge);
+    if (guarantee.mutant.empty()) text += ", no mutant";
+  } else if (!guarantee.test.empty()) {
+    text = fmt::format("test {}", guarantee.test);
+  }
+  if (!guarantee.mutant.empty()) text += fmt::format(", mutant {}", guarantee.mutant);
+  if (guarantee.judge.empty()) return text + fmt::format(" ({})", guarantee.why_no_seed);
+  return guarantee.test.empty() ? text : text + fmt::format(", test {}", guarantee.test);
+}
+
+std::string guarantees_text() {
+  std::string text = "\nguarantees (what the manual promises, and what checks it)\n";
+  for (const Guarantee& guarantee : guarantees()) {
+    text += "  " + wrapped(guarantee.statement, 2);
+    text += "      " + wrapped(guarantee.page, 6);
+    text += "      " + wrapped(evidence_text(guarantee), 6);
+  }
+  return text;
 }
 
 }  // namespace
@@ -94,6 +118,7 @@ std::string list_text(scenarios::Subjects subjects) {
                               holds ? ", holds beyond the fault budget" : "",
                               info.reference));
   }
+  if (subjects.front()->kind() == scenarios::Subject::Kind::kLog) text += guarantees_text();
   text += "\nfaults\n";
   for (const sim::FaultInfo& fault : sim::kFaultCatalogue)
     text += entry(fault.name, fault_text(fault));

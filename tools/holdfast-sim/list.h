@@ -12,7 +12,8 @@
 namespace holdfast::tools {
 
 // Returns the output of the command `list`: all scenarios (simulated setups), properties, kinds of
-// faults, coverage points (markers on rare paths of the code) and settings.
+// faults, coverage points (markers on rare paths of the code) and settings.  If the subject is the
+// log itself, the output also has the log's guarantees.
 std::string list_text(scenarios::Subjects subjects);
 // Returns the names of the scenarios, one per line.
 std::string list_names(scenarios::Subjects subjects);

@@ -6,6 +6,7 @@
 
 #include "scenarios/log_subject.h"
 #include "tools/common/build.h"
+#include "tools/holdfast-sim/guarantees.h"
 #include "tools/holdfast-sim/list.h"
 
 namespace holdfast::tools {
@@ -35,6 +36,20 @@ Json properties_json(scenarios::Subjects subjects) {
                     {"beyond", info.beyond == properties::Beyond::kHolds},
                     {"statement", info.statement},
                     {"reference", info.reference}});
+  }
+  return rows;
+}
+
+Json guarantees_json() {
+  const auto or_null = [](std::string_view text) { return text.empty() ? Json() : Json(text); };
+  Json rows = Json::array();
+  for (const Guarantee& guarantee : guarantees()) {
+    rows.push_back({{"statement", guarantee.statement},
+                    {"page", guarantee.page},
+                    {"judge", or_null(guarantee.judge)},
+                    {"mutant", or_null(guarantee.mutant)},
+                    {"test", or_null(guarantee.test)},
+                    {"why_no_seed", or_null(guarantee.why_no_seed)}});
   }
   return rows;
 }
@@ -69,14 +84,15 @@ Json settings_json(const scenarios::Subject& subject) {
 
 std::string list_json(scenarios::Subjects subjects) {
   const scenarios::Subject& first = *subjects.front();
-  const Json json = {{"schema", "holdfast-sim/list/1"},
-                     {"version", version()},
-                     {"core", hex16(source_hash(first.code_digest()))},
-                     {"scenarios", scenarios_json(subjects)},
-                     {"properties", properties_json(subjects)},
-                     {"faults", faults_json()},
-                     {"points", first.runs_log() ? points_json() : Json::array()},
-                     {"settings", settings_json(first)}};
+  Json json = {{"schema", "holdfast-sim/list/1"},
+               {"version", version()},
+               {"core", hex16(source_hash(first.code_digest()))},
+               {"scenarios", scenarios_json(subjects)},
+               {"properties", properties_json(subjects)},
+               {"faults", faults_json()},
+               {"points", first.runs_log() ? points_json() : Json::array()},
+               {"settings", settings_json(first)}};
+  if (first.kind() == scenarios::Subject::Kind::kLog) json["guarantees"] = guarantees_json();
   return json.dump(2) + "\n";
 }
 
