@@ -41,7 +41,7 @@ void add_soak(CommandLine& line, SoakCommand& command) {
   CLI::App& soak = *line.app.add_subcommand(
       "soak",
       "run seeds that have not been run with this source hash, and record them in the ledger");
-  soak.footer(kExitCodes);
+  soak.footer(std::string(kExitCodes) + kUntestedExitCode);
   Campaign& campaign = command.campaign;
   campaign.seeds.count = std::numeric_limits<std::uint64_t>::max();
   add_campaign(soak, "SCENARIO", campaign, line);
@@ -118,9 +118,9 @@ void add_merge(CommandLine& line, MergeCommand& command) {
   CLI::App& merge =
       *line.app.add_subcommand("merge", "combine the reports of all shards of a sweep");
   merge.footer(
-      "exit codes: 0 all seeds were played and passed, 2 bad usage, 10 to 13 as for run, 14 seeds "
-      "are\n"
-      "missing; a failure takes precedence over missing seeds.  See docs/ci/README.md.");
+      "exit codes: 0 all seeds were played and passed, 2 bad usage, 10 to 13 as for run, 14 seeds\n"
+      "are missing or too many are undecided; a failure takes precedence over 14.\n"
+      "See docs/ci/README.md.");
   merge
       .add_option(
           "DIR", command.folders, "the --out folder of the sweep; several folders are combined")

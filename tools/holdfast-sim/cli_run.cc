@@ -60,6 +60,10 @@ void add_coverage(CLI::App& run, RunCommand& command) {
   run.add_flag("--gate-points",
                command.gate_points,
                "exit with 15 if a coverage point that is not tagged rare is never reached");
+  run.add_flag("--gate-features",
+               command.gate_features,
+               "exit with 15 if a public call never succeeds, or two features never occur in the "
+               "same run");
 }
 
 }  // namespace
@@ -169,8 +173,7 @@ void set_default_seeds(const CLI::App& run, RunCommand& command, bool is_fixed) 
 void add_run(CommandLine& line, RunCommand& command) {
   CLI::App& run = *line.app.add_subcommand(
       "run", "run a scenario with many seeds, and check each run with the judges");
-  run.footer(std::string(kExitCodes) +
-             "\nThe exit code is 14 if no seed was played, or if too many seeds are undecided.");
+  run.footer(std::string(kExitCodes) + kUntestedExitCode);
   Campaign& campaign = command.campaign;
   Seeds& seeds = campaign.seeds;
   add_campaign(run, "SCENARIO", campaign, line);

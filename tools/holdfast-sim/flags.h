@@ -37,6 +37,10 @@ inline constexpr const char* kExitCodes =
     "If several runs fail, the exit code is the first of 12, 13, 11 and 10 that applies.\n"
     "See docs/test/simulator.md.";
 
+// Follows kExitCodes for the commands that play many seeds.
+inline constexpr const char* kUntestedExitCode =
+    "\nThe exit code is 14 if no seed was played, or if too many seeds are undecided.";
+
 // Adds a flag whose value is handled by calling `take(name, text)`.
 template <typename Take>
 CLI::Option* add(CLI::App& app, const std::string& name, Take take, const std::string& help) {

@@ -13,7 +13,7 @@ target_link_options(chaos_preload PRIVATE -fno-sanitize=all)
 set_target_properties(chaos_preload PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
 add_dependencies(chaos_client chaos_preload)
 
-foreach(case smoke untested canary directory_sync_off mesos_rules replay decision_files usage kill crash soak)
+foreach(case smoke untested features canary directory_sync_off mesos_rules replay decision_files usage kill crash soak)
   add_test(NAME sim_${case}
     COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/sim_program_test.py $<TARGET_FILE:holdfast-sim> ${case})
   set_tests_properties(sim_${case} PROPERTIES LABELS sim)

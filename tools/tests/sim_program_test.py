@@ -244,7 +244,7 @@ def soak(folder):
 def points(folder):
     """A run of this length takes every path that is not tagged rare, and one that is too tame is refused."""
     expect_exit(call("run", "--seed", 1, "--seeds", 1000, "--no-double-runs", "--gate-points", "--gate-faults",
-                     cwd=folder), 0)
+                     "--gate-features", cwd=folder), 0)
     tame = call("run", "duel", "--seed", 1, "--seeds", 2, "--gate-points", cwd=folder)
     expect_exit(tame, 15)
     missed = tame.stdout.split("points missed, which is a failure:\n")[1]
@@ -253,16 +253,45 @@ def points(folder):
     check(not any(f"({name})" in missed for name in rare), "rare ones are not among them", tame)
 
 
+def features(folder):
+    """The gate names the calls and pairs that did not occur, and does not change the runs."""
+    command = ("run", "steady", "--seed", 1, "--seeds", 2)
+    tame = call(*command, "--gate-features", cwd=folder)
+    expect_exit(tame, 15)
+    gaps, missed = tame.stdout.split("calls and pairs of features missed, which is a failure:\n")
+    for name in ("request status", "Reader::read at a listener", "holds + moved address"):
+        check(f"  {name}\n" in missed, f"'{name}' is named", tame)
+    check("  Writer::append with a key\n" not in missed, "a call that succeeded is not named", tame)
+    check("  backup: " in gaps and "backup" not in missed, "a known gap is printed, and is no failure", tame)
+
+    command = ("run", "clients", "--seed", 1, "--seeds", 4, "--no-double-runs")
+    one, two = (call(*command, "--gate-features", "--verbose", "--jobs", jobs, cwd=folder) for jobs in (1, 2))
+    counts = [result.stdout.split("seeds with each call")[1] for result in (one, two)]
+    check(counts[0] == counts[1], "one worker and two count the same", two)
+    check(" 4  request status\n" in counts[0], "requests on connections are counted once per seed", one)
+    check(fingerprint_of(one) == fingerprint_of(call(*command, cwd=folder)), "the gate changes no run", one)
+
+
 def untested(folder):
-    """A run does not pass if most of its seeds are undecided."""
+    """The commands run, soak and merge do not pass if no seed was played, or most seeds are undecided."""
     idle = ("run", "steady", "--profile", "beyond", "--set", "length=1ms", "--seed", 1, "--seeds")
     many = call(*idle, 20, cwd=folder)
     expect_exit(many, 14)
     check("20 of 20 seeds are undecided" in many.stdout, "it says how many are undecided", many)
     expect_exit(call(*idle, 1, cwd=folder), 0)
+    for seeds, code in ((20, 14), (3, 0)):
+        sweep = ("sweep", "--shard", "0/1", "--out", f"of{seeds}", "--scenario", *idle[1:], seeds)
+        expect_exit(call(*sweep, cwd=folder), 0)
+        merged = call("merge", f"of{seeds}", cwd=folder)
+        expect_exit(merged, code)
+        check(("seeds are undecided" in merged.stdout) == (code == 14), "merge says why it fails", merged)
+    for command in ("run", "soak"):
+        none = call(command, "steady", "--seeds", 3, "--budget", "1ns", cwd=folder)
+        expect_exit(none, 14)
+        check("no seed was played" in none.stdout, f"{command} says why it fails", none)
 
 
-CASES = {f.__name__: f for f in (smoke, untested, points, canary, directory_sync_off, mesos_rules, replay, decision_files, usage, kill, crash, soak)}
+CASES = {f.__name__: f for f in (smoke, untested, points, features, canary, directory_sync_off, mesos_rules, replay, decision_files, usage, kill, crash, soak)}
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "tools/holdfast-sim/base/choice.h"
 #include "tools/holdfast-sim/base/load.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
@@ -204,7 +205,14 @@ int exit_code_of(const Merged& merged) {
       heavier_exit(merged.account.exit_code(),
                    merged.contradictions.empty() ? kExitPassed : kExitNotDeterministic);
   if (code != kExitPassed) return code;
-  return merged.account.seeds == merged.asked ? kExitPassed : kExitUnfinished;
+  const bool is_complete = merged.account.seeds == merged.asked;
+  return is_complete && why_untested(merged).empty() ? kExitPassed : kExitUnfinished;
+}
+
+std::string why_untested(const Merged& merged) {
+  const bool is_beyond = merged.sweep.profile == name_of(sim::Profile::kBeyond);
+  return why_untested(
+      merged.account, *merged.subject, is_beyond ? sim::Profile::kBeyond : sim::Profile::kDefault);
 }
 
 int merge_command(const MergeCommand& command) {

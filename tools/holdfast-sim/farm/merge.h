@@ -45,9 +45,12 @@ struct Merged {
 tl::expected<Merged, std::string> merge(const std::vector<std::string>& folders);
 
 // Returns the exit code of the most serious failure (10 to 13, see
-// tools/holdfast-sim/base/record.h).  Without a failure, returns 14 if seeds are missing and
-// otherwise 0.
+// tools/holdfast-sim/base/record.h).  Without a failure, returns 14 if seeds are missing or too
+// many are undecided, and otherwise 0.
 int exit_code_of(const Merged& merged);
+
+// Applies why_untested() of tools/holdfast-sim/run/summary.h to the seeds of all shards.
+std::string why_untested(const Merged& merged);
 
 // Returns examples of the failures in one class (FailureClass: failures with the same first
 // violation).  The failures are grouped by the set of kinds of faults in their runs, because

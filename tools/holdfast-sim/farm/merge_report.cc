@@ -23,6 +23,8 @@ std::vector<Notes> notes_of(const Merged& merged) {
       {Level::kWarning, "", "missing", merged.missing},
       {Level::kWarning, "", "unfinished", merged.unfinished},
       {Level::kNotice, "", "counted once", merged.overlapping}};
+  if (const std::string untested = why_untested(merged); !untested.empty())
+    all.push_back({Level::kError, "", "tested too little", {untested}});
   std::erase_if(all, [](const Notes& notes) { return notes.lines.empty(); });
   for (Notes& notes : all)
     notes.topic = "sweep: " + notes.title;

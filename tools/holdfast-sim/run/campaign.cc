@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -20,6 +21,7 @@
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/run/fault_coverage.h"
+#include "tools/holdfast-sim/run/feature_coverage.h"
 #include "tools/holdfast-sim/run/guide.h"
 #include "tools/holdfast-sim/run/report.h"
 
@@ -47,6 +49,60 @@ std::string last_lines(const std::string& story) {
   return text;
 }
 
+// Shows the runs of a worker to the observers of both gates.
+class GateObservers final : public sim::Observer {
+ public:
+  explicit GateObservers(const Campaign& campaign) : campaign_(campaign) {
+    if (campaign.strikes != nullptr) active_.push_back(&faults_);
+    if (campaign.features != nullptr) active_.push_back(&features_);
+  }
+
+  void prepare(const scenarios::RunPlan& plan, scenarios::RunHooks& hooks) {
+    if (!active_.empty()) hooks.watcher = this;
+    if (campaign_.features != nullptr) features_.prepare(plan, hooks);
+  }
+
+  // Called in a worker, which sends the result to the process that calls add().
+  std::string take() { return active_.empty() ? "" : faults_.take() + kBetween + features_.take(); }
+
+  void add(const std::string& taken) const {
+    const std::size_t between = taken.find(kBetween);
+    if (between == std::string::npos) return;
+    if (campaign_.strikes != nullptr) campaign_.strikes->add(taken.substr(0, between));
+    if (campaign_.features != nullptr) campaign_.features->add(taken.substr(between + 1));
+  }
+
+ private:
+  static constexpr char kBetween = '\f';
+
+  template <typename Method, typename... Arguments>
+  void tell(Method method, const Arguments&... arguments) {
+    for (sim::Observer* const observer : active_)
+      (observer->*method)(arguments...);
+  }
+
+  void on_event(const sim::TraceEvent& event) override { tell(&Observer::on_event, event); }
+
+  void on_point(NodeId node, Point point) override { tell(&Observer::on_point, node, point); }
+
+  void on_life(const sim::LifeNote& note) override { tell(&Observer::on_life, note); }
+
+  void on_fault(const sim::FaultNote& note) override { tell(&Observer::on_fault, note); }
+
+  void on_heal(Instant at, sim::NodeSet healed) override { tell(&Observer::on_heal, at, healed); }
+
+  bool wants_frames() const override { return features_.wants_frames(); }
+
+  void on_frame(const sim::FrameNote& note) override {
+    if (wants_frames()) features_.on_frame(note);
+  }
+
+  const Campaign& campaign_;
+  FaultCoverage faults_;
+  FeatureObserver features_;
+  std::vector<sim::Observer*> active_;
+};
+
 class Loop {
  public:
   Loop(const Campaign& campaign, Summary before)
@@ -67,6 +123,7 @@ class Loop {
   End play_all() {
     End end = End::kAll;
     while (end == End::kAll && before_stretch_ < range_.count) {
+      if (is_budget_spent()) return End::kBudget;
       std::uint64_t count = range_.count - before_stretch_;
       if (campaign_.guide != nullptr) count = std::min(count, campaign_.guide->begin_stretch());
       pool_.emplace(
@@ -89,8 +146,7 @@ class Loop {
         pool_->stop();
         if (campaign_.on_interrupt == Campaign::OnInterrupt::kDropRuns) pool_->interrupt();
       }
-      const auto& budget = campaign_.seeds.budget;
-      if (end == End::kAll && budget && real_ns() >= budget->ns()) {
+      if (end == End::kAll && is_budget_spent()) {
         end = End::kBudget;
         pool_->stop();
       }
@@ -124,14 +180,14 @@ class Loop {
                                      {.interrupted = hooks_of(dispatcher).interrupted,
                                       .begins_run = [&dispatcher] { dispatcher.begins_run(); },
                                       .at_violation = hooks_of(dispatcher).at_violation});
-    record.telling = watcher_.take();
+    record.telling = gates_.take();
     return record;
   }
 
   scenarios::RunResult watch(const scenarios::RunPlan& plan,
                              StackPool& stacks,
                              scenarios::RunHooks hooks) {
-    if (campaign_.strikes != nullptr) hooks.watcher = &watcher_;
+    gates_.prepare(plan, hooks);
     return scenarios::run(plan, stacks, hooks);
   }
 
@@ -150,6 +206,11 @@ class Loop {
   }
 
   std::int64_t real_ns() const { return now_ns() - began_ns_; }
+
+  bool is_budget_spent() const {
+    const auto& budget = campaign_.seeds.budget;
+    return budget && real_ns() >= budget->ns();
+  }
 
   CampaignResult so_far() const {
     CampaignResult result{.end = end_, .account = account_, .problem = problem_};
@@ -172,7 +233,7 @@ class Loop {
       print_error("seed {} wrote:\n{}", std::to_string(record.seed), record.output);
     }
     if (campaign_.guide != nullptr) campaign_.guide->note(record);
-    if (campaign_.strikes != nullptr) campaign_.strikes->add(record.telling);
+    gates_.add(record.telling);
     const std::uint64_t fingerprint = record.figures.fingerprint;
     figures_.add(record.figures);
     fingerprint_.fold(record.seed);
@@ -259,8 +320,7 @@ class Loop {
   std::string problem_;
   // Runs.
   std::uint64_t before_stretch_ = 0;
-  // Of the run in a worker.
-  FaultCoverage watcher_;
+  GateObservers gates_{campaign_};
   // Its workers have copies of the above.
   std::optional<Pool> pool_;
 };

@@ -23,6 +23,7 @@ namespace holdfast::tools {
 
 class Guide;
 class FaultCoverage;
+class FeatureCoverage;
 struct CampaignResult;
 
 struct Campaign {
@@ -60,6 +61,8 @@ struct Campaign {
   Guide* guide = nullptr;
   // Optional.  Records which kinds of faults were injected.
   FaultCoverage* strikes = nullptr;
+  // Optional.  Records which calls and which pairs of features occurred.
+  FeatureCoverage* features = nullptr;
   // The folder into which the plan files of failures are written.  A plan file stores the settings,
   // faults and operations of one run, so that the run can be replayed.
   std::string out = "holdfast-failures";

@@ -20,6 +20,7 @@
 #include "tools/holdfast-sim/explain/story.h"
 #include "tools/holdfast-sim/run/date.h"
 #include "tools/holdfast-sim/run/fault_coverage.h"
+#include "tools/holdfast-sim/run/feature_coverage.h"
 #include "tools/holdfast-sim/run/guide.h"
 #include "tools/holdfast-sim/run/points.h"
 #include "tools/holdfast-sim/run/quarantine.h"
@@ -222,6 +223,7 @@ class Session {
         guide_(campaign_.choice),
         failures_(command) {
     if (command.gate_faults) campaign_.strikes = &strikes_;
+    if (command.gate_features) campaign_.features = &features_;
     campaign_.describe_failure = [this](const FailedSeed& failed) { return failures_.add(failed); };
     campaign_.excuse = [this](const SeedRecord& record) {
       return quarantine_.excuse({.scenario = campaign_.choice.scenario->name,
@@ -336,29 +338,31 @@ class Session {
     return quarantine_.stale(played_);
   }
 
-  // An undecided seed tests little, and a bug can be what makes it undecided.  A few such seeds are
-  // normal, and so is a greater share with a user's code or with faults beyond the budget.
-  std::string why_untested(const Summary& account) const {
-    if (account.seeds == 0) return past_.empty() ? "no seed was played" : "";
+  // Returns what the gates miss, or nothing.
+  std::string gate_failures(const Summary& account) const {
+    const auto section = [](std::string_view what, const std::string& lines) {
+      return lines.empty() ? lines : fmt::format("{} missed, which is a failure:\n{}", what, lines);
+    };
     const Choice& choice = campaign_.choice;
-    const bool are_rare = choice.subject->kind() == scenarios::Subject::Kind::kLog &&
-                          choice.profile == sim::Profile::kDefault;
-    const std::uint64_t allowed = 3 + account.seeds / (are_rare ? 50 : 2);
-    const bool never_ends = !choice.subject->runs_log() && account.undecided == account.seeds;
-    if (account.undecided <= allowed && !never_ends) return "";
-    return fmt::format("{} of {} seeds are undecided", account.undecided, account.seeds);
+    std::string text;
+    if (command_.gate_points) text += section("coverage points", missed_points(account.points));
+    if (command_.gate_faults)
+      text += section("faults", strikes_.missed(*choice.scenario, choice.profile));
+    if (command_.gate_features) text += section("calls and pairs of features", features_.missed());
+    return text;
   }
 
   int conclude(const CampaignResult& result) {
     const Summary& account = result.account;
     int code = heavier_exit(exit_code_of(past_), account.exit_code());
     if (code == kExitPassed) code = result.exit_code();
-    const std::string missed = command_.gate_points ? missed_points(account.points) : std::string();
+    const std::string missed = gate_failures(account);
+    if (code == kExitPassed && !missed.empty()) code = kExitPoints;
     const Choice& choice = campaign_.choice;
-    const std::string idle =
-        command_.gate_faults ? strikes_.missed(*choice.scenario, choice.profile) : std::string();
-    if (code == kExitPassed && !(missed.empty() && idle.empty())) code = kExitPoints;
-    const std::string untested = code == kExitPassed ? why_untested(account) : std::string();
+    const bool played_only_files = account.seeds == 0 && !past_.empty();
+    const std::string untested = code == kExitPassed && !played_only_files
+                                     ? why_untested(account, *choice.subject, choice.profile)
+                                     : std::string();
     if (!untested.empty()) code = kExitUnfinished;
     print_text("{}", end_text(result.end, campaign_));
     if (campaign_.seeds.count == 1) {
@@ -369,8 +373,11 @@ class Session {
     if (campaign_.guide != nullptr) print_text("{}\n", guide_.summary());
     print_text("{}", summary_text(account, command_.detail));
     if (!untested.empty()) print_text("{}, which is a failure\n", untested);
-    if (!missed.empty()) print_text("coverage points missed, which is a failure:\n{}", missed);
-    if (!idle.empty()) print_text("faults missed, which is a failure:\n{}", idle);
+    if (command_.gate_features) {
+      if (command_.detail == Detail::kWhole) print_text("{}", features_.counts_text());
+      print_text("{}", features_.gaps_text());
+    }
+    print_text("{}", missed);
     if (code == kExitPassed && campaign_.seeds.count > 1 && !choice.scenario->planted &&
         choice.subject->kind() == scenarios::Subject::Kind::kLog && ::isatty(STDOUT_FILENO) == 1) {
       print_text("to see what a failure looks like: {} run canary\n", campaign_.program);
@@ -414,6 +421,7 @@ class Session {
   Guide guide_;
   FailureReporter failures_;
   FaultCoverage strikes_;
+  FeatureCoverage features_;
   scenarios::RunPlan first_plan_;
   Quarantine quarantine_;
   std::vector<PastPlanFile> plan_files_;

@@ -31,6 +31,9 @@ struct RunCommand {
   // If true, the command fails when some kind of fault was never injected
   // (tools/holdfast-sim/run/fault_coverage.h).
   bool gate_faults = false;
+  // If true, the command fails when a public call or a pair of features never occurred
+  // (tools/holdfast-sim/run/feature_coverage.h).
+  bool gate_features = false;
   // Names of coverage points and source files.  The command prefers seeds that are likely to reach
   // them, which is called steering (guide.h).
   std::vector<std::string> toward;

@@ -127,6 +127,12 @@ class Soak {
     std::fflush(stdout);
     int code = result.exit_code();
     if (code == kExitPassed && !gate(result.account)) code = kExitPoints;
+    const Choice& choice = campaign_.choice;
+    const std::string untested = why_untested(result.account, *choice.subject, choice.profile);
+    if (code == kExitPassed && !untested.empty()) {
+      print_text("{}, which is a failure\n", untested);
+      code = kExitUnfinished;
+    }
     return complain("soak", problem_, code);
   }
 

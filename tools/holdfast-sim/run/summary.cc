@@ -4,8 +4,11 @@
 #include <charconv>
 #include <set>
 
+#include <fmt/format.h>
+
 #include "protocol/model/points.h"
 
+#include "scenarios/plan/subject.h"
 #include "tools/common/build.h"
 
 namespace holdfast::tools {
@@ -166,6 +169,20 @@ Json counts_json(const Counts& counts) {
   for (const auto& [name, count] : counts)
     json[name] = count;
   return json;
+}
+
+// An undecided seed tests little, and a bug can be what makes it undecided.  A few such seeds are
+// normal, and so is a greater share with a user's code or with faults beyond the budget.
+std::string why_untested(const Summary& account,
+                         const scenarios::Subject& subject,
+                         sim::Profile profile) {
+  if (account.seeds == 0) return "no seed was played";
+  const bool are_rare =
+      subject.kind() == scenarios::Subject::Kind::kLog && profile == sim::Profile::kDefault;
+  const std::uint64_t allowed = 3 + account.seeds / (are_rare ? 50 : 2);
+  const bool never_ends = !subject.runs_log() && account.undecided == account.seeds;
+  if (account.undecided <= allowed && !never_ends) return "";
+  return fmt::format("{} of {} seeds are undecided", account.undecided, account.seeds);
 }
 
 void to_json(Json& json, const Summary& account) {

@@ -133,6 +133,12 @@ struct Summary {
   int exit_code() const;
 };
 
+// Returns why the seeds have tested too little to pass (there are none, or too many are undecided),
+// or an empty string.
+std::string why_untested(const Summary& account,
+                         const scenarios::Subject& subject,
+                         sim::Profile profile);
+
 // Convert a summary to and from JSON, without `classes` and `failures`.  from_json() throws
 // nlohmann::json's exceptions if a field is missing or has the wrong type.
 void to_json(nlohmann::ordered_json& json, const Summary& account);

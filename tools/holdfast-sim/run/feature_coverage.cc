@@ -1,0 +1,438 @@
+#include "tools/holdfast-sim/run/feature_coverage.h"
+
+#include <algorithm>
+#include <iterator>
+#include <variant>
+
+#include <fmt/format.h>
+
+#include "protocol/client/codec.h"
+#include "protocol/model/events.h"
+
+#include "sim/network/streams.h"
+
+#include "scenarios/cluster/addresses.h"
+#include "tools/holdfast-sim/base/service_text.h"
+#include "tools/holdfast-sim/base/text.h"
+
+namespace holdfast::tools {
+namespace {
+
+// --- what the gate demands
+
+enum class CalledAt : std::uint8_t { kMember, kListener, kBoth };
+
+struct GatedCall {
+  std::string_view name;
+  CalledAt at = CalledAt::kMember;
+};
+
+// The trace does not tell append() from append_at(), or read() from read_page(): in both cases the
+// first is a thin wrapper.  Reader::beginning(), ending() and learned() leave no trace.
+constexpr GatedCall kGatedCalls[] = {
+    {"Writer::start"},
+    {"Writer::append with a key"},
+    {"Writer::append without a key"},
+    {"Writer::append with a repeated key"},
+    {"Writer::truncate"},
+    {"Reader::read", CalledAt::kBoth},
+    {"Reader::await", CalledAt::kBoth},
+    {"Reader::barrier", CalledAt::kBoth},
+    {"Reader::catchup"},
+    {"Reader::copy"},
+    {"Follower"},
+    {"request append with a key", CalledAt::kBoth},
+    {"request append without a key"},
+    {"request append in a stream", CalledAt::kBoth},
+    {"request append, forwarded"},
+    {"request truncate", CalledAt::kBoth},
+    {"request truncate, forwarded"},
+    {"request read from the beginning", CalledAt::kBoth},
+    {"request read from a position", CalledAt::kBoth},
+    {"request read with an end", CalledAt::kBoth},
+    {"request read with await", CalledAt::kBoth},
+    {"request catchup", CalledAt::kBoth},
+    {"request find", CalledAt::kBoth},
+    {"request status", CalledAt::kBoth},
+    {"request hand-over"},
+    {"request member list", CalledAt::kBoth},
+    {"request member add"},
+    {"request member add of several machines"},
+    {"request member remove"},
+    {"request member replace"},
+    {"request member move"},
+    {"request member cancel"},
+    {"request member change with --instead"},
+    {"request member change with --two"},
+    {"request upgrade --finish"},
+    {"request listener list", CalledAt::kBoth},
+    {"request listener kick", CalledAt::kBoth},
+    {"request upstreams, restricted", CalledAt::kListener},
+    {"request upstreams, any", CalledAt::kListener},
+    {"request retention show"},
+    {"request retention set --age"},
+    {"request retention set --size"},
+    {"request retention hold"},
+    {"request retention release"},
+    {"request retention carry out"},
+    {"backup"},
+    {"restore"},
+    {"rescue"},
+    {"gRPC"},
+};
+
+constexpr std::string_view kGatedFeatures[] = {"clients",
+                                               "forwarding",
+                                               "truncation",
+                                               "retention",
+                                               "holds",
+                                               "change of members",
+                                               "moved address",
+                                               "listeners",
+                                               "lost disk",
+                                               "older copy",
+                                               "hand-over",
+                                               "full disk",
+                                               "wrong clocks",
+                                               "revoked role",
+                                               "power loss",
+                                               "partition",
+                                               "LevelDB"};
+
+struct KnownGap {
+  std::string_view name;
+  std::string_view reason;
+};
+
+// With this number of seeds in 1,000, a batch of 1,000 other seeds almost never lacks the case.
+constexpr std::uint64_t kSeedsOfClosedGap = 8;
+constexpr std::string_view kTooRare = "so rare that some batches of 1,000 seeds lack it";
+
+// The features of a pair are in the order of ASCII.
+constexpr KnownGap kKnownGaps[] = {
+    {"backup", "the simulator does not run this command"},
+    {"restore", "the simulator does not run this command"},
+    {"rescue", "the simulator does not run this command"},
+    {"gRPC", "the simulator does not run the gRPC server"},
+    {"Follower", "only runs with a user's state machine use it"},
+    {"Reader::copy", "the application makes the calls of copy() itself, to record each of them"},
+    {"Writer::append without a key", "the application gives each entry a key"},
+    {"request append without a key", "the clients give each entry a key"},
+    {"request truncate, forwarded", "the client that truncates never asks for forwarding"},
+    {"request truncate at a listener", "the client that truncates never asks for forwarding"},
+    {"request retention show", "the operator never sends it; only the coordinator asks itself"},
+    {"request listener kick at a listener", kTooRare},
+    {"request upstreams, any at a listener", kTooRare},
+    {"change of members + older copy", kTooRare},
+    {"lost disk + moved address", kTooRare},
+    {"lost disk + retention", kTooRare},
+    {"lost disk + revoked role", kTooRare},
+    {"moved address + older copy", kTooRare},
+    {"older copy + retention", kTooRare},
+    {"older copy + revoked role", kTooRare},
+};
+
+std::string call_name(std::string_view call, bool at_listener) {
+  return fmt::format("{}{}", call, at_listener ? " at a listener" : "");
+}
+
+std::vector<std::string> pair_names(const std::set<std::string_view>& features) {
+  std::vector<std::string> names;
+  for (auto first = features.begin(); first != features.end(); ++first) {
+    for (auto second = std::next(first); second != features.end(); ++second)
+      names.push_back(fmt::format("{} + {}", *first, *second));
+  }
+  return names;
+}
+
+std::vector<std::string> demanded_names() {
+  std::vector<std::string> names;
+  for (const GatedCall& call : kGatedCalls) {
+    if (call.at != CalledAt::kListener) names.push_back(call_name(call.name, false));
+    if (call.at != CalledAt::kMember) names.push_back(call_name(call.name, true));
+  }
+  for (std::string& name : pair_names({std::begin(kGatedFeatures), std::end(kGatedFeatures)}))
+    names.push_back(std::move(name));
+  std::erase_if(names, [](const std::string& name) {
+    return std::ranges::find(kKnownGaps, name, &KnownGap::name) != std::end(kKnownGaps);
+  });
+  return names;
+}
+
+// --- the variants of each request.  A new kind of request does not compile until it is named here.
+
+struct RequestVariants {
+  using Names = std::vector<std::string_view>;
+
+  Names operator()(const protocol_client::AppendRequest& body) const {
+    if (is_forwarded) return {"request append, forwarded"};
+    return {body.key == IdempotencyKey{} ? "request append without a key"
+                                         : "request append with a key"};
+  }
+
+  Names operator()(const protocol_client::TruncateRequest&) const {
+    return {is_forwarded ? "request truncate, forwarded" : "request truncate"};
+  }
+
+  Names operator()(const protocol_client::ReadRequest& body) const {
+    Names names{body.from ? "request read from a position" : "request read from the beginning"};
+    if (body.to) names.push_back("request read with an end");
+    if (body.await) names.push_back("request read with await");
+    return names;
+  }
+
+  Names operator()(const protocol_client::CatchupRequest&) const { return {"request catchup"}; }
+
+  Names operator()(const protocol_client::FindRequest&) const { return {"request find"}; }
+
+  Names operator()(const protocol_client::StatusRequest&) const { return {"request status"}; }
+
+  Names operator()(const protocol_client::HandOverRequest&) const { return {"request hand-over"}; }
+
+  Names operator()(const protocol_client::MembersRequest&) const { return {"request member list"}; }
+
+  Names operator()(const protocol_client::ChangeMembersRequest& body) const {
+    using Change = protocol_client::ChangeMembersRequest::Purpose;
+    switch (body.purpose) {
+      case Change::kCancel:
+        return {"request member cancel"};
+      case Change::kFinishUpgrade:
+        return {"request upgrade --finish"};
+      case Change::kChange:
+        break;
+    }
+    if (body.moved) return {"request member move"};
+    Names names{body.add.empty()      ? "request member remove"
+                : body.remove.empty() ? "request member add"
+                                      : "request member replace"};
+    if (body.add.size() > 1) names.push_back("request member add of several machines");
+    if (body.instead) names.push_back("request member change with --instead");
+    if (body.two) names.push_back("request member change with --two");
+    return names;
+  }
+
+  Names operator()(const protocol_client::ListenersRequest&) const {
+    return {"request listener list"};
+  }
+
+  Names operator()(const protocol_client::KickListenerRequest&) const {
+    return {"request listener kick"};
+  }
+
+  Names operator()(const protocol_client::ResetUpstreamsRequest& body) const {
+    return {body.upstreams.empty() ? "request upstreams, any" : "request upstreams, restricted"};
+  }
+
+  Names operator()(const protocol_client::RetentionRequest& body) const {
+    using Change = protocol_client::RetentionRequest::Purpose;
+    switch (body.purpose) {
+      case Change::kShow:
+        return {"request retention show"};
+      case Change::kSet:
+        return {body.age_ms ? "request retention set --age" : "request retention set --size"};
+      case Change::kHold:
+        return {"request retention hold"};
+      case Change::kRelease:
+        return {"request retention release"};
+      case Change::kCarryOut:
+        return {"request retention carry out"};
+    }
+    HOLDFAST_UNREACHABLE("purpose of a retention request");
+  }
+
+  bool is_forwarded = false;
+};
+
+}  // namespace
+
+void FeatureObserver::prepare(const scenarios::RunPlan& plan, scenarios::RunHooks& hooks) {
+  run_ = {};
+  run_.options = plan.cluster;
+  run_.machines = scenarios::members_in(plan.world, plan.cluster);
+  hooks.at_start = [this](scenarios::Cluster& cluster) { run_.cluster = &cluster; };
+  hooks.at_end = [this](scenarios::Cluster&) { run_.cluster = nullptr; };
+}
+
+void FeatureObserver::note_call(std::string_view name, NodeId at) {
+  Node* const node = run_.cluster == nullptr ? nullptr : run_.cluster->node(at);
+  if (node == nullptr) return;
+  // A machine that is no member counts as a listener once it has got entries from its upstream.
+  const Listener& listener = node->listener();
+  if (!listener.listens() || listener.was_fed()) calls_.emplace(name, listener.listens());
+}
+
+void FeatureObserver::note_feature(std::string_view name) {
+  if (!run_.is_healed) features_.insert(name);
+}
+
+void FeatureObserver::on_event(const sim::TraceEvent& event) {
+  // The calls of clients are seen on their connections.
+  if (event.node.value > run_.machines) return;
+  const std::uint64_t* const words = event.words.begin();
+  if (event.kind == EventKind::kHandedOver) note_feature("hand-over");
+  if (event.kind == EventKind::kTruncateCalled) run_.asked_truncations.insert(words[1]);
+  if (event.kind == EventKind::kAppendCalled && (words[2] != 0 || words[3] != 0))
+    run_.keyed_appends.insert(words[0]);
+  if (event.kind != EventKind::kLearned) return note_log_call(event);
+  if (run_.options.store == scenarios::StoreKind::kLevelDb) note_feature("LevelDB");
+  // A truncation that nobody has asked for is the work of retention.
+  const bool truncates = words[1] == event_flags(Value::truncate({words[3]}), true);
+  if (truncates && wants_frames() && !run_.asked_truncations.contains(words[3])) {
+    calls_.emplace("request retention carry out", false);
+    note_feature("retention");
+  }
+}
+
+void FeatureObserver::note_log_call(const sim::TraceEvent& event) {
+  const std::uint64_t* const words = event.words.begin();
+  const auto note_if = [&](EventKind kind, std::string_view name) {
+    if (event.kind != kind || words[1] != static_cast<std::uint64_t>(Outcome::kOk)) return false;
+    note_call(name, event.node);
+    return true;
+  };
+  note_if(EventKind::kElectReturned, "Writer::start");
+  note_if(EventKind::kReadReturned, "Reader::read");
+  note_if(EventKind::kAwaitReturned, "Reader::await");
+  note_if(EventKind::kBarrierReturned, "Reader::barrier");
+  note_if(EventKind::kCatchupReturned, "Reader::catchup");
+  if (note_if(EventKind::kTruncateReturned, "Writer::truncate")) note_feature("truncation");
+  if (event.kind != EventKind::kAppendReturned) return;
+  const bool has_key = run_.keyed_appends.erase(words[0]) != 0;
+  note_if(event.kind, has_key ? "Writer::append with a key" : "Writer::append without a key");
+}
+
+void FeatureObserver::on_point(NodeId node, Point point) {
+  if (point == Point::kAppendKnown) note_call("Writer::append with a repeated key", node);
+  if (point == Point::kBorn || point == Point::kRetired) note_feature("change of members");
+  if (point == Point::kListenerFed) note_feature("listeners");
+  // The recovery may end after the faults are healed.
+  if (point == Point::kRecoveryDone && run_.wiped.contains(node)) features_.insert("lost disk");
+}
+
+void FeatureObserver::on_life(const sim::LifeNote& note) {
+  if (note.node.value > run_.machines || run_.is_healed) return;
+  if (note.moment == sim::LifeMoment::kPowerLost) note_feature("power loss");
+  if (note.moment == sim::LifeMoment::kWiped) run_.wiped.insert(note.node);
+}
+
+void FeatureObserver::on_fault(const sim::FaultNote& note) {
+  const sim::FaultKind kind = note.fault.kind;
+  if (note.node.value > run_.machines) return;
+  // The older copy is put back at the end of the fault.
+  if (note.moment == sim::FaultMoment::kEnded && kind == sim::FaultKind::kStaleCopy)
+    note_feature("older copy");
+  if (note.moment != sim::FaultMoment::kBegan) return;
+  if (kind == sim::FaultKind::kDiskFull) note_feature("full disk");
+  if (sim::info(kind).fault_class == sim::FaultClass::kCuts) note_feature("partition");
+}
+
+void FeatureObserver::on_frame(const sim::FrameNote& note) {
+  using Kind = ServiceMessage::Kind;
+  if (note.moment != sim::FrameMoment::kSent) return;
+  const auto message = decode_service_message(*note.frame);
+  if (!message) return;
+  if (message->kind == Kind::kRequest || message->kind == Kind::kForwarded)
+    note_request(*message, *sim::Streams::payload_of(*note.frame));
+  if (message->kind == Kind::kAnswer || message->kind == Kind::kError) note_answer(*message, note);
+}
+
+void FeatureObserver::note_request(const ServiceMessage& message, std::string_view payload) {
+  const auto [entry, is_new] = run_.requests.try_emplace({message.connection, message.id});
+  if (!is_new) return;
+  const auto body = protocol_client::decode_request(payload)->body;
+  const bool is_forwarded = message.kind == ServiceMessage::Kind::kForwarded;
+  Request& request = entry->second;
+  request.calls = std::visit(RequestVariants{is_forwarded}, body);
+  request.is_append = std::holds_alternative<protocol_client::AppendRequest>(body);
+  if (is_forwarded) request.features.push_back("forwarding");
+  if (request.is_append) request.features.push_back("clients");
+  if (request.calls.front() == "request retention hold") request.features.push_back("holds");
+  const auto* const change = std::get_if<protocol_client::ChangeMembersRequest>(&body);
+  if (change != nullptr && change->moved &&
+      change->moved->address != scenarios::member_address_of(change->moved->id).text()) {
+    request.features.push_back("moved address");
+  }
+  if (const auto* const truncation = std::get_if<protocol_client::TruncateRequest>(&body)) {
+    run_.asked_truncations.insert(truncation->to.value);
+    request.features.push_back("truncation");
+  }
+  const auto before = run_.requests.find({message.connection, message.id - 1});
+  if (request.is_append && !is_forwarded && before != run_.requests.end() &&
+      before->second.is_append && !before->second.is_answered) {
+    request.calls.push_back("request append in a stream");
+  }
+}
+
+void FeatureObserver::note_answer(const ServiceMessage& message, const sim::FrameNote& note) {
+  const auto entry = run_.requests.find({message.connection, message.id});
+  if (entry == run_.requests.end() || entry->second.is_answered) return;
+  Request& request = entry->second;
+  request.is_answered = true;
+  if (message.kind == ServiceMessage::Kind::kError) {
+    // The client was allowed to append earlier on this connection.
+    const auto before = run_.requests.find({message.connection, message.id - 1});
+    if (message.text.starts_with(error_name(protocol_client::ErrorKind::kNotAllowed)) &&
+        request.is_append && before != run_.requests.end() && before->second.is_append &&
+        before->second.has_succeeded) {
+      note_feature("revoked role");
+    }
+    return;
+  }
+  request.has_succeeded = true;
+  for (const std::string_view call : request.calls)
+    note_call(call, note.from);
+  for (const std::string_view feature : request.features)
+    note_feature(feature);
+  const scenarios::ClientSettings& clients = run_.options.clients;
+  if (request.is_append && clients.wrong_clocks != 0 &&
+      note.at >= Instant() + clients.clocks_wrong_from) {
+    note_feature("wrong clocks");
+  }
+}
+
+std::string FeatureObserver::take() {
+  std::string text;
+  for (const auto& [call, at_listener] : std::exchange(calls_, {}))
+    text += call_name(call, at_listener) + "\n";
+  for (const std::string& name : pair_names(std::exchange(features_, {})))
+    text += name + "\n";
+  return text;
+}
+
+void FeatureCoverage::add(const std::string& taken) {
+  for (const std::string& name : split_lines(taken))
+    ++seeds_[name];
+}
+
+std::string FeatureCoverage::missed() const {
+  std::string text;
+  for (const std::string& name : demanded_names())
+    if (!seeds_.contains(name)) text += fmt::format("  {}\n", name);
+  return text;
+}
+
+std::string FeatureCoverage::gaps_text() const {
+  std::string text = "known gaps of the workload:\n";
+  for (const KnownGap& gap : kKnownGaps) {
+    text += fmt::format("  {}: {}", gap.name, gap.reason);
+    if (const auto found = seeds_.find(gap.name); found != seeds_.end()) {
+      text += fmt::format("; seeds that had it: {}", found->second);
+      if (gap.reason != kTooRare || found->second >= kSeedsOfClosedGap)
+        text += "; remove this gap from tools/holdfast-sim/run/feature_coverage.cc";
+    }
+    text += "\n";
+  }
+  return text;
+}
+
+std::string FeatureCoverage::counts_text() const {
+  std::set<std::pair<std::uint64_t, std::string>> counts;
+  for (const auto& [name, seeds] : seeds_)
+    counts.emplace(seeds, name);
+  std::string text = "seeds with each call and each pair of features:\n";
+  for (const auto& [seeds, name] : counts)
+    text += fmt::format("  {:>6}  {}\n", seeds, name);
+  return text;
+}
+
+}  // namespace holdfast::tools
