@@ -61,6 +61,15 @@ std::optional<Failed> refusal_in(const ChangeResult& result) {
                 .text = result.why};
 }
 
+// A request that finds nothing to change writes nothing, so no quorum tells a coordinator that it
+// has a successor with another list.  After a barrier, it has every list that was chosen before.
+std::optional<Failed> confirm_list(Log::Reader& reader, Duration timeout) {
+  const auto upto = reader.barrier(timeout);
+  if (upto) return std::nullopt;
+  return Failed{.kind = ErrorKind::kDeadline,
+                .text = "nothing was changed; repeat it: " + upto.error().text()};
+}
+
 // A search that a truncation overtakes begins again.
 template <typename Search>
 auto despite_truncation(const Search& search) {
@@ -254,6 +263,10 @@ RequestHandler::Answer RequestHandler::answer(const MembersRequest&, Instant) {
 RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& request,
                                               Instant deadline) {
   if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
+  if (progress_of(request, members()) != ChangeProgress::kAbsent) {
+    if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return *failed;
+    if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
+  }
   const MemberList now = present_list();
   if (progress_of(request, members()) == ChangeProgress::kUnderWay) return members();
   auto goal = wanted_members(now, request, host_.founders);
@@ -462,6 +475,9 @@ std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& r
     return failed;
   };
   if (holds && request.hold.from < reader_.beginning()) return too_late("; nothing was changed");
+  if (Retention wanted = retention(); apply(request, wanted).empty() && wanted == retention()) {
+    if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return failed;
+  }
   const ChangeResult changed =
       node_.change_retention([&](Retention& kept) { return apply(request, kept); }, deadline);
   if (changed.failure == Failure::kBadMembers) return refuse(ErrorKind::kBadRequest, changed.why);
