@@ -45,7 +45,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--root", default=pathlib.Path(__file__).resolve().parents[2])
     parser.add_argument("--full", action="store_true",
-                        help="every check of .clang-tidy on every file, tests included (minutes, when nothing is cached)")
+                        help="every check of .clang-tidy on every file alone, tests included (slow, when nothing is cached)")
     parser.add_argument("checks", nargs="*", metavar="CHECK", help=f"of {', '.join(CHECKS)}")
     arguments = parser.parse_args()
     if unknown := [c for c in arguments.checks if c not in CHECKS]:

@@ -1,8 +1,9 @@
 """clang-tidy (.clang-tidy) on the sources that the build compiles.
 
-It is the slow one: 7 CPU seconds for a test, of which 2.5 are to parse it.  So it comes in two sizes:
-check() looks for names, sizes and clang's own warnings in all but tests, which CI can afford with
-nothing cached; check_all() runs every check of .clang-tidy on every file.
+It is the slow one: most of its time goes into parsing the same headers again.  So it comes in two sizes.
+check() looks for names, sizes and clang's own warnings in all but tests, and reads a library as one file
+where the build does.  check_all() runs every check of .clang-tidy on every file by itself, which also shows
+that each source includes what it uses.
 
 A clean or unclean verdict is kept in the user's cache, as ccache keeps objects.  Its key is everything
 it depends on inside the tree, so that only what changed is looked at again, in any clone.
@@ -33,19 +34,18 @@ ALL = ""  # what .clang-tidy says
 _OF_GCC = re.compile(r" -Winvalid-pch| -include \S+/cmake_pch\.hxx| -Wno-(?:restrict|stringop-\w+)")
 
 
-def _commands(tree):
-    """{path: compile command} of our own sources; generated ones are left out.  Written to COMMANDS for clang-tidy."""
-    database = list(together.compile_commands(tree))
-    commands = {}
+def _units(tree, database):
+    """{compiled file: (its command, our sources in it)}, without generated code.  Writes COMMANDS for clang-tidy."""
+    units = {}
     for entry in database:
         entry["command"] = _OF_GCC.sub("", entry["command"])
-        path = entry["file"].removeprefix(f"{tree.root}/")
-        if path in tree.files and path not in commands:
-            commands[path] = entry["command"]
+        paths = [file.removeprefix(f"{tree.root}/") for file in together.sources_of(entry)]
+        if ours := [path for path in paths if path in tree.files]:
+            units.setdefault(entry["file"], (entry["command"], ours))
     folder = tree.root / COMMANDS
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "compile_commands.json").write_text(json.dumps(database))
-    return commands
+    return units
 
 
 def _closure(tree, path, memo):
@@ -68,11 +68,11 @@ def _version():
     return subprocess.run(["clang-tidy", "--version"], capture_output=True, text=True, check=True).stdout
 
 
-def _key(tree, path, command, checks, memo):
+def _key(tree, paths, command, checks, memo):
     digest = hashlib.sha256(pathlib.Path(__file__).read_bytes())
     command = command.replace(str(tree.root), "")
     digest.update(f"{_version()}\0{command}\0{checks}\0{tree.read('.clang-tidy')}\0".encode())
-    for file in _closure(tree, path, memo):
+    for file in [*paths, *sorted({file for path in paths for file in _closure(tree, path, memo)})]:
         digest.update(f"{file}\0{tree.read(file)}\0".encode())
     # What a schema generates changes with it.
     for file in tree.files:
@@ -87,9 +87,9 @@ def _generated_headers(tree):
     return [name for name in listed if name.endswith(".h")]
 
 
-def _analyse(tree, path, checks):
+def _analyse(tree, file, path, checks):
     run = subprocess.run(
-        ["clang-tidy", "--quiet", f"--checks={checks}", "-p", COMMANDS, str(tree.root / path)],
+        ["clang-tidy", "--quiet", f"--checks={checks}", "-p", COMMANDS, file],
         cwd=tree.root, capture_output=True, text=True,
     )
     found = []
@@ -105,10 +105,11 @@ def _analyse(tree, path, checks):
     return found
 
 
-def _verdict(tree, path, command, checks, memo):
-    file = CACHE / _key(tree, path, command, checks, memo)
+def _verdict(tree, compiled, unit, checks, memo):
+    command, paths = unit
+    file = CACHE / _key(tree, paths, command, checks, memo)
     if not file.exists():
-        found = _analyse(tree, path, checks)
+        found = _analyse(tree, compiled, paths[0], checks)
         # That it did not come to an end (killed, say) is true of this time only.
         if any(text.startswith(FAILED) for _, _, _, text in found):
             return found
@@ -126,7 +127,7 @@ def _forget_old(folder, keep=4000):
         file.unlink(missing_ok=True)
 
 
-def _check(tree, commands, checks):
+def _check(tree, units, checks):
     CACHE.mkdir(parents=True, exist_ok=True)
     if headers := _generated_headers(tree):
         made = tree.ninja(*headers)
@@ -136,7 +137,7 @@ def _check(tree, commands, checks):
             return
     memo = {}
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count() or 1) as pool:
-        verdicts = pool.map(lambda item: _verdict(tree, *item, checks, memo), sorted(commands.items()))
+        verdicts = pool.map(lambda item: _verdict(tree, *item, checks, memo), sorted(units.items()))
         found = {tuple(finding) for verdict in verdicts for finding in verdict}
     _forget_old(CACHE)
     for path, line, rule, text in sorted(found):
@@ -144,9 +145,10 @@ def _check(tree, commands, checks):
 
 
 def check(tree):
-    commands = {path: command for path, command in _commands(tree).items() if not tree.source(path).is_test}
-    yield from _check(tree, commands, QUICK)
+    units = _units(tree, together.database(tree))
+    yield from _check(tree, {file: unit for file, unit in units.items()
+                             if not all(tree.source(path).is_test for path in unit[1])}, QUICK)
 
 
 def check_all(tree):
-    yield from _check(tree, _commands(tree), ALL)
+    yield from _check(tree, _units(tree, list(together.compile_commands(tree))), ALL)

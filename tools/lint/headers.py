@@ -1,7 +1,7 @@
 """Every header compiles alone (CMake's header sets, compiled in the build directory of `release`).
 
-A header that its own source includes before anything else stands alone if that source compiles, which the
-build and clang-tidy find out; to compile it once more takes minutes over the whole tree and tells nothing new.
+A header that its own source includes before anything else stands alone if that source compiles, which
+`./dev check --full` finds out; to compile it once more takes minutes over the whole tree and tells nothing new.
 """
 
 import re

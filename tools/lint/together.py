@@ -25,7 +25,11 @@ def _parts(entry: Entry) -> list[str]:
     return re.findall(r'^#include "(.+)"$', pathlib.Path(entry["file"]).read_text(), re.M)
 
 
-def _database(tree: Tree) -> list[Entry]:
+def sources_of(entry: Entry) -> list[str]:
+    return _parts(entry) or [entry["file"]]
+
+
+def database(tree: Tree) -> list[Entry]:
     # Has CMake write them again if one of its lists has changed.
     tree.ninja("build.ninja")
     entries: list[Entry] = json.loads((tree.root / BUILD / "compile_commands.json").read_text())
@@ -34,8 +38,8 @@ def _database(tree: Tree) -> list[Entry]:
 
 def compile_commands(tree: Tree) -> Iterator[Entry]:
     """The build's commands, as they would be if it compiled every source alone."""
-    for entry in _database(tree):
-        for file in _parts(entry) or [entry["file"]]:
+    for entry in database(tree):
+        for file in sources_of(entry):
             yield entry | {"file": file, "command": entry["command"].replace(entry["file"], file)}
 
 
@@ -52,5 +56,5 @@ def hidden_in(tree: Tree, paths: list[str]) -> Iterator[Finding]:
 
 
 def check(tree: Tree) -> Iterator[Finding]:
-    for entry in _database(tree):
+    for entry in database(tree):
         yield from hidden_in(tree, [part.removeprefix(f"{tree.root}/") for part in _parts(entry)])
