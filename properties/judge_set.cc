@@ -24,6 +24,8 @@ void JudgeSet::add_judge(std::unique_ptr<Judge> judge) {
   if (&judge->info() == &kTruthful) truthful_ = static_cast<Truthful*>(judge.get());
   if (&judge->info() == &kTimes) times_ = static_cast<Times*>(judge.get());
   if (&judge->info() == &kSettings) settings_ = static_cast<SettingsJudge*>(judge.get());
+  if (&judge->info() == &kRealTimeOrder)
+    real_time_order_ = static_cast<RealTimeOrder*>(judge.get());
   if (&judge->info() == &kWatermark) watermark_ = static_cast<WatermarkJudge*>(judge.get());
   if (&judge->info() == &kConflict) conflict_ = static_cast<Conflict*>(judge.get());
   judges_.push_back(std::move(judge));

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "properties/catalog.h"
+#include "properties/clients/real_time_order.h"
 #include "properties/clients/settings.h"
 #include "properties/clients/times.h"
 #include "properties/clients/truthful.h"
@@ -75,7 +76,7 @@ class JudgeSet {
   // Returns the judge to which the simulation reports that a resource limit was exceeded.
   Bounded* bounded() { return bounded_; }
 
-  // These four return the judges to which the simulation reports what its clients observe.
+  // These five return the judges to which the simulation reports what its clients observe.
   Available* available() { return available_; }
 
   Truthful* truthful() { return truthful_; }
@@ -83,6 +84,8 @@ class JudgeSet {
   Times* times() { return times_; }
 
   SettingsJudge* settings() { return settings_; }
+
+  RealTimeOrder* real_time_order() { return real_time_order_; }
 
   // Returns the judge that is shown the members' watermarks.
   WatermarkJudge* watermark() { return watermark_; }
@@ -117,6 +120,7 @@ class JudgeSet {
   Truthful* truthful_ = nullptr;
   Times* times_ = nullptr;
   SettingsJudge* settings_ = nullptr;
+  RealTimeOrder* real_time_order_ = nullptr;
   WatermarkJudge* watermark_ = nullptr;
   Conflict* conflict_ = nullptr;
   std::array<std::vector<Judge*>, kEventNumbers> by_kind_;

@@ -85,6 +85,30 @@ class Run {
     check_idle_frames();
     check_listeners_disks();
     check_room();
+    run_last_commands();
+  }
+
+  // An operator whose every command fails would satisfy the judge `settings`.
+  void run_last_commands() {
+    ClusterClients* const clients = cluster_.clients();
+    if (clients == nullptr || is_cut_short()) return;
+    heal(all_members() | NodeSet::of(clients->machine()));
+    const std::uint64_t limit = world_.events() + plan_.liveness_events_max;
+    const auto within_limit = [&](auto done) {
+      return run_until(done, limit - std::min(limit, world_.events()));
+    };
+    const NodeId machine = clients->machine();
+    std::string failure = "the clients' machine does not start";
+    while (within_limit([&] { return world_.up(machine) && !world_.paused(machine); })) {
+      last_commands_.reset();
+      clients->run_last_commands([this](std::string said) { last_commands_ = std::move(said); });
+      if (!within_limit([&] { return last_commands_.has_value(); })) break;
+      if (last_commands_->empty()) return;
+      failure = *last_commands_;
+    }
+    excuse_if_disks_were_lost();
+    if (is_cut_short()) return;
+    cluster_.judge_set().progress()->object(machine, "no fault is left, but " + failure);
   }
 
   void make_last_calls() {
@@ -594,6 +618,8 @@ class Run {
   NodeSet must_vote_;
   // The members of an earlier release that are catching up in phase 3.
   NodeSet catching_up_;
+  // The result of the latest attempt at the operator's last commands, once it has ended.
+  std::optional<std::string> last_commands_;
   bool appended_ = false;
   bool is_stopped_early_ = false;
   bool liveness_failed_ = false;

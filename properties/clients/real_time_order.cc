@@ -1,5 +1,7 @@
 #include "properties/clients/real_time_order.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 namespace holdfast::properties {
@@ -79,6 +81,16 @@ void RealTimeOrder::check_node_order(const Event& e, const Call& call, Position 
   }
   if (!latest || latest->position < p)
     latest = Latest{.number = call.number, .position = p, .seq = e.seq};
+}
+
+void RealTimeOrder::streamed(std::span<const Position> positions) {
+  const auto later = std::is_sorted_until(positions.begin(), positions.end());
+  if (later == positions.end()) return;
+  violated(facts().members().clients,
+           fmt::format("a stream sent two entries once each; the first landed at position {}, and "
+                       "the second at position {}",
+                       (later - 1)->value,
+                       later->value));
 }
 
 void RealTimeOrder::on_chosen(const Event& e, const Decision& decision) {

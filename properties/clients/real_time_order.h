@@ -6,6 +6,7 @@
 
 #include <array>
 #include <optional>
+#include <span>
 
 #include "properties/facts/claim.h"
 #include "properties/facts/flat_map.h"
@@ -19,7 +20,8 @@ inline constexpr PropertyInfo kRealTimeOrder{
     .order = Order::kTotal,
     .statement =
         "an append that begins after another was acknowledged gets a higher position; a node's "
-        "appends land in the order of the calls; nothing is acknowledged above a position that is "
+        "appends, and those that a stream sends once, land in the order of the calls; nothing is "
+        "acknowledged above a position that is "
         "not chosen",
     .reference = "docs/internals/protocol.md 8.1, I15; Herlihy and Wing, Linearizability",
 };
@@ -33,6 +35,10 @@ class RealTimeOrder : public Judge {
 
   void on_event(const Event& e) override;
   void on_chosen(const Event& e, const Decision& decision) override;
+
+  // Reports the positions of the acknowledged appends that one client's stream has sent only once,
+  // in the order of the calls.
+  void streamed(std::span<const Position> positions);
 
  private:
   // An append or truncate that is in progress, or whose value may still be chosen.

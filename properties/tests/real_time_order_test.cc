@@ -20,6 +20,15 @@ TEST(RealTimeOrder, ALaterAppendLandsBelow) {
   EXPECT_EQ(run.count("real_time_order"), 1u);
 }
 
+TEST(RealTimeOrder, AStreamKeepsItsOrder) {
+  EventScript run;
+  RealTimeOrder& judge = *run.judge_set().real_time_order();
+  judge.streamed(std::array{Position{1}, Position{4}, Position{5}});
+  EXPECT_EQ(run.count("real_time_order"), 0u);
+  judge.streamed(std::array{Position{1}, Position{5}, Position{4}});
+  EXPECT_THAT(run.describe(), HasSubstr("at position 5, and the second at position 4"));
+}
+
 TEST(RealTimeOrder, AnUnacknowledgedAppendIsChosenBelow) {
   EventScript run;
   run.boot_all();

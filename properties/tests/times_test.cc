@@ -66,5 +66,20 @@ TEST_F(TimesTest, AllowedLatenessDoesNotLetTimesFall) {
   EXPECT_THAT(run.describe(), testing::HasSubstr("1000 ms before that of an earlier position"));
 }
 
+TEST_F(TimesTest, ASearchReturnsTheFirstEntryThatIsNewEnough) {
+  read(1, 0);
+  read(2, kSecond);
+  const auto search_gives = [&](std::uint64_t position, std::uint64_t end) {
+    judge.found(NodeId{1}, {kSecond, Position{1}, Position{end}, Position{position}});
+  };
+  search_gives(2, 3);
+  search_gives(3, 2);
+  EXPECT_EQ(run.count("times"), 0u);
+  search_gives(1, 3);
+  EXPECT_THAT(run.describe(), testing::HasSubstr("position 1 is too old"));
+  search_gives(3, 3);
+  EXPECT_EQ(run.count("times"), 2u);
+}
+
 }  // namespace
 }  // namespace holdfast::properties

@@ -491,7 +491,7 @@ const Scenario* find_scenario(std::string_view name) {
 }
 
 RunPlan draw_swarm(std::uint64_t seed, sim::Profile profile) {
-  const bool has_clients = sim::chance(key_of(seed, "clients").draw(), 100'000);
+  const bool has_clients = sim::chance(key_of(seed, "clients").draw(), 200'000);
   RunPlan plan = has_clients ? draw_clients(seed, profile) : draw_members_only(seed, profile);
   plan.scenario = "swarm";
   return plan;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <string_view>
 
 #include "sim/plan/keyed_random.h"
@@ -51,8 +52,8 @@ sim::WorldOptions draw_world(std::uint64_t seed, sim::Profile profile, const Key
   schedule.pauses_every = every("pauses", 10);
   schedule.clocks_every = every("clocks", 5);
   schedule.disks_every = every("disks", 15);
-  schedule.wipes_every = every("wipes", 10);
-  schedule.copies_every = every("copies", 10);
+  schedule.wipes_every = every("wipes", 25);
+  schedule.copies_every = every("copies", 25);
   schedule.fault_length_min = ms(200);
   schedule.fault_length_max = world.length * 4;
   return world;
@@ -119,6 +120,48 @@ void add_poor_disks(std::vector<sim::Fault>& faults, const RunPlan& plan, const 
   std::ranges::stable_sort(faults, {}, &sim::Fault::at);
 }
 
+// In some runs the coordinator is cut off from the members, but not from the clients, and is
+// paused.  For a moment after the pause it does not know that it has a successor.
+constexpr Duration kDeposedPause = ms(700);
+
+std::optional<Duration> draw_deposition(const RunPlan& plan, const KeyedRandom& key) {
+  if (plan.world.length < kDeposedPause * 4 || !sim::chance(key.draw(0), 100'000))
+    return std::nullopt;
+  return sim::uniform(key.draw(1), kDeposedPause, plan.world.length - kDeposedPause * 2);
+}
+
+void add_deposition(std::vector<sim::Fault>& faults, const RunPlan& plan, Duration at) {
+  faults.push_back({.kind = sim::FaultKind::kCut,
+                    .at = at,
+                    .duration = kDeposedPause * 2,
+                    .target = sim::Role::kCoordinator,
+                    .group = {.nodes = sim::NodeSet::first(members_in(plan.world, plan.cluster))},
+                    .arg = static_cast<std::int64_t>(sim::Direction::kBoth)});
+  faults.push_back({.kind = sim::FaultKind::kPause,
+                    .at = at,
+                    .duration = kDeposedPause,
+                    .target = sim::Role::kCoordinator});
+  std::ranges::stable_sort(faults, {}, &sim::Fault::at);
+}
+
+// The operator changes a setting at the successor, and changes it back around the end of the pause.
+void add_reversal(std::vector<Operation>& operations,
+                  const RunPlan& plan,
+                  Duration at,
+                  const KeyedRandom& key) {
+  using enum OperationKind;
+  const bool adds = plan.cluster.newcomers != 0 && sim::chance(key.draw(2), 500'000);
+  const auto last = static_cast<unsigned>(members_in(plan.world, plan.cluster) - 1);
+  const NodeId node = sim::node_at(adds ? static_cast<unsigned>(sim::below(key.draw(3), last)) : 0);
+  operations.push_back({.at = at / 2, .node = node, .kind = kRelease});
+  operations.push_back({.at = at + ms(400), .node = node, .kind = adds ? kMemberRemove : kHold});
+  for (const std::int64_t after_ms : {0, 30, 60}) {
+    operations.push_back({.at = at + kDeposedPause + ms(after_ms),
+                          .node = node,
+                          .kind = adds ? kMemberAdd : kRelease});
+  }
+}
+
 // A kind of operation, and how much there is of it in the runs that have any.
 struct Share {
   OperationKind kind;
@@ -134,10 +177,10 @@ constexpr Share kShares[] = {
     {OperationKind::kLeave, 30, 3, 100},          {OperationKind::kStall, 25, 4, 200},
     {OperationKind::kHandOver, 40, 4, 1},         {OperationKind::kBlockName, 15, 2, 8000},
     {OperationKind::kBlockLog, 30, 3, 8000},      {OperationKind::kStop, 25, 3, 1},
-    {OperationKind::kRetain, 40, 8, 50},          {OperationKind::kHold, 40, 10, 50},
-    {OperationKind::kRelease, 30, 10, 1},         {OperationKind::kMemberMove, 25, 3, 1},
-    {OperationKind::kMemberMistype, 25, 3, 1000}, {OperationKind::kSteerListeners, 25, 4, 1},
-    {OperationKind::kRevoke, 25, 2, 1},           {OperationKind::kFind, 40, 8, 50}};
+    {OperationKind::kRetain, 50, 8, 50},          {OperationKind::kHold, 40, 10, 50},
+    {OperationKind::kRelease, 30, 10, 1},         {OperationKind::kMemberMove, 50, 3, 1},
+    {OperationKind::kMemberMistype, 25, 3, 1000}, {OperationKind::kSteerListeners, 50, 12, 1},
+    {OperationKind::kRevoke, 50, 2, 1},           {OperationKind::kFind, 40, 8, 50}};
 
 // The newcomers join, others leave, and some of these changes are cancelled soon after their start.
 void add_member_commands(std::vector<Operation>& operations,
@@ -177,6 +220,8 @@ KeyedRandom clients_key(std::uint64_t seed) {
 std::vector<sim::Fault> draw_client_faults(const RunPlan& plan) {
   std::vector<sim::Fault> faults = sim::draw_faults(plan.world);
   add_poor_disks(faults, plan, clients_key(plan.world.seed).at("poor_disks"));
+  if (const auto at = draw_deposition(plan, clients_key(plan.world.seed).at("deposition")))
+    add_deposition(faults, plan, *at);
   return faults;
 }
 
@@ -197,6 +242,18 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
            .arg = static_cast<std::uint32_t>(sim::log_uniform(one.draw(2), 1, share.arg_max))});
     }
   }
+  // A hold at the moment of a truncation, for positions that the truncation removes.
+  for (const Operation& truncation : std::vector(operations)) {
+    const KeyedRandom one = key.at("race").at(static_cast<std::uint64_t>(truncation.at.ns()));
+    if (truncation.kind != OperationKind::kCallTruncate || !sim::chance(one.draw(0), 300'000))
+      continue;
+    operations.push_back(
+        {.at = truncation.at / 2, .node = NodeId{1}, .kind = OperationKind::kRelease});
+    operations.push_back({.at = truncation.at + sim::uniform(one.draw(1), Duration(), ms(1)),
+                          .node = NodeId{1},
+                          .kind = OperationKind::kHold,
+                          .arg = truncation.arg + 2});
+  }
   // More readers than a member has places, early enough to keep writers out for a whole bound.
   if (const KeyedRandom rush = key.at("rush"); sim::chance(rush.draw(0), 50'000)) {
     operations.push_back(
@@ -206,6 +263,9 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
          .arg = static_cast<std::uint32_t>(plan.cluster.clients.connections_max * 5 / 4)});
   }
   if (plan.cluster.newcomers != 0) add_member_commands(operations, plan, key.at("members"));
+  const KeyedRandom deposition = clients_key(plan.world.seed).at("deposition");
+  if (const auto at = draw_deposition(plan, deposition))
+    add_reversal(operations, plan, *at, deposition);
   std::ranges::stable_sort(operations, {}, &Operation::at);
   return operations;
 }

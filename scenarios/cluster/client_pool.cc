@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "protocol/client/append_queue.h"
@@ -29,6 +30,8 @@ constexpr std::int64_t kPauseParts = 60;
 constexpr std::uint64_t kForwardingParts = 3;
 // And after one in so many appends a client without that role tries it.
 constexpr std::uint64_t kUnentitledParts = 16;
+// One in so many single appends has no idempotency key.
+constexpr std::uint64_t kKeylessParts = 8;
 
 Outcome outcome_of(const ClientResult<Position>& result) {
   if (result) return Outcome::kOk;
@@ -105,6 +108,16 @@ void ClientPool::close() {
   is_closed_ = true;
 }
 
+void ClientPool::run_last_commands(NodeId newcomer, std::function<void(std::string)> done) {
+  machine_.unresolved_until.clear();
+  scheduler_.spawn([=, this, done = std::move(done)] {
+    std::string failure = operator_.run_last_commands(newcomer);
+    if (!failure.empty()) scheduler_.sleep_for(options_.clients.bound / kConnectParts);
+    done(std::move(failure));
+  });
+  end_step();
+}
+
 bool ClientPool::finds_name_of(NodeId member) const {
   return !machine_.unresolved_until.contains(member) ||
          machine_.unresolved_until.at(member) <= loop_.now();
@@ -124,7 +137,9 @@ void ClientPool::perform(const Operation& operation) {
   if (kind == K::kCall)
     spawn(arg, [=, this] {
       const bool forward = forwards();
-      append(node, new_entry(), forward);
+      Notebook::Attempt entry = new_entry();
+      if (ports_.random.below(RandomStream::kWorkload, kKeylessParts) == 0) entry.key = {};
+      append(node, entry, forward);
       if (ports_.random.below(RandomStream::kWorkload, kUnentitledParts) != 0) return;
       Client reader = writer(node, forwards(), Certificate::kReader);
       append_without_role(reader);
@@ -191,22 +206,24 @@ ClientPool::Append ClientPool::called(const Notebook::Attempt& entry) {
                         Value::append(entry.bytes, entry.key).digest(),
                         entry.key.client,
                         entry.key.sequence});
-  notebook_.note(entry.key, entry.bytes, Outcome::kUnknown);
+  if (entry.key != IdempotencyKey{}) notebook_.note(entry.key, entry.bytes, Outcome::kUnknown);
   floors_[append.op] = notebook_.last_acknowledged().value_or(Position{});
   return append;
 }
 
 // A request that was given up may still arrive, when the key is truncated and forgotten: for the
 // judges it is one more call, which never returns.  Not so if the client says that nothing was
-// written.
+// written, or if the append has no key, because it is then never repeated after it may have
+// arrived.
 void ClientPool::returned(const Append& append,
                           const ClientResult<Position>& result,
                           std::uint64_t sent) {
   const Outcome outcome = outcome_of(result);
-  for (std::uint64_t i = 1; i < sent && outcome != Outcome::kFailed; ++i)
+  const bool has_key = append.key != IdempotencyKey{};
+  for (std::uint64_t i = 1; i < sent && has_key && outcome != Outcome::kFailed; ++i)
     floors_.erase(called({append.key, append.bytes}).op);
   floors_.erase(append.op);
-  notebook_.note(append.key, append.bytes, outcome);
+  if (has_key) notebook_.note(append.key, append.bytes, outcome);
   if (result) notebook_.acknowledged(*result);
   ports_.tracer.record(EventKind::kAppendReturned,
                        {append.op, word(outcome), result ? result->value : 0});
@@ -272,7 +289,9 @@ void ClientPool::probe() {
 void ClientPool::append_again(NodeId first, std::uint32_t count) {
   for (std::uint32_t i = 0; i < count; ++i) {
     const auto entry = notebook_.pick(ports_.random.draw(RandomStream::kWorkload));
-    if (entry) append(first, *entry, forwards());
+    if (!entry) continue;
+    repeated_.insert(entry->key);
+    append(first, *entry, forwards());
   }
 }
 
@@ -282,10 +301,14 @@ void ClientPool::stream(NodeId first, std::uint32_t count) {
   protocol_client::ClientOptions options = options_for(first);
   options.forward = forwards();
   protocol_client::AppendQueue queue(options, options_.clients.bound / kCallParts, ports_.random);
+  // By key, which is the order of the calls.
+  std::map<IdempotencyKey, int> times_sent;
+  std::map<IdempotencyKey, Position> sent_once;
   for (std::uint32_t i = 0; i < count; ++i) {
     const Append append = called(new_entry());
     const auto done = [&, append](const auto& result) {
       returned(append, result, dialer.opened());
+      if (result && times_sent[append.key] == 1) sent_once[append.key] = *result;
     };
     queue.append(*append.bytes, append.key, done, loop_.now());
   }
@@ -304,8 +327,11 @@ void ClientPool::stream(NodeId first, std::uint32_t count) {
       scheduler_.sleep_until(queue.wake_at(loop_.now()));
       continue;
     }
-    while (const auto frame = queue.next_frame(loop_.now()))
+    while (const auto frame = queue.next_frame(loop_.now())) {
+      const auto request = protocol_client::decode_request(*frame);
+      ++times_sent[std::get<protocol_client::AppendRequest>(request->body).key];
       maybe(channel->send_frame(*frame, Instant::never()).empty());
+    }
     if (!channel->await_readable(queue.wake_at(loop_.now()))) {
       queue.abandon_if_unresponsive(loop_.now());
     } else if (Frame frame; channel->receive_frame(frame, loop_.now()).empty()) {
@@ -314,6 +340,10 @@ void ClientPool::stream(NodeId first, std::uint32_t count) {
       queue.disconnect({.kind = ErrorKind::kBroken, .text = "the connection ended"}, loop_.now());
     }
   }
+  std::vector<Position> positions;
+  for (const auto& [key, position] : sent_once)
+    if (!repeated_.contains(key)) positions.push_back(position);
+  if (host_.order != nullptr) host_.order->streamed(positions);
 }
 
 // Not the entries of appends under way, whose keys must be remembered.
@@ -329,8 +359,9 @@ void ClientPool::truncate(NodeId first, std::uint32_t keep) {
   const Position to = first_of_last(keep);
   const std::uint64_t op = notebook_.ids().next();
   ports_.tracer.record(EventKind::kTruncateCalled, {op, to.value});
-  const auto result =
-      Client(*this, first, Certificate::kCleaner).truncate(to, options_.clients.bound / kCallParts);
+  const bool forward = forwards() || !host_.listed().contains(first);
+  const auto result = writer(first, forward, Certificate::kCleaner)
+                          .truncate(to, options_.clients.bound / kCallParts);
   ports_.tracer.record(EventKind::kTruncateReturned,
                        {op, word(outcome_of(result)), result ? result->value : 0});
 }

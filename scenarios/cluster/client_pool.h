@@ -11,6 +11,8 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
+#include <string>
 
 #include "protocol/env/process.h"
 
@@ -18,6 +20,7 @@
 
 #include "sim/network/step_loop.h"
 
+#include "properties/clients/real_time_order.h"
 #include "scenarios/cluster/application.h"
 #include "scenarios/cluster/operator.h"
 #include "scenarios/cluster/stream_dialer.h"
@@ -41,8 +44,9 @@ class ClientPool final : public Process {
     std::function<sim::NodeSet()> listed;
     // Takes the role of Certificate::kContractor away, on all machines.
     std::function<void()> revoke;
-    // The judge of the operator's commands; null if it is not active.
+    // The judges of the operator's commands and of the order of streams; null if not active.
     properties::SettingsJudge* settings = nullptr;
+    properties::RealTimeOrder* order = nullptr;
   };
 
   // The references must outlive the pool.
@@ -65,6 +69,10 @@ class ClientPool final : public Process {
   // Makes the probe, and the readers (the clients that keep reading new entries), stop after their
   // current round of requests.
   void close();
+
+  // Starts Operator::run_last_commands(), and passes its result to `done`.  Must be called as a
+  // step of this process.
+  void run_last_commands(NodeId newcomer, std::function<void(std::string)> done);
 
   bool finds_name_of(NodeId member) const;
 
@@ -122,6 +130,9 @@ class ClientPool final : public Process {
   std::uint64_t readers_gone_ = 0;
   // For each append in progress, by operation id, the lowest position that its entry can get.
   std::map<std::uint64_t, Position> floors_;
+  // The keys that append_again() has used.  Their entries may have landed before their streams sent
+  // them.
+  std::set<IdempotencyKey> repeated_;
   // The judges have been told that retention (automatic truncation by age or size) may truncate the
   // log to any position up to this one.
   Position released_;

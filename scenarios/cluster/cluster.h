@@ -95,6 +95,9 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   // is down or paused.
   void with_application(NodeId id, const std::function<void(Application&)>& action);
 
+  // Null in runs without clients.
+  ClusterClients* clients() { return clients_ ? &*clients_ : nullptr; }
+
   // The number of machines that are members or may become members.  They have the lowest ids.
   int members() const { return nodes_; }
 

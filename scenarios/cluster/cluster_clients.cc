@@ -151,7 +151,8 @@ std::unique_ptr<Process> ClusterClients::boot(const Ports& ports, std::uint64_t 
                        .forgotten = [this] { return judge_set_.facts().chosen().forgotten(); },
                        .listed = [this] { return host_.membership.lists_in_use().front().members; },
                        .revoke = [this] { revoke(); },
-                       .settings = judge_set_.settings()});
+                       .settings = judge_set_.settings(),
+                       .order = judge_set_.real_time_order()});
   client_pool_ = client_pool.get();
   if (faults_have_ended()) client_pool->close();
   return client_pool;
@@ -210,6 +211,13 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
     if (std::ranges::any_of(injected, [](auto count) { return count != 0; })) excuse_late_times();
     tell_of_answer(*times, id, response, world_.now());
   };
+}
+
+void ClusterClients::run_last_commands(std::function<void(std::string)> done) {
+  NodeId newcomer;
+  for_each_node(sim::NodeSet::first(host_.members) - host_.membership.ever_listed(),
+                [&](NodeId id) { newcomer = id; });
+  world_.step(machine(), [&] { client_pool_->run_last_commands(newcomer, std::move(done)); });
 }
 
 void ClusterClients::perform(const Operation& operation) {

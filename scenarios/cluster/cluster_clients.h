@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "protocol/client/messages.h"
@@ -67,6 +68,10 @@ class ClusterClients {
   // Performs an operation on the clients, or on a member's server.  Does nothing if the machine in
   // question is down or paused.
   void perform(const Operation& operation);
+
+  // Has the operator run commands that must succeed once all machines are healed.  `done` gets the
+  // failure, or "".  Requires: the clients' machine is up and not paused.
+  void run_last_commands(std::function<void(std::string)> done);
 
   // The cluster calls these two when the simulated world reports that a machine booted, paused or
   // went down, or a fault began or ended.  The judges do not require the cluster to be available

@@ -21,6 +21,13 @@ std::vector<MembershipTracker::List> MembershipTracker::lists_in_use() const {
   return in_use;
 }
 
+sim::NodeSet MembershipTracker::ever_listed() const {
+  sim::NodeSet all;
+  for (const auto& [version, list] : lists_)
+    all = all | list.members;
+  return all;
+}
+
 // While a list is proposed, it is not known which list comes next.
 bool MembershipTracker::survives_disk_loss(NodeId id) const {
   const sim::NodeSet others = voting_ - sim::NodeSet::of(id);

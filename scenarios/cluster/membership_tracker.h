@@ -27,6 +27,9 @@ class MembershipTracker {
 
   const sim::NodeSet& founders() const { return lists_.at(0).members; }
 
+  // The machines that are members, or have been.
+  sim::NodeSet ever_listed() const;
+
   // The members that may vote, because their data directories have the status VOTING.
   sim::NodeSet voting() const { return voting_; }
 

@@ -86,6 +86,7 @@ bool Operator::command(const std::string& text, Values wanted, const Call& call)
     outcome =
         failed.kind == protocol_client::ErrorKind::kUnknown ? Outcome::kUnknown : Outcome::kFailed;
     said = std::string(error_name(failed.kind)) + ": " + failed.text;
+    last_failure_ = "`holdfast " + text + "` fails with " + said;
   }
   host_.tracer.record(EventKind::kAnswered, {op, word(outcome)}, said);
   if (host_.judge != nullptr) host_.judge->ended(op, outcome);
@@ -94,15 +95,17 @@ bool Operator::command(const std::string& text, Values wanted, const Call& call)
 
 bool Operator::change(const std::string& text, Request request, Values wanted) {
   const bool has_choices = request.purpose != Request::Purpose::kFinishUpgrade && !request.moved;
-  request.two = has_choices && below(2) == 0;
-  request.instead = has_choices && request.purpose == Request::Purpose::kChange && below(4) == 0;
+  const bool is_careful = is_careful_;
+  request.two = has_choices && (is_careful || below(2) == 0);
+  request.instead =
+      has_choices && request.purpose == Request::Purpose::kChange && (is_careful || below(4) == 0);
   const bool gives_up = below(6) == 0;
   const protocol_client::ChangeControl control{
       .timeout = host_.timeout,
       .poll_interval = host_.timeout / 20,
       .request_timeout = host_.timeout / 3,
       .report = [](const std::string&) {},
-      .is_interrupted = [&] { return gives_up || host_.is_closed(); }};
+      .is_interrupted = [&] { return !is_careful && (gives_up || host_.is_closed()); }};
   return command(text + (request.two ? " --two" : "") + (request.instead ? " --instead" : ""),
                  std::move(wanted),
                  [&](ClusterClient& client) {
@@ -135,6 +138,10 @@ bool Operator::hold(const std::string& name, Position from) {
 
 void Operator::set_limits() {
   if (below(5) == 0) {
+    retention("retention set --age 1s --dry-run", {.age_ms = 1000}, {});
+    return;
+  }
+  if (below(5) == 0) {
     const std::uint64_t mebibytes = below(2);
     retention("retention set --size " + std::string(mebibytes == 0 ? "none" : "1MiB"),
               {.purpose = RetentionPurpose::kSet, .bytes = mebibytes << 20},
@@ -148,9 +155,17 @@ void Operator::set_limits() {
             {SettingsJudge::age_limit(seconds * 1000)});
 }
 
+std::string Operator::run_last_commands(NodeId newcomer) {
+  is_careful_ = true;
+  const Position end = host_.notebook.last_acknowledged().value_or(Position{}).next();
+  const bool is_done =
+      finish_upgrade() && hold("last", end) && (newcomer == NodeId{} || add(newcomer, 1, NodeId{}));
+  return is_done ? "" : last_failure_;
+}
+
 // `replaced` is 0 if no member leaves.
-void Operator::add(NodeId first, std::uint32_t count, NodeId replaced) {
-  if (replaced == first) return;
+bool Operator::add(NodeId first, std::uint32_t count, NodeId replaced) {
+  if (replaced == first) return false;
   std::string text = replaced == NodeId{} ? "member add" : "member replace " + id_text(replaced);
   Request request;
   Values wanted;
@@ -164,7 +179,7 @@ void Operator::add(NodeId first, std::uint32_t count, NodeId replaced) {
     request.remove = {replaced};
     wanted.insert(SettingsJudge::member(replaced));
   }
-  change(text, std::move(request), std::move(wanted));
+  return change(text, std::move(request), std::move(wanted));
 }
 
 void Operator::move(NodeId member) {

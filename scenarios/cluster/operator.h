@@ -33,7 +33,7 @@ class Operator {
     Duration timeout;
     // Returns a client with an administrator's certificate, which contacts that machine first.
     std::function<std::unique_ptr<protocol_client::ClusterClient>(NodeId)> connect;
-    // Returns true once the run's faults have ended.  The operator then interrupts all commands.
+    // Returns true once the run's faults have ended.  The operator then interrupts the commands.
     std::function<bool()> is_closed;
   };
 
@@ -54,6 +54,10 @@ class Operator {
   // Sets a random age limit or size limit, or removes one.
   void set_limits();
 
+  // Runs commands that a cluster without faults must accept: it sets a hold, and adds `newcomer`
+  // unless that is 0.  Returns the first command that has failed with its error, or "".
+  std::string run_last_commands(NodeId newcomer);
+
  private:
   using Request = protocol_client::ChangeMembersRequest;
   using Values = properties::SettingsJudge::Values;
@@ -66,13 +70,16 @@ class Operator {
   bool retention(const std::string& text,
                  const protocol_client::RetentionRequest& request,
                  Values wanted);
-  void add(NodeId first, std::uint32_t count, NodeId replaced);
+  bool add(NodeId first, std::uint32_t count, NodeId replaced);
   void move(NodeId member);
   void mistype(NodeId machine, std::uint32_t which);
   void steer_listeners(NodeId machine);
 
   Host host_;
   bool is_upgrade_finished_ = false;
+  // In run_last_commands() the operator neither gives up nor leaves out a needed flag.
+  bool is_careful_ = false;
+  std::string last_failure_;
 };
 
 }  // namespace holdfast::scenarios

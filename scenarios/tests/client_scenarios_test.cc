@@ -4,7 +4,9 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "scenarios/catalog/rare_scenarios.h"
@@ -22,6 +24,7 @@ class Tally final : public sim::Observer {
  public:
   void on_event(const sim::TraceEvent& event) override {
     ++events[event.kind];
+    if (event.kind == EventKind::kAnswered) answers += std::string(event.bytes) + "\n";
     if (event.node != NodeId{4}) return;
     if (event.kind == EventKind::kAppendCalled) called_[event.words.begin()[0]] = event.at;
     if (event.kind != EventKind::kAppendReturned) return;
@@ -40,6 +43,8 @@ class Tally final : public sim::Observer {
 
   std::map<EventKind, int> events;
   std::map<Outcome, int> appends;
+  // The results of the operator's commands, one per line.
+  std::string answers;
 
  private:
   std::map<std::uint64_t, Instant> called_;
@@ -53,6 +58,7 @@ class ClientScenarios : public testing::Test {
     plan.cluster.clients = {.on = 1, .connections_max = 16};
     plan.cluster.store = StoreKind::kMemory;
     plan.cluster.preferred = 1;
+    plan.cluster.newcomers = 0;
     plan.world.nodes = 4;
     plan.world.quorum = 3;
     plan.world.broken_disks_max = 3;
@@ -146,6 +152,31 @@ TEST_F(ClientScenarios, ANameThatHangsKeepsNoOtherMembersApart) {
   expect_pass();
   EXPECT_GE(tally.events[EventKind::kHandedOver], 1);
   EXPECT_EQ(tally.appends[Outcome::kFailed], 0);
+}
+
+TEST_F(ClientScenarios, TheOperatorReplacesTheCoordinatorWithAListener) {
+  plan.cluster.newcomers = 1;
+  plan.world.nodes = 5;
+  at(500, 1, OperationKind::kHold);
+  at(1000, 4, OperationKind::kMemberReplace, 1);
+  at(3000, 2, OperationKind::kCall, 10);
+  const auto check = [](Cluster& cluster) {
+    const MemberList list = cluster.node(NodeId{4})->members().describe();
+    EXPECT_EQ(sim::to_string(cluster.lists_in_use().front().members), "2,3,4");
+    EXPECT_EQ(list.retention.holds.size(), 2u) << "the first hold, and that of the last commands";
+  };
+  EXPECT_EQ(run(plan, stacks, {.at_end = check}).outcome, RunOutcome::kPassed);
+}
+
+TEST_F(ClientScenarios, EveryMistypedAddressIsRefused) {
+  plan.world.length = Duration::seconds(12);
+  for (std::uint32_t mistake = 0; mistake < 7; ++mistake)
+    at(500 + 1500 * mistake, 2, OperationKind::kMemberMistype, mistake);
+  expect_pass();
+  EXPECT_THAT(tally.answers, testing::HasSubstr("node99-new:7000 does not answer"));
+  EXPECT_THAT(tally.answers, testing::HasSubstr("wrong port"));
+  EXPECT_THAT(tally.answers, testing::HasSubstr("leads to member 3, not to member 2"));
+  EXPECT_THAT(tally.answers, testing::Not(testing::HasSubstr("unknown")));
 }
 
 TEST_F(ClientScenarios, DrawnRunsPass) {

@@ -45,7 +45,7 @@ struct ListCommand {
 
 void add_list(CommandLine& line, ListCommand& command) {
   CLI::App& list = *line.app.add_subcommand(
-      "list", "list the scenarios, properties, faults, coverage points and settings");
+      "list", "list the scenarios, properties, guarantees, faults, coverage points and settings");
   command.subjects = line.subjects;
   CLI::Option* json = list.add_flag("--json", command.json, "print JSON");
   list.add_flag("--names", command.names, "the names of the scenarios only")->excludes(json);

@@ -67,8 +67,8 @@ constexpr Guarantee kGuarantees[] = {
     {.statement = "A native stream keeps the order of the entries that it sends only once, also "
                   "through a member that passes them on.",
      .page = "docs/program/cpp.md#from-another-process",
-     .test = "access_behind_nat",
-     .why_no_seed = "seeds run streams, but no judge checks their order"},
+     .judge = "real_time_order",
+     .mutant = "batch_is_reversed"},
     {.statement = "A gRPC stream keeps the order of its entries, answers each request in order, "
                   "and goes on after a failed entry.",
      .page = "real/service/grpc/holdfast.proto",
@@ -189,7 +189,8 @@ constexpr Guarantee kGuarantees[] = {
     {.statement =
          "A command on members, limits or holds that exits with 6 or 7 has changed nothing.",
      .page = "docs/reference/exit-codes.md#codes",
-     .judge = "settings"},
+     .judge = "settings",
+     .mutant = "begun_change_is_called_refused"},
 
     // Roles
     {.statement =

@@ -136,7 +136,11 @@ UNFIT = {
     **dict.fromkeys(("keys_by_each_file", "log_line_waits", "low_coordinator_stays", "readers_take_every_place",
                      "retention_ignores_holds", "roles_behind_forwarding", "status_hides_refusal",
                      "entries_by_own_clock", "entries_do_not_wait_for_clocks", "age_by_own_clock",
-                     "election_forgets_the_time"),
+                     "election_forgets_the_time", "forwarded_write_is_failed", "removal_drops_retention",
+                     "cancelled_command_succeeds", "move_is_not_checked", "hold_ignores_truncation_under_way",
+                     "deposed_coordinator_confirms_settings", "search_by_time_skips_entries", "roles_checked_once",
+                     "newcomer_is_never_ready", "batch_is_reversed", "keyless_append_is_repeated",
+                     "begun_change_is_called_refused"),
                     "is in what a member does for clients, which the checker leaves out"),
     **dict.fromkeys(("truncation_frees_nothing", "written_behind_a_hole"), "needs a disk that is full"),
 }

@@ -104,10 +104,6 @@ struct KnownGap {
   std::string_view reason;
 };
 
-// With this number of seeds in 1,000, a batch of 1,000 other seeds almost never lacks the case.
-constexpr std::uint64_t kSeedsOfClosedGap = 8;
-constexpr std::string_view kTooRare = "so rare that some batches of 1,000 seeds lack it";
-
 // The features of a pair are in the order of ASCII.
 constexpr KnownGap kKnownGaps[] = {
     {"backup", "the simulator does not run this command"},
@@ -117,19 +113,6 @@ constexpr KnownGap kKnownGaps[] = {
     {"Follower", "only runs with a user's state machine use it"},
     {"Reader::copy", "the application makes the calls of copy() itself, to record each of them"},
     {"Writer::append without a key", "the application gives each entry a key"},
-    {"request append without a key", "the clients give each entry a key"},
-    {"request truncate, forwarded", "the client that truncates never asks for forwarding"},
-    {"request truncate at a listener", "the client that truncates never asks for forwarding"},
-    {"request retention show", "the operator never sends it; only the coordinator asks itself"},
-    {"request listener kick at a listener", kTooRare},
-    {"request upstreams, any at a listener", kTooRare},
-    {"change of members + older copy", kTooRare},
-    {"lost disk + moved address", kTooRare},
-    {"lost disk + retention", kTooRare},
-    {"lost disk + revoked role", kTooRare},
-    {"moved address + older copy", kTooRare},
-    {"older copy + retention", kTooRare},
-    {"older copy + revoked role", kTooRare},
 };
 
 std::string call_name(std::string_view call, bool at_listener) {
@@ -417,8 +400,7 @@ std::string FeatureCoverage::gaps_text() const {
     text += fmt::format("  {}: {}", gap.name, gap.reason);
     if (const auto found = seeds_.find(gap.name); found != seeds_.end()) {
       text += fmt::format("; seeds that had it: {}", found->second);
-      if (gap.reason != kTooRare || found->second >= kSeedsOfClosedGap)
-        text += "; remove this gap from tools/holdfast-sim/run/feature_coverage.cc";
+      text += "; remove this gap from tools/holdfast-sim/run/feature_coverage.cc";
     }
     text += "\n";
   }
