@@ -100,38 +100,10 @@ void Application::perform(const Operation& operation) {
     case OperationKind::kChange:
       spawn([this, wanted = operation.members] { change_members(wanted); });
       return;
-    case OperationKind::kCall:
-    case OperationKind::kCallAgain:
-    case OperationKind::kStream:
-    case OperationKind::kCallTruncate:
-    case OperationKind::kTail:
-    case OperationKind::kTailAt:
-    case OperationKind::kLeave:
-    case OperationKind::kStall:
-    case OperationKind::kHandOver:
-    case OperationKind::kBlockName:
-    case OperationKind::kBlockLog:
-    case OperationKind::kStop:
-    case OperationKind::kRetain:
-    case OperationKind::kMemberAdd:
-    case OperationKind::kMemberReplace:
-    case OperationKind::kMemberRemove:
-    case OperationKind::kMemberMove:
-    case OperationKind::kMemberMistype:
-    case OperationKind::kMemberCancel:
-    case OperationKind::kHold:
-    case OperationKind::kRelease:
-    case OperationKind::kSteerListeners:
-    case OperationKind::kRevoke:
-    case OperationKind::kFind:
-    case OperationKind::kAsk:
-    case OperationKind::kStrike:
-    case OperationKind::kUpgrade:
-    case OperationKind::kDowngrade:
-      // These are for clients, state machines and operators.
-      return;
+    default:
+      // The others are for clients, state machines and operators.
+      HOLDFAST_REQUIRE(operation.kind >= OperationKind::kCall, to_string(operation));
   }
-  HOLDFAST_UNREACHABLE("operation kind");
 }
 
 bool Application::elect() {

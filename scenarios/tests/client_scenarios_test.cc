@@ -168,6 +168,21 @@ TEST_F(ClientScenarios, TheOperatorReplacesTheCoordinatorWithAListener) {
   EXPECT_EQ(run(plan, stacks, {.at_end = check}).outcome, RunOutcome::kPassed);
 }
 
+// An expected failure.  The removals are repeated, because the operator does not always say --two.
+TEST_F(ClientScenarios, ARemovedMachineThatKnowsNoPresentMemberIsNeverTold) {
+  plan.cluster.newcomers = 1;
+  plan.world.nodes = 5;
+  plan.world.length = Duration::seconds(12);
+  at(500, 1, OperationKind::kHold);
+  suffer(sim::FaultKind::kIsolate, 3);
+  at(2500, 4, OperationKind::kMemberReplace, 3);
+  for (std::int64_t time = 4000; time < 11'000; time += 500)
+    at(time, time < 8000 ? 1 : 2, OperationKind::kMemberRemove);
+  const RunResult result = run(plan, stacks);
+  EXPECT_EQ(result.outcome, RunOutcome::kUndecided);
+  EXPECT_THAT(result.note, testing::HasSubstr("a removed machine that knows no present member"));
+}
+
 TEST_F(ClientScenarios, EveryMistypedAddressIsRefused) {
   plan.world.length = Duration::seconds(12);
   for (std::uint32_t mistake = 0; mistake < 7; ++mistake)
