@@ -130,9 +130,7 @@ std::optional<int> replay_recording(const ReplayCommand& command, const std::str
 int replay_explored(const Explorables& explorables,
                     const ReplayCommand& command,
                     const std::string& program) {
-  const TraceFilter& filter = command.filter;
-  const bool is_filtered = filter.node || filter.position || filter.ballot || !filter.frames;
-  if (is_filtered || command.until || command.break_at || !command.perfetto.empty() ||
+  if (command.until || command.break_at || !command.perfetto.empty() ||
       !command.save_events.empty() || !command.compare_events.empty() ||
       command.verbosity == Verbosity::kQuiet) {
     return complain("replay",
