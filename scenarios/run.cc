@@ -98,7 +98,7 @@ class Run {
       return run_until(done, limit - std::min(limit, world_.events()));
     };
     const NodeId machine = clients->machine();
-    std::string failure = "the clients' machine does not start";
+    std::string failure = "the operator's last commands do not end";
     while (within_limit([&] { return world_.up(machine) && !world_.paused(machine); })) {
       last_commands_.reset();
       clients->run_last_commands([this](std::string said) { last_commands_ = std::move(said); });

@@ -29,7 +29,9 @@ void Times::on_event(const Event& e) {
   if (!watches_) return;
   if (e.kind == EventKind::kBegin) return check_age(e, Position{e.word(0)});
   if (e.kind == EventKind::kAppendCalled) {
-    const IdempotencyKey key{.client = e.word(2), .sequence = e.word(3)};
+    IdempotencyKey key{.client = e.word(2), .sequence = e.word(3)};
+    // An append without a key is called once.  Its age is judged, but not the time that is read.
+    if (key == IdempotencyKey{}) key.sequence = e.word(0);
     called_ns_.try_emplace(key, e.time_ns);
     pending_[e.word(0)] = key;
     return;

@@ -21,7 +21,8 @@ void tell_of_request(properties::Times& times, const protocol_client::Request& r
   if (const auto* const truncation = std::get_if<protocol_client::TruncateRequest>(&request.body))
     times.asked_to_truncate(truncation->to);
   const auto* const retention = std::get_if<protocol_client::RetentionRequest>(&request.body);
-  if (retention != nullptr && retention->age_ms)
+  using Purpose = protocol_client::RetentionRequest::Purpose;
+  if (retention != nullptr && retention->purpose == Purpose::kSet && retention->age_ms > 0u)
     times.asked_for_age(static_cast<std::int64_t>(*retention->age_ms) * kNsPerMs);
 }
 

@@ -195,7 +195,8 @@ void Operator::move(NodeId member) {
 // command succeeds, and also if the list gets the address that was typed.
 void Operator::mistype(NodeId machine, std::uint32_t which) {
   const Values wanted{SettingsJudge::member(machine, "a mistyped address", "another")};
-  const NodeId other = sim::node_at(machine.value % host_.machines);
+  const NodeId other =
+      host_.machines == 1 ? kNoSuchMachine : sim::node_at(machine.value % host_.machines);
   const auto members = [](NodeId id) { return member_address_of(id, HostName::kSecond).text(); };
   const auto clients = [](NodeId id) { return client_address_of(id, HostName::kSecond).text(); };
   // The first two are for `member add`.

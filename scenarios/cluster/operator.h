@@ -2,8 +2,8 @@
 
 // The simulated operator, who runs on the clients' machine.  The operator changes members,
 // addresses, limits and holds with the code of the `holdfast` commands, and sometimes mistypes an
-// address or stops waiting.  Each command and its result are recorded as trace events, and shown to
-// the judge `settings` (properties/clients/settings.h).
+// address or stops waiting.  The commands on these settings and their results are recorded as trace
+// events, and shown to the judge `settings` (properties/clients/settings.h).
 
 #include <cstdint>
 #include <functional>

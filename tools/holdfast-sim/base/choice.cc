@@ -59,7 +59,13 @@ tl::expected<RunPlan, std::string> plan_of(const Choice& choice, std::uint64_t s
   if (const std::string problem = sim::validate(plan.world); !problem.empty()) {
     return Error("the settings are not valid: " + problem);
   }
-  if (!(plan.world == drawn.world)) choice.subject->redraw(drawn, plan);
+  const bool has_clients = plan.cluster.clients.on != 0;
+  std::int64_t& newcomers = plan.cluster.newcomers;
+  // The drawn listeners give way to three members and the clients' machine.
+  if (has_clients && !is_set(choice, "log.newcomers"))
+    newcomers = std::clamp<std::int64_t>(plan.world.nodes - 4, 0, newcomers);
+  if (!(plan.world == drawn.world) || (has_clients && newcomers != drawn.cluster.newcomers))
+    choice.subject->redraw(drawn, plan);
   if (const std::string problem = validate(plan); !problem.empty()) {
     return Error("seed " + std::to_string(seed) + " of " + plan.scenario +
                  " cannot be combined with these settings: " + problem);
