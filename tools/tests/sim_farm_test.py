@@ -84,13 +84,13 @@ def shrinking(folder):
 
 
 def long_enough():
-    """So many seeds of a sweep that one process needs several flushes for them, and not because others were busy here
-    while this was measured."""
+    """So many seeds of a sweep that one process needs several flushes for them.  This goes by processor time, because
+    the machine may be busy while it is measured, and idle afterwards."""
     best = float("inf")
     for _ in range(3):
-        began = time.monotonic()
+        began = os.times().children_user
         expect_exit(call("run", "wipes", "--seed", 1, "--seeds", 300, "--jobs", 1, "--no-double-runs", cwd="/"), 0)
-        best = min(best, time.monotonic() - began)
+        best = min(best, os.times().children_user - began)
     return int(300 / best * 15)
 
 
