@@ -423,18 +423,20 @@ class Run {
     if (met()) return true;
     excuse_if_disks_were_lost();
     const auto is_explained = [&](NodeId id) { return !judge.awaits(id) || knows_no_member(id); };
-    if (cluster_.clients() != nullptr && std::ranges::all_of(ids, is_explained))
+    if (std::ranges::all_of(ids, is_explained))
       undecided("of a known fault: a removed machine that knows no present member is never told");
     if (!is_cut_short()) judge.report_missing_reads();
     return false;
   }
 
-  // True if the machine was removed while it was away, and so were all others of its list.  Over
-  // real connections only members answer it, and it has the address of none.
-  bool knows_no_member(NodeId id) const {
+  // True if the machine believes that it is a member, but all members of its list were removed.
+  // Over real connections only members answer it; without them, it must have nobody else to ask.
+  bool knows_no_member(NodeId id) {
     const properties::Facts& facts = cluster_.judge_set().facts();
     const ByteSet& known = facts.chosen().lists().at(facts.replica(id).version).members;
-    return known.contains(*facts.member(id)) && (known & facts.latest_list().members).empty();
+    const std::size_t index = *facts.member(id);
+    return known.contains(index) && (known & facts.latest_list().members).empty() &&
+           (cluster_.clients() != nullptr || (known - ByteSet::of(index)).empty());
   }
 
   // A founder that lost its disk knows only the founders.  If it was removed, nobody calls it, and
