@@ -131,6 +131,8 @@ def truncated(cluster):
         gone, kept = (stub.Append(entry("x"), timeout=PATIENCE).position for _ in range(2))
         other = cluster.stub(machine)
         stub.Truncate(api.TruncateRequest(to=kept), timeout=PATIENCE)
+        # Until the truncation is on the coordinator's disk, a hold races with it.
+        wait_until(lambda: cluster.status(coordinator).begin == kept, "the log begins later", cluster)
         # The hold comes first, while the machine may not have learned the truncation.
         for call, request in (
             (other.Hold, api.HoldRequest(name="reader", **{"from": gone})),

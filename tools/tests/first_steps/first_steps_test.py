@@ -97,7 +97,7 @@ def readme():
         typed = {f"./dev {words}" for words in ("sim", "sim canary", "test", "cluster", "help")}
         check(named == typed, f"this test types every command of the README: {named}")
         # The test sim_points plays all 1,000 seeds.
-        shell.must("./dev sim --budget 1s", "...seeds ... passed, 0 failed, ...")
+        shell.must("./dev sim --seed 1 --budget 1s", "...seeds ... passed, 0 failed, ...")
         shell.must("./dev test", "...ctest --test-dir build/release ...")
         shell.must("./dev help", "usage: ...")
         shell.must("./dev cluster --port 7001 >cluster.log 2>&1 & cluster=$!")
