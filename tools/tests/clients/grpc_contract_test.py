@@ -132,7 +132,7 @@ def truncated(cluster):
         other = cluster.stub(machine)
         stub.Truncate(api.TruncateRequest(to=kept), timeout=PATIENCE)
         # Until the truncation is on the coordinator's disk, a hold races with it.
-        wait_until(lambda: cluster.status(coordinator).begin == kept, "the log begins later", cluster)
+        wait_until(lambda: cluster.status(coordinator).begin == kept, "it is stored", cluster)
         # The hold comes first, while the machine may not have learned the truncation.
         for call, request in (
             (other.Hold, api.HoldRequest(name="reader", **{"from": gone})),
