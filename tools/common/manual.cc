@@ -283,13 +283,19 @@ void add_manual(CLI::App& app, const Manual& manual) {
     std::fwrite(text.data(), 1, text.size(), stdout);
     throw CLI::Success();
   };
-  app.add_flag_callback("--print-manual", [=, &app] { print(man_page(app, manual)); })->group("");
+  // Newer versions of CLI11 would first demand the required options.
+  app.add_flag_callback("--print-manual", [=, &app] { print(man_page(app, manual)); })
+      ->group("")
+      ->trigger_on_parse();
   app.add_flag_callback("--print-completion", [=, &app] { print(bash_completion(app)); })
-      ->group("");
+      ->group("")
+      ->trigger_on_parse();
   app.add_flag_callback("--print-zsh-completion", [=, &app] { print(zsh_completion(app)); })
-      ->group("");
+      ->group("")
+      ->trigger_on_parse();
   app.add_flag_callback("--print-fish-completion", [=, &app] { print(fish_completion(app)); })
-      ->group("");
+      ->group("")
+      ->trigger_on_parse();
 }
 
 }  // namespace holdfast::tools

@@ -1,5 +1,6 @@
 #include "tools/holdfast/call.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <utility>
 
@@ -19,6 +20,11 @@ using real::Failed;
 int complain(const std::string& text, ExitCode code) {
   std::fprintf(stderr, "holdfast: %s\n", real::terminal_text(text).c_str());
   return static_cast<int>(code);
+}
+
+std::string argument_name(std::string name) {
+  if (CLI11_VERSION_MAJOR * 100 + CLI11_VERSION_MINOR > 201) std::ranges::replace(name, ':', '_');
+  return name;
 }
 
 void warn(const std::string& text) {

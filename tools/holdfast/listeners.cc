@@ -257,13 +257,14 @@ void add_listener_commands(CLI::App& app, const std::function<void(int exit_code
   // The flags above may follow these.
   CLI::App* const kicking =
       command->add_subcommand("kick", "Make a listener switch to another upstream");
-  kicking->add_option("HOST:PORT", arguments->listener, "The listener's member.address")
+  kicking
+      ->add_option(argument_name("HOST:PORT"), arguments->listener, "The listener's member.address")
       ->required();
   CLI::App* const resetting = command->add_subcommand(
       "reset", "Set the upstreams that a listener may use; without any, it chooses one itself");
   resetting
       ->add_option(
-          "HOST:PORT",
+          argument_name("HOST:PORT"),
           arguments->listener,
           "The listener's member.address; if it has no upstream, its member.client_address")
       ->required();

@@ -374,14 +374,16 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
   list.first->add_flag("--json", list.second->json, "Print one JSON object");
 
   const auto adding = changes("add", "Add machines that run without a member id as members");
-  adding.first->add_option("HOST:PORT", adding.second->add, "The member.address of each machine")
+  adding.first
+      ->add_option(
+          argument_name("HOST:PORT"), adding.second->add, "The member.address of each machine")
       ->required();
 
   const auto place = [&](const char* name, const char* what, auto&& run, const char* which) {
     const auto made = add(name, what, run);
     made.first->add_option("ID", made.second->id, "The id of the member, which may be up or down")
         ->required();
-    made.first->add_option("HOST:PORT", made.second->address, which)->required();
+    made.first->add_option(argument_name("HOST:PORT"), made.second->address, which)->required();
     made.first->footer(kChangeFooter);
     return made;
   };
@@ -393,7 +395,7 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
                             move,
                             "The address at which other members reach the member");
   moving.first
-      ->add_option("CLIENTS-HOST:PORT",
+      ->add_option(argument_name("CLIENTS-HOST:PORT"),
                    moving.second->client_address,
                    "The address at which clients reach the member")
       ->required();

@@ -110,12 +110,13 @@ int main(int argc, char** argv) {
                "Only check the configuration, the certificates and the directory; exit code 0: the "
                "member can start with them");
   app.add_flag_callback(
-      "--settings",
-      [] {
-        std::fputs(holdfast::real::tunables_text().c_str(), stdout);
-        throw CLI::Success();
-      },
-      "Only print all [tunables] that the configuration may have, with ranges and defaults");
+         "--settings",
+         [] {
+           std::fputs(holdfast::real::tunables_text().c_str(), stdout);
+           throw CLI::Success();
+         },
+         "Only print all [tunables] that the configuration may have, with ranges and defaults")
+      ->trigger_on_parse();
   app.add_option("--trace",
                  options.trace_file,
                  "Write every event of this run to a new file, for holdfast-sim judge");
