@@ -423,7 +423,10 @@ class Run {
     if (met()) return true;
     excuse_if_disks_were_lost();
     const auto is_explained = [&](NodeId id) { return !judge.awaits(id) || knows_no_member(id); };
-    if (std::ranges::all_of(ids, is_explained))
+    // Without an injected fault no machine is away, so each must learn of its removal.
+    const bool had_fault =
+        std::ranges::any_of(world_.counters().injected, [](auto count) { return count != 0; });
+    if (had_fault && std::ranges::all_of(ids, is_explained))
       undecided("of a known fault: a removed machine that knows no present member is never told");
     if (!is_cut_short()) judge.report_missing_reads();
     return false;
