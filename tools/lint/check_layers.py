@@ -36,7 +36,7 @@ ALLOWED = {
                     "real/record", SERVICE],
     "real/service": ["protocol/env", "protocol", "real/wire", "real/ports", "real/client", "real/config", "real/disk",
                      SERVICE, "real/record"],
-    "real/service/grpc": ["protocol/env", "real/wire", "real/ports", "real/client", "real/config", "real/service"],
+    "real/service/grpc": ["protocol/env", "real/wire", "real/ports", "real/client", "real/config", "real/service", SERVICE],
     "real/backup": [*_PROTOCOL, "storage", "real/wire", "real/ports", "real/client", "real/config",
                     "real/disk", "real/member", SERVICE],
     "real/server": ["protocol/env", MODEL, "real/wire", "real/trace", "real/ports", "real/client", "real/config", "real/disk",

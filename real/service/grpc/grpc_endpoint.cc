@@ -42,7 +42,7 @@ void fill_caught_up(v1::CatchUpResponse& out, const CaughtUp& caught_up, const C
   if (caught_up.upto) out.set_upto(caught_up.upto->value);
 }
 
-std::optional<Position> position_of(bool is_there, std::uint64_t value, Reading& reading) {
+std::optional<Position> position_of(bool is_there, std::uint64_t value, RpcReading& reading) {
   if (!is_there) return std::nullopt;
   if (value > Position::max().value) {
     reading.wrong = Failed{.kind = ErrorKind::kBadRequest,
@@ -52,7 +52,7 @@ std::optional<Position> position_of(bool is_there, std::uint64_t value, Reading&
 }
 
 template <typename In>
-void take_start(const In& in, Reading& reading) {
+void take_start(const In& in, RpcReading& reading) {
   reading.from = position_of(in.has_from(), in.from(), reading);
   if (in.has_since_ms()) reading.since_ms = in.since_ms();
   if (reading.from && reading.since_ms) {
@@ -212,6 +212,7 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
                                 typename UnaryCall<Out, Body>::Fill fill) {
     In request;
     const auto refusal = parse(in, request);
+    using Question = RpcUnaryCall::Question;
     Question question = refusal ? Question(tl::unexpect, *refusal) : Question(convert(request));
     return begin(
         std::make_shared<UnaryCall<Out, Body>>(calls_, *context, std::move(question), *out, fill));
@@ -229,7 +230,7 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
 
   grpc::ServerWriteReactor<Bytes>* Read(Context* context, const Bytes* in) override {
     v1::ReadRequest request;
-    Reading reading{.wrong = parse(in, request)};
+    RpcReading reading{.wrong = parse(in, request)};
     take_start(request, reading);
     reading.to = position_of(request.has_to(), request.to(), reading);
     reading.await = position_of(request.has_await(), request.await(), reading);
@@ -239,7 +240,7 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
 
   grpc::ServerWriteReactor<Bytes>* Tail(Context* context, const Bytes* in) override {
     v1::TailRequest request;
-    Reading reading{.follow = true, .wrong = parse(in, request)};
+    RpcReading reading{.follow = true, .wrong = parse(in, request)};
     take_start(request, reading);
     return begin(std::make_shared<ReadCall>(calls_, *context, reading));
   }

@@ -1,0 +1,95 @@
+#include "protocol/service/rpc/append_stream_call.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+namespace holdfast::protocol_service {
+
+void RpcAppendStreamCall::take(RpcAppends request) {
+  reading_ = false;
+  request_ = std::move(request);
+  handed_on_ = 0;
+  Batch& batch = *batches_.emplace_back(std::make_unique<Batch>());
+  batch.missing = request_.entries.size();
+  batch.results.resize(batch.missing);
+  for (const AppendRequest& entry : request_.entries)
+    batch.entry_bytes += entry.entry->size();
+  entries_ += batch.missing;
+  entry_bytes_ += batch.entry_bytes;
+  hand_on();
+  write_on();
+}
+
+void RpcAppendStreamCall::hand_on() {
+  const Duration timeout = request_.timeout == Duration() ? kTimeout : request_.timeout;
+  while (has_more() && unanswered_ < kEntriesMax) {
+    const std::size_t index = handed_on_++;
+    ++unanswered_;
+    endpoint().ask(shared_from_this(),
+                   {.id = 0,
+                    .patience = std::min(timeout, kTimeoutMax),
+                    .body = std::move(request_.entries[index])},
+                   [this, batch = batches_.back().get(), index](const Response& response) {
+                     answered(*batch, index, response);
+                   });
+  }
+  read_on();
+}
+
+void RpcAppendStreamCall::answered(Batch& batch, std::size_t index, const Response& response) {
+  if (ended()) return;
+  if (const auto* failed = std::get_if<Failed>(&response.body)) {
+    if (!last_failed_ || *last_failed_ != *failed)
+      last_failed_ = std::make_shared<const Failed>(*failed);
+    batch.results[index].failed = last_failed_;
+  } else {
+    batch.results[index].position = std::get<Written>(response.body).position;
+  }
+  --unanswered_;
+  // Later: this may be inside a step of the member.
+  if (has_more() && !std::exchange(will_hand_on_, true)) {
+    post([this] {
+      will_hand_on_ = false;
+      hand_on();
+    });
+  }
+  if (--batch.missing == 0) write_on();
+}
+
+void RpcAppendStreamCall::write_on() {
+  if (writing_ || batches_.empty() || batches_.front()->missing > 0) return;
+  writing_ = true;
+  write(batches_.front()->results);
+}
+
+void RpcAppendStreamCall::written() {
+  writing_ = false;
+  entries_ -= batches_.front()->results.size();
+  entry_bytes_ -= batches_.front()->entry_bytes;
+  batches_.pop_front();
+  write_on();
+  read_on();
+  end_if_done();
+}
+
+void RpcAppendStreamCall::read_on() {
+  if (reading_ || has_read_all_ || has_more()) return;
+  if (entries_ >= kEntriesMax || batches_.size() >= kBatchesMax || entry_bytes_ >= kBytesMax)
+    return;
+  reading_ = true;
+  read();
+}
+
+void RpcAppendStreamCall::stop_reading(const std::optional<Failed>& refusal) {
+  has_read_all_ = true;
+  refusal_ = refusal;
+  end_if_done();
+}
+
+void RpcAppendStreamCall::end_if_done() {
+  if (!has_read_all_ || !batches_.empty()) return;
+  refusal_ ? fail(*refusal_) : end({});
+}
+
+}  // namespace holdfast::protocol_service

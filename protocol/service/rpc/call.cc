@@ -1,0 +1,91 @@
+#include "protocol/service/rpc/call.h"
+
+#include <algorithm>
+#include <variant>
+
+namespace holdfast::protocol_service {
+namespace {
+
+bool is_change(const decltype(Request::body)& body) {
+  return std::holds_alternative<AppendRequest>(body) ||
+         std::holds_alternative<TruncateRequest>(body) ||
+         std::holds_alternative<RetentionRequest>(body) ||
+         std::holds_alternative<ChangeMembersRequest>(body);
+}
+
+Failed stopping() {
+  return {.kind = ErrorKind::kStopping, .text = "this member is shutting down; ask another one"};
+}
+
+}  // namespace
+
+void RpcEndpoint::ask(const std::shared_ptr<RpcCall>& call, Request request, Answered answered) {
+  if (winding_down_) return answered({0, stopping()});
+  const bool writes = is_change(request.body);
+  waiting_ += writes ? 1 : 0;
+  request.forward = true;
+  request.peer = call->peer();
+  handle_(std::move(request),
+          [this, writes, weak = std::weak_ptr(call), answered = std::move(answered)](
+              const Response& response) {
+            waiting_ -= writes ? 1 : 0;
+            if (const auto alive = weak.lock()) answered(response);
+          });
+}
+
+void RpcCall::end(const RpcEnd& how) {
+  if (!std::exchange(ended_, true)) finish(how);
+}
+
+void RpcCall::fail(const Failed& failed) {
+  if (ended_) return;
+  if (failed.kind != ErrorKind::kTruncated) return end({failed});
+  ask(StatusRequest{}, [this, failed](const Response& response) {
+    const auto* const status = std::get_if<MemberStatus>(&response.body);
+    if (status == nullptr) return end({std::get<Failed>(response.body)});
+    if (failed.position < status->begin) return end({failed, status->begin});
+    // The coordinator has refused a hold, and this member has yet to learn the truncation.
+    ask(CatchupRequest{}, [this, failed](const Response& caught_up) {
+      const auto* const other = std::get_if<Failed>(&caught_up.body);
+      other == nullptr ? fail(failed) : end({*other});
+    });
+  });
+}
+
+void RpcCall::stop() {
+  if (!owes_outcome()) return fail(stopping());
+  fail({.kind = ErrorKind::kUnknown,
+        .text = "outcome unknown: the write may already be in the log, or may still be added: this "
+                "member is shutting down; repeat it at another one, an append with the same key"});
+}
+
+void RpcCall::post(std::function<void()> happened) {
+  endpoint_.loop().post([self = shared_from_this(), happened = std::move(happened)] {
+    if (!self->ended_) happened();
+  });
+}
+
+Duration RpcCall::timeout() const {
+  return std::clamp(time_left().value_or(kTimeout), Duration::milliseconds(1), kTimeoutMax);
+}
+
+void RpcCall::ask(Body body, Duration timeout, RpcEndpoint::Answered answered) {
+  is_writing_ = is_change(body);
+  endpoint_.ask(shared_from_this(),
+                {.id = 0, .patience = timeout, .body = std::move(body)},
+                [this, answered = std::move(answered)](const Response& response) {
+                  is_writing_ = false;
+                  if (!ended_) answered(response);
+                });
+}
+
+void RpcUnaryCall::begin() {
+  if (!question_) return fail(question_.error());
+  ask(std::move(*question_), [this](const Response& response) {
+    if (const auto* failed = std::get_if<Failed>(&response.body)) return fail(*failed);
+    respond(response);
+    end({});
+  });
+}
+
+}  // namespace holdfast::protocol_service

@@ -1,0 +1,123 @@
+#include "protocol/service/rpc/read_call.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+namespace holdfast::protocol_service {
+namespace {
+
+// A wait for what is not learned is asked for so long at a time: nobody tells the member that a
+// client has gone.
+constexpr Duration kWait = Duration::seconds(10);
+// Before a read that the member had no time for is tried again.
+constexpr Duration kPause = Duration::milliseconds(20);
+
+}  // namespace
+
+RpcReadCall::RpcReadCall(RpcEndpoint& endpoint,
+                         std::shared_ptr<const Peer> peer,
+                         RpcReading reading)
+    : RpcCall(endpoint, std::move(peer)),
+      reading_(std::move(reading)),
+      again_(endpoint.loop(), [this] { read_on(); }) {}
+
+void RpcReadCall::begin() {
+  if (reading_.wrong) return fail(*reading_.wrong);
+  reading_.await ? await_first() : catch_up_first();
+}
+
+void RpcReadCall::await_first() {
+  const Duration left = timeout();
+  const bool again = left > kWait;
+  ask(ReadRequest{reading_.await, reading_.await, reading_.await},
+      std::min(left, kWait),
+      [this, again](const Response& response) {
+        const auto* failed = std::get_if<Failed>(&response.body);
+        // What was waited for may be truncated: the range decides whether that matters.
+        if (failed == nullptr || failed->kind == ErrorKind::kTruncated) return catch_up_first();
+        if (again && failed->kind == ErrorKind::kNotCaughtUp) return await_first();
+        fail(*failed);
+      });
+}
+
+void RpcReadCall::catch_up_first() {
+  if (!reading_.linearizable) return find_first();
+  ask(CatchupRequest{}, [this](const Response& response) {
+    if (const auto* failed = std::get_if<Failed>(&response.body)) return fail(*failed);
+    find_first();
+  });
+}
+
+void RpcReadCall::find_first() {
+  if (!reading_.since_ms) return choose_range();
+  ask(FindRequest{*reading_.since_ms}, [this](const Response& response) {
+    if (const auto* failed = std::get_if<Failed>(&response.body)) return fail(*failed);
+    reading_.from = std::get<Found>(response.body).position;
+    if (reading_.to && *reading_.to < *reading_.from) return end({});
+    choose_range();
+  });
+}
+
+void RpcReadCall::choose_range() {
+  ask(StatusRequest{}, [this](const Response& response) {
+    if (const auto* failed = std::get_if<Failed>(&response.body)) return fail(*failed);
+    take_range(std::get<MemberStatus>(response.body));
+  });
+}
+
+void RpcReadCall::take_range(const MemberStatus& status) {
+  const Position after = status.learned ? status.learned->next() : status.begin;
+  next_ = reading_.from.value_or(reading_.follow ? after : status.begin);
+  if (reading_.to) {
+    last_ = *reading_.to;
+  } else if (after > next_) {
+    last_ = after.previous();
+  } else if (reading_.follow) {
+    // Of what is to come, the first.
+    last_ = next_;
+  } else {
+    return end({});
+  }
+  read_on();
+}
+
+void RpcReadCall::read_on() {
+  if (ended()) return;
+  const auto await = reading_.follow ? std::optional(next_) : std::nullopt;
+  ask(ReadRequest{next_, last_, await},
+      reading_.follow ? std::min(timeout(), kWait) : timeout(),
+      [this, to = last_](const Response& response) { take_page(response, to); });
+}
+
+void RpcReadCall::take_page(const Response& response, Position to) {
+  if (const auto* failed = std::get_if<Failed>(&response.body)) {
+    if (failed->kind == ErrorKind::kOverloaded) {
+      again_.set(endpoint().loop().now() + kPause);
+    } else if (reading_.follow && failed->kind == ErrorKind::kNotCaughtUp) {
+      // Nothing came.
+      read_on();
+    } else {
+      fail(*failed);
+    }
+    return;
+  }
+  Entries page = std::get<Entries>(response.body);
+  next_ = page.next.value_or(to.next());
+  // Entries that were appended after the search may be older than a time to come.
+  const auto is_early = [this](const ReadEntry& entry) {
+    return entry.time_ms != 0 && entry.time_ms < reading_.since_ms.value_or(0);
+  };
+  if (std::erase_if(page.entries, is_early) > 0 && page.entries.empty()) return written();
+  page.next = next_;
+  write(page);
+}
+
+void RpcReadCall::written() {
+  if (next_ <= last_) return read_on();
+  if (!reading_.follow) return end({});
+  reading_.from = next_;
+  choose_range();
+}
+
+}  // namespace holdfast::protocol_service
