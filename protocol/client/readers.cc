@@ -77,4 +77,21 @@ ClientResult<Address> choose_reader(ClusterClient& client, Duration patience) {
   return Walk(client, patience).run();
 }
 
+ClientResult<NodeId> choose_voter(ClusterClient& client, Duration timeout) {
+  Failed last;
+  // Those of the file may all have left since: then they say who is there.
+  for (const bool again : {false, true}) {
+    if (again && !client.members(timeout)) break;
+    const std::vector<ClientOptions::Member> members = client.options().members;
+    for (const ClientOptions::Member& member : members) {
+      const auto status = client.status(member.id, timeout);
+      if (status && status->status == Status::kVoting) return member.id;
+      last = status ? Failed{.kind = ErrorKind::kNotVoting,
+                             .text = "none of the members that answer votes"}
+                    : status.error();
+    }
+  }
+  return tl::unexpected(std::move(last));
+}
+
 }  // namespace holdfast::protocol_client

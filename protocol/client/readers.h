@@ -16,4 +16,8 @@ namespace holdfast::protocol_client {
 // the last member that was asked.
 ClientResult<Address> choose_reader(ClusterClient& client, Duration patience);
 
+// Returns the first member that answers and has the status VOTING, which means that it takes full
+// part in the protocol.  `timeout` applies to each member.
+ClientResult<NodeId> choose_voter(ClusterClient& client, Duration timeout);
+
 }  // namespace holdfast::protocol_client

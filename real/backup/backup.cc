@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/node.h"
+#include "protocol/service/restore.h"
 #include "protocol/service/wanted_retention.h"
 
 #include "real/backup/backup.pb.h"
@@ -16,9 +16,6 @@ namespace holdfast::real {
 namespace {
 
 constexpr std::string_view kMagic = "holdfast backup 1\n";
-// What is written to a directory at a time.
-constexpr std::size_t kBatchBytes = 1 << 20;
-constexpr std::size_t kBatchRecords = 4096;
 
 }  // namespace
 
@@ -182,104 +179,25 @@ BackupResult<BackupSurvey> survey_backup(
 }
 
 Retention restored_retention(const BackupHead& head) {
-  Retention retention = head.retention.value_or(Retention());
-  // The new cluster gives the positions after the end to other entries.
-  for (Retention::Hold& hold : retention.holds)
-    hold.from = std::min(hold.from, head.end.next());
-  const Retention::Hold guard = restored_hold();
-  if (retention.age_ms == 0 || std::ranges::count(retention.holds, guard) != 0) return retention;
-  const RetentionRequest request{.purpose = RetentionRequest::Purpose::kHold, .hold = guard};
-  const bool is_taken =
-      std::ranges::count(retention.holds, guard.name, &Retention::Hold::name) != 0;
-  if (is_taken || !apply(request, retention).empty()) retention.age_ms = 0;
-  return retention;
+  return retention_after_restore({head.begin, head.end, head.retention});
 }
 
 namespace {
 
-// What makes the directory a member's.  Limits and holds need a list of members.  It has no
-// addresses, so that all members make the same one whatever their files say.  Its version is that
-// of a log whose upgrade was finished and whose retention was set once.
-WriteBatch first_metadata(const BackupHead& head, const Config& config) {
-  WriteBatch batch = initial_batch(config.node, head.begin);
-  MemberList list = Members(config.node.membership).describe();
-  list.retention = restored_retention(head);
-  if (list.retention == Retention()) return batch;
-  list.version = 2;
-  list.retention_changes = 1;
-  batch.metadata->list = MemberListPtr(std::move(list));
-  return batch;
-}
-
 tl::unexpected<StoreError> failed(StoreError::Kind kind, std::string text) {
   return tl::unexpected(StoreError{kind, std::move(text)});
 }
-
-// Records as they would be had they been chosen at the lowest ballot there is.
-class Restorer {
- public:
-  Restorer(ReplicaStore& store, Position begin) : store_(store), next_(begin) {}
-
-  StoreResult<void> add(const ReadEntry& entry) {
-    if (auto filled = fill_below(entry.position); !filled) return filled;
-    Value value = Value::append(entry.bytes, entry.key);
-    if (stamp_ || entry.time_ms != 0) stamp_ = stamp_.next(entry.time_ms, value.size());
-    value.stamp = stamp_;
-    return put(entry.position, std::move(value));
-  }
-
-  // Ends with the record that makes it a member's.
-  StoreResult<void> finish(Position end, WriteBatch initial) {
-    if (auto filled = fill_below(end.next()); !filled) return filled;
-    if (auto flushed = flush(); !flushed) return flushed;
-    initial.metadata->promised = kBallot;
-    return store_.write(initial);
-  }
-
- private:
-  static constexpr Ballot kBallot{1};
-
-  StoreResult<void> fill_below(Position position) {
-    while (next_ < position)
-      if (auto done = put(next_, Value::nop()); !done) return done;
-    return {};
-  }
-
-  StoreResult<void> put(Position position, Value value) {
-    bytes_ += value.size();
-    batch_.actions.push_back({.position = position,
-                              .promised = kBallot,
-                              .performed = kBallot,
-                              .learned = true,
-                              .value = std::move(value)});
-    next_ = position.next();
-    if (bytes_ < kBatchBytes && batch_.actions.size() < kBatchRecords) return {};
-    return flush();
-  }
-
-  StoreResult<void> flush() {
-    if (batch_.empty()) return {};
-    bytes_ = 0;
-    return store_.write(std::exchange(batch_, {}));
-  }
-
-  ReplicaStore& store_;
-  Position next_;
-  Stamp stamp_;
-  WriteBatch batch_;
-  std::size_t bytes_ = 0;
-};
 
 StoreResult<void> fill_store(BackupReader& reader,
                              const Config& config,
                              ReplicaStore& store,
                              const BackupProgress& at) {
   const BackupHead& head = reader.head();
-  Restorer restorer(store, head.begin);
+  BackupRestorer restorer(store, {head.begin, head.end, head.retention});
   while (true) {
     const auto entry = reader.next();
     if (!entry) return failed(StoreError::Kind::kCorrupt, entry.error());
-    if (!*entry) return restorer.finish(head.end, first_metadata(head, config));
+    if (!*entry) return restorer.finish(config.node);
     if (auto added = restorer.add(**entry); !added) return added;
     if (at) at(head, (*entry)->position);
   }

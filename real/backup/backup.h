@@ -106,10 +106,8 @@ struct BackupSurvey {
 BackupResult<BackupSurvey> survey_backup(
     const std::string& file, const std::function<void(const BackupHead&, Position)>& at = nullptr);
 
-// Returns the retention limits and holds with which a cluster restored from this backup starts:
-// those of the backup, plus restored_hold() (protocol/service/wanted_retention.h) if there is an
-// age limit.  That hold stops the age limit from deleting the restored entries at once.  If that
-// hold cannot be added, the age limit is dropped instead.
+// Returns the retention limits and holds with which a cluster restored from this backup starts; see
+// retention_after_restore() in protocol/service/restore.h.
 Retention restored_retention(const BackupHead& head);
 
 // Checks that `config` has the cluster id that this backup requires

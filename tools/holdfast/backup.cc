@@ -4,7 +4,9 @@
 #include <cinttypes>
 #include <cstdio>
 #include <ctime>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -13,6 +15,7 @@
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
+#include "protocol/client/backup.h"
 #include "protocol/link/terminal_text.h"
 #include "protocol/link/units.h"
 #include "protocol/service/wanted_retention.h"
@@ -28,7 +31,6 @@
 #include "tools/holdfast/config.h"
 #include "tools/holdfast/directory.h"
 #include "tools/holdfast/others.h"
-#include "tools/holdfast/read.h"
 
 namespace holdfast::tools {
 namespace {
@@ -36,7 +38,6 @@ namespace {
 using real::BackupReader;
 using real::BackupWriter;
 using real::Client;
-using real::ErrorKind;
 using real::ExitCode;
 using real::Failed;
 
@@ -70,9 +71,6 @@ constexpr const char* kCheckFooter =
     "Exit codes: 0 the backup is complete and intact, 2 bad usage, 3 FILE is damaged, is not a\n"
     "backup, or cannot be read; the message says which.";
 
-// How often truncations may overtake a backup before it is given up.
-constexpr int kAttempts = 5;
-
 struct BackupArguments : CommonArguments {
   std::string output;
 
@@ -92,34 +90,6 @@ struct RestoreArguments {
 
 int complain_of_file(const std::string& text) {
   return complain(text, ExitCode::kUsage);
-}
-
-// What could not be copied because a truncation was faster.
-struct Overtaken {};
-
-using Copied = tl::expected<int, Overtaken>;
-
-// All of [begin, end] of one member; the exit code.
-Copied copy_log(
-    Client& client, NodeId member, const Call& call, BackupWriter& out, real::BackupHead range) {
-  ProgressLine line;
-  for (Position at = range.begin; at <= range.end;) {
-    const auto page = client.read(member, {.from = at, .to = range.end}, call.patience);
-    if (!page && page.error().kind == ErrorKind::kTruncated) return tl::unexpected(Overtaken());
-    if (!page) return complain(page.error());
-    for (const real::ReadEntry& entry : page->entries)
-      if (const auto added = out.add(entry); !added) return complain_of_file(added.error());
-    if (!page->next) break;
-    at = *page->next;
-    if (!line.is_due()) continue;
-    const std::uint64_t all = range.end.value - range.begin.value + 1;
-    line.show(fmt::format("backup: position {} of {}, {}%",
-                          at.value,
-                          range.end.value,
-                          100 * (at.value - range.begin.value) / all));
-  }
-  if (const auto done = out.finish(); !done) return complain_of_file(done.error());
-  return 0;
 }
 
 void report_backup(const real::BackupHead& head,
@@ -144,48 +114,76 @@ void report_backup(const real::BackupHead& head,
       stored_retention_text(head.retention).c_str());
 }
 
-// None: the coordinator did not tell, which was said.  A backup without them is better than none.
-std::optional<Retention> ask_retention(Client& client, NodeId member, const Call& call) {
-  // Until the upgrade is finished a log has none, and its coordinator may not know the question.
-  const auto list = client.members(member, call.patience);
-  if (list ? list->version == 0 : list.error().kind == ErrorKind::kRefused) return Retention();
-  const auto report = client.retention({}, call.patience);
-  if (report) return report->retention;
+void warn_of_retention(const Failed& failed) {
   std::fprintf(stderr,
                "holdfast: warning: the limits and holds of the log cannot be read, so this backup "
                "lacks them: %s; repeat it when `holdfast retention show` works\n",
-               report.error().text.c_str());
-  return std::nullopt;
+               failed.text.c_str());
 }
 
-Copied back_up_once(Client& client, const Call& call, const BackupArguments& arguments) {
-  const auto member = choose_member(client, call);
-  if (!member) return complain(member.error());
-  const real::Address at =
-      client.options().members[real::place_of(client.options(), *member)].address;
-  // Before the end is fixed, so that no reader has gone beyond what the backup holds.
-  const std::optional<Retention> retention = ask_retention(client, *member, call);
-  const auto upto = catch_up_visibly(client, at, call.patience);
-  if (!upto) return complain(upto.error());
-  const auto status = client.status(*member, call.patience);
-  if (!status) return complain(status.error());
-  if (!*upto || **upto < status->begin) {
-    return complain("the log is empty: there is nothing to back up", ExitCode::kRefused);
+// The file or the pipe into which a backup goes.
+class BackupOutput {
+ public:
+  BackupOutput(const Call& call, const BackupArguments& arguments)
+      : call_(call),
+        arguments_(arguments) {}
+
+  bool begin(const real::BackupRange& range) {
+    out_ = nullptr;
+    head_ = {.cluster = call_.config.cluster,
+             .log = call_.config.log,
+             .cluster_name = call_.config.cluster_name,
+             .begin = range.begin,
+             .end = range.end,
+             .taken = static_cast<std::uint64_t>(std::time(nullptr)),
+             .retention = range.retention};
+    out_ = arguments_.to_pipe() ? BackupWriter::create(stdout, head_)
+                                : BackupWriter::create(arguments_.output, head_);
+    line_.emplace();
+    return out_.has_value();
   }
-  const real::BackupHead head{.cluster = call.config.cluster,
-                              .log = call.config.log,
-                              .cluster_name = call.config.cluster_name,
-                              .begin = status->begin,
-                              .end = **upto,
-                              .taken = static_cast<std::uint64_t>(std::time(nullptr)),
-                              .retention = retention};
-  const auto out = arguments.to_pipe() ? BackupWriter::create(stdout, head)
-                                       : BackupWriter::create(arguments.output, head);
-  if (!out) return complain_of_file(out.error());
-  auto copied = copy_log(client, *member, call, **out, head);
-  if (copied && *copied == 0) report_backup(head, **out, arguments);
-  return copied;
-}
+
+  bool add(const real::Entries& page) {
+    for (const real::ReadEntry& entry : page.entries) {
+      const auto added = (*out_)->add(entry);
+      if (added) continue;
+      out_ = tl::unexpected(added.error());
+      return false;
+    }
+    if (!page.next || !line_->is_due()) return true;
+    const std::uint64_t all = head_.end.value - head_.begin.value + 1;
+    line_->show(fmt::format("backup: position {} of {}, {}%",
+                            page.next->value,
+                            head_.end.value,
+                            100 * (page.next->value - head_.begin.value) / all));
+    return true;
+  }
+
+  // Returns the exit code.
+  int finish(const real::ClientResult<real::BackupEnd>& end) {
+    line_.reset();
+    if (!end) return complain(end.error());
+    if (!out_) return complain_of_file(out_.error());
+    if (*end == real::BackupEnd::kEmpty)
+      return complain("the log is empty: there is nothing to back up", ExitCode::kRefused);
+    if (*end == real::BackupEnd::kOvertaken) {
+      return complain(
+          "the log was truncated during every attempt; try again when it is truncated less often",
+          ExitCode::kRefused);
+    }
+    if (const auto done = (*out_)->finish(); !done) return complain_of_file(done.error());
+    report_backup(head_, **out_, arguments_);
+    return 0;
+  }
+
+ private:
+  const Call& call_;
+  const BackupArguments& arguments_;
+  real::BackupHead head_;
+  // Null until begin(); the error of the output once it has failed.
+  real::BackupResult<std::unique_ptr<BackupWriter>> out_;
+  std::optional<ProgressLine> line_;
+};
 
 int back_up(const BackupArguments& arguments) {
   const auto call = prepare(arguments);
@@ -193,12 +191,17 @@ int back_up(const BackupArguments& arguments) {
   if (arguments.to_pipe() && ::isatty(STDOUT_FILENO) == 1)
     return complain_of_file("--output -: a backup is not text; send it to a pipe or a file");
   Client client(call->client);
-  // What has gone into a pipe cannot be taken back.
-  for (int attempt = 0; attempt < (arguments.to_pipe() ? 1 : kAttempts); ++attempt)
-    if (const auto done = back_up_once(client, *call, arguments)) return *done;
-  return complain(
-      "the log was truncated during every attempt; try again when it is truncated less often",
-      ExitCode::kRefused);
+  BackupOutput output(*call, arguments);
+  const auto catch_up = [&](const real::Address& at) {
+    return catch_up_visibly(client, at, call->patience);
+  };
+  return output.finish(real::take_backup(client,
+                                         {.timeout = call->patience,
+                                          .can_begin_again = !arguments.to_pipe(),
+                                          .catch_up = catch_up,
+                                          .lacks_retention = warn_of_retention,
+                                          .begin = std::bind_front(&BackupOutput::begin, &output),
+                                          .add = std::bind_front(&BackupOutput::add, &output)}));
 }
 
 // Shows how far a backup is read, for as long as the result lives.

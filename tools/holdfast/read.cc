@@ -184,7 +184,7 @@ int run_read(const ReadArguments& arguments, const CLI::App& command, Output& ou
   if (!find_wanted(arguments, command, *call, at)) return static_cast<int>(ExitCode::kUsage);
   Client client(call->client);
   if (!at) {
-    const auto chosen = choose_member(client, *call);
+    const auto chosen = real::choose_voter(client, call->patience);
     if (!chosen) return complain(chosen.error());
     at = address_of(client.options(), *chosen);
   }
@@ -368,23 +368,6 @@ void add_places(CLI::App& command, Reading& arguments, const char* otherwise) {
                   arguments.at,
                   "The client_address of the machine to read from, which need not be a member")
       ->excludes(member);
-}
-
-tl::expected<NodeId, Failed> choose_member(Client& client, const Call& call) {
-  Failed last;
-  // Those of the file may all have left since: then they say who is there.
-  for (const bool again : {false, true}) {
-    if (again && !client.members(call.patience)) break;
-    const std::vector<real::ClientOptions::Member> members = client.options().members;
-    for (const real::ClientOptions::Member& member : members) {
-      const auto status = client.status(member.id, call.patience);
-      if (status && status->status == Status::kVoting) return member.id;
-      last = status ? Failed{.kind = ErrorKind::kNotVoting,
-                             .text = "none of the members that answer votes"}
-                    : status.error();
-    }
-  }
-  return tl::unexpected(std::move(last));
 }
 
 void add_read_commands(CLI::App& app,

@@ -33,10 +33,6 @@ bool find_wanted(const Reading& arguments,
                  Call& call,
                  std::optional<real::Address>& found);
 
-// Returns the first member that answers and has the status VOTING, which means that it takes full
-// part in the protocol.
-tl::expected<NodeId, real::Failed> choose_member(real::Client& client, const Call& call);
-
 // Adds these commands to `app`.  Each one runs when it is parsed, and passes its exit code to
 // `done`.  `output` must outlive the commands.
 void add_read_commands(CLI::App& app,

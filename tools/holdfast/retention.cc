@@ -13,12 +13,12 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "protocol/client/readers.h"
 #include "protocol/link/units.h"
 
 #include "real/client/client.h"
 
 #include "tools/holdfast/call.h"
-#include "tools/holdfast/read.h"
 #include "tools/holdfast/times.h"
 #include "tools/holdfast/wrapped.h"
 
@@ -131,7 +131,7 @@ bool removes_most(const Call& call, const RetentionReport& report) {
   if (report.keep_from <= report.begin) return false;
   if (report.bytes_to_go > report.bytes / 2) return true;
   real::Client client(call.client);
-  const auto member = choose_member(client, call);
+  const auto member = real::choose_voter(client, call.patience);
   if (!member) return false;
   const auto first = client.read(*member, {}, call.patience);
   if (!first || first->entries.empty() || first->entries.front().time_ms != 0) return false;

@@ -1,0 +1,80 @@
+#include "protocol/client/backup.h"
+
+#include "protocol/client/readers.h"
+
+namespace holdfast::protocol_client {
+namespace {
+
+// How often truncations may overtake a backup before it is given up.
+constexpr int kBackupAttempts = 5;
+
+class BackupCall {
+ public:
+  BackupCall(ClusterClient& client, const BackupControl& control)
+      : client_(client),
+        control_(control) {}
+
+  ClientResult<BackupEnd> run() {
+    for (int attempt = 1;; ++attempt) {
+      auto end = try_once();
+      const bool may_repeat =
+          attempt < kBackupAttempts && (control_.can_begin_again || !has_begun_);
+      if (end != BackupEnd::kOvertaken || !may_repeat) return end;
+    }
+  }
+
+ private:
+  ClientResult<BackupEnd> try_once() {
+    const auto member = choose_voter(client_, control_.timeout);
+    if (!member) return tl::unexpected(member.error());
+    const Address at = client_.options().members[place_of(client_.options(), *member)].address;
+    // A member that is behind may have missed the first list, and with it all limits and holds.
+    if (const auto current = control_.catch_up(at); !current)
+      return tl::unexpected(current.error());
+    // Before the end is fixed, so that no reader has gone beyond what the backup holds.
+    const std::optional<Retention> retention = ask_retention(*member);
+    const auto upto = control_.catch_up(at);
+    if (!upto) return tl::unexpected(upto.error());
+    if (!*upto) return BackupEnd::kEmpty;
+    const auto status = client_.status(at, control_.timeout);
+    if (!status) return tl::unexpected(status.error());
+    if (**upto < status->begin) return BackupEnd::kOvertaken;
+    return copy(at, {.begin = status->begin, .end = **upto, .retention = retention});
+  }
+
+  // A backup without limits and holds is better than none.
+  std::optional<Retention> ask_retention(NodeId member) {
+    // Until the upgrade is finished a log has none, and its coordinator may not know the question.
+    const auto list = client_.members(member, control_.timeout);
+    if (list ? list->version == 0 : list.error().kind == ErrorKind::kRefused) return Retention();
+    const auto report = client_.retention({}, control_.timeout);
+    if (report) return report->retention;
+    control_.lacks_retention(report.error());
+    return std::nullopt;
+  }
+
+  ClientResult<BackupEnd> copy(const Address& at, const BackupRange& range) {
+    has_begun_ = true;
+    if (!control_.begin(range)) return BackupEnd::kStopped;
+    for (std::optional<Position> next = range.begin; next && *next <= range.end;) {
+      const auto page = client_.read(at, {.from = next, .to = range.end}, control_.timeout);
+      if (!page && page.error().kind == ErrorKind::kTruncated) return BackupEnd::kOvertaken;
+      if (!page) return tl::unexpected(page.error());
+      if (!control_.add(*page)) return BackupEnd::kStopped;
+      next = page->next;
+    }
+    return BackupEnd::kComplete;
+  }
+
+  ClusterClient& client_;
+  const BackupControl& control_;
+  bool has_begun_ = false;
+};
+
+}  // namespace
+
+ClientResult<BackupEnd> take_backup(ClusterClient& client, const BackupControl& control) {
+  return BackupCall(client, control).run();
+}
+
+}  // namespace holdfast::protocol_client

@@ -1,0 +1,47 @@
+#pragma once
+
+// The decisions of `holdfast backup`: which member is read, which positions and settings the backup
+// gets, and when it begins again.  The caller writes the file.
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include "protocol/client/cluster_client.h"
+
+namespace holdfast::protocol_client {
+
+// What a backup holds besides its entries.
+struct BackupRange {
+  // The first and the last position, both inclusive.
+  Position begin;
+  Position end;
+  // The log's limits and holds, or nullopt if they could not be read.
+  std::optional<Retention> retention{};
+};
+
+struct BackupControl {
+  // The timeout of each request.
+  Duration timeout;
+  // False if the output cannot be discarded, as with a pipe.  `begin` is then called at most once.
+  bool can_begin_again = true;
+  // Calls ClusterClient::catchup(), and may show the progress.
+  std::function<ClientResult<std::optional<Position>>(const Address&)> catch_up;
+  // Reports why the backup will lack the limits and holds.
+  std::function<void(const Failed&)> lacks_retention;
+  // `begin` discards any earlier output and starts a backup.  `add` gets its pages in order.  Both
+  // return false to end the call.
+  std::function<bool(const BackupRange&)> begin;
+  std::function<bool(const Entries&)> add;
+};
+
+enum class BackupEnd : std::uint8_t {
+  kComplete,   // the output has every entry that was acknowledged before the call
+  kEmpty,      // the log has no position
+  kOvertaken,  // truncations overtook every attempt
+  kStopped,    // BackupControl::begin or add returned false
+};
+
+ClientResult<BackupEnd> take_backup(ClusterClient& client, const BackupControl& control);
+
+}  // namespace holdfast::protocol_client

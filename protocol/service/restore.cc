@@ -1,0 +1,85 @@
+#include "protocol/service/restore.h"
+
+#include <algorithm>
+
+#include "protocol/node.h"
+#include "protocol/service/wanted_retention.h"
+
+namespace holdfast::protocol_service {
+namespace {
+
+constexpr Ballot kRestoredBallot{1};
+// What is written to a directory at a time.
+constexpr std::size_t kRestoredBatchBytes = 1 << 20;
+constexpr std::size_t kRestoredBatchRecords = 4096;
+
+// Limits and holds need a list of members.  It has no addresses, so that all members make the same
+// one whatever their files say.  Its version is that of a log whose upgrade was finished and whose
+// retention was set once.
+MemberListPtr first_list(const BackupRange& backup, const NodeOptions& member) {
+  MemberList list = Members(member.membership).describe();
+  list.retention = retention_after_restore(backup);
+  if (list.retention == Retention()) return {};
+  list.version = 2;
+  list.retention_changes = 1;
+  return MemberListPtr(std::move(list));
+}
+
+}  // namespace
+
+Retention retention_after_restore(const BackupRange& backup) {
+  Retention retention = backup.retention.value_or(Retention());
+  // The new cluster gives the positions after the end to other entries.
+  for (Retention::Hold& hold : retention.holds)
+    hold.from = std::min(hold.from, backup.end.next());
+  const Retention::Hold guard = restored_hold();
+  if (retention.age_ms == 0 || std::ranges::count(retention.holds, guard) != 0) return retention;
+  const RetentionRequest request{.purpose = RetentionRequest::Purpose::kHold, .hold = guard};
+  const bool is_taken =
+      std::ranges::count(retention.holds, guard.name, &Retention::Hold::name) != 0;
+  if (is_taken || !apply(request, retention).empty()) retention.age_ms = 0;
+  return retention;
+}
+
+StoreResult<void> BackupRestorer::add(const ReadEntry& entry) {
+  if (auto filled = fill_below(entry.position); !filled) return filled;
+  Value value = Value::append(entry.bytes, entry.key);
+  if (stamp_ || entry.time_ms != 0) stamp_ = stamp_.next(entry.time_ms, value.size());
+  value.stamp = stamp_;
+  return put(entry.position, std::move(value));
+}
+
+StoreResult<void> BackupRestorer::finish(const NodeOptions& member) {
+  if (auto filled = fill_below(backup_.end.next()); !filled) return filled;
+  if (auto flushed = flush(); !flushed) return flushed;
+  WriteBatch initial = initial_batch(member, backup_.begin);
+  initial.metadata->promised = kRestoredBallot;
+  initial.metadata->list = first_list(backup_, member);
+  return store_.write(initial);
+}
+
+StoreResult<void> BackupRestorer::fill_below(Position position) {
+  while (next_ < position)
+    if (auto done = put(next_, Value::nop()); !done) return done;
+  return {};
+}
+
+StoreResult<void> BackupRestorer::put(Position position, Value value) {
+  bytes_ += value.size();
+  batch_.actions.push_back({.position = position,
+                            .promised = kRestoredBallot,
+                            .performed = kRestoredBallot,
+                            .learned = true,
+                            .value = std::move(value)});
+  next_ = position.next();
+  if (bytes_ < kRestoredBatchBytes && batch_.actions.size() < kRestoredBatchRecords) return {};
+  return flush();
+}
+
+StoreResult<void> BackupRestorer::flush() {
+  if (batch_.empty()) return {};
+  bytes_ = 0;
+  return store_.write(std::exchange(batch_, {}));
+}
+
+}  // namespace holdfast::protocol_service
