@@ -22,7 +22,14 @@ Dispatcher::Dispatcher(Node& node, Loop& loop, Host host, Limits limits)
                       .resume = [this](PendingRequest read) { enqueue(std::move(read)); }}) {}
 
 RequestHandler::Host Dispatcher::handler_host() {
-  return {.connected = [this] { return static_cast<std::uint32_t>(host_.connected().size()); },
+  // A machine that was removed stays connected, so that it can be told.
+  const auto connected_members = [this] {
+    const auto is_member = [this](const auto& link) {
+      return node_.members().contains(link.first);
+    };
+    return static_cast<std::uint32_t>(std::ranges::count_if(host_.connected(), is_member));
+  };
+  return {.connected = connected_members,
           .wanted_bytes = [this] { return wanted_bytes(); },
           .disk =
               [this] {

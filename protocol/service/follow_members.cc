@@ -27,4 +27,10 @@ void follow_members(const Node& node, Mesh& mesh) {
   mesh.follow(all, node.members().founders());
 }
 
+std::map<NodeId, LinkState> links_to_members(const Node& node, const Mesh& mesh) {
+  std::map<NodeId, LinkState> links = mesh.links();
+  std::erase_if(links, [&](const auto& link) { return !node.members().contains(link.first); });
+  return links;
+}
+
 }  // namespace holdfast::protocol_service

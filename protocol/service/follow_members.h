@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <vector>
 
 #include "protocol/link/mesh.h"
@@ -15,5 +16,9 @@ std::vector<MemberAddress> listed_members(const Node& node);
 // present list.  A member without an address in the list is reached at its configured address.
 // Call this from the callbacks `opened`, `ready` and `members` of Node::Callbacks.
 void follow_members(const Node& node, Mesh& mesh);
+
+// Returns the state of the connections to the present members.  `mesh` also stays connected to
+// machines that were removed, so that they can be told.
+std::map<NodeId, LinkState> links_to_members(const Node& node, const Mesh& mesh);
 
 }  // namespace holdfast::protocol_service

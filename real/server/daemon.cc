@@ -13,6 +13,7 @@
 #include "protocol/env/check.h"
 
 #include "protocol/link/refusal_log.h"
+#include "protocol/service/follow_members.h"
 #include "protocol/service/server.h"
 
 #include "real/config/descriptors.h"
@@ -269,7 +270,7 @@ class Daemon {
             .members_change = has_open_change(),
             .branch = server_.dispatcher().branch(),
             .network = member_.machine().network().counters(),
-            .links = member_.machine().network().links(),
+            .links = links_to_members(member_.node(), member_.machine().network()),
             .refused_frames = refused_frames_of(member_.machine().tracer()),
             .clients_refused = client_port_.refused(),
             .http_refused = http_port_ == nullptr ? 0 : http_port_->refused(),

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "protocol/model/points.h"
+#include "protocol/service/follow_members.h"
 
 namespace holdfast::real {
 namespace {
@@ -41,7 +42,7 @@ void StatusPoller::look() {
   if (!node.is_ready()) return;
 
   RecentEvents::Moment moment{.status = dispatcher_.status(), .list = dispatcher_.members()};
-  for (const auto& [id, link] : member_.machine().network().links())
+  for (const auto& [id, link] : links_to_members(node, member_.machine().network()))
     if (link.up) moment.connected.insert(id);
   for (Feeds::Fed& fed : node.feeds().fed())
     moment.listeners.insert(std::move(fed.address));
