@@ -61,8 +61,9 @@ std::optional<Failed> refusal_in(const ChangeResult& result) {
                 .text = result.why};
 }
 
-// A request that finds nothing to change writes nothing, so no quorum tells a coordinator that it
-// has a successor with another list.  After a barrier, it has every list that was chosen before.
+// A request that only reads the list, finds nothing to change or is refused writes nothing.  So no
+// quorum tells a coordinator that it has a successor with another list.  After a barrier, it has
+// every list that was chosen before.
 std::optional<Failed> confirm_list(Log::Reader& reader, Duration timeout) {
   const auto upto = reader.barrier(timeout);
   if (upto) return std::nullopt;
@@ -184,6 +185,9 @@ bool RequestHandler::refuses_appends(std::optional<std::uint64_t> wanted_bytes) 
 }
 
 RequestHandler::Answer RequestHandler::answer(const TruncateRequest& request, Instant deadline) {
+  if (node_.coordinating() && refusal_of_truncation(request.to)) {
+    if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return *failed;
+  }
   std::optional<Failed> refusal;
   // With no wait between the look at the holds and the write.
   Answer written = write(deadline, [&](Log::Writer& writer) {
@@ -222,7 +226,11 @@ RequestHandler::Answer RequestHandler::answer(const HandOverRequest& request, In
         .text = "member " + std::to_string(int{request.to.value}) + " is not in this cluster"};
   }
   if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
-  if (request.to == self) return HandedOver{self};
+  if (request.to == self) {
+    if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return *failed;
+    if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
+    return HandedOver{self};
+  }
   if (!node_.hand_over(request.to)) {
     return Failed{.kind = ErrorKind::kLostElection,
                   .text = "this member stopped coordinating before it could hand over"};
@@ -263,7 +271,8 @@ RequestHandler::Answer RequestHandler::answer(const MembersRequest&, Instant) {
 RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& request,
                                               Instant deadline) {
   if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
-  if (progress_of(request, members()) != ChangeProgress::kAbsent) {
+  if (progress_of(request, members()) != ChangeProgress::kAbsent ||
+      !wanted_members(present_list(), request, host_.founders)) {
     if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return *failed;
     if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
   }
@@ -430,7 +439,10 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
   using Purpose = RetentionRequest::Purpose;
   if (auto failed = leadership_.lead(starting.deadline)) return std::move(*failed);
   const bool carries_out = request.purpose == Purpose::kCarryOut;
-  if (request.purpose != Purpose::kShow && !carries_out) {
+  if (request.purpose == Purpose::kShow) {
+    const Duration timeout = starting.deadline - node_.scheduler().now();
+    if (auto failed = confirm_list(reader_, timeout)) return std::move(*failed);
+  } else if (!carries_out) {
     if (auto failed = change_retention(request, starting.deadline)) return std::move(*failed);
   }
   Retention kept = retention();
