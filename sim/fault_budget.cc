@@ -17,6 +17,7 @@ bool FaultBudget::allows(FaultKind kind, NodeId node) const {
     case FaultKind::kCrashLost:
     case FaultKind::kCrashPrefix:
     case FaultKind::kCrashTorn:
+    case FaultKind::kCrashInWrite:
     case FaultKind::kCrashSectors:
     case FaultKind::kCrashStretched:
     case FaultKind::kRestart:

@@ -53,6 +53,12 @@ CrashChoice draw_crash(FaultKind kind, KeyedRandom key) {
   if (const auto data = unsynced_data_of(kind)) {
     choice.power = PowerLoss{*data, static_cast<UnsyncedEntries>(below(key.draw(4), 4))};
   }
+  if (kind != FaultKind::kCrashInWrite) return choice;
+  // A commit is a write and a sync.
+  choice.commit = {JobFate::Kind::kCut, below(key.draw(5), 2), choice.commit.tear};
+  choice.first = Lane::kCommit;
+  constexpr std::array kData{UnsyncedData::kLost, UnsyncedData::kPrefix, UnsyncedData::kTorn};
+  choice.power->data = kData[below(key.draw(6), kData.size())];
   return choice;
 }
 
@@ -439,7 +445,8 @@ void FaultInjector::change_disk_errors(const ScheduledFault& scheduled, std::int
 // --- Crashes.
 
 void FaultInjector::begin_crash(const ScheduledFault& scheduled) {
-  if (scheduled.fault.arg == 0) return crash(scheduled);
+  if (scheduled.fault.arg == 0 && scheduled.fault.kind != FaultKind::kCrashInWrite)
+    return crash(scheduled);
   ActiveFaults& active = active_on(scheduled.node);
   active.armed = &scheduled;
   active.armed_steps = scheduled.fault.arg;
@@ -448,8 +455,11 @@ void FaultInjector::begin_crash(const ScheduledFault& scheduled) {
 
 bool FaultInjector::interrupts_step(NodeId node, Requests& requests) {
   ActiveFaults& active = active_on(node);
-  if (active.armed == nullptr || --active.armed_steps > 0) return false;
+  if (active.armed == nullptr) return false;
   const ScheduledFault& scheduled = *active.armed;
+  if (scheduled.fault.kind == FaultKind::kCrashInWrite)
+    return std::ranges::count(requests.submits, Lane::kCommit, &Requests::Submit::lane) != 0;
+  if (--active.armed_steps > 0) return false;
   if (dispensable(scheduled.fault, node)) {
     const KeyedRandom cuts = KeyedRandom(options_.seed).at("crash.cut");
     requests.truncate(below(cuts.draw(identity(scheduled.fault)), requests.size() + 1));

@@ -42,6 +42,7 @@ namespace holdfast::sim {
   X(kRestart, 23)          \
   X(kPause, 24)            \
   X(kSlow, 25)             \
+  X(kCrashInWrite, 26)     \
   X(kDrift, 30)            \
   X(kJump, 31)             \
   X(kOpenError, 40)        \
@@ -104,7 +105,7 @@ struct FaultInfo {
   std::string_view description;
 };
 
-inline constexpr std::size_t kFaultKindCount = 33;
+inline constexpr std::size_t kFaultKindCount = 34;
 extern const std::array<FaultInfo, kFaultKindCount> kFaultCatalogue;
 
 const FaultInfo& info(FaultKind kind);

@@ -86,6 +86,7 @@ enum Decision : std::uint64_t {
   kArg,
   kMode,
   kLead,
+  kInWrite,
 };
 
 class Drawing {
@@ -227,6 +228,11 @@ void Drawing::add_crash(Fault fault, KeyedRandom key) {
     fault.arg = log_uniform(key.draw(kArg), 1, 32);
   }
   if (!chance(key.draw(kLead), 70'000)) {
+    // Most of the time a disk is idle, and a power failure then finds no unsynced data.
+    if (fault.kind != FaultKind::kRestart && chance(key.draw(kInWrite), 300'000)) {
+      fault.kind = FaultKind::kCrashInWrite;
+      fault.arg = 0;
+    }
     faults_.push_back(fault);
     return;
   }

@@ -40,6 +40,7 @@ std::string_view plight_of(FaultKind kind) {
       return "loses power and all unsynced data, and is down";
     case FaultKind::kCrashPrefix:
     case FaultKind::kCrashTorn:
+    case FaultKind::kCrashInWrite:
     case FaultKind::kCrashSectors:
     case FaultKind::kCrashStretched:
       return "loses power and some unsynced data, and is down";
