@@ -7,6 +7,7 @@
 #include "properties/clients/once_per_key.h"
 #include "properties/clients/real_time_order.h"
 #include "properties/clients/refusals.h"
+#include "properties/clients/reported.h"
 #include "properties/clients/settings.h"
 #include "properties/clients/times.h"
 #include "properties/clients/truthful.h"
@@ -66,6 +67,9 @@ constexpr auto kCatalog = std::to_array<CatalogEntry>({
     {&kWatermark, make<WatermarkJudge>},
     {&kWholeLog, make<WholeLog>},
     {&kSettings, make<SettingsJudge>},
+    {&kAccess, make<ReportedJudge<kAccess>>},
+    {&kReports, make<ReportedJudge<kReports>>},
+    {&kBackups, make<ReportedJudge<kBackups>>},
 });
 
 }  // namespace

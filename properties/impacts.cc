@@ -57,6 +57,13 @@ constexpr std::pair<std::string_view, std::string_view> kImpacts[] = {
     {"settings",
      "an operator can switch off a machine that is still needed, or lose entries that a limit or a "
      "hold should keep"},
+    {"access", "a client can read, truncate or change a log that it was never allowed to touch"},
+    {"reports",
+     "a reader can miss entries without being told, an operator can act on wrong figures, or a "
+     "disk can fill up in spite of a limit"},
+    {"backups",
+     "a cluster that is restored or rescued can lack acknowledged entries, or delete entries that "
+     "readers still need"},
 };
 
 }  // namespace

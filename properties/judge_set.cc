@@ -89,6 +89,14 @@ void JudgeSet::on_abort(NodeId node, std::string_view text) {
                 .where = CheckSite::current()});
 }
 
+void JudgeSet::object(const PropertyInfo& property,
+                      NodeId node,
+                      std::string text,
+                      CheckSite where) {
+  for (const auto& judge : judges_)
+    if (&judge->info() == &property) return judge->object(node, std::move(text), where);
+}
+
 void JudgeSet::finish() {
   for (const auto& judge : judges_)
     judge->finish();

@@ -4,11 +4,13 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "properties/catalog.h"
 #include "properties/clients/real_time_order.h"
+#include "properties/clients/reported.h"
 #include "properties/clients/settings.h"
 #include "properties/clients/times.h"
 #include "properties/clients/truthful.h"
@@ -92,6 +94,12 @@ class JudgeSet {
 
   // Never returns null, because this judge is active in every profile.
   Conflict* conflict() { return conflict_; }
+
+  // Reports a violation of `property` that no event shows, unless the profile disables its judge.
+  void object(const PropertyInfo& property,
+              NodeId node,
+              std::string text,
+              CheckSite where = CheckSite::current());
 
   // Adds a judge that was constructed with context().  Call this before the first event.
   void add_judge(std::unique_ptr<Judge> judge);

@@ -2,15 +2,26 @@
 
 #include <fmt/format.h>
 
+#include "protocol/model/action.h"
+
 namespace holdfast::properties {
 
 ExactlyOnce::ExactlyOnce(const JudgeContext& context)
-    : Judge(kExactlyOnce, {EventKind::kAppendCalled, EventKind::kAppendReturned}, context) {}
+    : Judge(kExactlyOnce,
+            {EventKind::kAppendCalled,
+             EventKind::kAppendReturned,
+             EventKind::kTruncateCalled,
+             EventKind::kTruncateReturned},
+            context) {}
 
 void ExactlyOnce::on_event(const Event& e) {
-  if (e.kind == EventKind::kAppendCalled) {
-    pending_.at(e.word(0)) = e.word(1);
-    ++appended_.at(e.word(1)).calls;
+  if (e.kind == EventKind::kAppendCalled || e.kind == EventKind::kTruncateCalled) {
+    const bool truncates = e.kind == EventKind::kTruncateCalled;
+    const std::uint64_t digest = truncates ? Value::truncate({e.word(1)}).digest() : e.word(1);
+    pending_.at(e.word(0)) = digest;
+    Appended& appended = appended_.at(digest);
+    appended.is_truncation = truncates;
+    ++appended.calls;
     return;
   }
   const OpResult result = OpResult::of(e);
@@ -25,7 +36,7 @@ void ExactlyOnce::on_event(const Event& e) {
 }
 
 void ExactlyOnce::on_chosen(const Event& e, const Decision& decision) {
-  if (decision.value.type() != ValueType::kAppend) return;
+  if (decision.value.type() == ValueType::kNop) return;
   Appended* appended = appended_.find(decision.value.digest);
   // Of former times, or invented: validity knows.
   if (appended == nullptr) return;
@@ -40,19 +51,20 @@ void ExactlyOnce::on_chosen(const Event& e, const Decision& decision) {
 void ExactlyOnce::check(const Event& e, std::uint64_t digest, const Appended& appended) {
   if (appended.chosen + appended.failed <= appended.calls) [[likely]]
     return;
-  violated(
-      e,
-      fmt::format("append {:016x} was called {} times, of which {} failed{}, but is chosen at {} "
-                  "positions, first at position {}{} and last at position {}{}",
-                  digest,
-                  appended.calls,
-                  appended.failed,
-                  at_event(appended.failed_seq),
-                  appended.chosen,
-                  appended.first.position.value,
-                  at_event(appended.first.seq),
-                  appended.latest.position.value,
-                  at_event(appended.latest.seq)));
+  if (appended.is_truncation && appended.failed < appended.calls) return;
+  violated(e,
+           fmt::format("{} {:016x} was called {} times, of which {} failed{}, but is chosen at {} "
+                       "positions, first at position {}{} and last at position {}{}",
+                       appended.is_truncation ? "truncation" : "append",
+                       digest,
+                       appended.calls,
+                       appended.failed,
+                       at_event(appended.failed_seq),
+                       appended.chosen,
+                       appended.first.position.value,
+                       at_event(appended.first.seq),
+                       appended.latest.position.value,
+                       at_event(appended.latest.seq)));
 }
 
 }  // namespace holdfast::properties

@@ -17,8 +17,8 @@ inline constexpr PropertyInfo kExactlyOnce{
     .order = Order::kTotal,
     .beyond = Beyond::kHolds,
     .statement =
-        "the value of an append is chosen at most once per call; an append that failed is never "
-        "chosen",
+        "the value of an append is chosen at most once per call; an append or a truncation that "
+        "failed is never chosen",
     .reference = "docs/internals/protocol.md 8.1, I12",
 };
 
@@ -27,6 +27,8 @@ inline constexpr PropertyInfo kExactlyOnce{
 //
 // This judge cannot tell which of two calls with the same bytes and key produced an entry.  The
 // judge in once_per_key.h checks that such calls produce only one entry.
+//
+// A truncation may be chosen any number of times, unless all calls of it have failed.
 class ExactlyOnce : public Judge {
  public:
   explicit ExactlyOnce(const JudgeContext& context);
@@ -36,6 +38,7 @@ class ExactlyOnce : public Judge {
 
  private:
   struct Appended {
+    bool is_truncation = false;
     std::uint32_t calls = 0;
     std::uint32_t failed = 0;
     std::uint32_t chosen = 0;

@@ -1,6 +1,7 @@
 #include "properties/clients/settings.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include <fmt/format.h>
@@ -9,6 +10,8 @@ namespace holdfast::properties {
 namespace {
 
 using SettingValues = SettingsJudge::Values;
+
+constexpr std::string_view kMemberPrefix = "member ";
 
 SettingValues settings_of(const std::vector<ListedMember>& members, const Retention& retention) {
   SettingValues values{SettingsJudge::age_limit(retention.age_ms),
@@ -39,7 +42,7 @@ std::string setting_text(const std::string& name, const std::string& value) {
 SettingValues::value_type SettingsJudge::member(NodeId id,
                                                 const std::string& address,
                                                 const std::string& client_address) {
-  return {fmt::format("member {}", id.value),
+  return {fmt::format("{}{}", kMemberPrefix, id.value),
           address.empty() ? "" : address + " and " + client_address};
 }
 
@@ -72,11 +75,27 @@ void SettingsJudge::ended(std::uint64_t op, Outcome outcome) {
   }
 }
 
+void SettingsJudge::read(std::uint64_t op, const Retention& retention) {
+  // A log without a list has no limits and no holds.
+  if (versions_.empty() && retention == Retention()) return;
+  Values& wanted = commands_.at(op).wanted;
+  wanted = settings_of({}, retention);
+  for (const auto& [version, values] : versions_) {
+    for (const auto& [name, value] : values)
+      if (!name.starts_with(kMemberPrefix)) wanted.try_emplace(name);
+  }
+}
+
+void SettingsJudge::restored(const MemberList& list) {
+  versions_[0] = settings_of(list.members, list.retention);
+}
+
 void SettingsJudge::check_success(std::uint64_t op) {
   const Command& command = commands_.at(op);
   const auto has = [&](const auto& entry) { return has_settings(entry.second, command.wanted); };
   const auto first = std::find_if(versions_.lower_bound(command.version_min), versions_.end(), has);
   if (first == versions_.end()) {
+    if (command.wanted.empty()) return;
     std::string text;
     for (const auto& [name, value] : command.wanted)
       text += (text.empty() ? " in which " : " and ") + setting_text(name, value);

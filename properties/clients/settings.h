@@ -55,6 +55,12 @@ class SettingsJudge : public Judge {
   void began(std::uint64_t op, Values wanted);
   void ended(std::uint64_t op, Outcome outcome);
 
+  // Reports that the command `op` has read these limits and holds.  Call it just before ended().
+  void read(std::uint64_t op, const Retention& retention);
+
+  // Reports that the log was restored from a backup, and must begin with the settings of `list`.
+  void restored(const MemberList& list);
+
   // Reports that `node` has adopted `list`.
   void adopted(NodeId node, const MemberList& list);
 

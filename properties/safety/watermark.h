@@ -13,7 +13,9 @@ inline constexpr PropertyInfo kWatermark{
     .name = "watermark",
     .modality = Modality::kAlways,
     .order = Order::kPerNode,
-    .statement = "a member's watermark covers every vote and promise that the member sends",
+    .statement =
+        "a member's watermark covers every vote and promise that the member sends, and the other "
+        "members remember it",
     .reference = "docs/internals/protocol.md 9.2",
 };
 
@@ -21,8 +23,8 @@ inline constexpr PropertyInfo kWatermark{
 // is ahead of the copy.  A watermark that is too low would therefore spare the cluster the very
 // fault that exposes it.
 //
-// Events do not show watermarks, so the code that runs the simulation passes them in.  This judge
-// does not check that the other members are told of a watermark, or that they remember it.
+// Events do not show watermarks, so the code that runs the simulation passes them in.  That the
+// other members remember a watermark is checked only at the end of a run (scenarios/run.cc).
 class WatermarkJudge : public Judge {
  public:
   explicit WatermarkJudge(const JudgeContext& context) : Judge(kWatermark, {}, context) {}

@@ -1,0 +1,49 @@
+#pragma once
+
+// Judges of results that trace events do not show.  The code that runs the simulation compares
+// those results with the facts (properties/facts/facts.h), and calls Judge::object().
+
+#include "properties/facts/judge.h"
+
+namespace holdfast::properties {
+
+// Simulated clients send such requests natively and by gRPC (scenarios/cluster/bad_requests.cc).
+// TLS is replaced by a number that names the client's certificate.
+inline constexpr PropertyInfo kAccess{
+    .name = "access",
+    .statement =
+        "a request whose client lacks the role, or that is invalid, is refused with the error that "
+        "says so",
+    .reference = "docs/operate/access.md, Roles; docs/program/grpc.md, Failures",
+};
+
+// The status and the report on retention are compared only once all faults have ended
+// (scenarios/cluster/last_commands.cc).  The judge `no_holes` checks the entries of each page.
+inline constexpr PropertyInfo kReports{
+    .name = "reports",
+    .statement =
+        "a gRPC call that succeeds has returned all that was asked for; the status and the report "
+        "on retention agree with the log; limits remove what they must",
+    .reference = "real/service/grpc/holdfast.proto; docs/operate/retention.md",
+};
+
+// The checks are in scenarios/backups/.  They do not see the files of backups and rescues.  The
+// judge `no_holes` checks the entries of a backup, and `settings` its limits and holds.
+inline constexpr PropertyInfo kBackups{
+    .name = "backups",
+    .statement =
+        "a backup has every acknowledged entry; a restore keeps entries, positions, keys, times, "
+        "limits and holds; what a rescue calls certain was chosen, and it says if entries may be "
+        "missing",
+    .reference = "docs/operate/maintenance.md, Backups and A majority is lost",
+};
+
+template <const PropertyInfo& kInfo>
+class ReportedJudge : public Judge {
+ public:
+  explicit ReportedJudge(const JudgeContext& context) : Judge(kInfo, {}, context) {}
+
+  void on_event(const Event&) override {}
+};
+
+}  // namespace holdfast::properties
