@@ -10,6 +10,7 @@
 #include "sim/plan/text.h"
 
 #include "properties/facts/progress_report.h"
+#include "scenarios/cluster/last_commands.h"
 #include "scenarios/cluster/rollout.h"
 #include "scenarios/cluster/state_machines.h"
 #include "scenarios/log_subject.h"
@@ -30,6 +31,8 @@ constexpr std::int64_t kIdlePeriods = 8;
 // The frames that it may send for each machine and period: a question and an answer each for
 // heartbeats, for notices, for a listener's request, and for a change of members that has to wait.
 constexpr std::uint64_t kIdleFrames = 8;
+// The steady load skips an append while the application has so many fibers.
+constexpr std::size_t kLoadInFlight = 8;
 // Events in which what was truncated leaves the disks.
 constexpr std::uint64_t kRoomEvents = 50'000;
 
@@ -63,6 +66,7 @@ class Run {
     if (hooks_.at_start) hooks_.at_start(cluster_);
     world_.schedule(plan_.faults);
     cluster_.schedule(plan_.operations);
+    if (plan_.cluster.steady_load != Duration()) keep_appending(plan_.cluster.steady_load);
     if (suffer() && plan_.world.profile == sim::Profile::kDefault && recover()) {
       state_machines_ ? make_last_calls() : settle();
     }
@@ -82,13 +86,60 @@ class Run {
     end_changes();
     feed_listeners();
     if (!read_everything()) return;
+    check_witnesses();
+    is_load_over_ = true;
     check_idle_frames();
     check_listeners_disks();
     check_room();
     run_last_commands();
   }
 
-  // An operator whose every command fails would satisfy the judge `settings`.
+  // Appends at each `interval`, unless earlier appends are piling up.
+  void keep_appending(Duration interval) {
+    world_.at(world_.now() + interval, [this, interval] {
+      if (is_load_over_) return;
+      keep_appending(interval);
+      std::optional<NodeId> writer;
+      for_each_node(cluster_.lists_in_use().front().members & cluster_.voting(), [&](NodeId id) {
+        if (!is_ready(id) || is_earlier(id)) return;
+        // An append may start an election, which must not compete with that of phase 2.
+        if ((!writer && appended_) || cluster_.node(id)->coordinating()) writer = id;
+      });
+      if (!writer) return;
+      cluster_.with_application(*writer, [](Application& application) {
+        if (application.running() < kLoadInFlight) application.perform({.at = {}, .node = {}});
+      });
+    });
+  }
+
+  // An older copy of a disk is put back only if another member remembers more, so members that
+  // remember nothing would be spared that fault.  A lost notice is repeated only after a new vote.
+  void check_witnesses() {
+    if (plan_.cluster.witness_deadline == Duration() || rollout_ || is_cut_short()) return;
+    const Position end = cluster_.judge_set().whole_log()->end();
+    std::optional<std::pair<NodeId, NodeId>> missing;
+    const auto all_remember = [&] {
+      missing.reset();
+      const NodeSet voters = cluster_.lists_in_use().front().members & cluster_.voting();
+      for_each_node(voters, [&](NodeId witness) {
+        if (!is_ready(witness)) return;
+        const Watermarks& known = cluster_.node(witness)->watermarks();
+        for_each_node(voters - NodeSet::of(witness), [&](NodeId other) {
+          if (!known.contains(other) || known.at(other).end < end) missing = {witness, other};
+        });
+      });
+      return !missing;
+    };
+    if (plan_.cluster.steady_load == Duration()) keep_appending(plan_.cluster.chosen_interval);
+    if (run_until(all_remember, plan_.liveness_events_max) || !missing) return;
+    excuse_if_disks_were_lost();
+    if (is_cut_short()) return;
+    cluster_.judge_set().watermark()->object(
+        missing->first,
+        "this member never hears that member " + std::to_string(int{missing->second.value}) +
+            " has position " + std::to_string(end.value) + " on its disk");
+  }
+
   void run_last_commands() {
     ClusterClients* const clients = cluster_.clients();
     if (clients == nullptr || is_cut_short()) return;
@@ -98,17 +149,18 @@ class Run {
       return run_until(done, limit - std::min(limit, world_.events()));
     };
     const NodeId machine = clients->machine();
-    std::string failure = "the operator's last commands do not end";
+    LastFailure failure{"the operator's last commands do not end"};
     while (within_limit([&] { return world_.up(machine) && !world_.paused(machine); })) {
       last_commands_.reset();
-      clients->run_last_commands([this](std::string said) { last_commands_ = std::move(said); });
+      clients->run_last_commands([this](LastFailure said) { last_commands_ = std::move(said); });
       if (!within_limit([&] { return last_commands_.has_value(); })) break;
-      if (last_commands_->empty()) return;
+      if (last_commands_->text.empty()) return;
       failure = *last_commands_;
     }
     excuse_if_disks_were_lost();
     if (is_cut_short()) return;
-    cluster_.judge_set().progress()->object(machine, "no fault is left, but " + failure);
+    cluster_.judge_set().object(
+        *failure.property, machine, "no fault is left, but " + failure.text);
   }
 
   void make_last_calls() {
@@ -246,7 +298,10 @@ class Run {
 
   // Phase 2.
   bool recover() {
-    const NodeSet core = draw_core();
+    // A member that has missed a renumbering cannot call the moved member, and needs the others.
+    const ClusterClients* const clients = cluster_.clients();
+    const bool was_renumbered = clients != nullptr && clients->addresses().renumbered() != NodeId{};
+    const NodeSet core = was_renumbered ? all_members() : draw_core();
     std::vector<NodeId> ids;
     for (int i = 0; i < plan_.world.nodes; ++i) {
       const NodeId id = sim::node_at(static_cast<unsigned>(i));
@@ -422,11 +477,11 @@ class Run {
     }
     if (met()) return true;
     excuse_if_disks_were_lost();
-    const auto is_explained = [&](NodeId id) { return !judge.awaits(id) || knows_no_member(id); };
-    // Without an injected fault no machine is away, so each must learn of its removal.
-    const bool had_fault =
-        std::ranges::any_of(world_.counters().injected, [](auto count) { return count != 0; });
-    if (had_fault && std::ranges::all_of(ids, is_explained))
+    // A machine that no fault has hit was never away, so it must learn of its removal.
+    const auto is_explained = [&](NodeId id) {
+      return !judge.awaits(id) || (cluster_.disturbed().contains(id) && knows_no_member(id));
+    };
+    if (std::ranges::all_of(ids, is_explained))
       undecided("of a known fault: a removed machine that knows no present member is never told");
     if (!is_cut_short()) judge.report_missing_reads();
     return false;
@@ -635,8 +690,9 @@ class Run {
   // The members of an earlier release that are catching up in phase 3.
   NodeSet catching_up_;
   // The result of the latest attempt at the operator's last commands, once it has ended.
-  std::optional<std::string> last_commands_;
+  std::optional<LastFailure> last_commands_;
   bool appended_ = false;
+  bool is_load_over_ = false;
   bool is_stopped_early_ = false;
   bool liveness_failed_ = false;
   bool told_ = false;

@@ -11,7 +11,7 @@
 //      vote, or a change of members leaves too few healed ones, all members are healed.
 //   3. All machines are healed.  Each member and listener must read the whole log, and the
 //      cluster must come to rest.  Then the listeners lose power, and must find the log on their
-//      disks.  In a run with clients, the operator must be able to set a hold and add a member.
+//      disks.  In a run with clients, the last commands must work (cluster/last_commands.h).
 //
 // Phases 2 and 3 are left out if the plan allows more faults than the log promises to survive.
 

@@ -16,6 +16,7 @@
 #include "scenarios/catalog/mesos_scenarios.h"
 #include "scenarios/catalog/rare_scenarios.h"
 #include "scenarios/catalog/recovery_scenarios.h"
+#include "scenarios/catalog/shares.h"
 #include "scenarios/catalog/wipes.h"
 
 namespace holdfast::scenarios {
@@ -330,6 +331,37 @@ RunPlan draw_no_directory_sync(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
+// --- the swarm
+
+constexpr Share kSwarmShares[] = {{OperationKind::kAppendKeyless, 30, 8, 1},
+                                  {OperationKind::kFollow, 30, 4, 32},
+                                  {OperationKind::kCopyAtOnce, 30, 4, 1},
+                                  {OperationKind::kRescue, 40, 4, 1000}};
+
+// The log grows to hundreds of entries, and goes on growing while a member that has missed most of
+// them catches up.
+void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
+  const Duration length = plan.world.length;
+  plan.cluster.steady_load = std::max(ms(2), length / sim::uniform(key.draw(1), 100, 500));
+  const auto nodes = static_cast<std::uint64_t>(plan.world.nodes);
+  plan.faults.push_back(
+      {.kind = FaultKind::kIsolate,
+       .at = length / 10,
+       .duration = length,
+       .target = sim::node_at(static_cast<unsigned>(sim::below(key.draw(2), nodes)))});
+  std::ranges::stable_sort(plan.faults, {}, &Fault::at);
+}
+
+RunPlan draw_swarm_without_clients(std::uint64_t seed, sim::Profile profile) {
+  const bool loses_disks = sim::chance(key_of(seed, "wipes").draw(), 150'000);
+  RunPlan plan = loses_disks ? draw_wipes(seed, profile) : draw_members_only(seed, profile);
+  add_shares(plan.operations, kSwarmShares, plan, key_of(seed, "shares"));
+  std::ranges::stable_sort(plan.operations, {}, &Operation::at);
+  if (const auto key = key_of(seed, "load"); !loses_disks && sim::chance(key.draw(0), 80'000))
+    add_steady_load(plan, key);
+  return plan;
+}
+
 // Lives that were lost before they voted: it takes many lost disks.
 constexpr std::array kOfLostDisks{
     Point::kRecoveryRenumbered, Point::kRenumberedVoting, Point::kOutnumbered};
@@ -492,7 +524,8 @@ const Scenario* find_scenario(std::string_view name) {
 
 RunPlan draw_swarm(std::uint64_t seed, sim::Profile profile) {
   const bool has_clients = sim::chance(key_of(seed, "clients").draw(), 200'000);
-  RunPlan plan = has_clients ? draw_clients(seed, profile) : draw_members_only(seed, profile);
+  RunPlan plan =
+      has_clients ? draw_clients(seed, profile) : draw_swarm_without_clients(seed, profile);
   plan.scenario = "swarm";
   return plan;
 }

@@ -9,6 +9,7 @@
 #include "sim/plan/schedule.h"
 
 #include "scenarios/catalog/durations.h"
+#include "scenarios/catalog/shares.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -85,6 +86,10 @@ ClusterOptions draw_cluster(const KeyedRandom& key) {
   clients.queue_bytes_max = number("queue_bytes_max", 8 << 10, 64 << 10);
   if (sim::chance(key.at("keys").draw(), 500'000))
     clients.even_key_positions = number("even_key_positions", 1, 64);
+  if (sim::chance(key.at("restored").draw(), 250'000)) {
+    clients.restored_entries = number("restored_entries", 1, 200);
+    o.first_position = static_cast<std::uint64_t>(number("first_position", 1, 100) - 1);
+  }
   return o;
 }
 
@@ -155,20 +160,43 @@ void add_reversal(std::vector<Operation>& operations,
   const NodeId node = sim::node_at(adds ? static_cast<unsigned>(sim::below(key.draw(3), last)) : 0);
   operations.push_back({.at = at / 2, .node = node, .kind = kRelease});
   operations.push_back({.at = at + ms(400), .node = node, .kind = adds ? kMemberRemove : kHold});
+  const bool only_looks = !adds && sim::chance(key.draw(4), 500'000);
   for (const std::int64_t after_ms : {0, 30, 60}) {
     operations.push_back({.at = at + kDeposedPause + ms(after_ms),
                           .node = node,
-                          .kind = adds ? kMemberAdd : kRelease});
+                          .kind = only_looks ? kShowRetention : (adds ? kMemberAdd : kRelease)});
   }
 }
 
-// A kind of operation, and how much there is of it in the runs that have any.
-struct Share {
-  OperationKind kind;
-  std::int64_t percent;
-  std::int64_t times_max;
-  std::int64_t arg_max;
-};
+// A stream of the gRPC API is open at a member that is told to shut down.
+void add_streams_at_stops(std::vector<Operation>& operations, const KeyedRandom& key) {
+  for (const Operation& stop : std::vector(operations)) {
+    const KeyedRandom one = key.at(static_cast<std::uint64_t>(stop.at.ns()));
+    if (stop.kind != OperationKind::kStop || !sim::chance(one.draw(0), 600'000)) continue;
+    operations.push_back(
+        {.at = stop.at - std::min(stop.at, sim::uniform(one.draw(1), ms(1), ms(40))),
+         .node = stop.node,
+         .kind = OperationKind::kRpcStream,
+         .arg = 20});
+  }
+}
+
+// One member gets a new address, and later restarts, so that the others must call it there.  With
+// further changes of addresses or members, a member that was away might know nobody's address.
+void add_renumbering(std::vector<Operation>& operations,
+                     const RunPlan& plan,
+                     const KeyedRandom& key) {
+  if (plan.cluster.newcomers != 0 || !sim::chance(key.draw(0), 250'000)) return;
+  const auto members = static_cast<std::uint64_t>(members_in(plan.world, plan.cluster));
+  const NodeId node = sim::node_at(static_cast<unsigned>(sim::below(key.draw(1), members)));
+  std::erase_if(operations, [&](const Operation& operation) {
+    return operation.kind == OperationKind::kMemberMove && operation.node == node;
+  });
+  const Duration at = sim::uniform(key.draw(2), Duration(), plan.world.length / 2);
+  operations.push_back({.at = at, .node = node, .kind = OperationKind::kRenumber});
+  operations.push_back(
+      {.at = at + plan.world.length / 4, .node = node, .kind = OperationKind::kStop});
+}
 
 constexpr Share kShares[] = {
     {OperationKind::kCall, 70, 12, 100},          {OperationKind::kCallAgain, 50, 8, 8},
@@ -180,7 +208,12 @@ constexpr Share kShares[] = {
     {OperationKind::kRetain, 50, 8, 50},          {OperationKind::kHold, 40, 10, 50},
     {OperationKind::kRelease, 30, 10, 1},         {OperationKind::kMemberMove, 50, 3, 1},
     {OperationKind::kMemberMistype, 25, 3, 1000}, {OperationKind::kSteerListeners, 50, 12, 1},
-    {OperationKind::kRevoke, 50, 2, 1},           {OperationKind::kFind, 40, 8, 50}};
+    {OperationKind::kRevoke, 50, 2, 1},           {OperationKind::kFind, 40, 8, 50},
+    {OperationKind::kRpcAppend, 50, 8, 8},        {OperationKind::kRpcStream, 50, 4, 60},
+    {OperationKind::kRpcRead, 60, 10, 100},       {OperationKind::kRpcTail, 40, 3, 100},
+    {OperationKind::kRpcTruncate, 25, 4, 50},     {OperationKind::kBackup, 50, 4, 1},
+    {OperationKind::kShowRetention, 30, 4, 1},    {OperationKind::kBadRequest, 60, 12, 1000},
+    {OperationKind::kRescue, 60, 4, 1000}};
 
 // The newcomers join, others leave, and some of these changes are cancelled soon after their start.
 void add_member_commands(std::vector<Operation>& operations,
@@ -230,18 +263,7 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
   const std::int64_t members = members_in(plan.world, plan.cluster);
   std::vector<Operation> operations;
   if (plan.world.length < ms(2)) return operations;
-  for (const Share& share : kShares) {
-    const KeyedRandom kind = key.at(static_cast<std::uint64_t>(share.kind));
-    if (!sim::chance(kind.draw(0), share.percent * 10'000)) continue;
-    for (std::int64_t i = sim::uniform(kind.draw(1), 1, share.times_max); i > 0; --i) {
-      const KeyedRandom one = kind.at(static_cast<std::uint64_t>(i));
-      operations.push_back(
-          {.at = sim::uniform(one.draw(0), ms(1), plan.world.length - ms(1)),
-           .node = sim::node_at(static_cast<unsigned>(sim::below(one.draw(1), members))),
-           .kind = share.kind,
-           .arg = static_cast<std::uint32_t>(sim::log_uniform(one.draw(2), 1, share.arg_max))});
-    }
-  }
+  add_shares(operations, kShares, plan, key);
   // A hold at the moment of a truncation, for positions that the truncation removes.
   for (const Operation& truncation : std::vector(operations)) {
     const KeyedRandom one = key.at("race").at(static_cast<std::uint64_t>(truncation.at.ns()));
@@ -263,6 +285,8 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
          .arg = static_cast<std::uint32_t>(plan.cluster.clients.connections_max * 5 / 4)});
   }
   if (plan.cluster.newcomers != 0) add_member_commands(operations, plan, key.at("members"));
+  add_streams_at_stops(operations, key.at("stops"));
+  add_renumbering(operations, plan, key.at("renumbering"));
   const KeyedRandom deposition = clients_key(plan.world.seed).at("deposition");
   if (const auto at = draw_deposition(plan, deposition))
     add_reversal(operations, plan, *at, deposition);

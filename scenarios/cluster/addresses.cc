@@ -35,6 +35,29 @@ NodeId machine_at(const protocol_link::Address& address) {
   return machine;
 }
 
+protocol_link::Address AddressBook::resolve(const protocol_link::Address& address) const {
+  const bool is_gone =
+      stage_ != Stage::kBothNames && address.host == host_of(renumbered_, HostName::kConfigured);
+  return is_gone
+             ? protocol_link::Address{host_of(kNoSuchMachine, HostName::kConfigured), address.port}
+             : address;
+}
+
+bool AddressBook::begin_renumbering(NodeId machine) {
+  if (renumbered_ != NodeId{}) return false;
+  renumbered_ = machine;
+  stage_ = Stage::kMoving;
+  return true;
+}
+
+void AddressBook::finish_renumbering() {
+  if (stage_ == Stage::kMoving) stage_ = Stage::kMoved;
+}
+
+void AddressBook::undo_renumbering() {
+  if (stage_ == Stage::kMoving) stage_ = Stage::kBothNames;
+}
+
 std::uint8_t stream_port_of(const protocol_link::Address& address, Certificate certificate) {
   return address.port == kPortForMembers ? kMembersStreamPort
                                          : static_cast<std::uint8_t>(certificate);

@@ -25,6 +25,46 @@ protocol_link::Address client_address_of(NodeId machine, HostName name = HostNam
 // Requires: one of the two functions above has returned `address`.
 NodeId machine_at(const protocol_link::Address& address);
 
+// A machine that the world does not have.  Nobody answers at its addresses.
+inline constexpr NodeId kNoSuchMachine{99};
+
+// The addresses that the configuration files have, and those at which the machines answer.  At most
+// one machine of a run is *renumbered*: it stops answering under its configured name.
+class AddressBook {
+ public:
+  protocol_link::Address member_address(NodeId machine) const {
+    return member_address_of(machine, name_of(machine));
+  }
+
+  protocol_link::Address client_address(NodeId machine) const {
+    return client_address_of(machine, name_of(machine));
+  }
+
+  // Returns `address`, or one of kNoSuchMachine if no machine answers there any more.
+  protocol_link::Address resolve(const protocol_link::Address& address) const;
+
+  // The machine that is or was renumbered, or 0.
+  NodeId renumbered() const { return renumbered_; }
+
+  // Returns false, and does nothing, if a machine was renumbered before.
+  bool begin_renumbering(NodeId machine);
+  // The files get the new name, unless the renumbering was undone.
+  void finish_renumbering();
+  // The machine answers under both names again, unless the renumbering was finished.
+  void undo_renumbering();
+
+ private:
+  enum class Stage : std::uint8_t { kBothNames, kMoving, kMoved };
+
+  HostName name_of(NodeId machine) const {
+    return machine == renumbered_ && stage_ == Stage::kMoved ? HostName::kSecond
+                                                             : HostName::kConfigured;
+  }
+
+  NodeId renumbered_;
+  Stage stage_ = Stage::kBothNames;
+};
+
 // The simulated connections (sim/network/streams.h) have a port number of one byte.  This number
 // stands for the members' port.  Every other number is the Certificate of a client.
 inline constexpr std::uint8_t kMembersStreamPort = 255;

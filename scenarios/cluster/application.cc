@@ -8,6 +8,7 @@
 #include "protocol/env/hash.h"
 
 #include "protocol/fiber/scope.h"
+#include "protocol/follower.h"
 #include "protocol/model/events.h"
 
 #include "scenarios/cluster/client_events.h"
@@ -100,6 +101,15 @@ void Application::perform(const Operation& operation) {
     case OperationKind::kChange:
       spawn([this, wanted = operation.members] { change_members(wanted); });
       return;
+    case OperationKind::kAppendKeyless:
+      spawn([this] { append_keyless(); });
+      return;
+    case OperationKind::kFollow:
+      spawn([this, batches = operation.arg] { follow(batches); });
+      return;
+    case OperationKind::kCopyAtOnce:
+      spawn([this] { copy_at_once(); });
+      return;
     default:
       // The others are for clients, state machines and operators.
       HOLDFAST_REQUIRE(operation.kind >= OperationKind::kCall, to_string(operation));
@@ -159,13 +169,14 @@ WriteResult Application::append_entry(std::uint64_t op, Payload bytes) {
 WriteResult Application::append_keyed(std::uint64_t op, IdempotencyKey key, Payload bytes) {
   ports_.tracer.record(EventKind::kAppendCalled,
                        {op, Value::append(bytes, key).digest(), key.client, key.sequence});
-  notebook_.note(key, bytes, Outcome::kUnknown);
+  const bool has_key = key != IdempotencyKey{};
+  if (has_key) notebook_.note(key, bytes, Outcome::kUnknown);
   // Milliseconds from 1, since 0 is no time.
   const auto time_ms =
       static_cast<std::uint64_t>(std::max<std::int64_t>(ports_.clock.now().ns() / 1'000'000, 1));
   const WriteResult result =
       settings_.gives_times ? writer_.append_at(time_ms, bytes, key) : writer_.append(bytes, key);
-  notebook_.note(key, bytes, result.outcome);
+  if (has_key) notebook_.note(key, bytes, result.outcome);
   if (result.ok()) notebook_.acknowledged(result.position);
   ports_.tracer.record(EventKind::kAppendReturned,
                        {op, word(result.outcome), result.position.value});
@@ -283,6 +294,53 @@ void Application::copy() {
     if (!error || error->kind != ReadError::Kind::kTruncated) return;
     ports_.tracer.reach(Point::kCopyRetried);
   }
+}
+
+void Application::copy_at_once() {
+  const auto copy = reader_.copy(settings_.patience);
+  if (copy && copy->end >= copy->begin) record_entries(copy->begin, *copy->end, copy->entries);
+  record_command("Reader::copy", copy ? Outcome::kOk : Outcome::kFailed);
+}
+
+void Application::follow(std::uint32_t batches) {
+  Follower follower(node_, reader_.beginning());
+  bool has_read = false;
+  for (std::uint32_t i = 0; i < batches; ++i) {
+    const Position from = follower.position();
+    const Follower::Batch batch = follower.next(node_.options().chosen_interval);
+    HOLDFAST_CHECK((batch.kind == Follower::Kind::kNothingYet) == (batch.next == from), from);
+    if (batch.kind == Follower::Kind::kTruncated) {
+      HOLDFAST_CHECK(batch.next == reader_.beginning() && follower.position() == from, from);
+      follower.seek(batch.next);
+    } else if (batch.kind == Follower::Kind::kEntries) {
+      HOLDFAST_CHECK(follower.position() == batch.next, batch.next);
+      record_entries(from, batch.next.previous(), batch.entries);
+      has_read = true;
+    }
+  }
+  record_command("Follower", has_read ? Outcome::kOk : Outcome::kFailed);
+}
+
+// The read is recorded after its end, so the judges would object if it had been truncated by now.
+void Application::record_entries(Position from, Position to, const std::vector<Entry>& entries) {
+  if (from < reader_.beginning()) return;
+  const std::uint64_t op = notebook_.ids().next();
+  ports_.tracer.record(EventKind::kReadCalled, {op, from.value, to.value});
+  record_read_entries(ports_.tracer, op, entries);
+  ports_.tracer.record(EventKind::kReadReturned, {op, word(Outcome::kOk), from.value, to.value});
+}
+
+void Application::record_command(const std::string& text, Outcome outcome) {
+  const std::uint64_t op = notebook_.ids().next();
+  ports_.tracer.record(EventKind::kAsked, {op}, text);
+  ports_.tracer.record(
+      EventKind::kAnswered, {op, word(outcome)}, outcome == Outcome::kOk ? "done" : "nothing");
+}
+
+void Application::append_keyless() {
+  if (!get_writer()) return;
+  const std::uint64_t op = notebook_.ids().next();
+  append_keyed(op, {}, make_entry(op, op, 0));
 }
 
 void Application::append_oversize(std::uint32_t excess) {

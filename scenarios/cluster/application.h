@@ -10,6 +10,8 @@
 #include <deque>
 #include <functional>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "protocol/env/process.h"
 
@@ -100,6 +102,9 @@ class Application {
   // inside a step.
   void append_sized(std::size_t bytes);
 
+  // Records a call that no other event describes, and its outcome, in words.
+  void record_command(const std::string& text, Outcome outcome);
+
   // The number of fibers that operations have started and that are still running.
   std::size_t running() const { return running_; }
 
@@ -134,6 +139,10 @@ class Application {
   std::optional<Position> readable_end(Position wanted, ReadLevel level);
   void read_acknowledged();
   void copy();
+  void copy_at_once();
+  void follow(std::uint32_t batches);
+  void record_entries(Position from, Position to, const std::vector<Entry>& entries);
+  void append_keyless();
   void append_oversize(std::uint32_t excess);
   void deliver_foreign_frame(std::uint32_t draw);
   void change_members(const sim::NodeSet& wanted);

@@ -23,6 +23,15 @@ inline void record_refusal(Tracer& tracer, std::uint64_t op, const ReadError& er
                 {op, static_cast<std::uint64_t>(error.kind), error.position.value});
 }
 
+// `Entries` holds Entry or protocol_client::ReadEntry.
+template <typename Entries>
+void record_read_entries(Tracer& tracer, std::uint64_t op, const Entries& entries) {
+  for (const auto& entry : entries) {
+    const Value value = Value::append(entry.bytes, entry.key);
+    tracer.record(EventKind::kReadEntry, {op, entry.position.value, value.digest()});
+  }
+}
+
 // Reads the positions [from, to], and records the call, each entry that it returns, and the
 // outcome.
 inline ReadResult<std::vector<Entry>> recorded_read(
@@ -30,10 +39,7 @@ inline ReadResult<std::vector<Entry>> recorded_read(
   tracer.record(EventKind::kReadCalled, {op, from.value, to.value});
   auto entries = reader.read(from, to);
   if (entries) {
-    for (const Entry& entry : *entries) {
-      const Value value = Value::append(entry.bytes, entry.key);
-      tracer.record(EventKind::kReadEntry, {op, entry.position.value, value.digest()});
-    }
+    record_read_entries(tracer, op, *entries);
   } else {
     record_refusal(tracer, op, entries.error());
   }

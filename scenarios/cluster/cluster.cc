@@ -44,12 +44,22 @@ properties::Members members_of(const sim::WorldOptions& options, const ClusterOp
   return members;
 }
 
-// Errors and a full disk excuse a stop, but not files that the member can never open again.
-bool is_corrupt_without_cause(const sim::TraceEvent& stop, const sim::DiskFaultCounts& faults) {
+bool may_be_damaged(const sim::DiskFaultCounts& faults) {
   using F = sim::DiskFault;
   constexpr F kDamaging[] = {F::kBitFlip, F::kStaleCopy, F::kDataSectors, F::kDataStretched};
+  return std::ranges::any_of(kDamaging, [&](F fault) { return faults.of(fault) != 0; });
+}
+
+// Errors and a full disk excuse a stop, but not files that the member can never open again.
+bool is_corrupt_without_cause(const sim::TraceEvent& stop, const sim::DiskFaultCounts& faults) {
   return static_cast<StoreError::Kind>(*stop.words.begin()) == StoreError::Kind::kCorrupt &&
-         std::ranges::all_of(kDamaging, [&](F fault) { return faults.of(fault) == 0; });
+         !may_be_damaged(faults);
+}
+
+// The machines that a fault can keep from hearing of a change.
+sim::NodeSet victims_of(const sim::FaultNote& note, sim::NodeSet everybody) {
+  if (note.node == NodeId{}) return everybody;
+  return sim::NodeSet::of(note.node) | note.fault.group.nodes;
 }
 
 // Null while the node is down or runs today's code.
@@ -281,6 +291,10 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
   sim::NodeFactory& node_factory = *this;
   sim::Observer& observer = *this;
   world_ = std::make_unique<sim::World>(world_options, node_factory, observer);
+  if (options_.clients.on != 0 && options_.clients.restored_entries != 0) {
+    restored_ = draw_backup(
+        seed_, Position{options_.first_position}, options_.clients.restored_entries, kWallAtZeroMs);
+  }
   const int founders = membership_.founders().size();
   for (int i = 0; i < founders && options_.auto_initialise == AutoInitialise::kOff; ++i)
     initialise(sim::node_at(static_cast<unsigned>(i)));
@@ -293,6 +307,7 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
         .stacks = stacks_,
         .members = nodes_,
         .membership = membership_,
+        .restored = restored_ ? &*restored_ : nullptr,
         .node = [this](NodeId id) { return node(id); },
         .server = [this](NodeId id) { return machine(id).server; },
         .coordinators = [this] { return with_role(sim::Role::kCoordinator); }});
@@ -306,10 +321,11 @@ NodeOptions Cluster::options_of(NodeId id) {
   NodeOptions options = member_options(options_, nodes_, id);
   options.mesos_compat.disks_lost = machine(id).disks_lost;
   if (options_.clients.on == 0) return options;
-  options.address = member_address_of(id).text();
-  options.client_address = client_address_of(id).text();
+  const AddressBook addresses = clients_ ? clients_->addresses() : AddressBook();
+  options.address = addresses.member_address(id).text();
+  options.client_address = addresses.client_address(id).text();
   for (unsigned i = 0; i < options.contacts.size(); ++i)
-    options.contacts[i] = member_address_of(sim::node_at(i)).text();
+    options.contacts[i] = addresses.member_address(sim::node_at(i)).text();
   return options;
 }
 
@@ -344,6 +360,7 @@ void Cluster::initialise(NodeId id) {
   const auto store = make_store(id, files);
   const auto opened = store->open();
   HOLDFAST_CHECK(opened.has_value(), opened ? std::string() : opened.error().text);
+  if (restored_) return restore(*restored_, options_of(id), *store);
   const auto written =
       store->write(initial_batch(options_of(id), Position{options_.first_position}));
   HOLDFAST_CHECK(written.has_value(), written ? std::string() : written.error().text);
@@ -493,7 +510,9 @@ NodeId Cluster::redirect(const Operation& operation) {
     return coordinators.empty() ? operation.node : coordinators.front();
   }
   if (options_.elections == Elections::kByApplication ||
-      (operation.kind != OperationKind::kAppend && operation.kind != OperationKind::kTruncate)) {
+      (operation.kind != OperationKind::kAppend &&
+       operation.kind != OperationKind::kAppendKeyless &&
+       operation.kind != OperationKind::kTruncate)) {
     return operation.node;
   }
   return standing_of(node(operation.node), earlier_member(rollout_, operation.node))
@@ -503,7 +522,10 @@ NodeId Cluster::redirect(const Operation& operation) {
 void Cluster::perform(const Operation& operation) {
   if (state_machines_ != nullptr) return state_machines_->perform(operation);
   if (changes_release(operation)) return install(operation);
-  if (clients_ && operation.kind >= OperationKind::kCall) return clients_->perform(operation);
+  if (operation.kind == OperationKind::kStop)
+    disturbed_ = disturbed_ | sim::NodeSet::of(operation.node);
+  if (clients_ && is_for_clients(operation.kind)) return clients_->perform(operation);
+  if (operation.kind == OperationKind::kRescue) return judge_rescue(operation);
   const NodeId id = redirect(operation);
   if (EarlierMember* const earlier = earlier_member(rollout_, id)) {
     if (!world_->paused(id)) world_->step(id, [&] { earlier->perform(operation); });
@@ -518,6 +540,32 @@ void Cluster::install(const Operation& operation) {
   const NodeId id = operation.node;
   if (operation.arg == 0 || !world_->up(id) || world_->paused(id)) return;
   world_->step(id, [&] { world_->end_process(id); });
+}
+
+RescueCheck Cluster::rescue(sim::NodeSet machines) {
+  Rescuer rescuer(
+      judge_set_.facts().chosen(), options_of(NodeId{1}), Position{options_.first_position});
+  for (const NodeId id : ids_of(machines)) {
+    const sim::SimDisk& disk = world_->disk(id);
+    if (judge_set_.facts().replica(id).may_be_copy || may_be_damaged(disk.faults())) continue;
+    options_.store == StoreKind::kMemory ? rescuer.add(id, machine(id).image)
+                                         : rescuer.add(id, disk.snapshot(), kDirectory);
+  }
+  return rescuer.merge();
+}
+
+void Cluster::judge_rescue(const Operation& operation) {
+  if (world_->options().profile != sim::Profile::kDefault || !beyond_promise_.empty()) return;
+  sim::NodeSet machines = sim::NodeSet::of(operation.node);
+  for (const NodeId id : ids_of(sim::NodeSet::first(nodes_)))
+    if (mix(operation.arg, id.value) % 3 == 0) machines = machines | sim::NodeSet::of(id);
+  const RescueCheck check = rescue(machines);
+  const std::string text = "holdfast rescue of the disks of the nodes " + sim::to_string(machines);
+  with_application(operation.node, [&](Application& application) {
+    application.record_command(text, check.has_merged ? Outcome::kOk : Outcome::kFailed);
+  });
+  if (!check.wrong.empty())
+    judge_set_.object(properties::kBackups, operation.node, text + ": " + check.wrong);
 }
 
 void Cluster::with_application(NodeId id, const std::function<void(Application&)>& action) {
@@ -625,6 +673,8 @@ void Cluster::on_fault(const sim::FaultNote& note) {
   if (watcher_ != nullptr) watcher_->on_fault(note);
   if (state_machines_ != nullptr) state_machines_->on_fault(note);
   if (clients_) clients_->on_fault(note);
+  if (note.moment == sim::FaultMoment::kBegan)
+    disturbed_ = disturbed_ | victims_of(note, sim::NodeSet::first(nodes_));
   if (note.fault.kind == sim::FaultKind::kDiskFull && options_.clients.on == 0) tell_of_space(note);
   if (note.fault.kind != sim::FaultKind::kPhase || note.moment != sim::FaultMoment::kBegan) return;
   // A phase is a set of held links and one operation.

@@ -29,6 +29,8 @@
 #include "storage/memory_store.h"
 
 #include "properties/judge_set.h"
+#include "scenarios/backups/backup.h"
+#include "scenarios/backups/rescuer.h"
 #include "scenarios/cluster/application.h"
 #include "scenarios/cluster/cluster_clients.h"
 #include "scenarios/cluster/membership_tracker.h"
@@ -117,6 +119,13 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   // reason.  Otherwise returns "".
   const std::string& beyond_promise() const { return beyond_promise_; }
 
+  // The machines that an injected fault or an order to shut down has hit so far.
+  sim::NodeSet disturbed() const { return disturbed_; }
+
+  // Merges copies of the disks of `machines`, as if all other disks were lost (rescuer.h).  Leaves
+  // out disks that a fault may have damaged or replaced.  Must not be called inside a step.
+  RescueCheck rescue(sim::NodeSet machines);
+
   std::uint64_t operations() { return notebook_.ids().last(); }
 
  private:
@@ -155,6 +164,7 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   void initialise(NodeId id);
   std::unique_ptr<Process> boot_earlier(NodeId id, const Ports& ports, Files& files);
   void install(const Operation& operation);
+  void judge_rescue(const Operation& operation);
   void lose_disk(NodeId id);
   // Returns the members that are up and have opened their directories.  With `linked_to`, returns
   // only the other members that this node can reach now.
@@ -185,6 +195,9 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   std::uint64_t power_failures_ = 0;
   OlderCopies copies_;
   std::string beyond_promise_;
+  sim::NodeSet disturbed_;
+  // The backup from which the founders were restored, if they were.
+  std::optional<Backup> restored_;
   // Present in runs with clients.
   std::optional<ClusterClients> clients_;
   // Declared last, so that it is destroyed first: that ends the processes, which still use the

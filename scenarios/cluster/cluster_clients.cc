@@ -13,16 +13,16 @@ namespace {
 
 // Of ClientSettings::bound.
 constexpr std::int64_t kLookParts = 60;
-// The Unix time at which a run begins.
-constexpr std::int64_t kWallAtZeroMs = 1'800'000'000'000;
 constexpr std::int64_t kNsPerMs = 1'000'000;
 
+// The invalid requests of bad_requests.cc must not excuse anything.
 void tell_of_request(properties::Times& times, const protocol_client::Request& request) {
-  if (const auto* const truncation = std::get_if<protocol_client::TruncateRequest>(&request.body))
+  const auto* const truncation = std::get_if<protocol_client::TruncateRequest>(&request.body);
+  if (truncation != nullptr && truncation->to != Position::max())
     times.asked_to_truncate(truncation->to);
   const auto* const retention = std::get_if<protocol_client::RetentionRequest>(&request.body);
   using Purpose = protocol_client::RetentionRequest::Purpose;
-  if (retention != nullptr && retention->purpose == Purpose::kSet && retention->age_ms > 0u)
+  if (retention != nullptr && retention->purpose == Purpose::kSet && retention->age_ms >= 1000u)
     times.asked_for_age(static_cast<std::int64_t>(*retention->age_ms) * kNsPerMs);
 }
 
@@ -56,10 +56,17 @@ ClusterClients::ClusterClients(Host host)
                                          .membership = host_.membership,
                                          .node = host_.node,
                                          .finds_name_of = [this](NodeId id) {
-                                           return client_pool_->finds_name_of(id);
+                                           return id != addresses_.renumbered() &&
+                                                  client_pool_->finds_name_of(id);
                                          }});
   }
   if (judge_set_.times() != nullptr) judge_set_.times()->watch();
+  if (host_.restored != nullptr && judge_set_.settings() != nullptr) {
+    MemberList list{.retention = promised_retention(host_.restored->range)};
+    for_each_node(host_.membership.founders(),
+                  [&](NodeId id) { list.members.push_back({.id = id}); });
+    judge_set_.settings()->restored(with_addresses(std::move(list)));
+  }
   check_clocks_of(host_.membership.founders());
   world_.at(Instant(), [this] { watch(); });
 }
@@ -73,8 +80,18 @@ void ClusterClients::on_fault(const sim::FaultNote& note) {
 }
 
 void ClusterClients::on_list(NodeId node, const MemberList& list) {
-  if (judge_set_.settings() != nullptr) judge_set_.settings()->adopted(node, list);
+  if (judge_set_.settings() != nullptr) judge_set_.settings()->adopted(node, with_addresses(list));
   check_clocks_of(host_.membership.lists_in_use().front().members);
+}
+
+// The list that a restore writes has no addresses, so the configured ones apply.
+MemberList ClusterClients::with_addresses(MemberList list) const {
+  for (ListedMember& member : list.members) {
+    if (host_.restored == nullptr || !member.address.empty()) continue;
+    member.address = member_address_of(member.id).text();
+    member.client_address = client_address_of(member.id).text();
+  }
+  return list;
 }
 
 // The promises about times need a majority of members with right clocks.
@@ -115,6 +132,7 @@ void ClusterClients::excuse_late_times() {
 void ClusterClients::watch() {
   if (faults_have_ended()) {
     conditions_.reset();
+    addresses_.undo_renumbering();
     if (world_.up(machine())) client_pool_->close();
     return;
   }
@@ -142,21 +160,30 @@ std::unique_ptr<Process> ClusterClients::boot(const Ports& ports, std::uint64_t 
   };
   auto client_pool = std::make_unique<ClientPool>(
       ports,
-      host_.options,
-      host_.notebook,
       host_.stacks,
-      ClientPool::Host{.self = machine(),
-                       .life = boot,
-                       .members = host_.members,
-                       .probed = probed,
-                       .forgotten = [this] { return judge_set_.facts().chosen().forgotten(); },
-                       .listed = [this] { return host_.membership.lists_in_use().front().members; },
-                       .revoke = [this] { revoke(); },
-                       .settings = judge_set_.settings(),
-                       .order = judge_set_.real_time_order()});
+      ClientCalls::Host{
+          .self = machine(),
+          .machines = host_.members,
+          .options = host_.options,
+          .notebook = host_.notebook,
+          .judges = judge_set_,
+          .listed = [this] { return host_.membership.lists_in_use().front().members; },
+          .start_rpc = std::bind_front(&ClusterClients::start_rpc, this)},
+      ClientPool::Host{
+          .life = boot, .addresses = addresses_, .probed = probed, .revoke = [this] { revoke(); }});
   client_pool_ = client_pool.get();
   if (faults_have_ended()) client_pool->close();
   return client_pool;
+}
+
+bool ClusterClients::start_rpc(NodeId at, std::shared_ptr<RpcExchange> exchange) {
+  if (!world_.up(at) || !world_.linked(at, machine())) return false;
+  const Instant arrival = world_.now() + exchange->delay;
+  world_.at(arrival, at, [this, at, exchange = std::move(exchange)] {
+    host_.server(at)->accept_rpc(exchange);
+    host_.server(at)->end_step();
+  });
+  return true;
 }
 
 std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
@@ -187,6 +214,7 @@ std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
                       .free_bytes = free_bytes,
                       .later_members = std::move(later_members),
                       .roles = roles_of_certificates(is_revoked_),
+                      .addresses = addresses_,
                       .finds_name_of = finds_name_of,
                       .end_process = [this, id] { world_.end_process(id); },
                       .wall_ms = [this, id] { return wall_ms(id); },
@@ -211,10 +239,22 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
     const sim::FaultTable& injected = world_.counters().injected;
     if (std::ranges::any_of(injected, [](auto count) { return count != 0; })) excuse_late_times();
     tell_of_answer(*times, id, response, world_.now());
+    compare_with_backup(id, response);
   };
 }
 
-void ClusterClients::run_last_commands(std::function<void(std::string)> done) {
+// The other judges take what a directory held before the run as given.
+void ClusterClients::compare_with_backup(NodeId member, const protocol_client::Response& response) {
+  const auto* const page = std::get_if<protocol_client::Entries>(&response.body);
+  if (page == nullptr || host_.restored == nullptr) return;
+  for (const protocol_client::ReadEntry& entry : page->entries) {
+    if (entry.position > host_.restored->range.end) return;
+    std::string difference = difference_from(*host_.restored, entry);
+    if (!difference.empty()) judge_set_.object(properties::kBackups, member, std::move(difference));
+  }
+}
+
+void ClusterClients::run_last_commands(std::function<void(LastFailure)> done) {
   NodeId newcomer;
   for_each_node(sim::NodeSet::first(host_.members) - host_.membership.ever_listed(),
                 [&](NodeId id) { newcomer = id; });
@@ -224,7 +264,8 @@ void ClusterClients::run_last_commands(std::function<void(std::string)> done) {
 void ClusterClients::perform(const Operation& operation) {
   const bool at_member =
       operation.kind == OperationKind::kStop || operation.kind == OperationKind::kBlockLog;
-  if (operation.kind == OperationKind::kStop || operation.kind == OperationKind::kBlockName)
+  if (operation.kind == OperationKind::kStop || operation.kind == OperationKind::kBlockName ||
+      operation.kind == OperationKind::kRenumber)
     excuse_late_times();
   const NodeId id = at_member ? operation.node : machine();
   if (!world_.up(id) || world_.paused(id)) return;

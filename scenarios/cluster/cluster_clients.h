@@ -18,6 +18,8 @@
 #include "sim/world.h"
 
 #include "properties/judge_set.h"
+#include "scenarios/backups/backup.h"
+#include "scenarios/cluster/addresses.h"
 #include "scenarios/cluster/application.h"
 #include "scenarios/cluster/conditions.h"
 #include "scenarios/cluster/membership_tracker.h"
@@ -29,6 +31,11 @@ namespace holdfast::scenarios {
 class ClientPool;
 class SimServer;
 class SimServerPorts;
+struct LastFailure;
+struct RpcExchange;
+
+// The Unix time at which a run begins.
+inline constexpr std::int64_t kWallAtZeroMs = 1'800'000'000'000;
 
 class ClusterClients {
  public:
@@ -43,6 +50,8 @@ class ClusterClients {
     // machine.
     int members = 0;
     const MembershipTracker& membership;
+    // The backup from which the log was restored, or null.
+    const Backup* restored = nullptr;
     // These two return the node and the server of a member, or null while that member is down.
     std::function<const Node*(NodeId)> node;
     std::function<SimServer*(NodeId)> server;
@@ -69,9 +78,11 @@ class ClusterClients {
   // question is down or paused.
   void perform(const Operation& operation);
 
-  // Has the operator run commands that must succeed once all machines are healed.  `done` gets the
-  // failure, or "".  Requires: the clients' machine is up and not paused.
-  void run_last_commands(std::function<void(std::string)> done);
+  const AddressBook& addresses() const { return addresses_; }
+
+  // Starts the calls and commands that must succeed once all machines are healed (last_commands.h),
+  // and passes their result to `done`.  Requires: the clients' machine is up and not paused.
+  void run_last_commands(std::function<void(LastFailure)> done);
 
   // The cluster calls these two when the simulated world reports that a machine booted, paused or
   // went down, or a fault began or ended.  The judges do not require the cluster to be available
@@ -88,6 +99,9 @@ class ClusterClients {
   void excuse_late_times();
   void check_clocks_of(sim::NodeSet members);
   void revoke();
+  MemberList with_addresses(MemberList list) const;
+  bool start_rpc(NodeId at, std::shared_ptr<RpcExchange> exchange);
+  void compare_with_backup(NodeId member, const protocol_client::Response& response);
   void watch();
   std::function<void(const protocol_client::Response&)> observe(
       const Node& node, const protocol_client::Request& request);
@@ -97,6 +111,7 @@ class ClusterClients {
   properties::JudgeSet& judge_set_;
   // The process on the clients' machine.  The pointer is valid only while that machine is up.
   ClientPool* client_pool_ = nullptr;
+  AddressBook addresses_;
   // True once the role of Certificate::kContractor has been taken away.
   bool is_revoked_ = false;
   // Decides when the cluster must be available.  Present only in runs whose faults stay within what

@@ -2,23 +2,22 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <utility>
 #include <vector>
 
 #include "protocol/client/member_change.h"
 
 #include "scenarios/cluster/addresses.h"
-#include "scenarios/cluster/client_events.h"
 
 namespace holdfast::scenarios {
 namespace {
 
 using properties::SettingsJudge;
+using protocol_client::ClientResult;
 using protocol_client::ClusterClient;
+using protocol_client::ErrorKind;
 using RetentionPurpose = protocol_client::RetentionRequest::Purpose;
-
-// A name that no machine of the world has.
-constexpr NodeId kNoSuchMachine{99};
 
 std::string id_text(NodeId id) {
   return std::to_string(int{id.value});
@@ -36,89 +35,89 @@ std::string hold_name(std::uint32_t number) {
 }  // namespace
 
 bool Operator::performs(OperationKind kind) {
-  return kind >= OperationKind::kMemberAdd && kind <= OperationKind::kSteerListeners;
+  return (kind >= OperationKind::kMemberAdd && kind <= OperationKind::kSteerListeners) ||
+         (kind >= OperationKind::kBackup && kind <= OperationKind::kRenumber);
 }
 
 void Operator::perform(const Operation& operation) {
   using K = OperationKind;
   const NodeId node = operation.node;
   if (operation.kind == K::kSteerListeners) return steer_listeners(node);
+  if (operation.kind == K::kBackup) return maybe(back_up().has_value());
+  if (operation.kind == K::kShowRetention) return maybe(show_retention(node).has_value());
   if (!finish_upgrade()) return;
   if (operation.kind == K::kMemberAdd) add(node, operation.arg, NodeId{});
   if (operation.kind == K::kMemberReplace)
-    add(node, 1, sim::node_at((operation.arg + host_.machines - 1) % host_.machines));
+    add(node,
+        1,
+        sim::node_at((operation.arg + calls_.host().machines - 1) % calls_.host().machines));
   if (operation.kind == K::kMemberRemove)
     change("member remove " + id_text(node), {.remove = {node}}, {SettingsJudge::member(node)});
-  if (operation.kind == K::kMemberMove) move(node);
+  if (operation.kind == K::kMemberMove)
+    move(node, calls_.below(3) == 0 ? HostName::kConfigured : HostName::kSecond);
+  if (operation.kind == K::kRenumber) renumber(node);
   if (operation.kind == K::kMemberMistype) mistype(node, operation.arg);
-  if (operation.kind == K::kMemberCancel)
-    change("member cancel", {.purpose = Request::Purpose::kCancel}, {});
+  if (operation.kind == K::kMemberCancel) cancel();
   if (operation.kind == K::kHold) {
-    const std::uint64_t last = host_.notebook.last_acknowledged().value_or(Position{}).value;
+    const std::uint64_t last = calls_.acknowledged().value;
     hold(hold_name(node.value), Position{last - std::min<std::uint64_t>(operation.arg, last)});
   }
-  if (operation.kind == K::kRelease) {
-    const std::string name = hold_name(node.value);
-    retention("retention release " + name,
-              {.purpose = RetentionPurpose::kRelease, .hold = {name, {}}},
-              {SettingsJudge::hold(name, std::nullopt)});
-  }
-}
-
-std::uint64_t Operator::below(std::uint64_t end) {
-  return host_.random.below(RandomStream::kWorkload, end);
-}
-
-NodeId Operator::any_machine() {
-  return sim::node_at(static_cast<unsigned>(below(host_.machines)));
+  if (operation.kind == K::kRelease) release(hold_name(node.value));
 }
 
 template <typename Call>
-bool Operator::command(const std::string& text, Values wanted, const Call& call) {
-  const std::uint64_t op = host_.notebook.ids().next();
-  host_.tracer.record(EventKind::kAsked, {op}, "holdfast " + text);
-  if (host_.judge != nullptr) host_.judge->began(op, std::move(wanted));
-  const auto result = call(*host_.connect(any_machine()));
-  Outcome outcome = Outcome::kOk;
-  std::string said = "done";
-  if (!result) {
-    const protocol_client::Failed& failed = result.error();
-    outcome =
-        failed.kind == protocol_client::ErrorKind::kUnknown ? Outcome::kUnknown : Outcome::kFailed;
-    said = std::string(error_name(failed.kind)) + ": " + failed.text;
-    last_failure_ = "`holdfast " + text + "` fails with " + said;
-  }
-  host_.tracer.record(EventKind::kAnswered, {op, word(outcome)}, said);
-  if (host_.judge != nullptr) host_.judge->ended(op, outcome);
+bool Operator::command(const std::string& text, NodeId first, Values wanted, const Call& call) {
+  const std::uint64_t op = calls_.asked("holdfast " + text);
+  if (judge() != nullptr) judge()->began(op, std::move(wanted));
+  SimClient client = calls_.connect(first, Certificate::kOperator);
+  const auto result = call(client, op);
+  const std::string said = result ? "done" : error_text(result.error());
+  if (!result) last_failure_ = "`holdfast " + text + "` fails with " + said;
+  calls_.answered(op, outcome_of(result), said);
+  if (judge() != nullptr) judge()->ended(op, outcome_of(result));
   return result.has_value();
 }
 
 bool Operator::change(const std::string& text, Request request, Values wanted) {
   const bool has_choices = request.purpose != Request::Purpose::kFinishUpgrade && !request.moved;
   const bool is_careful = is_careful_;
-  request.two = has_choices && (is_careful || below(2) == 0);
-  request.instead =
-      has_choices && request.purpose == Request::Purpose::kChange && (is_careful || below(4) == 0);
-  const bool gives_up = below(6) == 0;
+  request.two = has_choices && (is_careful || calls_.below(2) == 0);
+  request.instead = has_choices && request.purpose == Request::Purpose::kChange &&
+                    (is_careful || calls_.below(4) == 0);
+  const bool gives_up = calls_.below(6) == 0;
   const protocol_client::ChangeControl control{
-      .timeout = host_.timeout,
-      .poll_interval = host_.timeout / 20,
-      .request_timeout = host_.timeout / 3,
+      .timeout = calls_.timeout(),
+      .poll_interval = calls_.timeout() / 20,
+      .request_timeout = calls_.timeout() / 3,
       .report = [](const std::string&) {},
-      .is_interrupted = [&] { return !is_careful && (gives_up || host_.is_closed()); }};
+      .is_interrupted = [&] { return !is_careful && (gives_up || is_closed_()); }};
   return command(text + (request.two ? " --two" : "") + (request.instead ? " --instead" : ""),
+                 calls_.any_machine(),
                  std::move(wanted),
-                 [&](ClusterClient& client) {
-                   auto seen = client.members(host_.timeout);
+                 [&](ClusterClient& client, std::uint64_t) {
+                   auto seen = client.members(calls_.timeout());
                    return seen ? change_and_wait(client, request, std::move(*seen), control) : seen;
                  });
 }
 
+void Operator::cancel() {
+  const Request request{.purpose = Request::Purpose::kCancel};
+  if (calls_.below(3) != 0) return maybe(change("member cancel", request, {}));
+  const NodeId at = calls_.any_machine();
+  using protocol_client::ListOfMembers;
+  maybe(rpc_.ask<ListOfMembers>("ChangeMembers", at, Certificate::kOperator, request).has_value());
+}
+
+// Readers set and release their holds by gRPC too.
 bool Operator::retention(const std::string& text,
                          const protocol_client::RetentionRequest& request,
                          Values wanted) {
-  return command(text, std::move(wanted), [&](ClusterClient& client) {
-    return client.retention(request, host_.timeout);
+  const bool by_rpc = !request.hold.name.empty() && calls_.below(4) == 0;
+  const NodeId first = calls_.any_machine();
+  return command(text, first, std::move(wanted), [&](ClusterClient& client, std::uint64_t) {
+    using protocol_client::RetentionReport;
+    return by_rpc ? rpc_.ask<RetentionReport>("Hold", first, Certificate::kReader, request)
+                  : client.retention(request, calls_.timeout());
   });
 }
 
@@ -136,40 +135,116 @@ bool Operator::hold(const std::string& name, Position from) {
                    {SettingsJudge::hold(name, from)});
 }
 
+bool Operator::release(const std::string& name) {
+  return retention("retention release " + name,
+                   {.purpose = RetentionPurpose::kRelease, .hold = {name, {}}},
+                   {SettingsJudge::hold(name, std::nullopt)});
+}
+
 void Operator::set_limits() {
-  if (below(5) == 0) {
-    retention("retention set --age 1s --dry-run", {.age_ms = 1000}, {});
-    return;
-  }
-  if (below(5) == 0) {
-    const std::uint64_t mebibytes = below(2);
-    retention("retention set --size " + std::string(mebibytes == 0 ? "none" : "1MiB"),
-              {.purpose = RetentionPurpose::kSet, .bytes = mebibytes << 20},
-              {SettingsJudge::size_limit(mebibytes << 20)});
-    return;
-  }
   constexpr std::array<std::uint64_t, 5> kSeconds{0, 1, 1, 1, 2};
-  const std::uint64_t seconds = kSeconds[below(kSeconds.size())];
-  retention("retention set --age " + (seconds == 0 ? "none" : std::to_string(seconds) + "s"),
-            {.purpose = RetentionPurpose::kSet, .age_ms = seconds * 1000},
-            {SettingsJudge::age_limit(seconds * 1000)});
+  if (calls_.below(5) == 0) {
+    retention("retention set --age 1s --dry-run", {.age_ms = 1000}, {});
+  } else if (calls_.below(5) == 0) {
+    set_size(calls_.below(2));
+  } else {
+    set_age(kSeconds[calls_.below(kSeconds.size())]);
+  }
 }
 
-std::string Operator::run_last_commands(NodeId newcomer) {
-  is_careful_ = true;
-  const Position end = host_.notebook.last_acknowledged().value_or(Position{}).next();
-  const bool is_done =
-      finish_upgrade() && hold("last", end) && (newcomer == NodeId{} || add(newcomer, 1, NodeId{}));
-  return is_done ? "" : last_failure_;
+// A new limit also ends the hold that a restore has set.
+bool Operator::set_age(std::uint64_t seconds) {
+  return retention(
+      "retention set --age " + (seconds == 0 ? "none" : std::to_string(seconds) + "s"),
+      {.purpose = RetentionPurpose::kSet, .age_ms = seconds * 1000},
+      {SettingsJudge::age_limit(seconds * 1000), SettingsJudge::hold("restored", std::nullopt)});
 }
 
-// `replaced` is 0 if no member leaves.
+bool Operator::set_size(std::uint64_t mebibytes) {
+  return retention(
+      "retention set --size " + (mebibytes == 0 ? "none" : std::to_string(mebibytes) + "MiB"),
+      {.purpose = RetentionPurpose::kSet, .bytes = mebibytes << 20},
+      {SettingsJudge::size_limit(mebibytes << 20), SettingsJudge::hold("restored", std::nullopt)});
+}
+
+std::optional<protocol_client::RetentionReport> Operator::show_retention(NodeId first) {
+  std::optional<protocol_client::RetentionReport> shown;
+  command("retention show", first, {}, [&](ClusterClient& client, std::uint64_t op) {
+    auto report = client.retention({}, calls_.timeout());
+    if (report) shown = *report;
+    if (report && judge() != nullptr) judge()->read(op, report->retention);
+    return report;
+  });
+  return shown;
+}
+
+std::optional<NodeId> Operator::hand_over(NodeId to) {
+  std::optional<NodeId> coordinator;
+  command("hand-over --to " + id_text(to), to, {}, [&](ClusterClient& client, std::uint64_t) {
+    auto elected = client.hand_over(to, calls_.timeout());
+    if (elected) coordinator = *elected;
+    return elected;
+  });
+  return coordinator;
+}
+
+std::optional<Backup> Operator::back_up() {
+  using protocol_client::BackupEnd;
+  const Position acknowledged = calls_.acknowledged();
+  Backup backup;
+  const auto take = [&](ClusterClient& client, std::uint64_t op) -> ClientResult<void> {
+    const auto end = take_backup(
+        client,
+        {.timeout = calls_.timeout(),
+         .catch_up = [&](const auto& at) { return client.catchup(at, calls_.timeout()); },
+         .lacks_retention = [](const auto&) {},
+         .begin =
+             [&](const auto& range) {
+               backup = {range, {}};
+               return true;
+             },
+         .add =
+             [&](const auto& page) {
+               std::ranges::copy(page.entries, std::back_inserter(backup.entries));
+               return true;
+             }});
+    if (!end) return tl::unexpected(end.error());
+    if (*end == BackupEnd::kEmpty && acknowledged != Position{})
+      calls_.object(properties::kBackups, "a backup finds the log empty, but it has entries");
+    if (*end != BackupEnd::kComplete)
+      return tl::unexpected(protocol_client::Failed{ErrorKind::kTruncated, "nothing is left"});
+    if (backup.range.retention && judge() != nullptr) judge()->read(op, *backup.range.retention);
+    return {};
+  };
+  if (!command("backup", calls_.any_machine(), {}, take)) return std::nullopt;
+  check(backup, acknowledged);
+  return backup;
+}
+
+void Operator::check(const Backup& backup, Position acknowledged) {
+  const auto& [begin, end, retention] = backup.range;
+  if (end < acknowledged || begin > calls_.host().judges.facts().chosen().truncated()) {
+    calls_.object(properties::kBackups,
+                  "a backup of the positions " + std::to_string(begin.value) + " to " +
+                      std::to_string(end.value) + " lacks entries; before it began, position " +
+                      std::to_string(acknowledged.value) + " was acknowledged");
+  }
+  std::optional<Position> from = begin;
+  calls_.record_page(from, {backup.entries, end.next()});
+  const std::uint64_t op = calls_.asked("holdfast restore on a spare machine");
+  const std::string wrong =
+      check_restore(backup, member_options(calls_.host().options, 1, NodeId{1}));
+  calls_.answered(op, Outcome::kOk, "done");
+  if (!wrong.empty()) calls_.object(properties::kBackups, wrong);
+}
+
 bool Operator::add(NodeId first, std::uint32_t count, NodeId replaced) {
   if (replaced == first) return false;
   std::string text = replaced == NodeId{} ? "member add" : "member replace " + id_text(replaced);
   Request request;
   Values wanted;
-  for (unsigned i = sim::index_of(first); count > 0 && std::cmp_less(i, host_.machines); --count) {
+  for (unsigned i = sim::index_of(first); count > 0 && std::cmp_less(i, calls_.host().machines);
+       --count) {
     const NodeId machine = sim::node_at(i++);
     request.add.push_back(member_address_of(machine).text());
     text += " " + request.add.back();
@@ -182,21 +257,28 @@ bool Operator::add(NodeId first, std::uint32_t count, NodeId replaced) {
   return change(text, std::move(request), std::move(wanted));
 }
 
-void Operator::move(NodeId member) {
-  const HostName name = below(3) == 0 ? HostName::kConfigured : HostName::kSecond;
+bool Operator::move(NodeId member, HostName name) {
   const protocol_client::ListedClient moved{
       member, member_address_of(member, name).text(), client_address_of(member, name).text()};
-  change("member move " + id_text(member) + " " + moved.address + " " + moved.client_address,
-         {.moved = moved},
-         {member_at(member, name)});
+  return change("member move " + id_text(member) + " " + moved.address + " " + moved.client_address,
+                {.moved = moved},
+                {member_at(member, name)});
+}
+
+// If the command fails, the operator gives the machine its old address back.
+void Operator::renumber(NodeId member) {
+  AddressBook& addresses = calls_.machine().addresses;
+  if (is_closed_() || !addresses.begin_renumbering(member)) return;
+  move(member, HostName::kSecond) ? addresses.finish_renumbering() : addresses.undo_renumbering();
 }
 
 // The command asks the judge for a value that no list can have.  So the judge objects if the
 // command succeeds, and also if the list gets the address that was typed.
 void Operator::mistype(NodeId machine, std::uint32_t which) {
   const Values wanted{SettingsJudge::member(machine, "a mistyped address", "another")};
-  const NodeId other =
-      host_.machines == 1 ? kNoSuchMachine : sim::node_at(machine.value % host_.machines);
+  const NodeId other = calls_.host().machines == 1
+                           ? kNoSuchMachine
+                           : sim::node_at(machine.value % calls_.host().machines);
   const auto members = [](NodeId id) { return member_address_of(id, HostName::kSecond).text(); };
   const auto clients = [](NodeId id) { return client_address_of(id, HostName::kSecond).text(); };
   // The first two are for `member add`.
@@ -220,20 +302,20 @@ void Operator::mistype(NodeId machine, std::uint32_t which) {
 
 // No judge looks at the replies.  The listeners must still get the log.
 void Operator::steer_listeners(NodeId machine) {
-  const auto client = host_.connect(machine);
-  const protocol_link::Address at = client_address_of(machine);
-  const auto branch = client->listeners(at, host_.timeout);
+  SimClient client = calls_.connect(machine, Certificate::kOperator);
+  const protocol_link::Address at = calls_.machine().addresses.client_address(machine);
+  const auto branch = client.listeners(at, calls_.timeout());
   if (!branch) return;
   if (!branch->listeners.empty()) {
-    const std::string& address = branch->listeners[below(branch->listeners.size())].address;
-    maybe(client->kick_listener(at, address, host_.timeout).has_value());
+    const std::string& address = branch->listeners[calls_.below(branch->listeners.size())].address;
+    maybe(client.kick_listener(at, address, calls_.timeout()).has_value());
     return;
   }
   // All other machines, or else no restriction.
   std::vector<std::string> upstreams;
-  for (int i = 0; branch->upstreams.empty() && i < host_.machines; ++i)
+  for (int i = 0; branch->upstreams.empty() && i < calls_.host().machines; ++i)
     if (sim::node_at(i) != machine) upstreams.push_back(member_address_of(sim::node_at(i)).text());
-  maybe(client->reset_upstreams(at, std::move(upstreams), host_.timeout).has_value());
+  maybe(client.reset_upstreams(at, std::move(upstreams), calls_.timeout()).has_value());
 }
 
 }  // namespace holdfast::scenarios

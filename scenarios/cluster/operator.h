@@ -1,83 +1,92 @@
 #pragma once
 
 // The simulated operator, who runs on the clients' machine.  The operator changes members,
-// addresses, limits and holds with the code of the `holdfast` commands, and sometimes mistypes an
-// address or stops waiting.  The commands on these settings and their results are recorded as trace
-// events, and shown to the judge `settings` (properties/clients/settings.h).
+// addresses, limits and holds and takes backups with the code of the `holdfast` commands, and
+// sometimes mistypes an address or stops waiting.  The commands and their results are recorded as
+// trace events, and shown to the judge `settings` (properties/clients/settings.h).
 
 #include <cstdint>
 #include <functional>
-#include <memory>
+#include <optional>
 #include <string>
-
-#include "protocol/env/process.h"
-
-#include "protocol/client/cluster_client.h"
+#include <utility>
 
 #include "properties/clients/settings.h"
-#include "scenarios/cluster/application.h"
+#include "scenarios/backups/backup.h"
+#include "scenarios/cluster/client_calls.h"
+#include "scenarios/cluster/rpc_client.h"
 
 namespace holdfast::scenarios {
 
 class Operator {
  public:
-  struct Host {
-    Tracer& tracer;
-    Random& random;
-    Notebook& notebook;
-    // Null if the run's faults exceed what the protocol promises to survive.
-    properties::SettingsJudge* judge;
-    // The number of machines that are members or may become members.
-    int machines;
-    // The timeout of a command.
-    Duration timeout;
-    // Returns a client with an administrator's certificate, which contacts that machine first.
-    std::function<std::unique_ptr<protocol_client::ClusterClient>(NodeId)> connect;
-    // Returns true once the run's faults have ended.  The operator then interrupts the commands.
-    std::function<bool()> is_closed;
-  };
-
-  explicit Operator(Host host) : host_(std::move(host)) {}
+  // `is_closed` returns true once the run's faults have ended.  The operator then interrupts the
+  // commands that are waiting.
+  Operator(ClientCalls& calls, RpcClient& rpc, std::function<bool()> is_closed)
+      : calls_(calls),
+        rpc_(rpc),
+        is_closed_(std::move(is_closed)) {}
 
   // True for the kinds of operations that perform() accepts.
   static bool performs(OperationKind kind);
 
-  // Call the following functions on a fiber.  They return when the command has ended.
+  // From now on the operator neither gives up nor leaves out a needed flag.
+  void be_careful() { is_careful_ = true; }
+
+  // The last command that has failed, with its error.
+  const std::string& last_failure() const { return last_failure_; }
+
+  // Call the following functions on a fiber.  They return when the command has ended.  False or
+  // nullopt means that it has failed.
   void perform(const Operation& operation);
 
-  // Runs `holdfast upgrade --finish` unless it has succeeded before.  Returns false if it fails.
+  // Runs `holdfast upgrade --finish` unless it has succeeded before.
   bool finish_upgrade();
 
-  // Sets the hold `name`, and returns true if that has succeeded.
+  // Adds `count` machines, from `first` on.  `replaced` is 0 if no member leaves.
+  bool add(NodeId first, std::uint32_t count, NodeId replaced);
+
   bool hold(const std::string& name, Position from);
+  bool release(const std::string& name);
 
   // Sets a random age limit or size limit, or removes one.
   void set_limits();
+  // These two set a limit; 0 removes it.
+  bool set_age(std::uint64_t seconds);
+  bool set_size(std::uint64_t mebibytes);
 
-  // Runs commands that a cluster without faults must accept: it sets a hold, and adds `newcomer`
-  // unless that is 0.  Returns the first command that has failed with its error, or "".
-  std::string run_last_commands(NodeId newcomer);
+  std::optional<protocol_client::RetentionReport> show_retention(NodeId first);
+
+  // Returns the new coordinator.
+  std::optional<NodeId> hand_over(NodeId to);
+
+  // Takes a backup, checks it, and checks what a restore makes of it.
+  std::optional<Backup> back_up();
 
  private:
   using Request = protocol_client::ChangeMembersRequest;
   using Values = properties::SettingsJudge::Values;
 
-  std::uint64_t below(std::uint64_t end);
-  NodeId any_machine();
+  properties::SettingsJudge* judge() { return calls_.host().judges.settings(); }
+
+  // `call` gets a client that contacts `first` first, and the number of the command.
   template <typename Call>
-  bool command(const std::string& text, Values wanted, const Call& call);
+  bool command(const std::string& text, NodeId first, Values wanted, const Call& call);
   bool change(const std::string& text, Request request, Values wanted);
+  void cancel();
   bool retention(const std::string& text,
                  const protocol_client::RetentionRequest& request,
                  Values wanted);
-  bool add(NodeId first, std::uint32_t count, NodeId replaced);
-  void move(NodeId member);
+  bool move(NodeId member, HostName name);
+  void renumber(NodeId member);
   void mistype(NodeId machine, std::uint32_t which);
   void steer_listeners(NodeId machine);
+  void check(const Backup& backup, Position acknowledged);
 
-  Host host_;
+  ClientCalls& calls_;
+  RpcClient& rpc_;
+  const std::function<bool()> is_closed_;
   bool is_upgrade_finished_ = false;
-  // In run_last_commands() the operator neither gives up nor leaves out a needed flag.
   bool is_careful_ = false;
   std::string last_failure_;
 };

@@ -35,14 +35,14 @@ int allocate(Files& files, const std::string& path, std::uint64_t bytes) {
   return error != 0 ? error : file->write(0, std::string(bytes, '\0'));
 }
 
-std::vector<ListedMember> founders_of(const NodeOptions& options) {
+std::vector<ListedMember> founders_of(const NodeOptions& options, const AddressBook& addresses) {
   std::vector<ListedMember> all;
   for (const NodeId id : options.membership.founders().members) {
     all.push_back({.id = id,
                    .first_life = {},
                    .directory = {},
-                   .address = member_address_of(id).text(),
-                   .client_address = client_address_of(id).text()});
+                   .address = addresses.member_address(id).text(),
+                   .client_address = addresses.client_address(id).text()});
   }
   return all;
 }
@@ -119,7 +119,8 @@ SimServer::SimServer(SimServerPorts& ports, Node& node, const ClientSettings& se
       client_connections_(ports.loop(),
                           *this,
                           connection_options_,
-                          std::bind_front(&protocol_service::Server::handle, &server_)) {
+                          std::bind_front(&protocol_service::Server::handle, &server_)),
+      rpc_(ports.loop(), std::bind_front(&protocol_service::Server::handle, &server_)) {
   ports_.send_by(&mesh_);
   ports_.tell_learned([this] { server_.on_learned(); });
 }
@@ -138,9 +139,10 @@ void SimServer::send(NodeId to, Frame frame) {
 }
 
 protocol_link::Dial SimServer::dial() {
-  return [this](const protocol_link::Address& to,
+  return [this](const protocol_link::Address& address,
                 const protocol_link::Connection::Limits& limits,
                 protocol_link::Connection::Events events) {
+    const protocol_link::Address to = host_.addresses.resolve(address);
     sim::Streams& streams = machine_at(to) == node_.options().self ? loopback_ : streams_;
     return member_dial(streams, host_.finds_name_of)(to, limits, std::move(events));
   };
@@ -150,7 +152,9 @@ protocol_link::Dial SimServer::dial() {
 protocol_link::NetworkOptions SimServer::network_options() const {
   protocol_link::NetworkOptions options = mesh_options(node_.options());
   for (const NodeId id : host_.later_members)
-    options.members.push_back({id, member_address_of(id)});
+    options.members.push_back({id, {}});
+  for (protocol_link::MemberAddress& member : options.members)
+    member.address = host_.addresses.member_address(member.id);
   options.limits.queue_bytes_max = static_cast<std::size_t>(settings_.queue_bytes_max);
   options.reconnect_min = settings_.bound / 600;
   options.reconnect_max = settings_.bound / 15;
@@ -170,6 +174,7 @@ protocol_service::Server::Host SimServer::server_host() {
   const auto wind_down = [this] {
     takes_clients_ = false;
     client_connections_.wind_down();
+    rpc_.wind_down();
   };
   return {.loop = ports_.loop(),
           .journal = *this,
@@ -183,14 +188,14 @@ protocol_service::Server::Host SimServer::server_host() {
           .set_short_of_space = [this](bool is_short) { node_.set_short_of_space(is_short); },
           .observe = observe,
           .wind_down = wind_down,
-          .requests_waiting = [this] { return client_connections_.waiting(); }};
+          .requests_waiting = [this] { return client_connections_.waiting() + rpc_.waiting(); }};
 }
 
 protocol_service::Server::Settings SimServer::server_settings() const {
   return {.limits = {.requests_max = static_cast<std::size_t>(settings_.requests_max),
                      .answers = {.page_bytes = 4 << 10, .page_positions = 64},
                      .awaiting_max = static_cast<std::size_t>(settings_.awaiting_max),
-                     .founders = founders_of(node_.options())},
+                     .founders = founders_of(node_.options(), host_.addresses)},
           .roles = host_.roles,
           .has_tls = true,
           .hello = connection_options_.hello,
@@ -199,7 +204,9 @@ protocol_service::Server::Settings SimServer::server_settings() const {
           .disk_reserve_bytes = static_cast<std::uint64_t>(settings_.reserve_bytes),
           .disk_silence = settings_.bound / kDiskSilenceParts,
           .retention_interval = settings_.bound / kDiskSilenceParts,
-          .configured_address_of = [](NodeId id) { return client_address_of(id).text(); }};
+          .configured_address_of = [this](NodeId id) {
+            return host_.addresses.client_address(id).text();
+          }};
 }
 
 protocol_service::ClientConnectionsOptions SimServer::connection_options() const {
@@ -247,7 +254,9 @@ void SimServer::on_alarm() {
 
 void SimServer::end_step() {
   ports_.loop().run();
-  if (server_.has_shut_down()) host_.end_process();
+  if (!server_.has_shut_down()) return;
+  rpc_.close();
+  host_.end_process();
 }
 
 void SimServer::stop() {

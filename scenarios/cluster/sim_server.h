@@ -22,6 +22,8 @@
 #include "sim/network/step_loop.h"
 #include "sim/network/streams.h"
 
+#include "scenarios/cluster/addresses.h"
+#include "scenarios/cluster/rpc_port.h"
 #include "scenarios/plan/cluster_options.h"
 
 namespace holdfast::scenarios {
@@ -91,6 +93,7 @@ class SimServer final : private protocol_link::Journal,
     // The members that the machine's configuration names besides the founders, and its roles.
     std::vector<NodeId> later_members;
     protocol_client::Roles roles;
+    const AddressBook& addresses;
     // Returns true if the simulated name server resolves that member's name now.
     std::function<bool(NodeId)> finds_name_of;
     std::function<void()> end_process;
@@ -117,6 +120,9 @@ class SimServer final : private protocol_link::Journal,
   void on_disconnect(NodeId node) { streams_.cut(node); }
 
   void end_step();
+
+  // Takes a call of the gRPC API.
+  void accept_rpc(const std::shared_ptr<RpcExchange>& exchange) { rpc_.accept(exchange); }
 
   void on_term() { server_.on_term(); }
 
@@ -172,6 +178,7 @@ class SimServer final : private protocol_link::Journal,
   const protocol_service::ClientConnectionsOptions connection_options_;
   protocol_service::Server server_;
   protocol_service::ClientConnections client_connections_;
+  RpcPort rpc_;
 };
 
 }  // namespace holdfast::scenarios

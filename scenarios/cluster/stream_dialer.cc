@@ -73,7 +73,8 @@ protocol_client::ClientResult<std::unique_ptr<StreamChannel>> StreamDialer::open
       return tl::unexpected(Failed{.kind = ErrorKind::kUnreachable, .text = kLate});
     }
   }
-  auto channel = std::make_unique<StreamChannel>(machine_, to, certificate_);
+  auto channel =
+      std::make_unique<StreamChannel>(machine_, machine_.addresses.resolve(to), certificate_);
   if (auto greeted = channel->greet(hello, deadline); !greeted)
     return tl::unexpected(greeted.error());
   ++opened_;

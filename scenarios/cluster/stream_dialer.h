@@ -25,6 +25,7 @@ struct ClientMachine {
   Scheduler& scheduler;
   sim::Streams& streams;
   Random& random;
+  AddressBook& addresses;
   // For each member, the time until which the name server does not resolve that member's name.
   std::map<NodeId, Instant> unresolved_until = {};
 };

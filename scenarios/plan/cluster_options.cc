@@ -82,6 +82,11 @@ void visit_clients(Options& o, Visit& visit) {
         o.clocks_ahead);
   visit(time("service.clock_error", 0, "by how much the wrong clocks are off"), o.clock_error);
   visit(time("service.clocks_wrong_from", 0, "when the clocks become wrong"), o.clocks_wrong_from);
+  visit(count("service.restored_entries",
+              0,
+              100'000,
+              "the log is restored from a backup of so many entries; 0: it begins empty"),
+        o.restored_entries);
 }
 
 // The catalogue of members (protocol/replica/options.cc).
@@ -121,6 +126,8 @@ void visit_options(Options& o, Visit&& visit) {
   visit_compat(o.mesos_compat, visit);
   visit(count("clients.careless", 0, 1, "1: clients continue after a refused write"),
         o.careless_clients);
+  visit(time("clients.steady_load", 0, "time between appends that go on while machines catch up"),
+        o.steady_load);
   visit(count("log.first_position", 0, 1'000'000'000'000'000, "the first position of the log"),
         o.first_position);
   visit(count("log.newcomers",

@@ -44,6 +44,8 @@ struct ClientSettings {
   std::int64_t clocks_ahead = 0;
   Duration clock_error;
   Duration clocks_wrong_from;
+  // If not 0, the founders begin with directories restored from a backup of so many entries.
+  std::int64_t restored_entries = 0;
   // How long the cluster may take to settle after a fault begins or ends.  After that time, the
   // simulator checks that appends succeed and that status reports are correct.  The clients'
   // timeouts are fractions of this time.
@@ -72,6 +74,10 @@ struct ClusterOptions : NodeOptions {
   // If 1, an application keeps using its Log::Writer after a refused write, until the writer
   // reports that the node is not the elected leader.  This is careless, but the API allows it.
   std::int64_t careless_clients = 0;
+
+  // If not 0, the coordinator's application appends at this interval, from the start of the run
+  // until every machine has read the log.
+  Duration steady_load;
 
   // The first position of the log.  A value just below 2^31, 2^32 or 10^10 makes the run cross that
   // number.  At these numbers the storage keys, which encode positions, change their width or, in

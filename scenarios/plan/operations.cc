@@ -18,7 +18,7 @@ struct KindName {
   std::string_view name;
 };
 
-constexpr std::array<KindName, 40> kKindNames{{
+constexpr std::array<KindName, 53> kKindNames{{
     {OperationKind::kElect, "elect"},
     {OperationKind::kAppend, "append"},
     {OperationKind::kTruncate, "truncate"},
@@ -59,6 +59,19 @@ constexpr std::array<KindName, 40> kKindNames{{
     {OperationKind::kSteerListeners, "steer_listeners"},
     {OperationKind::kRevoke, "revoke"},
     {OperationKind::kFind, "find"},
+    {OperationKind::kAppendKeyless, "append_keyless"},
+    {OperationKind::kFollow, "follow"},
+    {OperationKind::kCopyAtOnce, "copy_at_once"},
+    {OperationKind::kRescue, "rescue"},
+    {OperationKind::kRpcAppend, "grpc_append"},
+    {OperationKind::kRpcStream, "grpc_stream"},
+    {OperationKind::kRpcRead, "grpc_read"},
+    {OperationKind::kRpcTail, "grpc_tail"},
+    {OperationKind::kRpcTruncate, "grpc_truncate"},
+    {OperationKind::kBackup, "backup"},
+    {OperationKind::kShowRetention, "show_retention"},
+    {OperationKind::kRenumber, "renumber"},
+    {OperationKind::kBadRequest, "bad_request"},
 }};
 
 std::string_view name_of(OperationKind kind) {

@@ -66,7 +66,7 @@ enum class OperationKind : std::uint8_t {
   kUpgrade = 27,
   kDowngrade = 28,
 
-  // The remaining kinds need a run with clients.  In kRetain, the operator
+  // The kinds up to kFind need a run with clients.  In kRetain, the operator
   // (scenarios/cluster/operator.h) protects the last `arg` acknowledged positions by a hold, and
   // then sets or removes a limit on the age or size of the log.
   kRetain = 29,
@@ -84,7 +84,33 @@ enum class OperationKind : std::uint8_t {
 
   kRevoke = 39,  // A client appends, loses its role, and appends again on the same connection.
   kFind = 40,    // A client reads entries at `node`, and searches there for one of their times.
+
+  // The kinds from kAppendKeyless to kRescue need no clients.
+  kAppendKeyless = 41,  // Appends one entry without an idempotency key.
+  kFollow = 42,         // Takes `arg` batches from a Follower that starts at the log's beginning.
+  kCopyAtOnce = 43,     // Like kCopy, but by one call of Log::Reader::copy().
+  // Merges copies of the disks of `node` and of some other machines, which `arg` picks, as if all
+  // other disks were lost.  The cluster is not affected.
+  kRescue = 44,
+
+  // The remaining kinds need a run with clients.  These five are calls of the gRPC API at `node`.
+  kRpcAppend = 45,    // `arg` clients append one entry each.
+  kRpcStream = 46,    // A client sends `arg` entries in one stream.
+  kRpcRead = 47,      // A client reads about the last `arg` positions, in one of several ways.
+  kRpcTail = 48,      // Like kRpcRead, but the client also waits for new entries.
+  kRpcTruncate = 49,  // A client truncates all but the last `arg` acknowledged positions.
+
+  kBackup = 50,         // The operator takes a backup, and restores it on a spare machine.
+  kShowRetention = 51,  // The operator asks `node` first for the limits and holds.
+  kRenumber = 52,       // The member `node` loses its address, and the operator moves it.
+  kBadRequest = 53,     // A client sends `node` a request that must be refused; `arg` picks it.
 };
+
+// True for the kinds that a run with clients performs on the clients' machine or on a server.
+constexpr bool is_for_clients(OperationKind kind) {
+  return kind >= OperationKind::kCall &&
+         (kind < OperationKind::kAppendKeyless || kind > OperationKind::kRescue);
+}
 
 struct Operation {
   // Simulated time since the start of the run.

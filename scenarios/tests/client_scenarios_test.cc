@@ -161,9 +161,32 @@ TEST_F(ClientScenarios, TheOperatorReplacesTheCoordinatorWithAListener) {
   at(1000, 4, OperationKind::kMemberReplace, 1);
   at(3000, 2, OperationKind::kCall, 10);
   const auto check = [](Cluster& cluster) {
-    const MemberList list = cluster.node(NodeId{4})->members().describe();
     EXPECT_EQ(sim::to_string(cluster.lists_in_use().front().members), "2,3,4");
-    EXPECT_EQ(list.retention.holds.size(), 2u) << "the first hold, and that of the last commands";
+  };
+  EXPECT_EQ(run(plan, stacks, {.at_end = check}).outcome, RunOutcome::kPassed);
+}
+
+// The judge `settings` compares the limits and holds of each backup with the commands.
+TEST_F(ClientScenarios, ABackupAtAMemberThatMissedTheFirstListHasTheHolds) {
+  // Every member must be connected when the first list is written, so this one only hears nothing.
+  plan.faults.push_back({.kind = sim::FaultKind::kFreeze,
+                         .at = ms(1000),
+                         .duration = ms(600),
+                         .target = NodeId{3},
+                         .group = {.nodes = sim::NodeSet::first(3)},
+                         .arg = static_cast<std::int64_t>(sim::Direction::kIn)});
+  at(1001, 1, OperationKind::kHold);
+  for (std::int64_t time = 1500; time < 1510; ++time)
+    at(time, 1, OperationKind::kBackup);
+  expect_pass();
+}
+
+TEST_F(ClientScenarios, AMemberIsReachedOnlyAtItsNewAddress) {
+  at(500, 2, OperationKind::kRenumber);
+  at(3000, 2, OperationKind::kStop);
+  const auto check = [](Cluster& cluster) {
+    const AddressBook& addresses = cluster.clients()->addresses();
+    EXPECT_EQ(machine_at(addresses.resolve(member_address_of(NodeId{2}))), kNoSuchMachine);
   };
   EXPECT_EQ(run(plan, stacks, {.at_end = check}).outcome, RunOutcome::kPassed);
 }
@@ -211,6 +234,37 @@ TEST_F(ClientScenarios, AnOlderCopyRecoversWhileOthersRememberMore) {
   expect_pass();
   EXPECT_EQ(tally.events[EventKind::kOlderCopy], 1);
   EXPECT_EQ(tally.events[EventKind::kRegistered], 1);
+}
+
+// An expected failure.  Member 2 misses a write, votes for the next one, and is then copied.  The
+// vote that it casts later lies below the end of the copy, so its watermark does not show the loss.
+TEST(KnownFault, AnOlderCopyThatLacksAVoteBelowItsEndLosesAnEntry) {
+  using sim::FaultKind;
+  RunPlan plan;
+  plan.world.nodes = 3;
+  plan.world.quorum = 2;
+  plan.world.length = Duration::seconds(8);
+  plan.world.profile = sim::Profile::kBeyond;
+  plan.cluster.witness_deadline = plan.cluster.resend_min = ms(500);
+  plan.cluster.fetch_delay = ms(2000);
+  const auto fault = [&](FaultKind kind, std::int64_t at, std::int64_t lasts, std::uint8_t node) {
+    plan.faults.push_back(
+        {.kind = kind, .at = ms(at), .duration = ms(lasts), .target = NodeId{node}});
+  };
+  fault(FaultKind::kIsolate, 900, 3000, 3);
+  fault(FaultKind::kIsolate, 1000, 50, 2);
+  fault(FaultKind::kStaleCopy, 1300, 1000, 2);
+  fault(FaultKind::kIsolate, 3000, 5000, 1);
+  for (const std::int64_t at : {100, 1010, 1100})
+    plan.operations.push_back({.at = ms(at), .node = NodeId{1}});
+  plan.operations.push_back({.at = ms(4000), .node = NodeId{3}});
+  const auto check = [](Cluster& cluster) {
+    const properties::ChosenLog& chosen = cluster.judge_set().facts().chosen();
+    EXPECT_EQ(chosen.find(Position{2})->value.type(), ValueType::kAppend);
+    EXPECT_TRUE(chosen.chosen(Position{2}, Value::nop().digest())) << "the fault is cured";
+  };
+  StackPool stacks;
+  maybe(run(plan, stacks, {.at_end = check}).exit_code == 0);
 }
 
 TEST_F(ClientScenarios, AnOlderCopyThatNobodyCouldTellEndsInAReportedConflict) {

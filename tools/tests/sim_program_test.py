@@ -258,11 +258,10 @@ def features(folder):
     command = ("run", "steady", "--seed", 1, "--seeds", 2)
     tame = call(*command, "--gate-features", cwd=folder)
     expect_exit(tame, 15)
-    gaps, missed = tame.stdout.split("calls and pairs of features missed, which is a failure:\n")
-    for name in ("request status", "Reader::read at a listener", "holds + moved address"):
+    missed = tame.stdout.split("calls and pairs of features missed, which is a failure:\n")[1]
+    for name in ("request status", "Reader::read at a listener", "gRPC Tail", "holds + moved address"):
         check(f"  {name}\n" in missed, f"'{name}' is named", tame)
     check("  Writer::append with a key\n" not in missed, "a call that succeeded is not named", tame)
-    check("  backup: " in gaps and "backup" not in missed, "a known gap is printed, and is no failure", tame)
 
     command = ("run", "clients", "--seed", 1, "--seeds", 4, "--no-double-runs")
     one, two = (call(*command, "--gate-features", "--verbose", "--jobs", jobs, cwd=folder) for jobs in (1, 2))

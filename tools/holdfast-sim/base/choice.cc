@@ -27,12 +27,15 @@ std::string apply(RunPlan& plan, const std::string& name, const std::string& val
 }
 
 // In a run with clients one node is no member, and the judges in their seat rely on the timeouts
-// and delays that were drawn.  Settings that were written for the swarm know of neither.
+// and delays that were drawn.  Settings that were written for the swarm know of neither.  The other
+// additions of the swarm cannot be drawn again for another length.
 RunPlan draw(const Choice& choice, std::uint64_t seed) {
-  if (choice.scenario->draw == scenarios::draw_swarm && !choice.settings.empty()) {
+  RunPlan plan = choice.subject->draw(*choice.scenario, seed, choice.profile);
+  const bool is_changed =
+      !choice.settings.empty() || (choice.sim_time && plan.cluster.clients.on == 0);
+  if (choice.scenario->draw == scenarios::draw_swarm && is_changed)
     return scenarios::draw_members_only(seed, choice.profile);
-  }
-  return choice.subject->draw(*choice.scenario, seed, choice.profile);
+  return plan;
 }
 
 }  // namespace

@@ -75,45 +75,34 @@ constexpr GatedCall kGatedCalls[] = {
     {"request retention hold"},
     {"request retention release"},
     {"request retention carry out"},
-    {"backup"},
-    {"restore"},
-    {"rescue"},
-    {"gRPC"},
+    // The run records the following calls in words that begin with these names.
+    {"holdfast backup"},
+    {"holdfast restore"},
+    {"holdfast rescue"},
+    {"gRPC Append", CalledAt::kBoth},
+    {"gRPC AppendStream", CalledAt::kBoth},
+    {"gRPC Read", CalledAt::kBoth},
+    {"gRPC Read from a position"},
+    {"gRPC Read since a time"},
+    {"gRPC Read with an end"},
+    {"gRPC Read with await"},
+    {"gRPC Read linearizable", CalledAt::kBoth},
+    {"gRPC Tail", CalledAt::kBoth},
+    {"gRPC Tail from a position"},
+    {"gRPC Tail since a time"},
+    {"gRPC Truncate"},
+    {"gRPC Hold"},
+    {"gRPC CatchUp"},
+    {"gRPC Status", CalledAt::kBoth},
+    {"gRPC Members", CalledAt::kBoth},
+    {"gRPC ChangeMembers"},
 };
 
-constexpr std::string_view kGatedFeatures[] = {"clients",
-                                               "forwarding",
-                                               "truncation",
-                                               "retention",
-                                               "holds",
-                                               "change of members",
-                                               "moved address",
-                                               "listeners",
-                                               "lost disk",
-                                               "older copy",
-                                               "hand-over",
-                                               "full disk",
-                                               "wrong clocks",
-                                               "revoked role",
-                                               "power loss",
-                                               "partition",
-                                               "LevelDB"};
-
-struct KnownGap {
-  std::string_view name;
-  std::string_view reason;
-};
-
-// The features of a pair are in the order of ASCII.
-constexpr KnownGap kKnownGaps[] = {
-    {"backup", "the simulator does not run this command"},
-    {"restore", "the simulator does not run this command"},
-    {"rescue", "the simulator does not run this command"},
-    {"gRPC", "the simulator does not run the gRPC server"},
-    {"Follower", "only runs with a user's state machine use it"},
-    {"Reader::copy", "the application makes the calls of copy() itself, to record each of them"},
-    {"Writer::append without a key", "the application gives each entry a key"},
-};
+constexpr std::string_view kGatedFeatures[] = {
+    "clients",       "forwarding",   "truncation", "retention",  "holds",     "change of members",
+    "moved address", "listeners",    "lost disk",  "older copy", "hand-over", "full disk",
+    "wrong clocks",  "revoked role", "power loss", "partition",  "LevelDB",   "gRPC",
+    "backup",        "restored log", "rescue"};
 
 std::string call_name(std::string_view call, bool at_listener) {
   return fmt::format("{}{}", call, at_listener ? " at a listener" : "");
@@ -136,9 +125,6 @@ std::vector<std::string> demanded_names() {
   }
   for (std::string& name : pair_names({std::begin(kGatedFeatures), std::end(kGatedFeatures)}))
     names.push_back(std::move(name));
-  std::erase_if(names, [](const std::string& name) {
-    return std::ranges::find(kKnownGaps, name, &KnownGap::name) != std::end(kKnownGaps);
-  });
   return names;
 }
 
@@ -249,7 +235,9 @@ void FeatureObserver::note_feature(std::string_view name) {
 }
 
 void FeatureObserver::on_event(const sim::TraceEvent& event) {
-  // The calls of clients are seen on their connections.
+  if (event.kind == EventKind::kAsked || event.kind == EventKind::kAnswered)
+    return note_command(event);
+  // The other calls of clients are seen on their connections.
   if (event.node.value > run_.machines) return;
   const std::uint64_t* const words = event.words.begin();
   if (event.kind == EventKind::kHandedOver) note_feature("hand-over");
@@ -264,6 +252,29 @@ void FeatureObserver::on_event(const sim::TraceEvent& event) {
     calls_.emplace("request retention carry out", false);
     note_feature("retention");
   }
+}
+
+void FeatureObserver::note_command(const sim::TraceEvent& event) {
+  const std::uint64_t* const words = event.words.begin();
+  if (event.kind == EventKind::kAsked) {
+    run_.commands[words[0]] = std::string(event.bytes) + " ";
+    return;
+  }
+  const auto command = run_.commands.extract(words[0]);
+  if (!command || words[1] != static_cast<std::uint64_t>(Outcome::kOk)) return;
+  const std::string& text = command.mapped();
+  constexpr std::string_view kAt = " at node ";
+  NodeId at = event.node;
+  if (const std::size_t found = text.find(kAt); found != std::string::npos)
+    at.value = static_cast<std::uint8_t>(std::stoi(text.substr(found + kAt.size())));
+  for (const GatedCall& call : kGatedCalls) {
+    if (!text.starts_with(fmt::format("{} ", call.name))) continue;
+    if (at.value > run_.machines) calls_.emplace(call.name, false);
+    if (at.value <= run_.machines) note_call(call.name, at);
+  }
+  if (text.starts_with("gRPC ")) note_feature("gRPC");
+  if (text.starts_with("holdfast backup ")) note_feature("backup");
+  if (text.starts_with("holdfast rescue ")) note_feature("rescue");
 }
 
 void FeatureObserver::note_log_call(const sim::TraceEvent& event) {
@@ -367,6 +378,7 @@ void FeatureObserver::note_answer(const ServiceMessage& message, const sim::Fram
   for (const std::string_view feature : request.features)
     note_feature(feature);
   const scenarios::ClientSettings& clients = run_.options.clients;
+  if (request.is_append && clients.restored_entries != 0) note_feature("restored log");
   if (request.is_append && clients.wrong_clocks != 0 &&
       note.at >= Instant() + clients.clocks_wrong_from) {
     note_feature("wrong clocks");
@@ -391,19 +403,6 @@ std::string FeatureCoverage::missed() const {
   std::string text;
   for (const std::string& name : demanded_names())
     if (!seeds_.contains(name)) text += fmt::format("  {}\n", name);
-  return text;
-}
-
-std::string FeatureCoverage::gaps_text() const {
-  std::string text = "known gaps of the workload:\n";
-  for (const KnownGap& gap : kKnownGaps) {
-    text += fmt::format("  {}: {}", gap.name, gap.reason);
-    if (const auto found = seeds_.find(gap.name); found != seeds_.end()) {
-      text += fmt::format("; seeds that had it: {}", found->second);
-      text += "; remove this gap from tools/holdfast-sim/run/feature_coverage.cc";
-    }
-    text += "\n";
-  }
   return text;
 }
 

@@ -61,6 +61,8 @@ class FeatureObserver final : public sim::Observer {
     bool is_healed = false;
     // By connection and id.
     std::map<std::pair<std::uint64_t, std::uint64_t>, Request> requests;
+    // The words of the commands and gRPC calls in progress, by their numbers.
+    std::map<std::uint64_t, std::string> commands;
     std::set<std::uint64_t> keyed_appends;
     // The positions to which a client or an application has asked to truncate.
     std::set<std::uint64_t> asked_truncations;
@@ -69,6 +71,7 @@ class FeatureObserver final : public sim::Observer {
 
   void note_call(std::string_view name, NodeId at);
   void note_feature(std::string_view name);
+  void note_command(const sim::TraceEvent& event);
   void note_log_call(const sim::TraceEvent& event);
   void note_request(const ServiceMessage& message, std::string_view payload);
   void note_answer(const ServiceMessage& message, const sim::FrameNote& note);
@@ -85,11 +88,8 @@ class FeatureCoverage {
   // `taken` is the result of FeatureObserver::take() for one seed.
   void add(const std::string& taken);
 
-  // Lists the calls and pairs that no seed had and that are not known gaps, one per line.
+  // Lists the calls and pairs that no seed had, one per line.
   std::string missed() const;
-
-  // Lists the known gaps with their reasons, and the known gaps that have occurred.
-  std::string gaps_text() const;
 
   // Lists the calls and pairs with the number of seeds that had them, the rarest first.
   std::string counts_text() const;

@@ -68,6 +68,9 @@ constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
     {"watermark", "replica storage"},
     {"whole_log", "catch-up reader learner"},
     {"settings", "members coordinator"},
+    {"access", "writer reader"},
+    {"reports", "reader coordinator members"},
+    {"backups", "reader storage"},
 };
 
 // Lower is closer; none: it has nothing to do with any failure.

@@ -373,10 +373,8 @@ class Session {
     if (campaign_.guide != nullptr) print_text("{}\n", guide_.summary());
     print_text("{}", summary_text(account, command_.detail));
     if (!untested.empty()) print_text("{}, which is a failure\n", untested);
-    if (command_.gate_features) {
-      if (command_.detail == Detail::kWhole) print_text("{}", features_.counts_text());
-      print_text("{}", features_.gaps_text());
-    }
+    if (command_.gate_features && command_.detail == Detail::kWhole)
+      print_text("{}", features_.counts_text());
     print_text("{}", missed);
     if (code == kExitPassed && campaign_.seeds.count > 1 && !choice.scenario->planted &&
         choice.subject->kind() == scenarios::Subject::Kind::kLog && ::isatty(STDOUT_FILENO) == 1) {

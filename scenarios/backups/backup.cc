@@ -1,0 +1,130 @@
+#include "scenarios/backups/backup.h"
+
+#include <algorithm>
+#include <limits>
+#include <memory>
+
+#include "protocol/service/restore.h"
+
+#include "sim/plan/keyed_random.h"
+#include "storage/memory_store.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+using protocol_client::ReadEntry;
+
+// No machine of a run gives this number to its keys.
+constexpr std::uint64_t kFormerClient = 1000;
+
+Retention draw_retention(const sim::KeyedRandom& key, const protocol_client::BackupRange& range) {
+  Retention retention{.age_ms = sim::chance(key.draw(0), 400'000) ? 1000u : 0u,
+                      .bytes = sim::chance(key.draw(1), 300'000) ? 64u << 20 : 0u};
+  const std::uint64_t positions = range.end.value - range.begin.value + 1;
+  for (const char* const name : {"billing", "search"}) {
+    // A reader may hold a position past the end.
+    if (sim::chance(key.at(name).draw(0), 500'000))
+      retention.holds.push_back(
+          {name, range.begin + sim::below(key.at(name).draw(1), positions + 4)});
+  }
+  return retention;
+}
+
+std::string difference_in_records(const Backup& backup, const std::vector<Action>& records) {
+  if (records.size() != backup.range.end.value - backup.range.begin.value + 1)
+    return "it has " + std::to_string(records.size()) + " positions";
+  std::size_t entries = 0;
+  for (const Action& record : records) {
+    if (!record.learned) return "position " + std::to_string(record.position.value) + " is open";
+    const Value& value = *record.value;
+    if (value.type == ValueType::kNop) continue;
+    ++entries;
+    std::string difference =
+        difference_from(backup, {record.position, value.bytes, value.key, value.stamp.time_ms});
+    if (!difference.empty()) return difference;
+  }
+  return entries == backup.entries.size() ? "" : "it has " + std::to_string(entries) + " entries";
+}
+
+}  // namespace
+
+Backup draw_backup(std::uint64_t seed, Position begin, std::int64_t entries, std::uint64_t now_ms) {
+  const sim::KeyedRandom key = sim::KeyedRandom(seed).at("backup");
+  const std::int64_t without_time = sim::uniform(key.draw(0), 0, entries / 2);
+  Backup backup;
+  // No entry ever lies at position 0.
+  Position last = begin;
+  for (std::int64_t i = 0; i < entries; ++i) {
+    const auto number = static_cast<std::uint64_t>(i);
+    const sim::KeyedRandom one = key.at(number);
+    last = last + (sim::chance(one.draw(0), 200'000) ? 2 : 1);
+    const auto age_ms = static_cast<std::uint64_t>(entries - i) * 100;
+    backup.entries.push_back(
+        {.position = last,
+         .bytes = std::make_shared<const std::string>("restored " + std::to_string(i)),
+         .key = sim::chance(one.draw(1), 700'000) ? IdempotencyKey{kFormerClient, number + 1}
+                                                  : IdempotencyKey{},
+         .time_ms = i < without_time ? 0 : now_ms - age_ms});
+  }
+  backup.range = {.begin = begin, .end = last + sim::below(key.draw(1), 3)};
+  if (sim::chance(key.draw(2), 850'000))
+    backup.range.retention = draw_retention(key.at("retention"), backup.range);
+  return backup;
+}
+
+Retention promised_retention(const protocol_client::BackupRange& backup) {
+  Retention kept = backup.retention.value_or(Retention());
+  for (Retention::Hold& hold : kept.holds)
+    hold.from = std::min(hold.from, backup.end.next());
+  const Retention::Hold guard{"restored", Position{0}};
+  if (kept.age_ms != 0 && std::ranges::count(kept.holds, guard) == 0) kept.holds.push_back(guard);
+  std::ranges::sort(kept.holds, {}, &Retention::Hold::name);
+  return kept;
+}
+
+void restore(const Backup& backup, const NodeOptions& member, ReplicaStore& store) {
+  protocol_service::BackupRestorer restorer(store, backup.range);
+  for (const ReadEntry& entry : backup.entries) {
+    const auto added = restorer.add(entry);
+    HOLDFAST_CHECK(added.has_value(), entry.position);
+  }
+  const auto finished = restorer.finish(member);
+  HOLDFAST_CHECK(finished.has_value(), member.self);
+}
+
+std::string check_restore(const Backup& backup, const NodeOptions& member) {
+  storage::MemoryImage image;
+  if (storage::MemoryStore empty(image); empty.open()) restore(backup, member, empty);
+  storage::MemoryStore store(image);
+  const Restored found = *store.open();
+  const auto wrong = [](const std::string& what) {
+    return "a restored directory is wrong: " + what;
+  };
+  if (found.metadata.status != Status::kVoting) return wrong("it does not vote");
+  if (found.begin.position != backup.range.begin || found.end != backup.range.end)
+    return wrong("its range of positions is not that of the backup");
+  const MemberListPtr& list = found.metadata.list;
+  if ((list ? list->retention : Retention()) != promised_retention(backup.range))
+    return wrong("its limits and holds are not those of the backup");
+  const std::string difference = difference_in_records(
+      backup,
+      *store.read(backup.range.begin, backup.range.end, std::numeric_limits<std::size_t>::max()));
+  return difference.empty() ? "" : wrong(difference);
+}
+
+std::string difference_from(const Backup& backup, const ReadEntry& entry) {
+  const std::string name = "position " + std::to_string(entry.position.value);
+  const auto kept =
+      std::ranges::lower_bound(backup.entries, entry.position, {}, &ReadEntry::position);
+  if (kept == backup.entries.end() || kept->position != entry.position)
+    return name + " has an entry, but the backup has none there";
+  if (*kept->bytes != *entry.bytes || kept->key != entry.key)
+    return name + " has other bytes or another key than in the backup";
+  // Times never decrease in a restored log, but they may among the votes that a rescue takes.
+  const auto has_this_time = [&](const ReadEntry& each) { return each.time_ms == entry.time_ms; };
+  const bool is_raised =
+      entry.time_ms > kept->time_ms && std::any_of(backup.entries.begin(), kept, has_this_time);
+  return has_this_time(*kept) || is_raised ? "" : name + " has another time than in the backup";
+}
+
+}  // namespace holdfast::scenarios

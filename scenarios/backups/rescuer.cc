@@ -1,0 +1,207 @@
+#include "scenarios/backups/rescuer.h"
+
+#include <algorithm>
+#include <deque>
+
+#include "sim/disk/sim_files.h"
+#include "storage/files/file_env.h"
+#include "storage/inspect.h"
+#include "storage/restorer.h"
+#include "storage/survivor.h"
+
+#include "scenarios/backups/backup.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+using storage::Certainty;
+using storage::Rescue;
+
+// A coordinator has at most so many positions in flight.
+constexpr std::uint64_t kPositionsAhead = 2000;
+
+class RecordsInMemory final : public storage::SurvivorRecords {
+ public:
+  explicit RecordsInMemory(const std::vector<Action>& records) : records_(records) {}
+
+  StoreResult<std::optional<Action>> next() override {
+    if (next_ == records_.size()) return std::nullopt;
+    return records_[next_++];
+  }
+
+ private:
+  const std::vector<Action>& records_;
+  std::size_t next_ = 0;
+};
+
+std::string position_text(Position position) {
+  return "position " + std::to_string(position.value);
+}
+
+std::string compare(const storage::Inspection& seen,
+                    const storage::Survivor& survivor,
+                    const std::vector<Action>& records) {
+  if (exit_code(seen) != 0) return to_text(seen, storage::Detail::kSummary);
+  const auto is_kept = [&](const Action& each) { return each.position >= survivor.begin.position; };
+  const auto is_open = [&](const Action& each) { return is_kept(each) && !each.learned; };
+  auto positions = static_cast<std::uint64_t>(std::ranges::count_if(records, is_kept));
+  for (const Interval& hole : seen.holes)
+    positions += hole.last.value - hole.first.value + 1;
+  const Position after = survivor.end ? survivor.end->next() : Position{};
+  const bool agrees =
+      seen.metadata == survivor.metadata && seen.begin == survivor.begin &&
+      seen.end == survivor.end && seen.records == records &&
+      std::cmp_equal(seen.unlearned, std::ranges::count_if(records, is_open)) &&
+      survivor.begin.position + positions == std::max(after, survivor.begin.position);
+  return agrees ? "" : "`holdfast check` and `holdfast rescue read` find different contents";
+}
+
+}  // namespace
+
+void Rescuer::add(NodeId machine, const storage::MemoryImage& image) {
+  if (!image.metadata()) return;
+  Disk disk;
+  disk.survivor.metadata = *image.metadata();
+  storage::Restorer restorer;
+  for (const auto& [position, action] : image.records()) {
+    restorer.add(action);
+    disk.records.push_back(action);
+    if (action.value && action.value->list) disk.survivor.lists.push_back(action);
+  }
+  const Restored restored = restorer.take(disk.survivor.metadata);
+  disk.survivor.begin = restored.begin;
+  disk.survivor.end = restored.end;
+  add(machine, std::move(disk));
+}
+
+void Rescuer::add(NodeId machine, const sim::FileSystemImage& files, const std::string& directory) {
+  sim::FileSystem copy(sim::DirectoryModel::kStrictPosix);
+  copy.restore(files);
+  sim::DiskFaultCounts no_faults;
+  sim::SimFiles port(copy, 0, no_faults);
+  const sim::RunningFiles running(port);
+  storage::FileEnv env(port);
+  const auto unlocked = [](const std::string&) { return std::optional<std::string>(); };
+  const auto refuse = [&](const std::string& why) {
+    unreadable_ =
+        "the disk of node " + std::to_string(int{machine.value}) + " is intact, but " + why;
+  };
+  const auto opened = storage::SurvivorDirectory::open(env, directory, unlocked);
+  if (!opened && opened.error().kind == StoreError::Kind::kForeign) return;
+  if (!opened) return refuse(opened.error().text);
+  Disk disk{.survivor = (*opened)->survivor(), .records = {}};
+  while (true) {
+    auto record = (*opened)->next();
+    if (!record) return refuse(record.error().text);
+    if (!*record) break;
+    disk.records.push_back(std::move(**record));
+  }
+  const std::string difference =
+      compare(storage::inspect(env, directory, unlocked), disk.survivor, disk.records);
+  difference.empty() ? add(machine, std::move(disk)) : refuse(difference);
+}
+
+void Rescuer::add(NodeId machine, Disk disk) {
+  disk.survivor.name = "node " + std::to_string(int{machine.value});
+  // In production the founders are in a file beside the log, which only founders have.
+  if (founder_.membership.founders().contains(machine))
+    disk.survivor.founders = founder_.membership.founders().members;
+  disks_.push_back(std::move(disk));
+}
+
+RescueCheck Rescuer::merge() const {
+  if (!unreadable_.empty() || disks_.empty()) return {.wrong = unreadable_};
+  std::vector<storage::Survivor> survivors;
+  std::deque<RecordsInMemory> records;
+  std::vector<Rescue::Source> sources;
+  for (const Disk& disk : disks_) {
+    survivors.push_back(disk.survivor);
+    sources.push_back({disk.survivor, &records.emplace_back(disk.records)});
+  }
+  if (const auto refused = refuse_to_merge(survivors)) return {.wrong = refused->text};
+  Rescue rescue(std::move(sources));
+  Merged merged;
+  Backup backup{
+      .range = {.begin = rescue.begin(), .end = {}, .retention = retention_among(survivors)},
+      .entries = {}};
+  while (true) {
+    const auto next = rescue.next();
+    if (!next) return {.wrong = next.error().text};
+    if (!*next) break;
+    const auto& [position, certainty, value] =
+        merged.emplace((*next)->position, **next).first->second;
+    if (value.type == ValueType::kAppend)
+      backup.entries.push_back({position, value.bytes, value.key, value.stamp.time_ms});
+  }
+  const std::optional<Position> lost = first_lost(rescue, merged);
+  RescueCheck check{.wrong = check_learned(rescue, merged),
+                    .has_merged = true,
+                    .has_quorum = !quorum_among(survivors).empty(),
+                    .is_complete = rescue.report().may_miss.empty(),
+                    .has_lost = lost.has_value()};
+  if (check.wrong.empty()) check.wrong = check_certain(rescue, merged);
+  if (check.wrong.empty() && lost && (check.has_quorum || check.is_complete))
+    check.wrong = "it says that nothing is missing, but lacks the value of " + position_text(*lost);
+  if (check.wrong.empty() && rescue.end() >= rescue.begin()) {
+    backup.range.end = *rescue.end();
+    check.wrong = check_restore(backup, founder_);
+  }
+  return check;
+}
+
+// Nothing that any disk has learned is missing, or called uncertain.
+std::string Rescuer::check_learned(const Rescue& rescue, const Merged& merged) const {
+  for (const Disk& disk : disks_) {
+    for (const Action& record : disk.records) {
+      if (record.position < rescue.begin() || !record.learned) continue;
+      const auto at = merged.find(record.position);
+      if (at == merged.end() || at->second.certainty != Certainty::kLearned ||
+          at->second.value != *record.value) {
+        return disk.survivor.name + " has learned " + position_text(record.position) +
+               ", but the rescue is not certain of that value";
+      }
+    }
+  }
+  return "";
+}
+
+// Everything that is called certain was chosen, and everything else is called uncertain.
+std::string Rescuer::check_certain(const Rescue& rescue, const Merged& merged) const {
+  if (rescue.begin() > std::max(chosen_.truncated(), first_))
+    return "it begins at " + position_text(rescue.begin()) + ", which no truncation has reached";
+  const storage::RescueReport& report = rescue.report();
+  std::optional<Position> certain_upto;
+  bool is_all_certain = true;
+  auto uncertain = report.uncertain.begin();
+  for (Position p = rescue.begin(); p <= rescue.end(); p = p.next()) {
+    const auto at = merged.find(p);
+    const Certainty is = at == merged.end() ? Certainty::kUnknown : at->second.certainty;
+    if (uncertain != report.uncertain.end() && uncertain->positions.last < p) ++uncertain;
+    const bool is_listed = uncertain != report.uncertain.end() && uncertain->positions.first <= p;
+    if (is != (is_listed ? uncertain->why : Certainty::kLearned))
+      return "its list of uncertain positions is wrong at " + position_text(p);
+    is_all_certain = is_all_certain && is == Certainty::kLearned;
+    if (is_all_certain) certain_upto = p;
+    if (is == Certainty::kLearned && p >= chosen_.forgotten() &&
+        !chosen_.chosen(p, at->second.value.digest())) {
+      return "it is certain of a value at " + position_text(p) + " that was not chosen";
+    }
+  }
+  return certain_upto == report.certain_upto ? "" : "it names a wrong last certain position";
+}
+
+std::optional<Position> Rescuer::first_lost(const Rescue& rescue, const Merged& merged) const {
+  const Position last =
+      std::max(rescue.end().value_or(Position{}), chosen_.frontier()) + kPositionsAhead;
+  for (Position p = std::max({rescue.begin(), chosen_.forgotten(), first_}); p <= last;
+       p = p.next()) {
+    if (!chosen_.decided(p)) continue;
+    // What a client never sees may as well be missing.
+    const auto at = merged.find(p);
+    if (!chosen_.chosen(p, (at == merged.end() ? Value::nop() : at->second.value).digest()))
+      return p;
+  }
+  return std::nullopt;
+}
+
+}  // namespace holdfast::scenarios

@@ -1,0 +1,16 @@
+#pragma once
+
+// Requests that a member must refuse, because their client lacks the role or they are invalid.
+
+#include <cstdint>
+
+#include "scenarios/cluster/client_calls.h"
+#include "scenarios/cluster/rpc_client.h"
+
+namespace holdfast::scenarios {
+
+// Sends the request that `which` picks to the machine `at`, natively or by gRPC, and shows a wrong
+// answer to the judge `access`.  Blocks the calling fiber.
+void send_bad_request(ClientCalls& calls, RpcClient& rpc, NodeId at, std::uint32_t which);
+
+}  // namespace holdfast::scenarios

@@ -1,0 +1,141 @@
+#include "scenarios/cluster/client_calls.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "scenarios/cluster/client_events.h"
+
+namespace holdfast::scenarios {
+
+std::string error_text(const protocol_client::Failed& failed) {
+  return std::string(error_name(failed.kind)) + ": " + failed.text;
+}
+
+protocol_client::ClientOptions ClientCalls::options_for(NodeId first, bool forward) const {
+  const Duration bound = host_.options.clients.bound;
+  const NodeOptions member = member_options(host_.options, host_.machines, first);
+  protocol_client::ClientOptions options{.cluster = member.cluster,
+                                         .log = member.log,
+                                         .connect_deadline = bound / 20,
+                                         .silence = bound / 8,
+                                         .pause = bound / 60};
+  options.forward = forward;
+  for (int i = 0; i < host_.machines; ++i) {
+    const NodeId id = sim::node_at((sim::index_of(first) + i) % host_.machines);
+    options.members.push_back({id, machine_.addresses.client_address(id)});
+  }
+  return options;
+}
+
+Notebook::Attempt ClientCalls::new_entry(std::optional<std::size_t> bytes) {
+  const std::uint64_t number = host_.notebook.ids().next();
+  std::string entry = "entry " + std::to_string(number);
+  const std::size_t length = bytes ? *bytes : host_.options.entry_bytes_max >> below(8);
+  entry.resize(std::max(entry.size(), length), '.');
+  return {.key = {.client = host_.self.value, .sequence = number},
+          .bytes = std::make_shared<const std::string>(std::move(entry))};
+}
+
+ClientCalls::Append ClientCalls::called(const Notebook::Attempt& entry) {
+  const Append append{.op = host_.notebook.ids().next(), .key = entry.key, .bytes = entry.bytes};
+  tracer_.record(EventKind::kAppendCalled,
+                 {append.op,
+                  Value::append(entry.bytes, entry.key).digest(),
+                  entry.key.client,
+                  entry.key.sequence});
+  if (entry.key != IdempotencyKey{}) host_.notebook.note(entry.key, entry.bytes, Outcome::kUnknown);
+  floors_[append.op] = acknowledged();
+  return append;
+}
+
+// A request that was given up may still arrive, when the key is truncated and forgotten: for the
+// judges it is one more call, which never returns.  Not so if the client says that nothing was
+// written, or if the append has no key, because it is then never repeated after it may have
+// arrived.
+void ClientCalls::returned(const Append& append,
+                           const protocol_client::ClientResult<Position>& result,
+                           std::uint64_t sent) {
+  const Outcome outcome = outcome_of(result);
+  const bool has_key = append.key != IdempotencyKey{};
+  for (std::uint64_t i = 1; i < sent && has_key && outcome != Outcome::kFailed; ++i)
+    floors_.erase(called({append.key, append.bytes}).op);
+  floors_.erase(append.op);
+  if (has_key) host_.notebook.note(append.key, append.bytes, outcome);
+  if (result) host_.notebook.acknowledged(*result);
+  tracer_.record(EventKind::kAppendReturned,
+                 {append.op, word(outcome), result ? result->value : 0});
+}
+
+void ClientCalls::streamed(const std::map<IdempotencyKey, Position>& positions) {
+  // The order of the keys is the order of the calls.
+  std::vector<Position> in_order;
+  for (const auto& [key, position] : positions)
+    if (!repeated_.contains(key)) in_order.push_back(position);
+  if (auto* const judge = host_.judges.real_time_order()) judge->streamed(in_order);
+}
+
+Position ClientCalls::first_of_last(std::uint32_t count) const {
+  const Position last = acknowledged();
+  Position to{last.value - std::min<std::uint64_t>(count, last.value)};
+  for (const auto& [op, floor] : floors_)
+    to = std::min(to, floor);
+  return to;
+}
+
+void ClientCalls::truncate(
+    std::uint32_t keep,
+    const std::function<protocol_client::ClientResult<Position>(Position)>& truncate) {
+  const Position to = first_of_last(keep);
+  const std::uint64_t op = host_.notebook.ids().next();
+  tracer_.record(EventKind::kTruncateCalled, {op, to.value});
+  const auto result = truncate(to);
+  tracer_.record(EventKind::kTruncateReturned,
+                 {op, word(outcome_of(result)), result ? result->value : 0});
+}
+
+// For the judges each of these truncations is a call that never returns, and so they object to one
+// that goes further.
+void ClientCalls::allow_retention(Position to) {
+  while (released_ < to) {
+    released_ = released_.next();
+    tracer_.record(EventKind::kTruncateCalled, {host_.notebook.ids().next(), released_.value});
+  }
+}
+
+std::optional<Position> ClientCalls::barrier(const std::function<CatchUpResult()>& catch_up) {
+  const std::uint64_t op = host_.notebook.ids().next();
+  tracer_.record(EventKind::kBarrierCalled, {op});
+  const CatchUpResult upto = catch_up();
+  if (!upto) return std::nullopt;
+  tracer_.record(EventKind::kBarrierReturned,
+                 {op, word(Outcome::kOk), *upto ? (*upto)->value : kNoPosition});
+  return *upto ? std::optional((*upto)->next()) : std::nullopt;
+}
+
+void ClientCalls::record_page(std::optional<Position>& from, const protocol_client::Entries& page) {
+  if (page.entries.empty() && !(from && page.next > from)) {
+    if (page.next) from = page.next;
+    return;
+  }
+  const Position first = from ? *from : page.entries.front().position;
+  const Position last = page.next ? page.next->previous() : page.entries.back().position;
+  from = last.next();
+  // The judges cannot check what they have forgotten.
+  if (first < host_.judges.facts().chosen().forgotten()) return;
+  const std::uint64_t op = host_.notebook.ids().next();
+  tracer_.record(EventKind::kReadCalled, {op, first.value, last.value});
+  record_read_entries(tracer_, op, page.entries);
+  tracer_.record(EventKind::kReadReturned, {op, word(Outcome::kOk), first.value, last.value});
+}
+
+std::uint64_t ClientCalls::asked(const std::string& text) {
+  const std::uint64_t op = host_.notebook.ids().next();
+  tracer_.record(EventKind::kAsked, {op}, text);
+  return op;
+}
+
+void ClientCalls::answered(std::uint64_t op, Outcome outcome, const std::string& text) {
+  tracer_.record(EventKind::kAnswered, {op, word(outcome)}, text);
+}
+
+}  // namespace holdfast::scenarios

@@ -1,0 +1,150 @@
+#pragma once
+
+// What all simulated clients share: how they connect, and how they record their calls and the
+// results as trace events for the judges.  Call the functions on a fiber of the clients' machine.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "protocol/client/cluster_client.h"
+
+#include "properties/judge_set.h"
+#include "scenarios/cluster/application.h"
+#include "scenarios/cluster/rpc_port.h"
+#include "scenarios/cluster/stream_dialer.h"
+#include "scenarios/plan/cluster_options.h"
+
+namespace holdfast::scenarios {
+
+// The real client library on simulated connections.
+class SimClient final : public protocol_client::ClusterClient {
+ public:
+  SimClient(ClientMachine& machine, protocol_client::ClientOptions options, Certificate certificate)
+      : ClusterClient(std::move(options), std::make_unique<StreamDialer>(machine, certificate)) {}
+
+  std::uint64_t connections() { return static_cast<StreamDialer&>(dialer()).opened(); }
+};
+
+template <typename T>
+Outcome outcome_of(const protocol_client::ClientResult<T>& result) {
+  if (result) return Outcome::kOk;
+  return result.error().kind == protocol_client::ErrorKind::kUnknown ? Outcome::kUnknown
+                                                                     : Outcome::kFailed;
+}
+
+// Returns the kind and the text of an error.
+std::string error_text(const protocol_client::Failed& failed);
+
+class ClientCalls {
+ public:
+  // The references must outlive this object.
+  struct Host {
+    NodeId self;
+    // The number of machines that are members or may become members.
+    int machines = 0;
+    const ClusterOptions& options;
+    Notebook& notebook;
+    properties::JudgeSet& judges;
+    // Returns the members of the latest member list.
+    std::function<sim::NodeSet()> listed;
+    // Starts a gRPC call at a machine.  Returns false if no connection can be made.
+    std::function<bool(NodeId, std::shared_ptr<RpcExchange>)> start_rpc;
+  };
+
+  // An append whose client has not received the outcome yet.
+  struct Append {
+    std::uint64_t op = 0;
+    IdempotencyKey key;
+    Payload bytes;
+  };
+
+  ClientCalls(ClientMachine& machine, Tracer& tracer, Host host)
+      : machine_(machine),
+        tracer_(tracer),
+        host_(std::move(host)) {}
+
+  const Host& host() const { return host_; }
+
+  ClientMachine& machine() { return machine_; }
+
+  // The timeout of a call.
+  Duration timeout() const { return host_.options.clients.bound / 3; }
+
+  // The highest position that was acknowledged to any client, or 0.
+  Position acknowledged() const { return host_.notebook.last_acknowledged().value_or(Position{}); }
+
+  std::uint64_t below(std::uint64_t end) {
+    return machine_.random.below(RandomStream::kWorkload, end);
+  }
+
+  NodeId any_machine() { return sim::node_at(static_cast<unsigned>(below(host_.machines))); }
+
+  // A client with these options contacts the machine `first` first.  With `forward`, that machine
+  // passes the client's writes on.
+  protocol_client::ClientOptions options_for(NodeId first, bool forward = false) const;
+
+  SimClient connect(NodeId first, Certificate certificate, bool forward = false) {
+    return {machine_, options_for(first, forward), certificate};
+  }
+
+  // Returns an entry with a new key, and with a random size unless `bytes` is given.
+  Notebook::Attempt new_entry(std::optional<std::size_t> bytes = std::nullopt);
+
+  // These two record an append.  `sent` is how often its request may have left.
+  Append called(const Notebook::Attempt& entry);
+  void returned(const Append& append,
+                const protocol_client::ClientResult<Position>& result,
+                std::uint64_t sent);
+
+  // Notes that an earlier append is sent again, whose entry may then land before a stream sends it.
+  void repeat(const IdempotencyKey& key) { repeated_.insert(key); }
+
+  // Shows the judges the positions of the entries that one stream has sent exactly once.
+  void streamed(const std::map<IdempotencyKey, Position>& positions);
+
+  // Returns the first of the last `count` acknowledged positions, or a lower one that an append
+  // under way may get, because the key of that append must be remembered.
+  Position first_of_last(std::uint32_t count) const;
+
+  // Calls `truncate` with first_of_last(keep), and records that truncation.
+  void truncate(std::uint32_t keep,
+                const std::function<protocol_client::ClientResult<Position>(Position)>& truncate);
+
+  // Tells the judges that retention may truncate the log to any position up to `to`.
+  void allow_retention(Position to);
+
+  // Calls `catch_up` and records it as a barrier.  Returns the position after its result.
+  using CatchUpResult = protocol_client::ClientResult<std::optional<Position>>;
+  std::optional<Position> barrier(const std::function<CatchUpResult()>& catch_up);
+
+  // Records that a read from `from` has returned `page`, and moves `from` behind that page.
+  void record_page(std::optional<Position>& from, const protocol_client::Entries& page);
+
+  // These two record a command or a gRPC call in words, for traces and for `--gate-features`.
+  std::uint64_t asked(const std::string& text);
+  void answered(std::uint64_t op, Outcome outcome, const std::string& text);
+
+  void object(const properties::PropertyInfo& property,
+              std::string text,
+              properties::CheckSite where = properties::CheckSite::current()) {
+    host_.judges.object(property, host_.self, std::move(text), where);
+  }
+
+ private:
+  ClientMachine& machine_;
+  Tracer& tracer_;
+  const Host host_;
+  // For each append in progress, by operation id, the lowest position that its entry can get.
+  std::map<std::uint64_t, Position> floors_;
+  std::set<IdempotencyKey> repeated_;
+  // The highest argument of allow_retention().
+  Position released_;
+};
+
+}  // namespace holdfast::scenarios

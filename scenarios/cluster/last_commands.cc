@@ -1,0 +1,259 @@
+#include "scenarios/cluster/last_commands.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <vector>
+
+#include "protocol/client/notices.h"
+#include "protocol/client/successor.h"
+#include "protocol/client/survey.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+using protocol_client::Survey;
+
+constexpr std::uint64_t kMebibyte = 1 << 20;
+// With smaller entries, filling the lowest size limit takes too many events.
+constexpr std::size_t kLargeEntryBytes = 700;
+// The status reports a clock that is wrong by so much.
+constexpr Duration kNoticedClockError = Duration::seconds(3);
+
+LastFailure wrong_report(std::string text) {
+  return {std::move(text), &properties::kReports};
+}
+
+std::string node_text(NodeId id) {
+  return "node " + std::to_string(int{id.value});
+}
+
+std::string wrong_in_row(const Survey::Row& row,
+                         const properties::Facts& facts,
+                         std::size_t others) {
+  if (!row.status) return error_text(row.status.error());
+  const protocol_client::MemberStatus& status = *row.status;
+  const properties::ReplicaView& view = facts.replica(row.member.id);
+  const bool coordinates = status.role == protocol_client::MemberRole::kCoordinator;
+  if (status.member != row.member.id || status.incarnation != view.incarnation) return "its name";
+  if (status.status != Status::kVoting || !status.waits_for.empty()) return "that it votes";
+  if (coordinates != view.elected.has_value() || !status.coordinator ||
+      !facts.replica(*status.coordinator).elected) {
+    return "the coordinator";
+  }
+  if (status.begin != facts.chosen().truncated() || row.lag != 0 || status.end != status.learned ||
+      status.learned != facts.chosen().frontier().previous()) {
+    return "the range of its log";
+  }
+  if (status.connected != others) return "the number of connected members";
+  return !status.disk || !trouble_of(*status.disk).empty() ? "its disk" : "";
+}
+
+}  // namespace
+
+LastFailure LastCommands::run(NodeId newcomer) {
+  constexpr std::array kSteps{&LastCommands::change_settings,
+                              &LastCommands::write_natively,
+                              &LastCommands::use_rpc,
+                              &LastCommands::hand_over,
+                              &LastCommands::compare_status,
+                              &LastCommands::compare_retention,
+                              &LastCommands::release_holds,
+                              &LastCommands::limit_size,
+                              &LastCommands::limit_age};
+  newcomer_ = newcomer;
+  operator_.be_careful();
+  for (; step_ < kSteps.size(); ++step_)
+    if (LastFailure failure = (this->*kSteps[step_])(); !failure.text.empty()) return failure;
+  return {};
+}
+
+NodeId LastCommands::any_of(sim::NodeSet machines) {
+  std::vector<NodeId> ids;
+  for_each_node(machines, [&](NodeId id) { ids.push_back(id); });
+  return ids[calls_.below(ids.size())];
+}
+
+sim::NodeSet LastCommands::current_machines() const {
+  const properties::Facts& facts = calls_.host().judges.facts();
+  sim::NodeSet current = calls_.host().listed();
+  for_each_node(sim::NodeSet::first(calls_.host().machines), [&](NodeId id) {
+    if (facts.replica(id).version == facts.chosen().lists().rbegin()->first)
+      current = current | sim::NodeSet::of(id);
+  });
+  return current;
+}
+
+LastFailure LastCommands::change_settings() {
+  const bool is_done = operator_.finish_upgrade() &&
+                       operator_.hold("last", calls_.acknowledged().next()) &&
+                       (newcomer_ == NodeId{} || operator_.add(newcomer_, 1, NodeId{}));
+  return is_done ? LastFailure{} : failed_command();
+}
+
+// The client knows only one machine, which must name the coordinator or pass the append on.
+LastFailure LastCommands::write_natively() {
+  for (const bool forward : {false, true}) {
+    const NodeId at = any_of(forward ? current_machines() : calls_.host().listed());
+    protocol_client::ClientOptions options = calls_.options_for(at, forward);
+    options.members.resize(1);
+    SimClient client(calls_.machine(), std::move(options), Certificate::kWriter);
+    const ClientCalls::Append append = calls_.called(calls_.new_entry());
+    const auto result = client.append(*append.bytes, calls_.timeout(), append.key);
+    calls_.returned(append, result, client.connections());
+    if (!result)
+      return {"an append at " + node_text(at) + " fails with " + error_text(result.error())};
+  }
+  return {};
+}
+
+LastFailure LastCommands::use_rpc() {
+  using protocol_client::ListOfMembers;
+  using protocol_client::MemberStatus;
+  const NodeId at = any_of(current_machines());
+  const auto fails = [&](const char* method) {
+    return LastFailure{"gRPC " + std::string(method) + " fails at " + node_text(at)};
+  };
+  if (!rpc_.append(at)) return fails("Append");
+  if (!rpc_.stream(at, 8)) return fails("AppendStream");
+  if (!rpc_.read_everything(at)) return fails("Read");
+  if (!rpc_.ask<MemberStatus>("Status", at, Certificate::kWriter, protocol_client::StatusRequest{}))
+    return fails("Status");
+  const auto list = rpc_.ask<ListOfMembers>(
+      "Members", at, Certificate::kWriter, protocol_client::MembersRequest{});
+  if (!list) return fails("Members");
+  sim::NodeSet members;
+  for (const protocol_client::ListedClient& member : list->members)
+    members = members | sim::NodeSet::of(member.id);
+  if (members != calls_.host().listed())
+    return wrong_report("gRPC Members returns " + sim::to_string(members) + " at " + node_text(at));
+  // A tail must deliver an entry that is appended while it waits.
+  Scheduler& scheduler = calls_.machine().scheduler;
+  scheduler.spawn([this, &scheduler, at] {
+    scheduler.sleep_for(calls_.timeout() / 4);
+    rpc_.append(at);
+  });
+  return rpc_.tail(at, 1) ? LastFailure{} : fails("Tail");
+}
+
+LastFailure LastCommands::hand_over() {
+  if (calls_.host().listed().size() == 1) return {};
+  SimClient client = calls_.connect(any_of(calls_.host().listed()), Certificate::kOperator);
+  maybe(client.members(calls_.timeout()).has_value());
+  const std::optional<NodeId> to = choose_successor(client, {});
+  if (!to) return {"`holdfast hand-over` finds no successor"};
+  if (calls_.host().judges.facts().replica(*to).elected)
+    return wrong_report("`holdfast hand-over` chooses the coordinator as its successor");
+  const std::optional<NodeId> coordinator = operator_.hand_over(*to);
+  if (!coordinator) return failed_command();
+  // A preferred member takes the role back.
+  if (coordinator == to || calls_.host().options.preferred != 0) return {};
+  return {"a hand-over to " + node_text(*to) + " elects " + node_text(*coordinator)};
+}
+
+LastFailure LastCommands::compare_status() {
+  SimClient client = calls_.connect(any_of(calls_.host().listed()), Certificate::kReader);
+  const Survey found = survey(client, calls_.timeout());
+  const properties::Facts& facts = calls_.host().judges.facts();
+  const sim::NodeSet members = calls_.host().listed();
+  const auto wrong = [](const std::string& what) {
+    return wrong_report("`holdfast status` is wrong about " + what);
+  };
+  if (std::cmp_not_equal(found.rows.size(), members.size())) return wrong("the members");
+  for (const Survey::Row& row : found.rows) {
+    const std::string what = wrong_in_row(row, facts, found.rows.size() - 1);
+    if (!what.empty()) return wrong(node_text(row.member.id) + ": " + what);
+  }
+  if (found.begin != facts.chosen().truncated() || found.next != facts.chosen().frontier())
+    return wrong("the range of the log");
+  if (found.health_summary.level != protocol_client::HealthSummary::Level::kWell)
+    return wrong("the cluster: " + found.health_summary.answer);
+  if (std::cmp_less(found.listeners.size(), (current_machines() - members).size()))
+    return wrong("the number of listeners");
+  for (const Survey::Listener& listener : found.listeners) {
+    if (listener.lag != 0 || !trouble_of(found, listener).empty() ||
+        listener.depth != listener.branch->depth) {
+      return wrong("the listener " + listener.address);
+    }
+  }
+  const ClientSettings& settings = calls_.host().options.clients;
+  const sim::NodeSet off = members & sim::NodeSet::first(static_cast<int>(settings.wrong_clocks));
+  const bool clocks_differ = !off.empty() && off != members;
+  bool is_told = false;
+  for (const protocol_client::Notice& notice : notices_of(found)) {
+    is_told = is_told || notice.topic == "clock";
+    const bool is_right = notice.topic == "clock" ? clocks_differ : notice.text == found.change;
+    if (!is_right) return wrong("this: " + notice.text);
+  }
+  const bool must_tell = clocks_differ && settings.clock_error >= kNoticedClockError;
+  return must_tell && !is_told ? wrong("the clocks, of which one is far off") : LastFailure{};
+}
+
+// The reference is the backup, whose entries the judge `no_holes` has checked.
+LastFailure LastCommands::compare_retention() {
+  const std::optional<Backup> backup = operator_.back_up();
+  if (!backup) return failed_command();
+  if (!backup->range.retention) return {"a backup lacks the limits and holds"};
+  const auto report = operator_.show_retention(calls_.any_machine());
+  if (!report) return failed_command();
+  std::uint64_t bytes = 0;
+  std::uint64_t oldest_ms = 0;
+  for (const protocol_client::ReadEntry& entry : backup->entries) {
+    if (entry.time_ms != 0) bytes += entry.bytes->size();
+    if (oldest_ms == 0) oldest_ms = entry.time_ms;
+  }
+  if (report->has_times && report->begin == backup->range.begin && report->bytes == bytes &&
+      report->oldest_ms == oldest_ms) {
+    return {};
+  }
+  return wrong_report("`holdfast retention show` reports " + std::to_string(report->bytes) +
+                      " bytes since the time " + std::to_string(report->oldest_ms) +
+                      ", but the log has " + std::to_string(bytes) + " since " +
+                      std::to_string(oldest_ms));
+}
+
+LastFailure LastCommands::release_holds() {
+  calls_.allow_retention(calls_.host().judges.facts().chosen().frontier());
+  if (!operator_.set_age(0)) return failed_command();
+  const auto report = operator_.show_retention(calls_.any_machine());
+  if (!report) return failed_command();
+  for (const Retention::Hold& hold : report->retention.holds)
+    if (!operator_.release(hold.name)) return failed_command();
+  return {};
+}
+
+LastFailure LastCommands::limit_size() {
+  const ClusterOptions& options = calls_.host().options;
+  if (options.entry_bytes_max < kLargeEntryBytes) return {};
+  // The judge `times` would take this for the work of an earlier age limit.
+  if (auto* const times = calls_.host().judges.times()) times->asked_to_truncate(Position::max());
+  // As many as a member takes at a time.
+  const auto count = static_cast<std::uint32_t>(options.clients.requests_max / 2);
+  while (appended_bytes_ < kMebibyte + kMebibyte / 16) {
+    calls_.allow_retention(calls_.acknowledged());
+    if (!rpc_.stream(any_of(calls_.host().listed()), count, options.entry_bytes_max))
+      return {"gRPC AppendStream fails"};
+    appended_bytes_ += count * options.entry_bytes_max;
+  }
+  if (!operator_.set_size(1)) return failed_command();
+  return await_truncation(kMebibyte - options.entry_bytes_max, kMebibyte + kMebibyte / 64);
+}
+
+// Entries with a late time stay until that time, and retention waits for clocks that differ.
+LastFailure LastCommands::limit_age() {
+  if (calls_.host().options.clients.wrong_clocks != 0) return {};
+  calls_.allow_retention(calls_.host().judges.facts().chosen().frontier());
+  return operator_.set_age(1) ? await_truncation(0, 0) : failed_command();
+}
+
+LastFailure LastCommands::await_truncation(std::uint64_t bytes_min, std::uint64_t bytes_max) {
+  calls_.machine().scheduler.sleep_for(calls_.timeout());
+  const auto report = operator_.show_retention(calls_.any_machine());
+  if (!report) return failed_command();
+  if (report->bytes >= bytes_min && report->bytes <= bytes_max) return {};
+  return wrong_report("retention leaves " + std::to_string(report->bytes) +
+                      " bytes, but its limits ask for " + std::to_string(bytes_min) + " to " +
+                      std::to_string(bytes_max));
+}
+
+}  // namespace holdfast::scenarios

@@ -1,0 +1,61 @@
+#pragma once
+
+// The calls and commands that must work once all faults have ended.  Without them, a cluster that
+// refuses everything would satisfy most judges of what clients are told.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "properties/facts/judge.h"
+#include "scenarios/cluster/client_calls.h"
+#include "scenarios/cluster/operator.h"
+#include "scenarios/cluster/rpc_client.h"
+
+namespace holdfast::scenarios {
+
+// What has failed, or "", and the property that is violated if that never changes.
+struct LastFailure {
+  std::string text;
+  const properties::PropertyInfo* property = &properties::kProgress;
+};
+
+class LastCommands {
+ public:
+  LastCommands(ClientCalls& calls, RpcClient& rpc, Operator& the_operator)
+      : calls_(calls),
+        rpc_(rpc),
+        operator_(the_operator) {}
+
+  // Runs the steps until one fails; the next call goes on with that step.  One step adds `newcomer`
+  // as a member, unless that is 0.  Blocks the calling fiber.
+  LastFailure run(NodeId newcomer);
+
+ private:
+  LastFailure change_settings();
+  LastFailure write_natively();
+  LastFailure use_rpc();
+  LastFailure hand_over();
+  LastFailure compare_status();
+  LastFailure compare_retention();
+  LastFailure release_holds();
+  LastFailure limit_size();
+  LastFailure limit_age();
+  LastFailure await_truncation(std::uint64_t bytes_min, std::uint64_t bytes_max);
+
+  LastFailure failed_command() const { return {operator_.last_failure()}; }
+
+  NodeId any_of(sim::NodeSet machines);
+  // The members and listeners that have adopted the latest list.
+  sim::NodeSet current_machines() const;
+
+  ClientCalls& calls_;
+  RpcClient& rpc_;
+  Operator& operator_;
+  NodeId newcomer_;
+  std::size_t step_ = 0;
+  // The bytes that limit_size() has appended.
+  std::uint64_t appended_bytes_ = 0;
+};
+
+}  // namespace holdfast::scenarios

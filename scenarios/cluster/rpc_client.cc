@@ -1,0 +1,189 @@
+#include "scenarios/cluster/rpc_client.h"
+
+#include <algorithm>
+#include <map>
+#include <vector>
+
+namespace holdfast::scenarios {
+
+using protocol_client::ClientResult;
+using protocol_client::ErrorKind;
+using protocol_service::RpcReading;
+
+std::shared_ptr<const RpcExchange> RpcClient::call(const std::string& method,
+                                                   NodeId at,
+                                                   RpcExchange request) {
+  const std::uint64_t op = calls_.asked("gRPC " + method + " at node " + std::to_string(at.value));
+  request.lifetime = calls_.timeout();
+  request.has_deadline = calls_.below(4) != 0;
+  // From a fast network to a client that is slow to read.
+  request.delay = Duration::microseconds(std::int64_t{100} << calls_.below(9));
+  const auto exchange = std::make_shared<RpcExchange>(std::move(request));
+  if (!calls_.host().start_rpc(at, exchange))
+    exchange->end = {protocol_client::Failed{ErrorKind::kUnreachable, "no connection"}};
+  Scheduler& scheduler = calls_.machine().scheduler;
+  const Instant deadline = scheduler.now() + exchange->lifetime;
+  for (Duration pause = exchange->delay * 2; !exchange->end && scheduler.now() < deadline;) {
+    scheduler.sleep_for(pause);
+    pause = std::min(pause * 2, exchange->lifetime / 10);
+  }
+  const auto failed = failure_of(*exchange);
+  const auto* const reading = std::get_if<RpcReading>(&exchange->request);
+  const bool is_tail = reading != nullptr && reading->follow;
+  if (is_tail && !failed) calls_.object(properties::kReports, "gRPC Tail ends without an error");
+  if (is_tail && failed && !exchange->pages.empty()) {
+    calls_.answered(op, Outcome::kOk, "pages, until the call ended with " + error_text(*failed));
+  } else if (failed) {
+    calls_.answered(op, outcome_of<int>(tl::unexpected(*failed)), error_text(*failed));
+  } else {
+    calls_.answered(op, Outcome::kOk, "done");
+  }
+  // A copy, because messages may still arrive.
+  return std::make_shared<const RpcExchange>(*exchange);
+}
+
+std::optional<protocol_client::Failed> RpcClient::failure_of(const RpcExchange& exchange) {
+  if (exchange.end && !exchange.end->is_cancelled) return exchange.end->failed;
+  return protocol_client::Failed{ErrorKind::kUnknown, "the client has given up"};
+}
+
+bool RpcClient::append(NodeId at) {
+  Notebook::Attempt entry = calls_.new_entry();
+  if (calls_.below(2) == 0) entry.key = {};
+  const ClientCalls::Append append = calls_.called(entry);
+  const auto written = ask<protocol_client::Written>(
+      "Append", at, Certificate::kWriter, protocol_client::AppendRequest{entry.bytes, entry.key});
+  calls_.returned(append, written.map(&protocol_client::Written::position), 1);
+  return written.has_value();
+}
+
+bool RpcClient::stream(NodeId at, std::uint32_t count, std::optional<std::size_t> bytes) {
+  RpcExchange::Stream requests;
+  std::vector<ClientCalls::Append> appends;
+  const std::uint64_t batch_max = 1 + calls_.below(16);
+  while (appends.size() < count) {
+    protocol_service::RpcAppends& request = requests.emplace_back();
+    if (calls_.below(2) == 0) request.timeout = calls_.timeout() / 2;
+    for (auto left = calls_.below(batch_max + 1); left > 0 && appends.size() < count; --left) {
+      appends.push_back(calls_.called(calls_.new_entry(bytes)));
+      request.entries.push_back({appends.back().bytes, appends.back().key});
+    }
+  }
+  const auto exchange =
+      call("AppendStream", at, {.request = requests, .certificate = Certificate::kWriter});
+  std::vector<ClientResult<Position>> results;
+  for (std::size_t i = 0; i < exchange->results.size(); ++i) {
+    if (i >= requests.size() || exchange->results[i].size() != requests[i].entries.size())
+      calls_.object(properties::kReports, "a response of AppendStream does not match its request");
+    for (const auto& [position, failed] : exchange->results[i])
+      results.push_back(failed ? ClientResult<Position>(tl::unexpected(*failed)) : position);
+  }
+  // The status of a stream applies to all entries without a result.
+  const auto failed = failure_of(*exchange);
+  if (!failed && exchange->results.size() != requests.size())
+    calls_.object(properties::kReports, "AppendStream succeeds without a response to each request");
+  results.resize(appends.size(), tl::unexpected(failed.value_or(*failure_of({}))));
+  std::map<IdempotencyKey, Position> positions;
+  for (std::size_t i = 0; i < appends.size(); ++i) {
+    calls_.returned(appends[i], results[i], 1);
+    if (results[i]) positions[appends[i].key] = *results[i];
+  }
+  calls_.streamed(positions);
+  return !failed && positions.size() == appends.size();
+}
+
+bool RpcClient::truncate(NodeId at, std::uint32_t keep) {
+  using protocol_client::Written;
+  ClientResult<Written> written;
+  calls_.truncate(keep, [&](Position to) {
+    written =
+        ask<Written>("Truncate", at, Certificate::kCleaner, protocol_client::TruncateRequest{to});
+    return written.map(&Written::position);
+  });
+  return written.has_value();
+}
+
+// Returns the words for the start that it has chosen.
+std::string RpcClient::choose_start(RpcReading& reading, std::uint32_t back) {
+  const std::uint64_t way = calls_.below(4);
+  if (way == 0) return "";
+  if (way == 1 && seen_time_ms_ != 0) {
+    reading.since_ms = seen_time_ms_;
+    return " since a time";
+  }
+  const std::uint64_t last = calls_.acknowledged().value;
+  reading.from = Position{last - std::min<std::uint64_t>(back - 1, last)};
+  return " from a position";
+}
+
+bool RpcClient::read(NodeId at, std::uint32_t back) {
+  RpcReading reading;
+  const std::optional<Position> last = calls_.host().notebook.last_acknowledged();
+  const std::string start = choose_start(reading, back);
+  switch (calls_.below(5)) {
+    case 0:
+      reading.linearizable = true;
+      return read("Read linearizable", at, reading, last);
+    case 1:
+      reading.await = last;
+      return read("Read with await", at, reading, last);
+    case 2:
+      reading.to = last;
+      return read("Read with an end", at, reading, last);
+    case 3:
+      reading.from = calls_.barrier([&] {
+        return ask<protocol_client::CaughtUp>(
+                   "CatchUp", at, Certificate::kReader, protocol_client::CatchupRequest{})
+            .map(&protocol_client::CaughtUp::upto);
+      });
+      reading.since_ms.reset();
+      return read("Read", at, reading, std::nullopt);
+    default:
+      return read("Read" + start, at, reading, std::nullopt);
+  }
+}
+
+bool RpcClient::tail(NodeId at, std::uint32_t back) {
+  RpcReading reading{.follow = true};
+  const std::string start = choose_start(reading, back);
+  return read("Tail" + start, at, reading, calls_.acknowledged().next());
+}
+
+bool RpcClient::read_everything(NodeId at) {
+  return read("Read linearizable", at, {.linearizable = true}, calls_.acknowledged());
+}
+
+bool RpcClient::read(const std::string& method,
+                     NodeId at,
+                     const RpcReading& reading,
+                     std::optional<Position> must_include) {
+  const auto exchange = call(method, at, {.request = reading});
+  const auto wrong = [&](const std::string& what) {
+    calls_.object(properties::kReports, "gRPC " + method + " " + what);
+  };
+  std::optional<Position> next = reading.from;
+  for (const protocol_client::Entries& page : exchange->pages) {
+    for (const protocol_client::ReadEntry& entry : page.entries) {
+      if (entry.time_ms != 0 && entry.time_ms < reading.since_ms) wrong("returns an older entry");
+      if (reading.to && entry.position > reading.to) wrong("returns an entry after its end");
+      if (calls_.below(8) == 0) seen_time_ms_ = entry.time_ms;
+    }
+    calls_.record_page(next, page);
+  }
+  const auto failed = failure_of(*exchange);
+  if (failed && failed->kind == ErrorKind::kTruncated) {
+    const std::optional<Position>& begin = exchange->end->begin;
+    if (begin <= failed->position || begin > calls_.host().judges.facts().chosen().truncated())
+      wrong("fails with `truncated`, but does not name the first position that is left");
+  }
+  const bool has_all = next > must_include;
+  if (reading.follow) return has_all;
+  // A truncation may have removed everything that a read without a start had to return.
+  const bool may_be_empty =
+      !next && must_include < calls_.host().judges.facts().chosen().truncated();
+  if (!failed && must_include && !has_all && !may_be_empty && !(reading.since_ms && !next))
+    wrong("succeeds without the acknowledged position " + std::to_string(must_include->value));
+  return !failed;
+}
+
+}  // namespace holdfast::scenarios

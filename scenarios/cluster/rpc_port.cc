@@ -1,0 +1,132 @@
+#include "scenarios/cluster/rpc_port.h"
+
+#include <deque>
+#include <functional>
+#include <utility>
+
+namespace holdfast::scenarios {
+
+template <typename Decisions>
+class RpcPort::Transport : public Decisions {
+ public:
+  template <typename... More>
+  Transport(RpcPort& port, std::shared_ptr<RpcExchange> exchange, More... more)
+      : Decisions(port,
+                  std::make_shared<const protocol_link::Peer>(peer_of(exchange->certificate)),
+                  std::move(more)...),
+        port_(port),
+        exchange_(std::move(exchange)),
+        given_up_at_(port.loop().now() + exchange_->lifetime),
+        giving_up_(port.loop(), [this] { this->cancel(); }),
+        arrival_(port.loop(), [this] { arrive(); }) {
+    giving_up_.set(given_up_at_);
+  }
+
+ protected:
+  RpcExchange& exchange() { return *exchange_; }
+
+  // Runs `arrived` in a later step, so that nothing leaves a step which a crash interrupts.
+  void after_delay(std::function<void()> arrived) {
+    under_way_.emplace_back(port_.loop().now() + exchange_->delay, std::move(arrived));
+    arrival_.set(under_way_.front().first);
+  }
+
+ private:
+  void arrive() {
+    const auto self = this->shared_from_this();
+    const std::function<void()> arrived = std::move(under_way_.front().second);
+    under_way_.pop_front();
+    if (!under_way_.empty()) arrival_.set(under_way_.front().first);
+    arrived();
+  }
+
+  void finish(const protocol_service::RpcEnd& how) override {
+    if (port_.is_closed_) {
+      exchange_->end = how;
+      under_way_.clear();
+      return arrival_.cancel();
+    }
+    after_delay([this, how] {
+      exchange_->end = how;
+      std::erase(port_.calls_, this->shared_from_this());
+    });
+  }
+
+  std::optional<Duration> time_left() const override {
+    if (!exchange_->has_deadline) return std::nullopt;
+    return given_up_at_ - port_.loop().now();
+  }
+
+  RpcPort& port_;
+  const std::shared_ptr<RpcExchange> exchange_;
+  const Instant given_up_at_;
+  protocol_link::Timer giving_up_;
+  std::deque<std::pair<Instant, std::function<void()>>> under_way_;
+  protocol_link::Timer arrival_;
+};
+
+class RpcPort::Unary final : public Transport<protocol_service::RpcUnaryCall> {
+ public:
+  using Transport::Transport;
+
+ private:
+  void respond(const protocol_client::Response& response) override {
+    after_delay([this, response] { exchange().response = response; });
+  }
+};
+
+class RpcPort::Read final : public Transport<protocol_service::RpcReadCall> {
+ public:
+  using Transport::Transport;
+
+ private:
+  void write(const protocol_client::Entries& page) override {
+    after_delay([this, page] {
+      exchange().pages.push_back(page);
+      if (!ended()) written();
+    });
+  }
+};
+
+class RpcPort::AppendStream final : public Transport<protocol_service::RpcAppendStreamCall> {
+ public:
+  using Transport::Transport;
+
+ private:
+  void read() override {
+    after_delay([this] {
+      if (ended()) return;
+      const auto& requests = std::get<RpcExchange::Stream>(exchange().request);
+      taken_ < requests.size() ? take(requests[taken_++]) : stop_reading(std::nullopt);
+    });
+  }
+
+  void write(const std::vector<protocol_service::RpcAppended>& results) override {
+    after_delay([this, results] {
+      exchange().results.push_back(results);
+      if (!ended()) written();
+    });
+  }
+
+  std::size_t taken_ = 0;
+};
+
+void RpcPort::accept(const std::shared_ptr<RpcExchange>& exchange) {
+  if (const auto* const body = std::get_if<RpcExchange::Body>(&exchange->request)) {
+    calls_.push_back(std::make_shared<Unary>(*this, exchange, *body));
+  } else if (const auto* const read =
+                 std::get_if<protocol_service::RpcReading>(&exchange->request)) {
+    calls_.push_back(std::make_shared<Read>(*this, exchange, *read));
+  } else {
+    calls_.push_back(std::make_shared<AppendStream>(*this, exchange));
+  }
+  calls_.back()->begin();
+}
+
+void RpcPort::close() {
+  is_closed_ = true;
+  for (const auto& call : calls_)
+    call->stop();
+}
+
+}  // namespace holdfast::scenarios

@@ -1,0 +1,58 @@
+#pragma once
+
+// The gRPC address of a simulated member.  It runs the calls of protocol/service/rpc, and replaces
+// gRPC itself: the two ends of a call share an RpcExchange, which messages reach after a delay.
+
+#include <memory>
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "protocol/service/rpc/append_stream_call.h"
+#include "protocol/service/rpc/read_call.h"
+
+#include "scenarios/cluster/certificates.h"
+
+namespace holdfast::scenarios {
+
+struct RpcExchange {
+  using Body = decltype(protocol_client::Request::body);
+  using Stream = std::vector<protocol_service::RpcAppends>;
+
+  // What the client sends.
+  std::variant<Body, protocol_service::RpcReading, Stream> request;
+  Certificate certificate = Certificate::kReader;
+  // The client cancels the call after `lifetime`.  It may have announced that as its deadline.
+  Duration lifetime{};
+  bool has_deadline = true;
+  // The time that each message takes.
+  Duration delay{};
+
+  // What has reached the client.
+  std::optional<protocol_client::Response> response{};
+  std::vector<protocol_client::Entries> pages{};
+  std::vector<std::vector<protocol_service::RpcAppended>> results{};
+  std::optional<protocol_service::RpcEnd> end{};
+};
+
+class RpcPort : public protocol_service::RpcEndpoint {
+ public:
+  using RpcEndpoint::RpcEndpoint;
+
+  void accept(const std::shared_ptr<RpcExchange>& exchange);
+
+  // Ends all calls, as holdfastd does just before it exits.  Messages under way are lost.
+  void close();
+
+ private:
+  template <typename Decisions>
+  class Transport;
+  class Unary;
+  class Read;
+  class AppendStream;
+
+  std::vector<std::shared_ptr<protocol_service::RpcCall>> calls_;
+  bool is_closed_ = false;
+};
+
+}  // namespace holdfast::scenarios
