@@ -3,9 +3,8 @@
 namespace holdfast::tools {
 namespace {
 
-constexpr std::string_view kNoBackups = "seeds neither write nor restore backups";
+constexpr std::string_view kNoBackups = "seeds keep backups in memory, not in files";
 constexpr std::string_view kNoCommands = "seeds do not run this command";
-constexpr std::string_view kNoGrpc = "seeds do not run the gRPC server";
 constexpr std::string_view kNoTls = "seeds do not run TLS";
 
 // The test sim_guarantees checks that all names in this table exist.
@@ -47,23 +46,26 @@ constexpr Guarantee kGuarantees[] = {
      .mutant = "void_votes_are_proposed"},
     {.statement = "A truncation that is reported as failed removes nothing.",
      .page = "docs/reference/commands.md#holdfast-truncate",
-     .test = "outcomes_sigkill_no_quorum",
-     .why_no_seed = "seeds truncate, but no judge checks a truncation that has failed"},
+     .judge = "exactly_once",
+     .mutant = "unknown_truncation_is_failed"},
     {.statement = "A gRPC append, truncation or hold that fails with any kind but `unknown` has "
                   "written nothing.",
      .page = "real/service/grpc/holdfast.proto",
-     .test = "outcomes_sigterm_no_quorum",
-     .why_no_seed = kNoGrpc},
+     .judge = "exactly_once",
+     .mutant = "grpc_stop_denies_writes",
+     .test = "outcomes_sigterm_no_quorum"},
     {.statement = "An entry or a gRPC request over the limits is refused as a whole.",
      .page = "docs/program/grpc.md#limits",
      .test = "grpc_limits",
-     .why_no_seed = kNoGrpc},
+     .why_no_seed =
+         "seeds do not encode gRPC messages; the judge `access` checks the size of entries"},
 
     // Order
     {.statement =
          "The appends of a writer inside a member get positions in the order of the calls.",
      .page = "docs/program/cpp.md#writing",
-     .judge = "real_time_order"},
+     .judge = "real_time_order",
+     .mutant = "waiting_writes_are_reversed"},
     {.statement = "A native stream keeps the order of the entries that it sends only once, also "
                   "through a member that passes them on.",
      .page = "docs/program/cpp.md#from-another-process",
@@ -72,8 +74,9 @@ constexpr Guarantee kGuarantees[] = {
     {.statement = "A gRPC stream keeps the order of its entries, answers each request in order, "
                   "and goes on after a failed entry.",
      .page = "real/service/grpc/holdfast.proto",
-     .test = "grpc",
-     .why_no_seed = kNoGrpc},
+     .judge = "real_time_order",
+     .mutant = "grpc_stream_is_reversed",
+     .test = "grpc"},
 
     // Keys
     {.statement =
@@ -88,7 +91,7 @@ constexpr Guarantee kGuarantees[] = {
     {.statement = "Keys survive restarts.",
      .page = "docs/program/cpp.md#keys",
      .judge = "once_per_key",
-     .test = "log_test LogTest.EveryMemberThatIsElectedHasTheKeysAlsoAfterARestart"},
+     .mutant = "keys_not_restored"},
     {.statement =
          "Members that have a configuration file remember the keys of the last 65536 positions.",
      .page = "docs/program/cpp.md#keys",
@@ -118,7 +121,7 @@ constexpr Guarantee kGuarantees[] = {
          "After `await` has succeeded for a position, the machine can read up to that position.",
      .page = "docs/program/cpp.md#reading",
      .judge = "no_holes",
-     .test = "log_test LogTest.AwaitReadsOnesOwnWritesOnAnyMember"},
+     .mutant = "await_returns_one_early"},
     {.statement = "The error of a refused read is true.",
      .page = "docs/program/cpp.md#errors",
      .judge = "refusals",
@@ -130,8 +133,13 @@ constexpr Guarantee kGuarantees[] = {
     {.statement = "A gRPC read, tail or hold of a truncated position fails, and names the first "
                   "position that is left.",
      .page = "docs/program/grpc.md#failures",
-     .test = "grpc_truncated",
-     .why_no_seed = kNoGrpc},
+     .judge = "reports",
+     .mutant = "grpc_truncation_names_no_begin",
+     .test = "grpc_truncated"},
+    {.statement = "A linearizable gRPC read includes every acknowledged append.",
+     .page = "real/service/grpc/holdfast.proto",
+     .judge = "reports",
+     .mutant = "grpc_read_skips_the_barrier"},
 
     // Truncation, times and retention
     {.statement = "A truncation beyond the acknowledged entries is refused.",
@@ -161,12 +169,12 @@ constexpr Guarantee kGuarantees[] = {
      .mutant = "age_by_own_clock"},
     {.statement = "Entries that are older than the age limit are removed.",
      .page = "docs/operate/retention.md#limits",
-     .test = "retention_age_and_clocks",
-     .why_no_seed = "seeds set limits, but no judge requires a removal"},
+     .judge = "reports",
+     .mutant = "age_limit_removes_nothing"},
     {.statement = "The size limit truncates the log down to the limit, and no further.",
      .page = "docs/operate/retention.md#limits",
-     .test = "retention_size_and_holds",
-     .why_no_seed = "seeds set limits, but no judge counts the bytes"},
+     .judge = "reports",
+     .mutant = "size_limit_removes_too_much"},
 
     // Holds and other settings
     {.statement = "Retention does not remove a position that a hold keeps.",
@@ -182,6 +190,10 @@ constexpr Guarantee kGuarantees[] = {
      .page = "docs/operate/retention.md#how-it-works",
      .judge = "settings",
      .mutant = "removal_drops_retention"},
+    {.statement = "`holdfast retention show` includes every setting that was confirmed.",
+     .page = "docs/operate/retention.md#limits",
+     .judge = "settings",
+     .mutant = "deposed_coordinator_shows_settings"},
     {.statement = "A command on members, limits or holds that exits with 0 has had its effect.",
      .page = "docs/reference/exit-codes.md#codes",
      .judge = "settings",
@@ -205,8 +217,9 @@ constexpr Guarantee kGuarantees[] = {
     {.statement = "Reads, holds, truncations and changes of the cluster each need their role, also "
                   "over gRPC.",
      .page = "docs/operate/access.md#roles",
-     .test = "access_roles",
-     .why_no_seed = "simulated clients try only appends without the role"},
+     .judge = "access",
+     .mutant = "grpc_calls_pass_all_roles",
+     .test = "access_roles"},
     {.statement =
          "A client's certificate never counts as a member's, whatever chain the client sends.",
      .page = "docs/operate/access.md#members-and-clients",
@@ -238,6 +251,10 @@ constexpr Guarantee kGuarantees[] = {
      .page = "docs/operate/maintenance.md#members-change",
      .judge = "settings",
      .mutant = "move_is_not_checked"},
+    {.statement = "A member that was moved is reached at its new addresses.",
+     .page = "docs/operate/maintenance.md#members-change",
+     .judge = "reports",
+     .mutant = "moved_member_is_called_at_its_old_address"},
     {.statement =
          "No step of a change leads to a list in which fewer than a quorum of the members vote.",
      .page = "docs/operate/maintenance.md#members-change",
@@ -290,6 +307,10 @@ constexpr Guarantee kGuarantees[] = {
      .page = "docs/operate/maintenance.md#backups",
      .judge = "voting",
      .mutant = "older_copy_votes"},
+    {.statement = "Members remember how far the directories of the other members have come.",
+     .page = "docs/operate/maintenance.md#backups",
+     .judge = "watermark",
+     .mutant = "witness_keeps_the_first_watermark"},
     {.statement = "A member whose entries differ from those of a quorum stops.",
      .page = "docs/operate/maintenance.md#backups",
      .judge = "conflict",
@@ -300,11 +321,18 @@ constexpr Guarantee kGuarantees[] = {
      .why_no_seed = "seeds inject such errors, but no judge requires the stop"},
 
     // Backups, restores and rescues
-    {.statement = "A backup has every acknowledged entry, and a restore makes a new cluster with "
-                  "the same entries, positions and keys, which no old member can join.",
+    {.statement = "A backup has every entry that was acknowledged before it began.",
+     .page = "docs/operate/maintenance.md#backups",
+     .judge = "backups",
+     .mutant = "backup_does_not_catch_up"},
+    {.statement = "A backup has the entries of all its positions, with their keys.",
+     .page = "docs/operate/maintenance.md#backups",
+     .judge = "no_holes",
+     .mutant = "backup_ends_at_its_first_page"},
+    {.statement = "No old member can join a restored cluster.",
      .page = "docs/operate/maintenance.md#backups",
      .test = "cluster_backup",
-     .why_no_seed = kNoBackups},
+     .why_no_seed = "the id of a restored cluster is computed from the file of the backup"},
     {.statement = "A damaged backup is refused with exit code 3, and a restore into a cluster in "
                   "use with 6.",
      .page = "docs/operate/maintenance.md#backups",
@@ -316,17 +344,19 @@ constexpr Guarantee kGuarantees[] = {
      .why_no_seed = kNoBackups},
     {.statement = "A restored cluster has the limits and holds of the backup.",
      .page = "docs/operate/retention.md#backups-and-rescues",
-     .test = "restore_holds",
-     .why_no_seed = kNoBackups},
+     .judge = "backups",
+     .mutant = "restore_drops_retention",
+     .test = "restore_holds"},
     {.statement = "After a restore, the age limit removes nothing until the hold `restored` ends.",
      .page = "docs/operate/retention.md#backups-and-rescues",
-     .test = "restore_age",
-     .why_no_seed = kNoBackups},
+     .judge = "backups",
+     .mutant = "restore_sets_no_hold",
+     .test = "restore_age"},
     {.statement = "What a rescue calls certain was chosen, and the rescue says so if acknowledged "
                   "entries may be missing.",
      .page = "docs/operate/maintenance.md#a-majority-is-lost",
-     .test = "rescue_property_test",
-     .why_no_seed = "a run never rescues; this test merges the disks that seeds leave"},
+     .judge = "backups",
+     .mutant = "rescue_hides_losses"},
     {.statement =
          "A rescue changes no directory, and refuses with exit code 6 if a majority is left.",
      .page = "docs/operate/maintenance.md#a-majority-is-lost",
@@ -334,14 +364,18 @@ constexpr Guarantee kGuarantees[] = {
      .why_no_seed = kNoCommands},
     {.statement = "A rescue exits with 12 if two files contradict each other.",
      .page = "docs/operate/maintenance.md#a-majority-is-lost",
-     .why_no_seed =
-         "seeds do not run this command; rescue_test checks the refusal, but not the exit code"},
+     .test = "rescue",
+     .why_no_seed = "disks within the fault budget never contradict each other"},
 
     // Other exit codes, and upgrades
     {.statement = "`holdfast status` says correctly whether appends work.",
      .page = "docs/reference/commands.md#holdfast-status",
      .judge = "truthful",
      .mutant = "status_hides_refusal"},
+    {.statement = "`holdfast status` shows the members, their logs and their connections.",
+     .page = "docs/reference/commands.md#holdfast-status",
+     .judge = "reports",
+     .mutant = "status_counts_removed_machines"},
     {.statement = "If `holdfast append` refuses a line, the earlier lines are in the log.",
      .page = "docs/reference/commands.md#holdfast-append",
      .test = "input_limits",
@@ -361,8 +395,9 @@ constexpr Guarantee kGuarantees[] = {
      .mutant = "upgrade_new_field_in_metadata"},
     {.statement = "The upgrade cannot be finished while a member runs release 0.1.0.",
      .page = "docs/operate/maintenance.md#upgrades",
-     .why_no_seed =
-         "runs with an earlier release have no clients; only `./dev chaos --with` tries it"},
+     .test = "service_test "
+             "Dispatcher.the_upgrade_is_not_finished_while_a_member_runs_the_first_release",
+     .why_no_seed = "runs with an earlier release have no clients"},
 };
 
 }  // namespace

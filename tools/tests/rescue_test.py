@@ -154,6 +154,20 @@ def refusals(rescue, survivor, listener):
             check(not list(small.iterdir()), "nothing half-written is left")
 
 
+def contradiction(rescue, listener, folder):
+    """A second cluster with the same id has other entries at the same positions."""
+    other = begun(rescue.cluster.programs, folder / "other")
+    try:
+        Log(other).append(5)
+        other.stop_all()
+    finally:
+        other.kill_all()
+    file = Rescue(other, folder / "other-rescue").read(1)
+    copy = rescue.folder / "contradiction"
+    rescue.run("rescue", "merge", listener, file, "--output", copy, code=12, said="position")
+    check(not copy.exists(), "nothing is made of files that contradict each other")
+
+
 def majority_lost(cluster, folder):
     log = Log(cluster)
     finish_upgrade(cluster)
@@ -204,6 +218,7 @@ def majority_lost(cluster, folder):
     check("missing: perhaps acknowledged entries, from position" in text, f"as text: {text}")
 
     refusals(rescue, survivor, listener)
+    contradiction(rescue, listener, folder)
 
 
 def main():
