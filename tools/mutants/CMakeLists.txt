@@ -10,3 +10,4 @@ endif()
 
 add_test(NAME proofs COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/proofs_test.py)
 add_test(NAME drawn_mutants COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/draw_test.py)
+add_test(NAME line_coverage COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/line_coverage_test.py)

@@ -16,25 +16,19 @@ import concurrent.futures
 import os
 import shlex
 import signal
-import subprocess
 
-from draw_build import DrawBuild, export
+from draw_build import DrawBuild
 from draw_choice import choose, in_random_order
 from draw_hunt import Hunter
 from draw_record import Baseline, Draw, Mutant, Record, Result
 from draw_table import result_text, table, totals
-from mutant_bench import ROOT, Tree, run
-from source_copy import Failed, SourceCopy
+from measured_sources import commit_of, copy_of, positive
+from mutant_bench import ROOT, run
+from source_copy import Failed
 
 DEFAULT_SEEDS = 2000
 # drawn_switch.h.in has room for these and the spare ones.
 MUTANTS_MAX = 10000
-
-
-def positive(text: str) -> int:
-    if not text.isdecimal() or int(text) == 0:
-        raise argparse.ArgumentTypeError(f"'{text}' is not a number above 0")
-    return int(text)
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -56,24 +50,12 @@ def parse_arguments() -> argparse.Namespace:
                         help="begin again from the present sources; keeps only the verdicts")
     action.add_argument("--only", metavar="K", help="hunt mutant K again, with every seed")
     action.add_argument("--patch", metavar="K", help="print mutant K as a patch")
-    action.add_argument("--harmless", nargs=2, metavar=("K", "REASON"),
+    action.add_argument("--harmless", nargs=2, action="append", metavar=("K", "REASON"),
                         help="record that survivor K is harmless, because REASON; '' withdraws it")
     arguments = parser.parse_args()
     if not arguments.draw or arguments.draw > MUTANTS_MAX:
         parser.error(f"--draw needs the number of mutants, at most {MUTANTS_MAX}")
     return arguments
-
-
-def git(*arguments: str) -> str:
-    """Empty if git fails."""
-    done = subprocess.run(["git", *arguments], cwd=ROOT, capture_output=True, text=True)
-    return done.stdout.strip() if done.returncode == 0 else ""
-
-
-def commit_of(revision: str) -> str:
-    if commit := git("rev-parse", "--verify", "--end-of-options", f"{revision}^{{commit}}"):
-        return commit[:10]
-    raise Failed(f"--commit: {revision!r} is no commit of this repository; git log lists them")
 
 
 def say(text: str) -> None:
@@ -93,13 +75,7 @@ class Measurement:
 
     def build(self) -> Draw:
         folder = self.record.folder
-        if self.commit:
-            source = f"commit {self.commit}"
-            files = export(ROOT, self.commit, folder / "commit")
-            copy = SourceCopy(folder / "commit", files, folder)
-        else:
-            source = f"working tree at {git('describe', '--always', '--dirty') or 'no commit'}"
-            copy = SourceCopy(ROOT, Tree(ROOT).files, folder)
+        source, copy = copy_of(self.commit, folder)
         self.record.clear()
         build = DrawBuild(copy, self.arguments.jobs)
         say(f"drawing {self.arguments.draw} mutants that compile, from {len(build.sources)} files")
@@ -196,7 +172,8 @@ def main() -> int:
         print(measurement.mutant(arguments.patch)[1].patch, end="")
         return 0
     if arguments.harmless:
-        measurement.call_harmless(*arguments.harmless)
+        for number, reason in arguments.harmless:
+            measurement.call_harmless(number, reason)
     elif arguments.only is not None:
         measurement.hunt_one(arguments.only)
     else:

@@ -1,4 +1,4 @@
-"""The copy of the sources in which all drawn mutants are built into one simulator."""
+"""The copy of the sources in which a simulator is built with all drawn mutants, or for gcov."""
 
 import json
 import pathlib
@@ -6,7 +6,7 @@ import re
 import shlex
 import shutil
 import subprocess
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from mutations import SWITCH_HEADER, Mutation, with_switches
 from source_copy import Failed, SourceCopy, run
@@ -107,9 +107,17 @@ class DrawBuild:
             player = _PLAYS_SEED.sub(r"\g<0> ::drawn::begin_seed(seed);", self._read(_PLAYER))
             self._write(_PLAYER, with_switches(player, {}))
         # Only libraries with mutants lose their warnings, so that ccache still has the others.
-        targets = {self.library_of[m.path].partition("CMakeFiles/")[2].partition(".dir/")[0]
-                   for m in mutations.values()}
-        self._write("CMakeLists.txt", self._read("CMakeLists.txt") + "".join(
-            f"target_compile_options({target} PRIVATE -w)\n" for target in sorted(targets)))
+        return self.build_with("-w", [m.path for m in mutations.values()])
+
+    def build_with(self, options: str, paths: Iterable[str], more: str = "") -> pathlib.Path:
+        """The simulator, with compiler options for the libraries of these sources.
+
+        `more` is CMake code, in which ${program} is the target of the simulator.
+        """
+        targets = {self.library_of[path].partition("CMakeFiles/")[2].partition(".dir/")[0]
+                   for path in paths}
+        lines = [f"target_compile_options({name} PRIVATE {options})" for name in sorted(targets)]
+        lines += [f"set(program {self._target.removeprefix('bin/')})", more]
+        self._write("CMakeLists.txt", self._read("CMakeLists.txt") + "\n".join(lines) + "\n")
         self._ninja(self._target)
         return self._build / self._target
