@@ -130,7 +130,7 @@ void add_poor_disks(std::vector<sim::Fault>& faults, const RunPlan& plan, const 
 constexpr Duration kDeposedPause = ms(700);
 
 std::optional<Duration> draw_deposition(const RunPlan& plan, const KeyedRandom& key) {
-  if (plan.world.length < kDeposedPause * 4 || !sim::chance(key.draw(0), 100'000))
+  if (plan.world.length < kDeposedPause * 4 || !sim::chance(key.draw(0), 150'000))
     return std::nullopt;
   return sim::uniform(key.draw(1), kDeposedPause, plan.world.length - kDeposedPause * 2);
 }
@@ -160,6 +160,11 @@ void add_reversal(std::vector<Operation>& operations,
   const NodeId node = sim::node_at(adds ? static_cast<unsigned>(sim::below(key.draw(3), last)) : 0);
   operations.push_back({.at = at / 2, .node = node, .kind = kRelease});
   operations.push_back({.at = at + ms(400), .node = node, .kind = adds ? kMemberRemove : kHold});
+  // The outcome of a truncation that is under way at the cut stays unknown.
+  for (std::uint32_t i = 0; i < 3; ++i) {
+    const Duration lead = sim::log_uniform(key.draw(5 + i), ms(1), ms(16));
+    operations.push_back({.at = at - lead, .node = node, .kind = kCallTruncate, .arg = 3 - i});
+  }
   const bool only_looks = !adds && sim::chance(key.draw(4), 500'000);
   for (const std::int64_t after_ms : {0, 30, 60}) {
     operations.push_back({.at = at + kDeposedPause + ms(after_ms),
@@ -168,16 +173,16 @@ void add_reversal(std::vector<Operation>& operations,
   }
 }
 
-// A stream of the gRPC API is open at a member that is told to shut down.
+// Streams of the gRPC API are open at a member that is told to shut down.
 void add_streams_at_stops(std::vector<Operation>& operations, const KeyedRandom& key) {
   for (const Operation& stop : std::vector(operations)) {
+    if (stop.kind != OperationKind::kStop) continue;
     const KeyedRandom one = key.at(static_cast<std::uint64_t>(stop.at.ns()));
-    if (stop.kind != OperationKind::kStop || !sim::chance(one.draw(0), 600'000)) continue;
-    operations.push_back(
-        {.at = stop.at - std::min(stop.at, sim::uniform(one.draw(1), ms(1), ms(40))),
-         .node = stop.node,
-         .kind = OperationKind::kRpcStream,
-         .arg = 20});
+    for (std::uint64_t i = 0; i < 4; ++i) {
+      const Duration lead = std::min(stop.at, sim::uniform(one.draw(i), ms(30), ms(120)));
+      operations.push_back(
+          {.at = stop.at - lead, .node = stop.node, .kind = OperationKind::kRpcStream, .arg = 20});
+    }
   }
 }
 

@@ -19,10 +19,11 @@ constexpr Duration ms(std::int64_t n) {
   return Duration::milliseconds(n);
 }
 
-// What the clients were told, and how terms ended.
+// What the clients were told, and how terms ended, until the faults are healed.
 class Tally final : public sim::Observer {
  public:
   void on_event(const sim::TraceEvent& event) override {
+    if (is_healed_) return;
     ++events[event.kind];
     if (event.kind == EventKind::kAnswered) answers += std::string(event.bytes) + "\n";
     if (event.node != NodeId{4}) return;
@@ -39,7 +40,7 @@ class Tally final : public sim::Observer {
 
   void on_fault(const sim::FaultNote&) override {}
 
-  void on_heal(Instant, sim::NodeSet) override {}
+  void on_heal(Instant, sim::NodeSet) override { is_healed_ = true; }
 
   std::map<EventKind, int> events;
   std::map<Outcome, int> appends;
@@ -48,6 +49,7 @@ class Tally final : public sim::Observer {
 
  private:
   std::map<std::uint64_t, Instant> called_;
+  bool is_healed_ = false;
 };
 
 class ClientScenarios : public testing::Test {

@@ -33,7 +33,8 @@ bool can_be(WordType type, std::uint64_t word) {
     case WordType::kPositionOrNone:
       return word < kBallots || word == kNoPosition;
     case WordType::kBallot:
-      return word >= kBallots || word == 0;
+      // A restore writes the ballot 1.
+      return word >= kBallots || word <= 1;
     case WordType::kFlags:
       return word >> 8 <= static_cast<std::uint64_t>(ValueType::kTruncate) && (word & 0xf8) == 0;
     case WordType::kStatus:

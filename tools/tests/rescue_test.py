@@ -155,14 +155,16 @@ def refusals(rescue, survivor, listener):
 
 
 def contradiction(rescue, listener, folder):
-    """A second cluster with the same id has other entries at the same positions."""
-    other = begun(rescue.cluster.programs, folder / "other")
-    try:
-        Log(other).append(5)
-        other.stop_all()
-    finally:
-        other.kill_all()
-    file = Rescue(other, folder / "other-rescue").read(1)
+    """The members are initialised again, and get other entries at the same positions."""
+    cluster = rescue.cluster
+    for member in ALL:
+        shutil.rmtree(cluster.data(member), ignore_errors=True)
+    cluster.initialise()
+    cluster.start_all()
+    wait_until(lambda: votes(cluster), "all members vote", cluster)
+    Log(cluster).append(5)
+    cluster.stop_all()
+    file = Rescue(cluster, folder / "again").read(1)
     copy = rescue.folder / "contradiction"
     rescue.run("rescue", "merge", listener, file, "--output", copy, code=12, said="position")
     check(not copy.exists(), "nothing is made of files that contradict each other")
