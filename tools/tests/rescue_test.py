@@ -159,6 +159,7 @@ def contradiction(rescue, listener, folder):
     cluster = rescue.cluster
     for member in ALL:
         shutil.rmtree(cluster.data(member), ignore_errors=True)
+    (cluster.folder / "initialised").unlink()
     cluster.initialise()
     cluster.start_all()
     wait_until(lambda: votes(cluster), "all members vote", cluster)
