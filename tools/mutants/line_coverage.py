@@ -98,7 +98,8 @@ def main() -> int:
     for file in objects:
         file.with_suffix(".gcda").unlink(missing_ok=True)
     print(f"playing the seeds 1 to {arguments.seeds}", flush=True)
-    run([program, "run", "--seed", "1", "--seeds", str(arguments.seeds)], folder, folder / "run.log")
+    run([program, "run", "--seed", "1", "--seeds", str(arguments.seeds)],
+        folder, folder / "run.log")
     reports = [json.loads(subprocess.run(["gcov", "--json-format", "--stdout", file], check=True,
                                          capture_output=True).stdout) for file in objects]
     lines = lines_in(reports, sources)
