@@ -61,14 +61,16 @@ std::optional<Failed> refusal_in(const ChangeResult& result) {
                 .text = result.why};
 }
 
-// A request that only reads the list, finds nothing to change or is refused writes nothing.  So no
-// quorum tells a coordinator that it has a successor with another list.  After a barrier, it has
-// every list that was chosen before.
+// A request that finds nothing to change, or that the list refuses, writes nothing.  So no quorum
+// tells a coordinator that it has a successor with another list.  After a barrier, it has every
+// list that was chosen before.  The same holds for a request that only shows the limits and holds.
 std::optional<Failed> confirm_list(Log::Reader& reader, Duration timeout) {
   const auto upto = reader.barrier(timeout);
   if (upto) return std::nullopt;
-  return Failed{.kind = ErrorKind::kDeadline,
-                .text = "nothing was changed; repeat it: " + upto.error().text()};
+  return Failed{
+      .kind = ErrorKind::kDeadline,
+      .text = "no quorum has confirmed the present settings, and nothing was changed; repeat it: " +
+              upto.error().text()};
 }
 
 // A search that a truncation overtakes begins again.
@@ -440,8 +442,10 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
   if (auto failed = leadership_.lead(starting.deadline)) return std::move(*failed);
   const bool carries_out = request.purpose == Purpose::kCarryOut;
   if (request.purpose == Purpose::kShow) {
+    // The keeper's own look has a time.  It needs no barrier, since a truncation needs a quorum.
     const Duration timeout = starting.deadline - node_.scheduler().now();
-    if (auto failed = confirm_list(reader_, timeout)) return std::move(*failed);
+    if (auto failed = request.now_ms == 0 ? confirm_list(reader_, timeout) : std::nullopt)
+      return std::move(*failed);
   } else if (!carries_out) {
     if (auto failed = change_retention(request, starting.deadline)) return std::move(*failed);
   }
@@ -464,6 +468,8 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
   if (const Retention now = retention(); now.age_ms != kept.age_ms || now.bytes != kept.bytes) {
     return Failed{.kind = ErrorKind::kChangeRefused, .text = "the limits have just changed"};
   }
+  // The truncation would wait for a barrier, during which the limits could change again.
+  if (auto refusal = refusal_of_truncation(report->keep_from)) return std::move(*refusal);
   Answer written = answer(TruncateRequest{report->keep_from}, starting.deadline);
   return std::holds_alternative<Failed>(written) ? written : std::move(*report);
 }
@@ -473,6 +479,10 @@ std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& r
   const auto refuse = [](ErrorKind kind, std::string why) {
     return Failed{.kind = kind, .text = std::move(why)};
   };
+  if (Retention wanted = retention();
+      !node_.members().list() || !apply(request, wanted).empty() || wanted == retention()) {
+    if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return failed;
+  }
   if (!node_.members().list()) {
     return refuse(ErrorKind::kChangeRefused,
                   "the members' directories still have the format of release 0.1.0, which knows "
@@ -487,9 +497,6 @@ std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& r
     return failed;
   };
   if (holds && request.hold.from < reader_.beginning()) return too_late("; nothing was changed");
-  if (Retention wanted = retention(); apply(request, wanted).empty() && wanted == retention()) {
-    if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return failed;
-  }
   const ChangeResult changed =
       node_.change_retention([&](Retention& kept) { return apply(request, kept); }, deadline);
   if (changed.failure == Failure::kBadMembers) return refuse(ErrorKind::kBadRequest, changed.why);

@@ -36,7 +36,7 @@ void RetentionKeeper::tick() {
   if (!node_.is_ready() || !node_.coordinating() || !list || !list->retention.has_limit()) {
     report_.reset();
   } else if (!report_ || !report_->is_due) {
-    ask({.purpose = Purpose::kShow});
+    ask({.purpose = Purpose::kShow, .now_ms = dispatcher_.wall_ms()});
   } else {
     carry_out();
   }
