@@ -159,9 +159,11 @@ class BackupOutput {
     return true;
   }
 
+  void hide_progress() { line_.reset(); }
+
   // Returns the exit code.
   int finish(const real::ClientResult<real::BackupEnd>& end) {
-    line_.reset();
+    hide_progress();
     if (!end) return complain(end.error());
     if (!out_) return complain_of_file(out_.error());
     if (*end == real::BackupEnd::kEmpty)
@@ -193,6 +195,7 @@ int back_up(const BackupArguments& arguments) {
   Client client(call->client);
   BackupOutput output(*call, arguments);
   const auto catch_up = [&](const real::Address& at) {
+    output.hide_progress();
     return catch_up_visibly(client, at, call->patience);
   };
   return output.finish(real::take_backup(client,
