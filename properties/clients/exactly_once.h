@@ -28,7 +28,8 @@ inline constexpr PropertyInfo kExactlyOnce{
 // This judge cannot tell which of two calls with the same bytes and key produced an entry.  The
 // judge in once_per_key.h checks that such calls produce only one entry.
 //
-// A truncation may be chosen any number of times, unless all calls of it have failed.
+// A truncation may be chosen any number of times, unless all calls of it have failed.  A truncation
+// that retention may have made counts as a call that has not failed.
 class ExactlyOnce : public Judge {
  public:
   explicit ExactlyOnce(const JudgeContext& context);

@@ -120,12 +120,15 @@ std::optional<protocol_client::Failed> send_natively(ClientCalls& calls,
 
 // True for an error that a member may report before it looks at the request.
 bool is_no_verdict(ErrorKind kind, const BadRequest& bad) {
+  const bool is_lost = kind == ErrorKind::kUnknown || kind == ErrorKind::kBroken ||
+                       kind == ErrorKind::kUnreachable || kind == ErrorKind::kRefused ||
+                       kind == ErrorKind::kStopping || kind == ErrorKind::kOverloaded;
+  // The role is checked before everything else.
+  if (is_lost || bad.error == ErrorKind::kNotAllowed) return is_lost;
   // Retention is refused until the upgrade is finished.
   const bool is_retention = std::holds_alternative<protocol_client::RetentionRequest>(bad.body);
-  const bool is_lost = kind == ErrorKind::kUnknown || kind == ErrorKind::kBroken ||
-                       kind == ErrorKind::kNoQuorum || kind == ErrorKind::kNotCaughtUp;
-  return is_lost || is_temporary_error(kind) ||
-         (is_retention && bad.error != ErrorKind::kNotAllowed && kind == ErrorKind::kChangeRefused);
+  return is_temporary_error(kind) || kind == ErrorKind::kNoQuorum ||
+         kind == ErrorKind::kNotCaughtUp || (is_retention && kind == ErrorKind::kChangeRefused);
 }
 
 // A client of another log must not get past the handshake.

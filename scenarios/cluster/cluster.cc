@@ -58,6 +58,9 @@ bool is_corrupt_without_cause(const sim::TraceEvent& stop, const sim::DiskFaultC
 
 // The machines that a fault can keep from hearing of a change.
 sim::NodeSet victims_of(const sim::FaultNote& note, sim::NodeSet everybody) {
+  const sim::FaultKind kind = note.fault.kind;
+  if (kind == sim::FaultKind::kDuplicate || info(kind).fault_class == sim::FaultClass::kClocks)
+    return {};
   if (note.node == NodeId{}) return everybody;
   return sim::NodeSet::of(note.node) | note.fault.group.nodes;
 }
@@ -522,7 +525,7 @@ NodeId Cluster::redirect(const Operation& operation) {
 void Cluster::perform(const Operation& operation) {
   if (state_machines_ != nullptr) return state_machines_->perform(operation);
   if (changes_release(operation)) return install(operation);
-  if (operation.kind == OperationKind::kStop)
+  if (operation.kind == OperationKind::kStop && world_->up(operation.node))
     disturbed_ = disturbed_ | sim::NodeSet::of(operation.node);
   if (clients_ && is_for_clients(operation.kind)) return clients_->perform(operation);
   if (operation.kind == OperationKind::kRescue) return judge_rescue(operation);

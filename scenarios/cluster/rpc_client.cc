@@ -107,8 +107,8 @@ bool RpcClient::truncate(NodeId at, std::uint32_t keep) {
 std::string RpcClient::choose_start(RpcReading& reading, std::uint32_t back) {
   const std::uint64_t way = calls_.below(4);
   if (way == 0) return "";
-  if (way == 1 && seen_time_ms_ != 0) {
-    reading.since_ms = seen_time_ms_;
+  if (way == 1 && seen_.time_ms != 0) {
+    reading.since_ms = seen_.time_ms;
     return " since a time";
   }
   const std::uint64_t last = calls_.acknowledged().value;
@@ -157,7 +157,9 @@ bool RpcClient::read(const std::string& method,
                      NodeId at,
                      const RpcReading& reading,
                      std::optional<Position> must_include) {
+  const Position since = seen_.position;
   const auto exchange = call(method, at, {.request = reading});
+  const Position truncated = calls_.host().judges.facts().chosen().truncated();
   const auto wrong = [&](const std::string& what) {
     calls_.object(properties::kReports, "gRPC " + method + " " + what);
   };
@@ -166,22 +168,29 @@ bool RpcClient::read(const std::string& method,
     for (const protocol_client::ReadEntry& entry : page.entries) {
       if (entry.time_ms != 0 && entry.time_ms < reading.since_ms) wrong("returns an older entry");
       if (reading.to && entry.position > reading.to) wrong("returns an entry after its end");
-      if (calls_.below(8) == 0) seen_time_ms_ = entry.time_ms;
+      if (calls_.below(8) == 0) seen_ = entry;
+    }
+    // The judge `no_holes` must also see what the first page may have skipped.
+    if (!next && !page.entries.empty() && (reading.since_ms || !reading.follow)) {
+      const Position latest_start = reading.since_ms ? std::max(since, truncated) : truncated;
+      next = std::min(latest_start, page.entries.front().position);
     }
     calls_.record_page(next, page);
   }
   const auto failed = failure_of(*exchange);
   if (failed && failed->kind == ErrorKind::kTruncated) {
     const std::optional<Position>& begin = exchange->end->begin;
-    if (begin <= failed->position || begin > calls_.host().judges.facts().chosen().truncated())
+    if (begin <= failed->position || begin > truncated)
       wrong("fails with `truncated`, but does not name the first position that is left");
   }
   const bool has_all = next > must_include;
   if (reading.follow) return has_all;
-  // A truncation may have removed everything that a read without a start had to return.
+  // A truncation may have removed everything that a read without a start had to return, and a
+  // time may be later than all of that.
   const bool may_be_empty =
-      !next && must_include < calls_.host().judges.facts().chosen().truncated();
-  if (!failed && must_include && !has_all && !may_be_empty && !(reading.since_ms && !next))
+      !next && (must_include < truncated ||
+                (reading.since_ms && (since < truncated || must_include < since)));
+  if (!failed && must_include && !has_all && !may_be_empty)
     wrong("succeeds without the acknowledged position " + std::to_string(must_include->value));
   return !failed;
 }

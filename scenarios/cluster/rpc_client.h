@@ -57,8 +57,8 @@ class RpcClient {
   std::string choose_start(protocol_service::RpcReading& reading, std::uint32_t back);
 
   ClientCalls& calls_;
-  // The time of an entry that was read, or 0.
-  std::uint64_t seen_time_ms_ = 0;
+  // An entry that was read, for reads that start at its time.
+  protocol_client::ReadEntry seen_;
 };
 
 }  // namespace holdfast::scenarios
