@@ -79,7 +79,7 @@ ClientResult<Address> choose_reader(ClusterClient& client, Duration patience) {
 
 ClientResult<NodeId> choose_voter(ClusterClient& client, Duration timeout) {
   Failed last;
-  // Those of the file may all have left since: then they say who is there.
+  // All configured members may have been removed; then ask them for the present list.
   for (const bool again : {false, true}) {
     if (again && !client.members(timeout)) break;
     const std::vector<ClientOptions::Member> members = client.options().members;

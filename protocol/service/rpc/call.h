@@ -29,7 +29,7 @@ class RpcEndpoint {
   // Passes a request to the member, which calls the second argument once.
   using Handle = std::function<void(Request, std::function<void(Response)>)>;
 
-  // `loop` must outlive the endpoint, and the endpoint must outlive its calls.
+  // `loop` must outlive the endpoint, and the endpoint must outlive every use of its calls.
   RpcEndpoint(Loop& loop, Handle handle) : loop_(loop), handle_(std::move(handle)) {}
 
   // Makes ask() refuse all further requests with the error kStopping.
@@ -83,7 +83,7 @@ class RpcCall : public std::enable_shared_from_this<RpcCall> {
 
   // Ends the call because the member is shutting down.  If this call has passed a write to the
   // member and has not sent the result to the client, the error is kUnknown (outcome unknown).
-  // Otherwise the error is kStopping.
+  // Otherwise the error is kStopping.  Before begin(), it may be called on any thread.
   void stop();
 
   bool ended() const { return ended_; }

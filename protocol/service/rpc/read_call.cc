@@ -7,8 +7,7 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// A wait for what is not learned is asked for so long at a time: nobody tells the member that a
-// client has gone.
+// The longest single wait for an entry, because the member is not told when a client leaves.
 constexpr Duration kWait = Duration::seconds(10);
 // Before a read that the member had no time for is tried again.
 constexpr Duration kPause = Duration::milliseconds(20);
@@ -104,7 +103,7 @@ void RpcReadCall::take_page(const Response& response, Position to) {
   }
   Entries page = std::get<Entries>(response.body);
   next_ = page.next.value_or(to.next());
-  // Entries that were appended after the search may be older than a time to come.
+  // If `since_ms` lies in the future, entries appended after the search can still be too early.
   const auto is_early = [this](const ReadEntry& entry) {
     return entry.time_ms != 0 && entry.time_ms < reading_.since_ms.value_or(0);
   };
