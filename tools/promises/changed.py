@@ -85,6 +85,15 @@ class _Observer:
         return all("lag" in (json.loads(text).get("listeners") or [{}])[0]
                    for text in (printed, self.page(1, "/cluster.json")))
 
+    def has_retention(self) -> bool:
+        """Keeps the metrics that it sees, since a change of the coordinator removes some again."""
+        for member in ALL:
+            page = self.page(member, "/metrics")
+            if "\nholdfast_hold_position{" in page and "\nholdfast_log_bytes{" in page:
+                self.metrics |= of_metrics(page)
+                return True
+        return False
+
     def visit(self) -> None:
         for machine, name in ((1, "a member"), (_LISTENER, "a listener")):
             for path in ("/", "/metrics", "/healthz", "/readyz", "/readyz?verbose", "/status.json",
@@ -126,8 +135,7 @@ def _while_it_runs(seen: _Observer) -> None:
     wait_until(seen.has_listener, "the listener is known", cluster)
     seen.call(_WITH_A_LISTENER, "with a listener")
     # The coordinator reports the retention from its next look at it on.
-    wait_until(lambda: any("\nholdfast_hold_position{" in seen.page(member, "/metrics")
-                           for member in ALL), "the hold is in the metrics", cluster)
+    wait_until(seen.has_retention, "the retention is in the metrics", cluster)
     wait_until(seen.has_listener, "the listener is known", cluster)
     seen.visit()
     for client in ("reader", "writer"):
