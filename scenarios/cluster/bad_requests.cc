@@ -143,19 +143,23 @@ void call_as_other_log(ClientCalls& calls, NodeId at) {
 
 }  // namespace
 
-void send_bad_request(ClientCalls& calls, RpcClient& rpc, NodeId at, std::uint32_t which) {
+std::string send_bad_request(ClientCalls& calls, RpcClient& rpc, NodeId at, std::uint32_t which) {
   std::vector<BadRequest> all = requests_without_role(at);
   for (BadRequest& invalid : invalid_requests(calls.host().options.entry_bytes_max))
     all.push_back(std::move(invalid));
   const std::size_t index = which % (all.size() + 1);
-  if (index == all.size()) return call_as_other_log(calls, at);
+  if (index == all.size()) {
+    call_as_other_log(calls, at);
+    return "";
+  }
   const BadRequest& bad = all[index];
   const auto failed = !bad.method.empty() && calls.below(2) == 0 ? send_by_rpc(rpc, at, bad)
                                                                  : send_natively(calls, at, bad);
-  if (failed && (failed->kind == bad.error || is_no_verdict(failed->kind, bad))) return;
-  calls.object(properties::kAccess,
-               bad.text + " must fail with `" + std::string(error_name(bad.error)) + "`, but " +
-                   (failed ? "fails with " + error_text(*failed) : "succeeds"));
+  if (failed && failed->kind == bad.error) return "";
+  std::string wrong = bad.text + " must fail with `" + std::string(error_name(bad.error)) +
+                      "`, but " + (failed ? "fails with " + error_text(*failed) : "succeeds");
+  if (!failed || !is_no_verdict(failed->kind, bad)) calls.object(properties::kAccess, wrong);
+  return wrong;
 }
 
 }  // namespace holdfast::scenarios

@@ -3,6 +3,7 @@
 // Requests that a member must refuse, because their client lacks the role or they are invalid.
 
 #include <cstdint>
+#include <string>
 
 #include "scenarios/cluster/client_calls.h"
 #include "scenarios/cluster/rpc_client.h"
@@ -10,7 +11,8 @@
 namespace holdfast::scenarios {
 
 // Sends the request that `which` picks to the machine `at`, natively or by gRPC, and shows a wrong
-// answer to the judge `access`.  Blocks the calling fiber.
-void send_bad_request(ClientCalls& calls, RpcClient& rpc, NodeId at, std::uint32_t which);
+// answer to the judge `access`.  Blocks the calling fiber.  Returns "" for the right error, and
+// otherwise describes the answer; that includes temporary errors, which the judge does not see.
+std::string send_bad_request(ClientCalls& calls, RpcClient& rpc, NodeId at, std::uint32_t which);
 
 }  // namespace holdfast::scenarios

@@ -9,6 +9,8 @@
 #include "protocol/client/successor.h"
 #include "protocol/client/survey.h"
 
+#include "scenarios/cluster/bad_requests.h"
+
 namespace holdfast::scenarios {
 namespace {
 
@@ -55,6 +57,7 @@ LastFailure LastCommands::run(NodeId newcomer) {
   constexpr std::array kSteps{&LastCommands::change_settings,
                               &LastCommands::write_natively,
                               &LastCommands::use_rpc,
+                              &LastCommands::send_bad_request,
                               &LastCommands::hand_over,
                               &LastCommands::compare_status,
                               &LastCommands::compare_retention,
@@ -134,6 +137,13 @@ LastFailure LastCommands::use_rpc() {
     rpc_.append(at);
   });
   return rpc_.tail(at, 1) ? LastFailure{} : fails("Tail");
+}
+
+// Under faults a temporary error is accepted, so a member could answer every bad request with one.
+LastFailure LastCommands::send_bad_request() {
+  if (!bad_request_) bad_request_ = static_cast<std::uint32_t>(calls_.below(1 << 16));
+  return {scenarios::send_bad_request(calls_, rpc_, any_of(calls_.host().listed()), *bad_request_),
+          &properties::kAccess};
 }
 
 LastFailure LastCommands::hand_over() {

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "properties/facts/judge.h"
@@ -35,6 +36,7 @@ class LastCommands {
   LastFailure change_settings();
   LastFailure write_natively();
   LastFailure use_rpc();
+  LastFailure send_bad_request();
   LastFailure hand_over();
   LastFailure compare_status();
   LastFailure compare_retention();
@@ -54,6 +56,8 @@ class LastCommands {
   Operator& operator_;
   NodeId newcomer_;
   std::size_t step_ = 0;
+  // The request of send_bad_request(), which is the same in each attempt.
+  std::optional<std::uint32_t> bad_request_;
   // The bytes that limit_size() has appended.
   std::uint64_t appended_bytes_ = 0;
 };
