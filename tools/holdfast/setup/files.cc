@@ -1,0 +1,118 @@
+#include "tools/holdfast/setup/files.h"
+
+#include <cerrno>
+#include <cstdlib>
+#include <utility>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "real/wire/system_text.h"
+#include "real/wire/whole_file.h"
+
+namespace holdfast::tools {
+namespace {
+
+namespace fs = std::filesystem;
+using real::ExitCode;
+
+constexpr std::uint64_t kSetupFileBytesMax = 16 << 20;
+
+tl::unexpected<SetupError> cannot_write(const fs::path& path, int problem, const char* outcome) {
+  return tl::unexpected(SetupError{
+      path.string() + ": cannot be written: " + real::system_text(problem) + "; " + outcome,
+      problem == ENOSPC || problem == EDQUOT ? ExitCode::kDiskFull : ExitCode::kStorage});
+}
+
+// This function and the next two return an errno, or 0.
+int write_and_close(int out, const std::string& text) {
+  const ssize_t written = ::write(out, text.data(), text.size());
+  int problem = written < 0 ? errno : std::cmp_less(written, text.size()) ? ENOSPC : 0;
+  if (problem == 0 && ::fsync(out) != 0) problem = errno;
+  ::close(out);
+  return problem;
+}
+
+int write_new(const fs::path& path, const File& file) {
+  std::error_code error;
+  fs::create_directories(path.parent_path(), error);
+  if (error) return error.value();
+  const int out =
+      ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, file.is_secret ? 0600 : 0644);
+  return out < 0 ? errno : write_and_close(out, file.text);
+}
+
+struct Replacement {
+  std::string draft;
+  fs::path target;
+};
+
+int write_draft(const File& file, std::vector<Replacement>& drafts) {
+  std::error_code error;
+  // A link stays a link.
+  const fs::path target = fs::canonical(file.path, error);
+  if (error) return error.value();
+  struct stat old = {};
+  if (::stat(target.c_str(), &old) != 0) return errno;
+  std::string draft = target.string() + ".XXXXXX";
+  const int out = ::mkostemp(draft.data(), O_CLOEXEC);
+  if (out < 0) return errno;
+  drafts.push_back({draft, target});
+  if (::fchown(out, old.st_uid, old.st_gid) == 0 && ::fchmod(out, old.st_mode & 0777) == 0)
+    return write_and_close(out, file.text);
+  const int problem = errno;
+  ::close(out);
+  return problem;
+}
+
+}  // namespace
+
+tl::unexpected<SetupError> bad_usage(std::string text) {
+  return tl::unexpected(SetupError{std::move(text)});
+}
+
+SetupResult<std::string> read_setup_file(const fs::path& path) {
+  auto text = real::read_whole_file(path, kSetupFileBytesMax);
+  if (!text) return bad_usage(path.string() + ": cannot be read: " + text.error());
+  return std::move(*text);
+}
+
+SetupResult<void> create_folder(const fs::path& folder, const std::vector<File>& files) {
+  std::error_code error;
+  if (!fs::create_directory(folder, error)) {
+    if (error && error != std::errc::file_exists) {
+      return tl::unexpected(SetupError{folder.string() + ": cannot be created: " + error.message(),
+                                       ExitCode::kStorage});
+    }
+    return tl::unexpected(
+        SetupError{folder.string() + ": already exists, and may hold the keys of a cluster",
+                   ExitCode::kForeign});
+  }
+  for (const File& file : files) {
+    const int problem = write_new(folder / file.path, file);
+    if (problem == 0) continue;
+    fs::remove_all(folder, error);
+    return cannot_write(folder / file.path, problem, "nothing was kept");
+  }
+  return {};
+}
+
+SetupResult<void> replace_files(const std::vector<File>& files) {
+  std::vector<Replacement> drafts;
+  SetupResult<void> outcome;
+  for (const File& file : files) {
+    if (const int problem = write_draft(file, drafts)) {
+      outcome = cannot_write(file.path, problem, "nothing was changed");
+      break;
+    }
+  }
+  for (const auto& [draft, target] : drafts) {
+    if (outcome && ::rename(draft.c_str(), target.c_str()) != 0)
+      outcome = cannot_write(target, errno, "correct that, and repeat the command");
+    if (!outcome) ::unlink(draft.c_str());
+  }
+  return outcome;
+}
+
+}  // namespace holdfast::tools

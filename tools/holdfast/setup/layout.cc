@@ -1,0 +1,357 @@
+#include "tools/holdfast/setup/layout.h"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <span>
+#include <string_view>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "real/config/config.h"
+#include "real/wire/os_random.h"
+
+#include "tools/holdfast/setup/authority.h"
+#include "tools/holdfast/setup/names.h"
+
+namespace holdfast::tools {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t kMembersMax = 15;
+
+std::string problem_of_clients(const std::vector<std::string>& clients) {
+  for (const std::string& client : clients) {
+    const std::string name = name_in(client);
+    if (const std::string problem = problem_of_client_name(client); !problem.empty())
+      return "--client: " + problem;
+    if (std::ranges::count(clients, name, name_in) > 1)
+      return "--client: " + name + " is named twice; list its roles with commas";
+    if (const std::string problem = problem_of_client_roles(client); !problem.empty())
+      return "--client: " + problem;
+  }
+  return "";
+}
+
+// Returns how many of `hosts` are the same host as `host`.
+unsigned times_named(std::span<const std::string> hosts, const std::string& host) {
+  return static_cast<unsigned>(std::ranges::count_if(
+      hosts, [&](const std::string& other) { return is_same_host(other, host); }));
+}
+
+// Each kind of port takes as many consecutive ports as the fullest host has members.
+std::string problem_of_ports(const NewClusterArguments& arguments) {
+  unsigned count = 1;
+  for (const std::string& host : arguments.hosts)
+    count = std::max(count, times_named(arguments.hosts, host));
+  std::vector<std::pair<std::string, unsigned>> kinds{
+      {"--port", arguments.port},
+      {"--client-port", arguments.first_client_port()},
+      {"--http-port", arguments.first_http_port()}};
+  if (arguments.grpc_port != 0) kinds.emplace_back("--grpc-port", arguments.grpc_port);
+  const auto described = [&](std::size_t i) {
+    const unsigned first = kinds[i].second;
+    return count == 1 ? fmt::format("{} ({})", kinds[i].first, first)
+                      : fmt::format("{} ({} to {})", kinds[i].first, first, first + count - 1);
+  };
+  for (std::size_t i = 0; i < kinds.size(); ++i) {
+    if (kinds[i].second + count - 1 > 65'535)
+      return described(i) + " goes past the last port, 65535; choose a lower port";
+    for (std::size_t j = 0; j < i; ++j) {
+      if (kinds[i].second < kinds[j].second + count && kinds[j].second < kinds[i].second + count)
+        return described(i) + " overlaps " + described(j) + "; choose another port for one of them";
+    }
+  }
+  return "";
+}
+
+// All of them go into files and commands as they are.
+std::string problem_of(const NewClusterArguments& arguments) {
+  if (!consists_of(arguments.name, "_-") || arguments.name.size() > 40)
+    return "--name: use at most 40 letters, digits, _ and -";
+  if (arguments.name == "example") return "--name: example.toml is the package's; use another name";
+  if (!consists_of(arguments.data, "_-./") || arguments.data.front() != '/')
+    return "--data: use an absolute path of letters, digits and _ - . /";
+  if (arguments.hosts.size() > kMembersMax)
+    return fmt::format("{} hosts are too many; 3 or 5 are usual", arguments.hosts.size());
+  for (const std::string& host : arguments.hosts) {
+    if (std::string problem = problem_of_host(host); !problem.empty()) return problem;
+  }
+  if (std::string problem = problem_of_ports(arguments); !problem.empty()) return problem;
+  return problem_of_clients(arguments.clients);
+}
+
+struct MemberAddresses {
+  std::string address;
+  std::string client;
+  std::string http;
+  // Empty: gRPC is off.
+  std::string grpc;
+};
+
+class Layout {
+ public:
+  explicit Layout(const NewClusterArguments& arguments)
+      : arguments_(arguments),
+        name_(arguments.name),
+        // 0 is no id, and 1 is the example's.
+        id_((real::OsRandom().draw(RandomStream::kWorkload) >> 2) + 2) {}
+
+  std::size_t members() const { return arguments_.hosts.size(); }
+
+  bool is_local() const { return std::ranges::all_of(arguments_.hosts, is_this_machine); }
+
+  // Of the member's files, and of its unit; members on one host need different ones.
+  std::string stem_of(std::size_t i) const {
+    const bool shares = times_named(arguments_.hosts, arguments_.hosts[i]) > 1;
+    return shares ? fmt::format("{}-{}", name_, i + 1) : name_;
+  }
+
+  static fs::path folder_of(std::size_t i) { return fmt::format("member{}", i + 1); }
+
+  MemberAddresses addresses_of(std::size_t i) const {
+    const auto& hosts = arguments_.hosts;
+    const std::string& host = hosts[i];
+    const unsigned earlier = times_named({hosts.data(), i}, host);
+    const auto at = [&](const std::string& where, unsigned first) {
+      return real::Address{where, static_cast<std::uint16_t>(first + earlier)}.text();
+    };
+    return {
+        .address = at(host, arguments_.port),
+        .client = at(host, arguments_.first_client_port()),
+        // Hosts that are all on loopback would otherwise share one page.
+        .http = at(is_loopback_address(host) ? host : "127.0.0.1", arguments_.first_http_port()),
+        .grpc = arguments_.grpc_port != 0 ? at(host, arguments_.grpc_port) : ""};
+  }
+
+  // The administrator's first.
+  std::vector<std::pair<fs::path, std::string>> folders_and_names_of_clients() const {
+    std::vector<std::pair<fs::path, std::string>> all{{"client", name_ + " client"}};
+    for (const std::string& client : arguments_.clients)
+      all.emplace_back("client-" + name_in(client), name_in(client));
+    return all;
+  }
+
+  std::vector<File> configurations() const {
+    std::vector<File> files;
+    for (const auto& [folder, client] : folders_and_names_of_clients())
+      files.push_back({folder / (name_ + "-client.toml"), client_text()});
+    for (std::size_t i = 0; i < members(); ++i) {
+      files.push_back({folder_of(i) / (stem_of(i) + ".toml"), member_text(i)});
+    }
+    return files;
+  }
+
+  // Members and clients have different authorities, so that no client can pass for a member.
+  tl::expected<std::vector<File>, std::string> certificates() const {
+    const auto of_members = Authority::create(name_ + " members");
+    const auto of_clients = Authority::create(name_ + " clients");
+    if (!of_members || !of_clients)
+      return tl::unexpected(of_members ? of_clients.error() : of_members.error());
+    std::vector<File> files;
+    std::string problem;
+    const auto add = [&](const fs::path& stem, const auto& made, bool with_key) {
+      if (!made) return void(problem = made.error());
+      files.push_back({stem.string() + ".pem", made->certificate});
+      if (with_key) files.push_back({stem.string() + ".key", made->key, true});
+    };
+    add("authorities/members", of_members->own(), true);
+    add("authorities/clients", of_clients->own(), true);
+    for (const auto& [folder, client] : folders_and_names_of_clients()) {
+      add(folder / (name_ + "-members"), of_members->own(), false);
+      add(folder / (name_ + "-client"), of_clients->sign(client), true);
+    }
+    for (std::size_t i = 0; i < members(); ++i) {
+      const fs::path folder = folder_of(i);
+      const std::string member = fmt::format("{} member {}", name_, i + 1);
+      add(folder / (name_ + "-members"), of_members->own(), false);
+      add(folder / (name_ + "-clients"), of_clients->own(), false);
+      add(folder / stem_of(i), of_members->sign(member, arguments_.hosts[i]), true);
+    }
+    if (!problem.empty()) return tl::unexpected(problem);
+    return files;
+  }
+
+ private:
+  std::string cluster_text() const {
+    return fmt::format("[cluster]\nid = {}  # never changes\nname = \"{}\"\n", id_, name_);
+  }
+
+  std::string members_text() const {
+    std::string text;
+    for (std::size_t i = 0; i < members(); ++i) {
+      const MemberAddresses addresses = addresses_of(i);
+      text += fmt::format(
+          "\n[[members]]\nid = {}\naddress = \"{}\"\nclient_address = \"{}\"\nhttp_address = "
+          "\"{}\"\n",
+          i + 1,
+          addresses.address,
+          addresses.client,
+          addresses.http);
+      if (!addresses.grpc.empty()) text += fmt::format("grpc_address = \"{}\"\n", addresses.grpc);
+    }
+    return text;
+  }
+
+  std::string tls_text(const std::string& stem) const {
+    if (!arguments_.tls) return "";
+    return fmt::format(
+        "\n[tls]\ncertificate = \"{0}.pem\"\nkey = \"{0}.key\"\nauthority = \"{1}-members.pem\"\n",
+        stem,
+        name_);
+  }
+
+  std::string roles_text() const {
+    if (arguments_.clients.empty()) return "";
+    std::string text = "\n[roles]\n";
+    for (const std::string_view role : real::kRoleNames) {
+      std::vector<std::string> names;
+      if (role == "administer") names.push_back('"' + name_ + " client\"");
+      for (const std::string& client : arguments_.clients)
+        if (std::ranges::count(roles_in(client), role) != 0)
+          names.push_back('"' + name_in(client) + '"');
+      text += fmt::format("{} = [{}]\n", role, fmt::join(names, ", "));
+    }
+    return text;
+  }
+
+  std::string client_text() const {
+    return cluster_text() + tls_text(name_ + "-client") + members_text();
+  }
+
+  std::string member_text(std::size_t i) const {
+    // Members at different loopback addresses share a machine, and so need different directories.
+    const std::string directory =
+        is_local() && members() > 1 ? fmt::format("{}-{}", name_, i + 1) : stem_of(i);
+    const std::string data = (fs::path(arguments_.data) / directory).string();
+    return cluster_text() +
+           fmt::format("\n[member]\nid = {}\ndata_directory = \"{}\"\n", i + 1, data) +
+           tls_text(stem_of(i)) +
+           (arguments_.tls ? "client_authority = \"" + name_ + "-clients.pem\"\n" : "") +
+           roles_text() + members_text();
+  }
+
+  const NewClusterArguments& arguments_;
+  const std::string& name_;
+  const std::uint64_t id_;
+};
+
+std::string address_table(const Layout& layout) {
+  std::vector<std::array<std::string, 5>> rows;
+  rows.push_back({"member", "address", "client address", "status page", "gRPC"});
+  for (std::size_t i = 0; i < layout.members(); ++i) {
+    const MemberAddresses at = layout.addresses_of(i);
+    rows.push_back(
+        {std::to_string(i + 1), at.address, at.client, at.http, at.grpc.empty() ? "off" : at.grpc});
+  }
+  std::array<std::size_t, 4> widths{};
+  for (const auto& row : rows) {
+    for (std::size_t column = 0; column < widths.size(); ++column)
+      widths[column] = std::max(widths[column], row[column].size());
+  }
+  std::string text;
+  for (const auto& row : rows) {
+    for (std::size_t column = 0; column < widths.size(); ++column)
+      text += fmt::format("{:<{}}  ", row[column], widths[column]);
+    text += row.back() + "\n";
+  }
+  return text;
+}
+
+std::string local_steps(const NewClusterArguments& arguments,
+                        const Layout& layout,
+                        const fs::path& folder) {
+  std::string text = fmt::format(
+      "On this machine, as a user who may write to {0}:\n\n  mkdir -p {0}\n", arguments.data);
+  std::string starts;
+  for (std::size_t i = 0; i < layout.members(); ++i) {
+    const std::string stem = (folder / Layout::folder_of(i) / layout.stem_of(i)).string();
+    const std::string config = for_shell(stem + ".toml");
+    text += fmt::format("  holdfast init --config {}\n", config);
+    starts += fmt::format("  holdfastd --config {} 2> {} &\n", config, for_shell(stem + ".log"));
+  }
+  return text + starts + fmt::format("  export HOLDFAST_CONFIG={}\n", for_shell(folder / "client"));
+}
+
+std::string remote_steps(const NewClusterArguments& arguments,
+                         const Layout& layout,
+                         const fs::path& folder) {
+  std::string text = "With the package installed on each host:\n\n";
+  for (std::size_t i = 0; i < layout.members(); ++i) {
+    const std::string& host = arguments.hosts[i];
+    const std::string stem = layout.stem_of(i);
+    text += fmt::format("  scp -p {}/* root@{}:/etc/holdfast/\n  ssh root@{} '",
+                        for_shell(folder / Layout::folder_of(i)),
+                        host.find(':') == std::string::npos ? host : "[" + host + "]",
+                        host);
+    if (arguments.tls) text += fmt::format("chown holdfast /etc/holdfast/{}.key &&\n    ", stem);
+    text += fmt::format("holdfast init --config /etc/holdfast/{}.toml'\n", stem);
+  }
+  text += "\nWhen all are initialised:\n\n";
+  for (std::size_t i = 0; i < layout.members(); ++i) {
+    text += fmt::format("  ssh root@{} systemctl enable --now holdfastd@{}\n",
+                        arguments.hosts[i],
+                        layout.stem_of(i));
+  }
+  return text;
+}
+
+std::string steps_of(const NewClusterArguments& arguments,
+                     const Layout& layout,
+                     const fs::path& folder) {
+  std::string text = fmt::format(
+      "The files of {} are in {}.\n\n{}\n", arguments.name, folder.string(), address_table(layout));
+  text += layout.is_local() ? local_steps(arguments, layout, folder)
+                            : remote_steps(arguments, layout, folder);
+  text += fmt::format(
+      "\nThen run `holdfast status`{}. `holdfast upgrade --finish` turns\n"
+      "on times of entries, retention and changes of the members.\n",
+      layout.is_local() ? "" : " on any of them");
+  text += fmt::format("{} need {}.\n",
+                      arguments.clients.empty() ? "Other clients" : "Administrators elsewhere",
+                      (folder / "client").string());
+  for (const std::string& client : arguments.clients) {
+    text += fmt::format("The client {} needs {}.\n",
+                        name_in(client),
+                        (folder / ("client-" + name_in(client))).string());
+  }
+  if (arguments.tls) {
+    text += fmt::format(
+        "The certificates expire in {} days. Keep {} in a safe place: it signs new ones.\n",
+        Authority::kSignedDays,
+        (folder / "authorities").string());
+  }
+  if (layout.members() % 2 == 0) {
+    text += fmt::format("Note: {} members survive no more failures than {}.\n",
+                        layout.members(),
+                        layout.members() - 1);
+  }
+  return text;
+}
+
+}  // namespace
+
+SetupResult<std::string> write_new_cluster(const NewClusterArguments& arguments) {
+  if (const std::string problem = problem_of(arguments); !problem.empty())
+    return bad_usage(problem);
+  const Layout layout(arguments);
+  std::vector<File> files = layout.configurations();
+  for (const File& file : files) {
+    const auto config = real::parse_config(file.text, file.path.string());
+    if (!config)
+      return bad_usage("these hosts do not form a valid cluster: " + config.error().front().text);
+  }
+  if (arguments.tls) {
+    const auto certificates = layout.certificates();
+    if (!certificates) return bad_usage(certificates.error());
+    files.insert(files.end(), certificates->begin(), certificates->end());
+  }
+  const fs::path folder = arguments.output.empty() ? arguments.name : arguments.output;
+  if (const auto made = create_folder(folder, files); !made) return tl::unexpected(made.error());
+  return steps_of(arguments, layout, folder);
+}
+
+}  // namespace holdfast::tools

@@ -1,0 +1,34 @@
+#pragma once
+
+// Writes the folder of a new cluster: a folder for each member and client, and `authorities`.
+
+#include <string>
+#include <vector>
+
+#include "tools/holdfast/setup/files.h"
+
+namespace holdfast::tools {
+
+struct NewClusterArguments {
+  std::vector<std::string> hosts;
+  std::string name = "holdfast";
+  std::string output;
+  std::string data = "/var/lib/holdfast";
+  unsigned port = 7001;
+  // 0: not given.
+  unsigned client_port = 0;
+  unsigned http_port = 0;
+  unsigned grpc_port = 0;
+  bool tls = false;
+  // NAME:ROLE,ROLE
+  std::vector<std::string> clients;
+
+  unsigned first_client_port() const { return client_port != 0 ? client_port : port + 100; }
+
+  unsigned first_http_port() const { return http_port != 0 ? http_port : port + 200; }
+};
+
+// Returns the steps that start the cluster.
+SetupResult<std::string> write_new_cluster(const NewClusterArguments& arguments);
+
+}  // namespace holdfast::tools
