@@ -134,7 +134,7 @@ class Loader : public ConfigReader {
       return;
     }
     if (!directory) return;
-    if (!has_id) return load_newcomer(member, *directory);
+    if (!has_id) return load_by_address(member, *directory);
     for (const char* const key : {"address", "client_address", "http_address", "grpc_address"}) {
       if (!member.contains(key)) continue;
       fail(*member.get(key),
@@ -160,17 +160,36 @@ class Loader : public ConfigReader {
       if (listed.id == self) config_.self->reached = listed;
   }
 
-  // A machine that is none of the members listed: [[members]] says where some of them are.
-  void load_newcomer(const toml::table& member, const std::string& directory) {
-    const auto address = read_address(member, "address", Need::kRequired);
-    const auto client_address = read_address(member, "client_address", Need::kRequired);
-    const auto http_address = read_address(member, "http_address", Need::kOptional);
-    const auto grpc_address = read_address(member, "grpc_address", Need::kOptional);
+  // A machine that names its addresses.  [[members]] may list it too, once it has joined.
+  void load_by_address(const toml::table& member, const std::string& directory) {
+    const auto written = [&](const char* key) -> std::optional<Address> {
+      const auto address = Address::parse(member[key].value_or(std::string()));
+      return address ? std::optional(*address) : std::nullopt;
+    };
+    const auto& members = cluster().members;
+    auto own = std::ranges::find(members, written("address"), &Config::Member::address);
+    const bool is_listed = own != members.end();
+    // The list may spell its address differently.
+    if (!is_listed)
+      own = std::ranges::find(members, written("client_address"), &Config::Member::client_address);
+    const auto read = [&](const char* key, auto field, Need need) -> std::optional<Address> {
+      const bool is_repeated =
+          own != members.end() && written(key) && written(key) == (*own).*field;
+      if (is_repeated || (is_listed && !member.contains(key))) return (*own).*field;
+      return read_address(member, key, need);
+    };
+    using Member = Config::Member;
+    const auto address = read("address", &Member::address, Need::kRequired);
+    const auto client_address = read("client_address", &Member::client_address, Need::kRequired);
+    const auto http_address = read("http_address", &Member::http_address, Need::kOptional);
+    const auto grpc_address = read("grpc_address", &Member::grpc_address, Need::kOptional);
     if (!address || !client_address) return;
+    const NodeId id = is_listed ? own->id : NodeId{};
     config_.self =
-        Config::Self{.id = {},
+        Config::Self{.id = id,
                      .data_directory = absolute(directory),
-                     .reached = {{}, *address, *client_address, http_address, grpc_address}};
+                     .reached = {id, *address, *client_address, http_address, grpc_address},
+                     .has_id_by_address = is_listed};
   }
 
   void load_listen(const toml::table& listen) {
@@ -390,6 +409,13 @@ std::vector<ListedMember> Config::founders() const {
   return all;
 }
 
+Membership Config::listed_ids() const {
+  std::vector<NodeId> ids;
+  for (const Member& member : members)
+    ids.push_back(member.id);
+  return Membership(std::move(ids));
+}
+
 void Config::give_id(NodeId id) {
   HOLDFAST_REQUIRE(self.has_value());
   self->id = id;
@@ -419,7 +445,15 @@ std::size_t Config::client_frame_bytes_max() const {
 tl::expected<ClientOptions, std::string> Config::client_options() const {
   const ClusterConfig as_client{
       .name = cluster_name, .cluster = cluster, .log = log, .members = members, .tls = tls};
-  return as_client.client_options();
+  auto options = as_client.client_options();
+  if (!options || !self || self->reached.client_address.port == 0) return options;
+  const Address& own = self->reached.client_address;
+  if (std::ranges::count(members, own, &Member::client_address) != 0) return options;
+  // A machine that has joined knows a newer list than its file; a listener may not.
+  const NodeId id = std::ranges::count(members, self->id, &Member::id) == 0 ? self->id : NodeId{};
+  auto& known = options->members;
+  known.insert(id == NodeId{} ? known.end() : known.begin(), {id, own});
+  return options;
 }
 
 tl::expected<Config, ConfigErrors> load_config(const std::string& file) {

@@ -51,6 +51,9 @@ struct Config {
 
     Listen listen{};
 
+    // The file has no member.id, and `id` is that of the [[members]] table with member.address.
+    bool has_id_by_address = false;
+
     // Returns the addresses to listen at: those of `listen` where they are set, else those of
     // `reached`.
     Member listens() const;
@@ -86,6 +89,9 @@ struct Config {
   // ListedMember.
   std::vector<ListedMember> founders() const;
 
+  // Returns the ids of `members`.  They differ from `node.membership` if the founders are others.
+  Membership listed_ids() const;
+
   // Sets this machine's id, which a joining machine learns from the cluster.  Requires: `self` is
   // set.
   void give_id(NodeId id);
@@ -104,8 +110,9 @@ struct Config {
   std::size_t member_queue_bytes_max() const;
   std::size_t client_frame_bytes_max() const;
 
-  // Returns the options for a client of this cluster.  The error names the file of [tls] that could
-  // not be loaded.
+  // Returns the options for a client of this cluster.  They include this machine if `members` lacks
+  // it, under the id 0 if it has none of its own.  The error names the file of [tls] that could not
+  // be loaded.
   tl::expected<ClientOptions, std::string> client_options() const;
 };
 
