@@ -10,6 +10,7 @@
 #include <string_view>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -18,6 +19,7 @@
 #include "protocol/env/check.h"
 
 #include "protocol/node.h"
+#include "protocol/replica/member_lists.h"
 
 #include "real/disk/machine_files.h"
 #include "real/wire/system_text.h"
@@ -43,12 +45,15 @@ tl::unexpected<StoreError> fail(int code, const std::string& what, const char* n
 
 // There while a directory is filled from elsewhere.
 constexpr const char* kFilling = "filling";
+// There once the log stores its members.  Release 0.2.0 passes over it, but compares all of
+// `identity`, so this cannot be a line of that file.
+constexpr const char* kListed = "listed";
 
 // What a member leaves in its directory, and what a file system puts into its root.
 bool is_ours(const std::string& name) {
   return name == "lock" || name == "identity" || name == "identity.new" || name == "log" ||
          name == "flight" || name == "flight.crashed" || name == "flight.killed" ||
-         name == "ballast" || name == "lost+found";
+         name == "ballast" || name == kListed || name == "lost+found";
 }
 
 StoreResult<void> make_directory(const std::string& path) {
@@ -92,14 +97,32 @@ constexpr std::string_view kVersionBefore = "holdfast 1\n";
 // That of 255 members has about 1 KiB.
 constexpr std::uint64_t kIdentityBytesMax = 64 << 10;
 
-// The content of `identity`.
-std::string identity_of(const Config& config) {
-  std::string text = std::string(kVersion) + "cluster " + std::to_string(config.cluster) +
-                     "\nlog " + std::to_string(config.log) + "\nmember " +
-                     std::to_string(int{config.self->id.value}) + "\nmembers";
-  for (const NodeId id : config.node.membership.founders().members)
+std::string founders_line(const Membership& founders) {
+  std::string text = "\nmembers";
+  for (const NodeId id : founders.founders().members)
     text.append(" ").append(std::to_string(int{id.value}));
   return text.append("\n");
+}
+
+// None: that line is missing or damaged.
+std::optional<Membership> founders_of(const std::string& identity) {
+  const std::string key = "\nmembers ";
+  const std::size_t at = identity.find(key);
+  if (at == std::string::npos) return std::nullopt;
+  std::istringstream words(identity.substr(at + key.size()));
+  std::vector<NodeId> ids;
+  for (unsigned id = 0; words >> id;) {
+    if (id > 255 || id <= (ids.empty() ? 0u : ids.back().value)) return std::nullopt;
+    ids.push_back(NodeId{static_cast<std::uint8_t>(id)});
+  }
+  return ids.empty() ? std::nullopt : std::optional(Membership(std::move(ids)));
+}
+
+// The content of `identity`.
+std::string identity_of(const Config& config) {
+  return std::string(kVersion) + "cluster " + std::to_string(config.cluster) + "\nlog " +
+         std::to_string(config.log) + "\nmember " + std::to_string(int{config.self->id.value}) +
+         founders_line(config.node.membership);
 }
 
 // Without the line of those who founded the log, which a machine that joins may not know.
@@ -158,12 +181,17 @@ StoreResult<bool> check_identity(const std::string& path,
                     "\"; start the release that created this directory or, if the file is damaged, "
                     "start the member with an empty directory");
   }
-  return fail(
-      StoreError::Kind::kForeign,
-      path + ": belongs to another member; its identity says " + difference(found, own) +
-          (is_same ? ". Only the cluster can change its members (`holdfast member`); if it has, "
-                     "take [[members]] and cluster.founders from `holdfast member config`"
-                   : ". Neither can be changed later: configure the right directory"));
+  if (const auto founders = founders_of(found); founders && is_same) {
+    return fail(
+        StoreError::Kind::kForeign,
+        path + ": its identity says " + difference(found, own) +
+            ". Editing [[members]] does not change the members: undo the edit, and use "
+            "`holdfast member`. If the cluster has changed its members, write `founders = [" +
+            to_text(founders->founders().members) + "]` under [cluster]");
+  }
+  return fail(StoreError::Kind::kForeign,
+              path + ": belongs to another member; its identity says " + difference(found, own) +
+                  ". Neither can be changed later: configure the right directory");
 }
 
 // All of `bytes`, durably, under `path`.  Returns 0 or the error number.
@@ -213,6 +241,17 @@ StoreResult<void> DataDirectory::give_id(NodeId id) {
   const std::size_t at = identity_.find(key) + key.size();
   identity_.replace(at, identity_.find('\n', at) - at, std::to_string(int{id.value}));
   return write_identity();
+}
+
+StoreResult<void> DataDirectory::set_founders(const Membership& founders) {
+  identity_ = without_founders(identity_) + founders_line(founders);
+  return write_identity();
+}
+
+// Not synced, because it is called on the event loop, and again at every start.
+void DataDirectory::note_list() const {
+  const int fd = ::open((path_ + "/" + kListed).c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0644);
+  if (fd >= 0) ::close(fd);
 }
 
 StoreResult<void> DataDirectory::fill(const std::function<StoreResult<void>()>& fill_it) const {
@@ -265,9 +304,30 @@ std::optional<NodeId> given_id(const Config& config) {
   return id == NodeId{} ? std::nullopt : std::optional(id);
 }
 
+// No edit of the file changes a quorum.  A member counts the list in its log if there is one, and
+// else `node.membership`.  For a founder that is always what `identity` says: either it is taken
+// from there, or take() refuses the difference.  The store then compares its own digest as well.
+// Any other machine is a newcomer, which has no vote until the log gives it a list.  So `listed`
+// decides only whether a difference is reported, and may be early, late or missing.
 Config with_given_id(Config config) {
-  if (config.self && config.self->id == NodeId{})
-    config.give_id(given_id(config).value_or(NodeId{}));
+  if (!config.self) return config;
+  const std::string path = config.self->data_directory;
+  const auto identity = read_file(path + "/identity");
+  const auto founders = identity && *identity ? founders_of(**identity) : std::nullopt;
+  if (!founders) return config;
+  const NodeId id = given_id(config).value_or(NodeId{});
+  const bool is_founder = founders->founders().contains(id);
+  if (config.self->id == NodeId{} || (config.self->has_id_by_address && !is_founder))
+    config.give_id(id);
+  NodeOptions& node = config.node;
+  if (config.self->id != id || (node.newcomer && !is_founder)) return config;
+  // Then cluster.founders can only be left over from before a restore.
+  const bool lists_founders = is_founder && config.listed_ids().digest() == founders->digest() &&
+                              config.member(id).address == config.self->reached.address;
+  std::error_code error;
+  if (lists_founders || !is_founder || node.newcomer || fs::exists(path + "/" + kListed, error))
+    node.membership = *founders;
+  node.newcomer = !is_founder || (node.newcomer && !lists_founders);
   return config;
 }
 

@@ -14,8 +14,9 @@
 namespace holdfast::real {
 
 // The data directory of one member.  It contains `lock`, a file that is locked while this object
-// exists; `identity`, which says which member owns the directory; `log`, the LevelDB database; and
-// `flight`, the member's recent events (real/record/flight_record.h).
+// exists; `identity`, which says which member owns the directory; `log`, the LevelDB database;
+// `listed`, which exists once the log stores its members; and `flight`, the member's recent events
+// (real/record/flight_record.h).
 class DataDirectory {
  public:
   // Locks the directory for the member in `config`, first creating it if necessary (its parent must
@@ -36,6 +37,14 @@ class DataDirectory {
   // Durably records the member id under which this machine joins the cluster.  Later starts use
   // that id.
   StoreResult<void> give_id(NodeId id);
+
+  // Durably replaces the founders in `identity`.  Requires: the member has never voted with this
+  // directory.
+  StoreResult<void> set_founders(const Membership& founders);
+
+  // Notes that the log stores its members, so that later starts accept any [[members]].  A failure
+  // is ignored: without the note a start only refuses more files.
+  void note_list() const;
 
   // Calls `fill_it` to fill the empty directory, and then calls mark().  If that fails or is
   // interrupted, take() refuses the directory until it is removed.
@@ -66,7 +75,9 @@ StoreResult<void> check_owner(const Config& config);
 // directory.  Returns nullopt if it has not been given one yet.
 std::optional<NodeId> given_id(const Config& config);
 
-// Returns `config` with that id filled in, if the configuration has none and the directory has one.
+// Returns `config` with what its directory knows better: the id, if the configuration names none,
+// and the founders (docs/reference/configuration.md, The file and the directory).  What contradicts
+// the directory stays, for DataDirectory::take() to refuse.  Idempotent.
 Config with_given_id(Config config);
 
 // Returns the size of LevelDB's memtable for this member, between 1 and 1.5 times

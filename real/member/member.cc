@@ -11,8 +11,10 @@
 
 #include "real/config/descriptors.h"
 #include "real/member/event_text.h"
+#include "real/member/founders_inquiry.h"
 #include "real/member/frame_kind.h"
 #include "real/member/overflow_line.h"
+#include "real/ports/connection.h"
 #include "real/wire/monotonic.h"
 #include "real/wire/tls_care.h"
 
@@ -80,7 +82,8 @@ tl::expected<std::unique_ptr<Member>, ExitCode> Member::open(const Config& confi
                 {{"valid_until", date_text(expiry.at)}, {"file", expiry.file}});
     say_warnings(*certificates, journal);
   }
-  auto directory = DataDirectory::take(config);
+  const Config own = with_given_id(config);
+  auto directory = DataDirectory::take(own);
   if (!directory) {
     journal.say(
         Level::kError,
@@ -90,7 +93,7 @@ tl::expected<std::unique_ptr<Member>, ExitCode> Member::open(const Config& confi
   }
   std::unique_ptr<Recording> recording;
   if (!extras.recording_file.empty()) {
-    auto made = Recording::create(extras.recording_file, extras.build, config, journal);
+    auto made = Recording::create(extras.recording_file, extras.build, own, journal);
     if (!made) {
       journal.say(Level::kError, "cannot_record", {{"why", made.error()}});
       return tl::unexpected(ExitCode::kUsage);
@@ -100,8 +103,7 @@ tl::expected<std::unique_ptr<Member>, ExitCode> Member::open(const Config& confi
   Resources resources{.security = std::move(*security),
                       .directory = std::move(*directory),
                       .recording = std::move(recording)};
-  return std::unique_ptr<Member>(
-      new Member(config, journal, std::move(resources), extras.clock_rate));
+  return std::unique_ptr<Member>(new Member(own, journal, std::move(resources), extras.clock_rate));
 }
 
 Member::Member(const Config& config, Journal& journal, Resources resources, ClockRate clock_rate)
@@ -112,6 +114,7 @@ Member::Member(const Config& config, Journal& journal, Resources resources, Cloc
       flight_(directory_.path()),
       recording_(std::move(resources.recording)),
       machine_(loop_, journal_, machine_options(clock_rate)),
+      store_(make_store(directory_, config_)),
       node_(config.member_options(), ports(), store(), node_callbacks()) {
   node_.log().take_time_from(wall_clock_ms);
 }
@@ -125,8 +128,7 @@ Ports Member::ports() {
 }
 
 std::shared_ptr<ReplicaStore> Member::store() {
-  auto store = make_store(directory_, config_);
-  return recording_ == nullptr ? store : recording_->wrap(std::move(store));
+  return recording_ == nullptr ? store_ : recording_->wrap(store_);
 }
 
 Node::Callbacks Member::node_callbacks() {
@@ -237,8 +239,10 @@ void Member::run_for(Duration time, const std::function<bool()>& done) {
 
 ExitCode Member::end() {
   if (!std::exchange(ended_, true)) {
+    inquiry_ = nullptr;
     machine_.halt();
     node_.scheduler().shut_down();
+    if (const auto taken = take_other_founders(); !taken) failure_ = taken.error();
     if (failure_) say_failure();
     flight_.end(static_cast<int>(outcome()));
   }
@@ -270,6 +274,7 @@ void Member::on_opened() {
 }
 
 void Member::follow_members() {
+  if (node_.members().list()) directory_.note_list();
   real::follow_members(node_, machine_.network());
 }
 
@@ -277,6 +282,14 @@ void Member::on_ready() {
   if (node_.members().list()) {
     on_members();
     look_at_addresses();
+  }
+  if (knows_nothing(node_)) {
+    const auto call = [this](const Address& to, const auto& limits, Connection::Events events) {
+      return dial(loop_, to, limits, std::move(events), security_.members);
+    };
+    inquiry_ = std::make_unique<FoundersInquiry>(
+        FoundersInquiry::Host{config_, node_, machine_.network(), loop_, journal_, call},
+        std::bind_front(&Member::on_other_founders, this));
   }
   if (!failure_ && callbacks_.ready) callbacks_.ready();
 }
@@ -321,6 +334,21 @@ void Member::on_invited(NodeId id) {
   journal_.say(Level::kInfo, "joining", {{"member", std::to_string(int{id.value})}});
   if (const auto given = directory_.give_id(id); !given) failure_ = given.error();
   invited_ = id;
+}
+
+void Member::on_other_founders(const Membership& founders) {
+  if (invited_) return;
+  other_founders_ = founders;
+  on_invited(config_.self->id);
+}
+
+// The store forgets the founders first: after a crash in between, the member asks again.
+StoreResult<void> Member::take_other_founders() {
+  if (!other_founders_ || failure_ || !knows_nothing(node_)) return {};
+  if (auto forgotten = store_->write({.metadata = Metadata(), .actions = {}}); !forgotten)
+    return forgotten;
+  directory_.note_list();
+  return directory_.set_founders(*other_founders_);
 }
 
 void Member::say_failure() {

@@ -59,6 +59,8 @@ struct MemberExtras {
   ClockRate clock_rate = {};
 };
 
+class FoundersInquiry;
+
 // A Member belongs to one thread, which runs its event loop.
 class Member {
  public:
@@ -107,7 +109,8 @@ class Member {
 
   // Returns the member id under which this machine has been invited to join the cluster, if any.
   // An invitation makes run_until() return.  End this object then, and open a new Member with the
-  // same configuration file; the data directory remembers the id.
+  // same configuration file; the data directory remembers the id.  A member with an empty directory
+  // is invited under its own id if the log has other founders than its file suggests.
   std::optional<NodeId> invited() const { return invited_; }
 
   // Returns the current members, each with the address at which other members connect to it.  The
@@ -163,10 +166,12 @@ class Member {
   void on_members();
   void look_at_addresses();
   void on_invited(NodeId id);
+  void on_other_founders(const Membership& founders);
+  StoreResult<void> take_other_founders();
   void say_failure();
   void say_last_events();
 
-  const Config& config_;
+  const Config config_;
   Journal& journal_;
   const Security security_;
   DataDirectory directory_;
@@ -175,13 +180,16 @@ class Member {
   Callbacks callbacks_;
   std::optional<StoreError> failure_;
   std::optional<NodeId> invited_;
+  std::optional<Membership> other_founders_;
   // The version of the last member list that was logged and reported to Callbacks::members.
   std::uint64_t members_version_ = 0;
   bool ended_ = false;
   EventLoop loop_;
   const std::unique_ptr<Recording> recording_;
   Machine machine_;
+  const std::shared_ptr<ReplicaStore> store_;
   Node node_;
+  std::unique_ptr<FoundersInquiry> inquiry_;
 };
 
 }  // namespace holdfast::real

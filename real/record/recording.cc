@@ -242,6 +242,8 @@ tl::expected<std::unique_ptr<Recording>, std::string> Recording::create(const st
   impl->head.set_config_file(config.file);
   impl->head.set_started(static_cast<std::uint64_t>(::time(nullptr)));
   if (config.node.newcomer) impl->head.set_member(config.self->id.value);
+  for (const NodeId id : config.node.membership.founders().members)
+    impl->head.add_founder(id.value);
   return std::unique_ptr<Recording>(new Recording(std::move(impl)));
 }
 

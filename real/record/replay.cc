@@ -470,6 +470,21 @@ class Replay {
   std::unique_ptr<RequestHandler> answers_;
 };
 
+// What the member took from its directory.  False: no member can have run like that.
+bool take_identity(const recording::Head& head, Config& config) {
+  if (head.has_member()) config.give_id(NodeId{static_cast<std::uint8_t>(head.member())});
+  std::vector<NodeId> founders;
+  for (const std::uint32_t id : head.founder()) {
+    if (id > 255 || id <= (founders.empty() ? 0u : founders.back().value)) return false;
+    founders.push_back(NodeId{static_cast<std::uint8_t>(id)});
+  }
+  // Releases up to 0.2.0 record none.
+  if (founders.empty()) return true;
+  config.node.membership = Membership(std::move(founders));
+  config.node.newcomer = head.has_member();
+  return config.node.newcomer || config.node.membership.founders().contains(config.node.self);
+}
+
 }  // namespace
 
 tl::expected<ReplayReport, std::string> replay_recording(const std::string& file,
@@ -485,7 +500,7 @@ tl::expected<ReplayReport, std::string> replay_recording(const std::string& file
     return tl::unexpected(file + ": its configuration: " + config.error().front().to_text());
   }
   if (!config->self) return tl::unexpected(file + ": its configuration has no [member] table");
-  if (head.has_member()) config->give_id(NodeId{static_cast<std::uint8_t>(head.member())});
+  if (!take_identity(head, *config)) return tl::unexpected(file + ": its founders are invalid");
   ReplayReport report{.version = head.version(),
                       .core = head.core(),
                       .config_file = head.config_file(),

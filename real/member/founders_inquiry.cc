@@ -1,0 +1,89 @@
+#include "real/member/founders_inquiry.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "protocol/replica/member_lists.h"
+
+namespace holdfast::real {
+namespace {
+
+constexpr Duration kRound = Duration::seconds(1);
+constexpr std::uint64_t kRoundsBeforeWarning = 5;
+
+}  // namespace
+
+bool knows_nothing(const Node& node) {
+  return node.image().metadata().status == Status::kEmpty && !node.image().end() &&
+         !node.members().list();
+}
+
+FoundersInquiry::FoundersInquiry(Host host, Differs differs)
+    : host_(std::move(host)),
+      differs_(std::move(differs)),
+      network_{.hello = {.cluster = host_.config.cluster, .log = host_.config.log}, .members = {}},
+      port_(host_.loop,
+            host_.dial,
+            network_,
+            {.deliver = [this](ConnectionId, const Frame& frame) { on_answer(frame); },
+             .ended =
+                 [this](ConnectionId line, const std::string&) {
+                   std::ranges::replace(lines_, line, ConnectionId{});
+                 }}),
+      lines_(host_.config.members.size()),
+      round_(host_.loop, [this] { ask(); }) {
+  round_.set(host_.loop.now() + kRound);
+}
+
+void FoundersInquiry::ask() {
+  if (is_settled_ || !knows_nothing(host_.node)) return port_.close();
+  round_.set(host_.loop.now() + kRound);
+  const Config& config = host_.config;
+  const auto links = host_.mesh.links();
+  for (std::size_t i = 0; i < lines_.size(); ++i) {
+    const Config::Member& member = config.members[i];
+    // A member that accepts this one has the same founders.
+    const bool is_up = links.contains(member.id) && links.at(member.id).up;
+    is_answered_ |= is_up;
+    if (is_up || member.address == config.self->reached.address) continue;
+    if (lines_[i] == ConnectionId{}) {
+      lines_[i] = ConnectionId{2 * calls_++ + 1};
+      port_.call(lines_[i], member.address.text());
+    }
+    // Without founders, so that the question is accepted, and teaches nobody a guess.
+    const LineMessage question{
+        .cluster = config.cluster, .log = config.log, .chosen = {}, .body = StandingRequest{}};
+    port_.send(lines_[i], codec_.encode(question));
+  }
+  if (++rounds_ != kRoundsBeforeWarning || is_answered_ || calls_ == 0) return;
+  host_.journal.say(
+      Level::kWarning,
+      "configuration_warning",
+      {{"why",
+        config.file + ": no machine in [[members]] answers; if the members have changed, "
+                      "replace those tables with what `holdfast member config` prints at a "
+                      "present member, and restart this one"}});
+}
+
+void FoundersInquiry::on_answer(const Frame& frame) {
+  const auto answer = codec_.decode_line(*frame);
+  const auto* const standing = answer ? std::get_if<StandingReply>(&answer->body) : nullptr;
+  if (standing == nullptr || is_settled_) return;
+  is_answered_ = true;
+  const Membership listed = host_.config.listed_ids();
+  // Another empty directory has only a guess of its own.
+  const bool confirms_file =
+      standing->status == Status::kVoting && answer->founders == listed.digest();
+  const std::uint64_t own = host_.node.members().founders();
+  if (own == 0 || (answer->version == 0 && !confirms_file)) return;
+  is_settled_ = true;
+  if (answer->founders == own) return;
+  if (answer->founders == listed.digest()) return differs_(listed);
+  std::vector<NodeId> others = listed.founders().members;
+  std::erase(others, host_.config.self->id);
+  auto founders = find_members(answer->founders, listed.founders()).value_or(others);
+  if (!founders.empty()) differs_(Membership(std::move(founders)));
+}
+
+}  // namespace holdfast::real

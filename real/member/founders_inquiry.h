@@ -1,0 +1,66 @@
+#pragma once
+
+// Finds out who founded the log, for a member whose directory is empty.
+//
+// Such a member takes the members in its file for the founders.  If the members have changed since,
+// the others refuse it.  So it also asks them as a guest, and starts again if it was wrong.
+//
+// That is safe because the directory has neither voted nor learned: to start again is the same as
+// to start with a new directory and the right cluster.founders.  The member then recovers as after
+// any lost disk.  Until the log stores its members, the file has to list exactly the founders.
+
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+#include "protocol/codec/codec.h"
+#include "protocol/link/journal.h"
+#include "protocol/link/mesh.h"
+#include "protocol/node.h"
+
+#include "real/config/config.h"
+
+namespace holdfast::real {
+
+// Returns true if the node's directory is EMPTY, and has neither a record nor a list of members.
+bool knows_nothing(const Node& node);
+
+// Asks once a second, until a member agrees or the node knows something.
+class FoundersInquiry {
+ public:
+  // All of these outlive the inquiry.
+  struct Host {
+    const Config& config;
+    const Node& node;
+    const Mesh& mesh;
+    Loop& loop;
+    Journal& journal;
+    Dial dial;
+  };
+
+  // Called outside the node's steps, with the founders to start again with.  Members name only a
+  // digest.  If no list with that digest is found, the argument is a list without this member, so
+  // that it starts as a newcomer, which takes the digest from the others.
+  using Differs = std::function<void(const Membership&)>;
+
+  FoundersInquiry(Host host, Differs differs);
+
+ private:
+  void ask();
+  void on_answer(const Frame& frame);
+
+  const Host host_;
+  const Differs differs_;
+  const NetworkOptions network_;
+  Codec codec_;
+  NonVoterPort port_;
+  // For each member of the file: the connection on which it is asked, or none.
+  std::vector<ConnectionId> lines_;
+  std::uint64_t calls_ = 0;
+  std::uint64_t rounds_ = 0;
+  bool is_answered_ = false;
+  bool is_settled_ = false;
+  Timer round_;
+};
+
+}  // namespace holdfast::real
