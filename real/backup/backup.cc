@@ -230,7 +230,13 @@ StoreResult<void> restore(const std::string& file, const Config& config, const B
   if (const auto fits = check_restored_cluster(file, config, at); !fits) return fits;
   auto reader = BackupReader::open(file);
   if (!reader) return failed(StoreError::Kind::kCorrupt, reader.error());
-  const auto directory = DataDirectory::take(config);
+  // The members in the file found the new cluster, whichever members founded the old one.
+  Config founder = config;
+  founder.node.membership = config.listed_ids();
+  founder.node.newcomer = false;
+  if (!founder.node.membership.founders().contains(config.self->id))
+    return failed(StoreError::Kind::kForeign, config.file + ": [[members]] lacks this machine");
+  const auto directory = DataDirectory::take(founder);
   if (!directory) return tl::unexpected(directory.error());
   const auto store = make_store(*directory, config);
   const auto restored = store->open();
@@ -240,7 +246,7 @@ StoreResult<void> restore(const std::string& file, const Config& config, const B
         StoreError::Kind::kForeign,
         directory->path() + ": already holds a log; restore into a directory that does not exist");
   }
-  return directory->fill([&] { return fill_store(**reader, config, *store, at); });
+  return directory->fill([&] { return fill_store(**reader, founder, *store, at); });
 }
 
 }  // namespace holdfast::real
