@@ -121,7 +121,7 @@ CLI::App* add_command(CLI::App& app, const char* name, const char* what, CommonA
   command
       ->add_option("--config",
                    common.config,
-                   "The configuration file of any member, or of a client (default: "
+                   "The configuration file of any member, or of a client, or its folder (default: "
                    "$HOLDFAST_CONFIG, else the "
                    "one in /etc/holdfast)")
       // An unset variable in a script must not lead to the default cluster.

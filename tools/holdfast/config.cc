@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "real/config/folder.h"
 #include "real/member/data_directory.h"
 
 #include "tools/holdfast/call.h"
@@ -15,23 +16,10 @@ namespace holdfast::tools {
 
 namespace fs = std::filesystem;
 
-std::vector<std::string> configurations_in(const std::string& folder) {
-  std::vector<std::string> files;
-  std::error_code error;
-  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
-    const fs::path& path = at->path();
-    if (path.extension() == ".toml" && path.filename() != "example.toml") files.push_back(path);
-  }
-  std::ranges::sort(files);
-  return files;
-}
+namespace {
 
-std::optional<std::string> default_config_or_complain() {
-  const char* const named = std::getenv("HOLDFAST_CONFIG");
-  const std::string place = named != nullptr && *named != '\0' ? named : "/etc/holdfast";
-  std::error_code ignored;
-  if (named != nullptr && named == place && !fs::is_directory(place, ignored)) return place;
-  const std::vector<std::string> all = configurations_in(place);
+std::optional<std::string> choose_in_folder(const std::string& place) {
+  const std::vector<std::string> all = real::configurations_in(place);
   // A guess must not lead to another cluster, so a file that cannot be read counts as a rival.
   std::vector<std::string> of_clients;
   std::vector<std::uint64_t> clusters;
@@ -54,20 +42,35 @@ std::optional<std::string> default_config_or_complain() {
   return std::nullopt;
 }
 
-std::optional<real::Config> load_or_complain(const std::string& file) {
-  auto config = real::load_config(file);
+}  // namespace
+
+std::optional<std::string> default_config_or_complain() {
+  const char* const named = std::getenv("HOLDFAST_CONFIG");
+  if (named != nullptr && *named != '\0') return named;
+  return choose_in_folder("/etc/holdfast");
+}
+
+std::optional<real::Config> load_or_complain(const std::string& place) {
+  std::error_code ignored;
+  const auto file = fs::is_directory(place, ignored) ? choose_in_folder(place) : place;
+  if (!file) return std::nullopt;
+  auto config = real::load_config(*file);
   if (config) return real::with_given_id(std::move(*config));
   for (const real::ConfigError& error : config.error())
     complain(error.to_text(), real::ExitCode::kUsage);
   return std::nullopt;
 }
 
-std::optional<real::Config> load_member_or_complain(const std::string& file) {
-  auto config = load_or_complain(file);
-  if (!config || config->self) return config;
+std::optional<real::Config> load_member_or_complain(const std::string& place) {
+  const auto file = real::member_configuration_at(place);
+  if (!file) complain(file.error(), real::ExitCode::kUsage);
+  auto config = file ? load_or_complain(*file) : std::nullopt;
+  if (!config || (config->self && config->self->id != NodeId{})) return config;
   complain(
-      file +
-          ": has no [member] table, so it is a client's configuration; use the member's own file",
+      *file + (config->self ? ": [[members]] does not list this machine, so it cannot found a "
+                              "cluster; to join one, start it with an empty directory"
+                            : ": has no [member] table, so it is a client's configuration; use "
+                              "the member's own file"),
       real::ExitCode::kUsage);
   return std::nullopt;
 }

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "real/config/folder.h"
 #include "real/member/data_directory.h"
 
 #include "tools/holdfast/call.h"
@@ -38,7 +39,7 @@ const char* severity_name(Severity level) {
 std::optional<real::Config> companion_of(const real::Config& config) {
   std::vector<real::Config> found;
   for (const std::string& file :
-       configurations_in(std::filesystem::absolute(config.file).parent_path())) {
+       real::configurations_in(std::filesystem::absolute(config.file).parent_path())) {
     auto other = real::load_config(file);
     if (other && other->cluster == config.cluster &&
         other->self.has_value() != config.self.has_value())

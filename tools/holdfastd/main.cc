@@ -2,6 +2,7 @@
 
 #include <cmath>
 #include <cstdio>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -12,6 +13,7 @@
 
 #include "real/config/config.h"
 #include "real/config/exit_code.h"
+#include "real/config/folder.h"
 #include "real/config/text_journal.h"
 #include "real/config/tunables.h"
 #include "real/member/data_directory.h"
@@ -48,6 +50,26 @@ int exit_with(ExitCode code) {
 // Names and paths in `text` may hold any bytes.
 void complain(const std::string& text) {
   std::fprintf(stderr, "holdfastd: %s\n", holdfast::real::terminal_text(text).c_str());
+}
+
+// None: it has printed what is wrong.
+std::optional<holdfast::real::Config> load_member(const std::string& place) {
+  const auto file = holdfast::real::member_configuration_at(place);
+  if (!file) {
+    complain(file.error());
+    return std::nullopt;
+  }
+  auto config = holdfast::real::load_config(*file);
+  if (!config) {
+    for (const auto& error : config.error())
+      complain(error.to_text());
+    return std::nullopt;
+  }
+  if (config->self) return std::move(*config);
+  complain(*file +
+           ": has no [member] table, so it is a client's configuration; to run "
+           "a member, add [member] with id and data_directory");
+  return std::nullopt;
 }
 
 int check(const holdfast::real::Config& config) {
@@ -141,18 +163,8 @@ int main(int argc, char** argv) {
     complain("--clock-rate: must be 0.1 to 10");
     return exit_with(ExitCode::kUsage);
   }
-  const auto config = holdfast::real::load_config(file);
-  if (!config) {
-    for (const auto& error : config.error())
-      complain(error.to_text());
-    return exit_with(ExitCode::kUsage);
-  }
-  if (!config->self) {
-    complain(file +
-             ": has no [member] table, so it is a client's configuration; to run "
-             "a member, add [member] with id and data_directory");
-    return exit_with(ExitCode::kUsage);
-  }
+  const auto config = load_member(file);
+  if (!config) return exit_with(ExitCode::kUsage);
   return only_check ? check(holdfast::real::with_given_id(*config))
                     : run(*config, std::move(options));
 }
