@@ -124,7 +124,10 @@ RecordFileReader::RecordFileReader(std::string file, std::FILE* in)
 BackupResult<std::unique_ptr<RecordFileReader>> RecordFileReader::open(const std::string& file,
                                                                        std::string_view magic,
                                                                        std::string_view what) {
-  std::FILE* in = std::fopen(file.c_str(), "rb");
+  // The name cannot be opened if the input is a socket, or the pipe of another user.
+  std::FILE* in = file == "/dev/stdin" && ::lseek(STDIN_FILENO, 0, SEEK_CUR) < 0
+                      ? ::fdopen(::dup(STDIN_FILENO), "rb")
+                      : std::fopen(file.c_str(), "rb");
   if (in == nullptr) return tl::unexpected(file + ": cannot be read: " + system_text(errno));
   std::unique_ptr<RecordFileReader> reader(new RecordFileReader(file, in));
   std::string found(magic.size(), '\0');

@@ -4,6 +4,7 @@
 #include <cinttypes>
 #include <cstdio>
 #include <ctime>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -217,7 +218,12 @@ real::BackupProgress progress_of(const char* work) {
 }
 
 int check_backup(const CheckArguments& arguments) {
-  const auto survey = real::survey_backup(arguments.file, progress_of("check-backup"));
+  // Release 0.2.0 reads a file of that name.
+  const bool is_piped = arguments.file == "-" && ::access("-", F_OK) != 0;
+  if (is_piped && ::isatty(STDIN_FILENO) == 1)
+    return complain_of_file("-: a backup is not text; send it through a pipe, or name its file");
+  const auto survey =
+      real::survey_backup(is_piped ? "/dev/stdin" : arguments.file, progress_of("check-backup"));
   if (!survey) return complain(survey.error(), ExitCode::kDamaged);
   const real::BackupHead& head = survey->head;
   const std::string taken =
@@ -275,6 +281,7 @@ void report_retention(const real::BackupHead& head) {
 int restore(const RestoreArguments& arguments) {
   const auto config = load_member_or_complain(arguments.config);
   if (!config) return static_cast<int>(ExitCode::kUsage);
+  if (!is_file_or_complain(arguments.input)) return static_cast<int>(ExitCode::kUsage);
   const auto reader = BackupReader::open(arguments.input);
   if (!reader) return complain(reader.error(), ExitCode::kDamaged);
   // Before the others are asked: under a wrong id their answers would mean nothing.
@@ -294,6 +301,11 @@ int restore(const RestoreArguments& arguments) {
               real::terminal_text(head.cluster_name).c_str(),
               config->self->data_directory.c_str());
   report_retention(head);
+  if (config->node.membership.digest() != config->listed_ids().digest()) {
+    warn(config->file +
+         ": cluster.founders is ignored, because [[members]] founds the new cluster; remove that "
+         "line");
+  }
   return 0;
 }
 
@@ -320,6 +332,15 @@ void add_never_started(CLI::App& command, RestoreArguments& arguments) {
 }
 
 }  // namespace
+
+bool is_file_or_complain(const std::string& input) {
+  std::error_code ignored;
+  const auto found = std::filesystem::status(input, ignored);
+  if (!std::filesystem::is_fifo(found) && (input != "-" || std::filesystem::exists(found)))
+    return true;
+  complain_of_file("--input: a restore reads the backup several times; save it in a file first");
+  return false;
+}
 
 std::string stored_retention_text(const std::optional<Retention>& retention) {
   if (!retention) return "not in the backup";
@@ -362,7 +383,8 @@ void add_backup_commands(CLI::App& app, const std::function<void(int)>& done) {
 
   const auto checked = std::make_shared<CheckArguments>();
   command = app.add_subcommand("check-backup", "Verify a backup, and print what it holds");
-  command->add_option("FILE", checked->file, "A file that backup wrote")->required();
+  command->add_option("FILE", checked->file, "A file that backup wrote; - is the standard input")
+      ->required();
   command->add_flag("--json", checked->json, "Print one JSON object");
   command->footer(kCheckFooter);
   command->callback([=] { done(check_backup(*checked)); });
