@@ -95,6 +95,7 @@ int main(int argc, char** argv) {
   holdfast::tools::add_backup_commands(app, done);
   holdfast::tools::add_rescue_commands(app, done);
   holdfast::tools::add_new_cluster_command(app, done);
+  holdfast::tools::add_folder_commands(app, done);
   holdfast::tools::add_doctor_command(app, done);
   holdfast::tools::add_manual(app, manual());
   holdfast::tools::make_integers_decimal(app);

@@ -4,8 +4,12 @@
 #include <memory>
 #include <string>
 
+#include "tools/holdfast/backup.h"
 #include "tools/holdfast/call.h"
+#include "tools/holdfast/setup/additions.h"
 #include "tools/holdfast/setup/layout.h"
+#include "tools/holdfast/setup/renewal.h"
+#include "tools/holdfast/setup/restored.h"
 
 namespace holdfast::tools {
 namespace {
@@ -16,6 +20,12 @@ constexpr const char* kNewClusterFooter =
     "The status page listens on loopback.  A host that is named again gets the next port of each\n"
     "kind.\n"
     "Exit codes: 0 done, 2 bad usage, 4 the folder exists, 10 or 11 the files cannot be written.";
+
+constexpr const char* kFolderFooter =
+    "Asks the cluster for its present members, and works without an answer too.  It changes no\n"
+    "machine, but prints the commands that do.  It never replaces a key.\n"
+    "Exit codes: 0 done, 2 bad usage or configuration, 3 the backup is damaged, 4 the new folder\n"
+    "exists, 10 or 11 the files cannot be written.";
 
 // Prints the steps or the error, and returns the exit code.
 int report_steps(const SetupResult<std::string>& steps) {
@@ -30,7 +40,100 @@ int report_new_folder(SetupResult<std::string> steps) {
   return report_steps(steps);
 }
 
+using FolderCommand = std::function<int(const ClusterFolder&)>;
+
+CLI::App* add_folder_command(CLI::App& app,
+                             const std::string& name,
+                             const std::string& what,
+                             const std::function<void(int)>& done,
+                             const FolderCommand& run) {
+  const auto common = std::make_shared<CommonArguments>();
+  common->deadline = "3s";
+  CLI::App* const command = app.add_subcommand(name, what);
+  command->add_option("FOLDER", common->config, "The folder that new-cluster wrote")->required();
+  command->add_option("--deadline", common->deadline, "How long to wait for each machine")
+      ->capture_default_str();
+  command->footer(kFolderFooter);
+  command->callback([=] {
+    const auto patience = patience_or_complain(*common);
+    if (!patience) return done(static_cast<int>(real::ExitCode::kUsage));
+    const auto folder = ClusterFolder::open(common->config, *patience);
+    done(folder ? run(*folder) : complain(folder.error().text, folder.error().code));
+  });
+  return command;
+}
+
+void add_new_machine_command(CLI::App& app,
+                             const std::string& kind,
+                             const std::function<void(int)>& done) {
+  const auto machine = std::make_shared<NewMachineArguments>();
+  machine->kind = kind;
+  CLI::App* const command =
+      add_folder_command(app,
+                         "new-" + kind,
+                         "Write the files of a new " + kind,
+                         done,
+                         [=](const ClusterFolder& folder) {
+                           return report_steps(write_new_machine(folder, *machine));
+                         });
+  command->add_option("HOST", machine->host, "Its machine: a name or an IP address")->required();
+  const auto add_port = [&](const char* flag, unsigned& port, const char* what) {
+    command->add_option(flag, port, what)->check(CLI::Range(1, 65'535));
+  };
+  add_port(
+      "--port",
+      machine->port,
+      "The port for members (default: that of the first member, or the next that no machine of "
+      "the cluster has on HOST); the other ports keep their distance from it");
+  add_port("--client-port", machine->client_port, "The port for clients");
+  add_port("--http-port", machine->http_port, "The port for the status page");
+  add_port("--grpc-port", machine->grpc_port, "The port for gRPC clients");
+}
+
 }  // namespace
+
+void add_folder_commands(CLI::App& app, const std::function<void(int)>& done) {
+  add_new_machine_command(app, "member", done);
+  add_new_machine_command(app, "listener", done);
+
+  const auto client = std::make_shared<std::string>();
+  CLI::App* command = add_folder_command(
+      app, "new-client", "Write the files of a new client", done, [=](const ClusterFolder& folder) {
+        return report_steps(write_new_client(folder, *client));
+      });
+  command->add_option("CLIENT", *client, "NAME:ROLE,ROLE; only NAME if the cluster has no roles")
+      ->required();
+
+  const auto renewal = std::make_shared<RenewalArguments>();
+  command = add_folder_command(app,
+                               "renew-certificates",
+                               "Renew the certificates in a cluster's folder",
+                               done,
+                               [=](const ClusterFolder& folder) {
+                                 return report_steps(renew_certificates(folder, *renewal));
+                               });
+  CLI::Option* const names = command->add_option(
+      "NAME", renewal->names, "Only those of these folders, such as member2 or client-shop");
+  command->add_flag("--authorities", renewal->authorities, "Also renew both authorities")
+      ->excludes(names);
+
+  const auto restored = std::make_shared<RestoredArguments>();
+  command =
+      add_folder_command(app,
+                         "prepare-restore",
+                         "Write the files of the cluster that a backup makes",
+                         done,
+                         [=](const ClusterFolder& folder) {
+                           if (!is_file_or_complain(restored->input))
+                             return static_cast<int>(real::ExitCode::kUsage);
+                           return report_new_folder(write_restored_cluster(folder, *restored));
+                         });
+  command->add_option("MEMBER",
+                      restored->members,
+                      "The folders of its members, such as member1 (default: the present members)");
+  command->add_option("--input", restored->input, "A file that backup wrote")->required();
+  command->add_option("--output", restored->output, "The folder to create")->required();
+}
 
 void add_new_cluster_command(CLI::App& app, const std::function<void(int)>& done) {
   const auto arguments = std::make_shared<NewClusterArguments>();

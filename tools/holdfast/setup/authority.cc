@@ -1,6 +1,7 @@
 #include "tools/holdfast/setup/authority.h"
 
 #include <array>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -38,14 +39,20 @@ tl::unexpected<std::string> failure() {
   return tl::unexpected("cannot make a certificate: " + real::last_tls_error());
 }
 
-bool describe(X509* certificate, EVP_PKEY* key, const std::string& name, int days) {
+bool draw_serial(X509* certificate) {
   const Owned<BIGNUM> serial(BN_new());
   return serial && BN_rand(serial.get(), 127, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1 &&
-         BN_to_ASN1_INTEGER(serial.get(), X509_get_serialNumber(certificate)) != nullptr &&
-         X509_set_version(certificate, X509_VERSION_3) == 1 &&
-         X509_gmtime_adj(X509_getm_notBefore(certificate), -kBackdatedSeconds) != nullptr &&
-         X509_time_adj_ex(X509_getm_notAfter(certificate), days, 0, nullptr) != nullptr &&
-         X509_set_pubkey(certificate, key) == 1 &&
+         BN_to_ASN1_INTEGER(serial.get(), X509_get_serialNumber(certificate)) != nullptr;
+}
+
+bool set_dates(X509* certificate, int days) {
+  return X509_gmtime_adj(X509_getm_notBefore(certificate), -kBackdatedSeconds) != nullptr &&
+         X509_time_adj_ex(X509_getm_notAfter(certificate), days, 0, nullptr) != nullptr;
+}
+
+bool describe(X509* certificate, EVP_PKEY* key, const std::string& name, int days) {
+  return draw_serial(certificate) && X509_set_version(certificate, X509_VERSION_3) == 1 &&
+         set_dates(certificate, days) && X509_set_pubkey(certificate, key) == 1 &&
          X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate),
                                     "CN",
                                     MBSTRING_UTF8,
@@ -84,6 +91,29 @@ tl::expected<Credentials, std::string> in_pem(X509* certificate, EVP_PKEY* key) 
   return Credentials{text(first.get()), text(second.get())};
 }
 
+Owned<BIO> reader_of(std::string_view text) {
+  return Owned<BIO>(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
+}
+
+// A certificate, and its place in a PEM text.
+struct PemBlock {
+  // Null: there is none, or it is damaged.
+  Owned<X509> certificate;
+  std::size_t at = 0;
+  std::size_t size = 0;
+};
+
+PemBlock next_certificate(std::string_view text, std::size_t from) {
+  const std::size_t at = text.find("-----BEGIN CERTIFICATE-----", from);
+  if (at == std::string_view::npos) return {};
+  const std::size_t last = text.find('\n', text.find("-----END CERTIFICATE-----", at));
+  const std::string_view block =
+      text.substr(at, last == std::string_view::npos ? last : last + 1 - at);
+  return {Owned<X509>(PEM_read_bio_X509(reader_of(block).get(), nullptr, nullptr, nullptr)),
+          at,
+          block.size()};
+}
+
 // gRPC clients compare it with the host that they call.
 std::string alternative_name(const std::string& host) {
   std::array<char, sizeof(in6_addr)> address{};
@@ -111,6 +141,65 @@ tl::expected<Authority, std::string> Authority::create(const std::string& name) 
   if (!pair->begin(name, kOwnDays) || !seal(own, own, pair->key.get(), extensions))
     return failure();
   return Authority(std::move(pair));
+}
+
+tl::expected<Authority, std::string> Authority::load(const Credentials& own) {
+  const auto no_passphrase = [](char*, int, int, void*) { return -1; };
+  auto pair = std::make_shared<Pair>();
+  pair->certificate = next_certificate(own.certificate, 0).certificate;
+  pair->key = Owned<EVP_PKEY>(
+      PEM_read_bio_PrivateKey(reader_of(own.key).get(), nullptr, no_passphrase, nullptr));
+  if (!pair->certificate) return tl::unexpected<std::string>("holds no certificate");
+  if (!pair->key || X509_check_private_key(pair->certificate.get(), pair->key.get()) != 1)
+    return tl::unexpected<std::string>("the key beside it is not its key, or has a passphrase");
+  return Authority(std::move(pair));
+}
+
+int Authority::days_left() const {
+  int days = 0;
+  int seconds = 0;
+  ASN1_TIME_diff(&days, &seconds, nullptr, X509_get0_notAfter(pair_->certificate.get()));
+  return days;
+}
+
+// The serial number stays, because a certificate may name its authority by it.
+tl::expected<Authority, std::string> Authority::renewed() const {
+  if (X509_verify(pair_->certificate.get(), pair_->key.get()) != 1)
+    return tl::unexpected<std::string>("only the authority that has signed this one can renew it");
+  auto pair = std::make_shared<Pair>(*pair_);
+  pair->certificate = Owned<X509>(X509_dup(pair_->certificate.get()));
+  X509* const own = pair->certificate.get();
+  if (own == nullptr || !set_dates(own, kOwnDays) ||
+      X509_sign(own, pair->key.get(), EVP_sha256()) <= 0)
+    return failure();
+  return Authority(std::move(pair));
+}
+
+tl::expected<std::string, std::string> Authority::updated_in(std::string bundle) const {
+  const auto present = own();
+  if (!present) return tl::unexpected(present.error());
+  for (PemBlock block = next_certificate(bundle, 0); block.certificate;
+       block = next_certificate(bundle, block.at + 1)) {
+    if (X509_check_private_key(block.certificate.get(), pair_->key.get()) == 1)
+      bundle.replace(block.at, block.size, present->certificate);
+  }
+  return bundle;
+}
+
+tl::expected<std::string, std::string> Authority::renew(std::string chain) const {
+  const PemBlock block = next_certificate(chain, 0);
+  X509* const certificate = block.certificate.get();
+  EVP_PKEY* const key = pair_->key.get();
+  if (certificate == nullptr || X509_verify(certificate, key) != 1)
+    return tl::unexpected<std::string>(
+        "holds no certificate that the folder's authority has signed");
+  if (!draw_serial(certificate) || !set_dates(certificate, kSignedDays) ||
+      X509_sign(certificate, key, EVP_sha256()) <= 0) {
+    return failure();
+  }
+  const auto renewed = in_pem(certificate, key);
+  if (!renewed) return tl::unexpected(renewed.error());
+  return chain.replace(block.at, block.size, renewed->certificate);
 }
 
 tl::expected<Credentials, std::string> Authority::own() const {

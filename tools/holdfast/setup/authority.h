@@ -1,7 +1,6 @@
 #pragma once
 
-// A small certificate authority that issues the certificates of a new cluster, for `holdfast
-// new-cluster`.
+// A small certificate authority that issues and renews the certificates of a cluster.
 
 #include <memory>
 #include <string>
@@ -17,7 +16,7 @@ struct Credentials {
   std::string key;
 };
 
-// All keys use the curve P-256.  Error texts come from OpenSSL.
+// New keys use the curve P-256.  Error texts come from OpenSSL.
 class Authority {
  public:
   static constexpr int kOwnDays = 3650;
@@ -25,7 +24,24 @@ class Authority {
 
   static tl::expected<Authority, std::string> create(const std::string& name);
 
+  // Fails unless the key is that of the certificate, and has no passphrase.
+  static tl::expected<Authority, std::string> load(const Credentials& own);
+
   tl::expected<Credentials, std::string> own() const;
+
+  // Returns the whole days until the authority expires; negative afterwards.
+  int days_left() const;
+
+  // Returns this authority with kOwnDays from now, so what it has signed stays valid.  Fails if it
+  // was signed by another one.
+  tl::expected<Authority, std::string> renewed() const;
+
+  // Returns the PEM text `bundle`, with this authority in the place of its earlier certificates.
+  tl::expected<std::string, std::string> updated_in(std::string bundle) const;
+
+  // Returns the PEM text `chain`, whose first certificate now lasts kSignedDays from now.  Fails
+  // unless this authority has signed that certificate.
+  tl::expected<std::string, std::string> renew(std::string chain) const;
 
   // Issues a certificate with the common name `name`.  With a `host`, it is a member's certificate
   // for that host, valid for both TLS servers and TLS clients.  Without one, it is a client's

@@ -1,0 +1,241 @@
+#include "tools/holdfast/setup/additions.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "tools/holdfast/setup/config_text.h"
+#include "tools/holdfast/setup/names.h"
+#include "tools/holdfast/setup/steps.h"
+
+namespace holdfast::tools {
+namespace {
+
+namespace fs = std::filesystem;
+using Addresses = real::Config::Member;
+
+std::vector<unsigned> ports_of(const Addresses& machine) {
+  std::vector<unsigned> ports{machine.address.port, machine.client_address.port};
+  for (const auto& address : {machine.http_address, machine.grpc_address})
+    if (address) ports.push_back(address->port);
+  return ports;
+}
+
+std::vector<unsigned> ports_used_on(const std::string& host, const ClusterFolder& folder) {
+  std::vector<Addresses> machines = folder.members();
+  for (const Holder& holder : folder.holders)
+    if (holder.is_machine()) machines.push_back(holder.config.self->reached);
+  std::vector<unsigned> used;
+  for (const Addresses& machine : machines) {
+    if (!is_same_host(machine.address.host, host)) continue;
+    for (const unsigned port : ports_of(machine))
+      used.push_back(port);
+  }
+  return used;
+}
+
+// The model's ports, all moved up by the same number until they are free on that host.
+SetupResult<Addresses> addresses_for(const NewMachineArguments& given,
+                                     const ClusterFolder& folder) {
+  const Addresses& model = folder.model().config.self->reached;
+  const std::vector<unsigned> used = ports_used_on(given.host, folder);
+  const bool has_public_page = model.http_address && !is_this_machine(model.http_address->host);
+  const std::string page_host =
+      has_public_page || is_loopback_address(given.host) ? given.host : "127.0.0.1";
+  for (unsigned step = 0; step <= 4 * used.size(); ++step) {
+    const unsigned first = given.port != 0 ? given.port : model.address.port + step;
+    bool is_free = true;
+    const auto at = [&](const std::string& host,
+                        unsigned port,
+                        const std::optional<real::Address>& like) -> std::optional<real::Address> {
+      if (port == 0 && !like) return std::nullopt;
+      if (port == 0) port = first + like->port - model.address.port;
+      is_free &= port <= 65'535 && std::ranges::count(used, port) == 0;
+      return real::Address{host, static_cast<std::uint16_t>(port)};
+    };
+    const Addresses own{{},
+                        *at(given.host, first, model.address),
+                        *at(given.host, given.client_port, model.client_address),
+                        at(page_host, given.http_port, model.http_address),
+                        at(given.host, given.grpc_port, model.grpc_address)};
+    if (is_free) return own;
+  }
+  return bad_usage(fmt::format(
+      "one of these ports is above 65535, or belongs to another machine of {} on {}; choose other "
+      "ports, or delete the folder of a machine that has left",
+      folder.path.string(),
+      given.host));
+}
+
+unsigned next_number(const ClusterFolder& folder, const std::string& kind) {
+  unsigned last = kind == "member" ? folder.members().back().id.value : 0;
+  for (const Holder& holder : folder.holders)
+    last = std::max(last, holder.number_as(kind));
+  return last + 1;
+}
+
+struct Subject {
+  // Of its files.
+  std::string stem;
+  std::string common_name;
+  // Empty for a client.
+  std::string host;
+};
+
+// Completes `text`, and returns all files of the new folder.  The subject trusts what the model
+// trusts, which is more than one authority while these are changed.
+SetupResult<std::vector<File>> files_of(const Subject& subject,
+                                        ConfigText& text,
+                                        const ClusterFolder& folder) {
+  const real::Config& model = folder.model().config;
+  std::vector<File> files;
+  if (model.tls) {
+    const auto authority = folder.authority(subject.host.empty() ? "clients" : "members");
+    if (!authority) return tl::unexpected(authority.error());
+    if (authority->days_left() <= 0) {
+      return bad_usage(
+          "the authority expires today, or has expired; run `holdfast renew-certificates " +
+          for_shell(folder.path) + " --authorities` first");
+    }
+    const auto made = authority->sign(subject.common_name, subject.host);
+    if (!made) return bad_usage(made.error());
+    const auto members = read_setup_file(model.tls->files.authority);
+    const auto clients = read_setup_file(model.tls->client_authority);
+    if (!members || !clients) return tl::unexpected((members ? clients : members).error());
+    const auto add = [&](const char* key, File file) {
+      text.set("tls", key, toml_text(file.path));
+      files.push_back(std::move(file));
+    };
+    add("certificate", {subject.stem + ".pem", made->certificate});
+    add("key", {subject.stem + ".key", made->key, true});
+    add("authority", {model.cluster_name + "-members.pem", *members});
+    if (subject.host.empty()) {
+      text.set("tls", "client_authority", "");
+    } else {
+      add("client_authority", {model.cluster_name + "-clients.pem", *clients});
+    }
+  }
+  text.replace_tables("listen", "");
+  text.set_members(folder.members());
+  const auto config = text.as_file(subject.stem + ".toml");
+  if (!config) return tl::unexpected(config.error());
+  files.push_back(*config);
+  return files;
+}
+
+std::string source_of_members(const ClusterFolder& folder) {
+  if (folder.present) return "";
+  return fmt::format("No member answers, so [[members]] is that of {}.\n",
+                     folder.model().config.file);
+}
+
+std::string problem_of_new_client(const std::string& client, const real::Config& model) {
+  if (std::string problem = problem_of_client_name(client); !problem.empty()) return problem;
+  if (model.roles) return problem_of_client_roles(client);
+  if (client == name_in(client)) return "";
+  return model.file +
+         " has no [roles], so every client may do everything; give the name alone, or see "
+         "docs/operate/access.md";
+}
+
+}  // namespace
+
+SetupResult<std::string> write_new_machine(const ClusterFolder& folder,
+                                           const NewMachineArguments& arguments) {
+  const std::string& kind = arguments.kind;
+  const std::string& host = arguments.host;
+  if (const std::string problem = problem_of_host(host); !problem.empty())
+    return bad_usage(problem);
+  const real::Config& model = folder.model().config;
+  if (is_this_machine(host) != is_this_machine(model.self->reached.address.host)) {
+    return bad_usage(
+        fmt::format("{} and {} cannot call each other: only one of them is on loopback",
+                    host,
+                    model.self->reached.address.host));
+  }
+  const auto addresses = addresses_for(arguments, folder);
+  if (!addresses) return tl::unexpected(addresses.error());
+  const std::string number = std::to_string(next_number(folder, kind));
+  const bool shares = is_this_machine(host) || !ports_used_on(host, folder).empty();
+  const std::string stem =
+      model.cluster_name + (shares ? "-" + (kind == "member" ? "" : kind) + number : "");
+  const real::Config::Self self{
+      {}, fs::path(model.self->data_directory).replace_filename(stem), *addresses};
+  ConfigText text(model);
+  text.replace_tables("member",
+                      fmt::format("[member]\ndata_directory = {}\n{}\n",
+                                  toml_text(self.data_directory),
+                                  address_lines(*addresses)));
+  const auto files = files_of(
+      {stem, fmt::format("{} {} {}", model.cluster_name, kind, number), host}, text, folder);
+  if (!files) return tl::unexpected(files.error());
+  const fs::path own = folder.path / (kind + number);
+  if (const auto made = create_folder(own, *files); !made) return tl::unexpected(made.error());
+
+  const MachineSteps steps(own / (stem + ".toml"), self);
+  const std::string said =
+      fmt::format("The files of the new {} are in {}.\n{}\nStart it{}:\n\n{}{}\n",
+                  kind,
+                  own.string(),
+                  source_of_members(folder),
+                  is_this_machine(host) ? "" : ", with the package installed on " + host,
+                  steps.copy_folder(model.tls ? stem + ".key" : ""),
+                  steps.start());
+  if (kind != "member")
+    return said + "It then learns the log, and serves clients at " +
+           addresses->client_address.text() + ".\n";
+  // Its own file has the present members, which the administrator's may lack.
+  const std::string address = addresses->address.text();
+  return said + fmt::format(
+                    "Then add it. To replace a member, write `replace ID` for `add`:\n\n"
+                    "  holdfast member add {} --config {}{}\n",
+                    address.starts_with('[') ? for_shell(address) : address,
+                    for_shell(own),
+                    folder.members().size() == 1 ? " --two" : "");
+}
+
+SetupResult<std::string> write_new_client(const ClusterFolder& folder, const std::string& client) {
+  const real::Config& model = folder.model().config;
+  if (const std::string problem = problem_of_new_client(client, model); !problem.empty())
+    return bad_usage(problem);
+  const std::string name = name_in(client);
+  ConfigText text(model);
+  for (const char* const table : {"member", "roles", "store", "log", "tunables"})
+    text.replace_tables(table, "");
+  const auto files = files_of({model.cluster_name + "-client", name, ""}, text, folder);
+  if (!files) return tl::unexpected(files.error());
+  std::vector<File> changed;
+  std::string reloads;
+  for (const Holder& holder : folder.holders) {
+    if (!model.roles || !holder.is_machine() || !holder.config.roles) continue;
+    ConfigText of_machine(holder.config);
+    for (const std::string& role : roles_in(client))
+      of_machine.add_to_list("roles", role, toml_text(name));
+    const auto file = of_machine.as_file(holder.config.file);
+    if (!file) return tl::unexpected(file.error());
+    changed.push_back(*file);
+    const MachineSteps steps(holder.config.file, *holder.config.self);
+    if (!holder.is_gone) reloads += steps.copy_configuration() + steps.reload();
+  }
+  const fs::path own = folder.path / ("client-" + name);
+  if (const auto made = create_folder(own, *files); !made) return tl::unexpected(made.error());
+  if (const auto replaced = replace_files(changed); !replaced) {
+    std::error_code ignored;
+    fs::remove_all(own, ignored);
+    return tl::unexpected(replaced.error());
+  }
+  const std::string said =
+      fmt::format("The client {} needs {}.\n{}", name, own.string(), source_of_members(folder));
+  if (reloads.empty()) return said;
+  return fmt::format(
+      "{}\nIts roles are now in the machines' files in {}. Put those in force, in the place of\n"
+      "any changes that were made only on a machine:\n\n{}",
+      said,
+      folder.path.string(),
+      reloads);
+}
+
+}  // namespace holdfast::tools

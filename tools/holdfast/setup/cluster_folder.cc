@@ -1,0 +1,158 @@
+#include "tools/holdfast/setup/cluster_folder.h"
+
+#include <algorithm>
+#include <charconv>
+#include <tuple>
+#include <utility>
+
+#include "tools/holdfast/setup/config_text.h"
+#include "tools/holdfast/setup/names.h"
+
+namespace holdfast::tools {
+namespace {
+
+namespace fs = std::filesystem;
+
+SetupResult<std::vector<Holder>> read_holders(const fs::path& folder) {
+  std::vector<Holder> holders;
+  std::error_code error;
+  for (fs::recursive_directory_iterator at(folder, error), end; !error && at != end;
+       at.increment(error)) {
+    const std::string name = (at.depth() == 0 ? at->path() : at->path().parent_path()).filename();
+    const bool is_holder =
+        name.starts_with("member") || name.starts_with("listener") || name.starts_with("client");
+    if (at.depth() == 1 || !is_holder) at.disable_recursion_pending();
+    if (at.depth() != 1 || at->path().extension() != ".toml") continue;
+    auto config = real::load_config(at->path());
+    if (!config) return bad_usage(config.error().front().to_text());
+    if (std::ranges::count(holders, name, &Holder::name) != 0)
+      return bad_usage((folder / name).string() + " has several configurations; keep only one");
+    if (!holders.empty() && holders.front().config.cluster != config->cluster)
+      return bad_usage(config->file + " and " + holders.front().config.file +
+                       " differ in cluster.id");
+    holders.push_back({name, std::move(*config)});
+  }
+  if (error) return bad_usage(folder.string() + ": cannot be read: " + error.message());
+  std::ranges::sort(holders, {}, [](const Holder& one) {
+    return std::tuple(!one.is_machine(), one.is_listener(), one.name.size(), one.name);
+  });
+  if (holders.empty() || !holders.front().is_machine()) {
+    return bad_usage(folder.string() +
+                     " has no member's folder; name the folder that `holdfast new-cluster` wrote");
+  }
+  return holders;
+}
+
+// A machine that was removed may answer with an old list, so the newest one counts.
+std::optional<real::ListOfMembers> ask_machines(std::vector<Holder>& holders, Duration patience) {
+  std::optional<real::ListOfMembers> newest;
+  std::vector<real::Address> asked;
+  const auto answers = [&](const Holder& as, const real::Address& at) {
+    auto options = as.config.client_options();
+    if (!options) return false;
+    asked.push_back(at);
+    options->members = {{NodeId{}, at}};
+    const auto list = real::Client(*options).members(NodeId{}, patience);
+    if (list && !list->members.empty() && (!newest || list->version > newest->version))
+      newest = *list;
+    return list.has_value();
+  };
+  for (Holder& holder : holders) {
+    if (holder.is_machine())
+      holder.is_gone = !answers(holder, holder.config.self->reached.client_address);
+  }
+  for (const Holder& holder : holders) {
+    for (const real::Config::Member& member : holder.config.members)
+      if (std::ranges::count(asked, member.client_address) == 0)
+        answers(holder, member.client_address);
+  }
+  return newest;
+}
+
+// By its address or, if it has moved, by the id in its file.
+NodeId id_in(const std::vector<real::Config::Member>& members,
+             const Holder& machine,
+             const std::vector<Holder>& all) {
+  const auto is_at = [](const Holder& one, const real::Config::Member& member) {
+    return one.is_machine() && one.config.self->reached.address == member.address;
+  };
+  NodeId id;
+  for (const real::Config::Member& member : members) {
+    if (is_at(machine, member)) return member.id;
+    if (member.id == machine.config.self->id &&
+        std::ranges::none_of(all, [&](const Holder& one) { return is_at(one, member); }))
+      id = member.id;
+  }
+  return id;
+}
+
+}  // namespace
+
+unsigned Holder::number_as(const std::string& kind) const {
+  unsigned number = 0;
+  if (name.starts_with(kind))
+    std::from_chars(name.data() + kind.size(), name.data() + name.size(), number);
+  return number;
+}
+
+SetupResult<ClusterFolder> ClusterFolder::open(const std::string& path, Duration patience) {
+  auto holders = read_holders(path);
+  if (!holders) return tl::unexpected(holders.error());
+  ClusterFolder folder{path, std::move(*holders), std::nullopt};
+  const real::Config& first = folder.holders.front().config;
+  if (!consists_of(first.cluster_name, "_-"))
+    return bad_usage(first.file + ": cluster.name names files, so use letters, digits, _ and -");
+  if (const auto list = ask_machines(folder.holders, patience)) {
+    const auto present = members_in(*list, first.members);
+    if (!present) return tl::unexpected(present.error());
+    folder.present = *present;
+  }
+  std::size_t found = 0;
+  for (Holder& holder : folder.holders) {
+    if (!folder.present || !holder.is_machine()) continue;
+    holder.listed_as = id_in(*folder.present, holder, folder.holders);
+    if (holder.listed_as != NodeId{}) ++found;
+  }
+  const bool all_have_folders = found == folder.members().size();
+  // Otherwise a silent machine may be a member that has moved.
+  for (Holder& holder : folder.holders)
+    holder.is_gone &= all_have_folders && holder.listed_as == NodeId{} && !holder.is_listener();
+  return folder;
+}
+
+const Holder& ClusterFolder::model() const {
+  const auto listed =
+      std::ranges::find_if(holders, [](const Holder& one) { return one.listed_as != NodeId{}; });
+  return listed == holders.end() ? holders.front() : *listed;
+}
+
+const std::vector<real::Config::Member>& ClusterFolder::members() const {
+  return present ? *present : model().config.members;
+}
+
+SetupResult<const Holder*> ClusterFolder::find(const std::string& name) const {
+  std::string names;
+  for (const Holder& holder : holders) {
+    if (holder.name == name) return &holder;
+    names += " " + holder.name;
+  }
+  return bad_usage(path.string() + " has no folder '" + name + "'; it has" + names);
+}
+
+fs::path ClusterFolder::authority_file(const std::string& kind) const {
+  return path / "authorities" / (kind + ".pem");
+}
+
+SetupResult<Authority> ClusterFolder::authority(const std::string& kind) const {
+  const auto certificate = read_setup_file(authority_file(kind));
+  const auto key = read_setup_file(authority_file(kind).replace_extension(".key"));
+  if (!certificate || !key) {
+    return bad_usage((certificate ? key : certificate).error().text +
+                     "; put the folder `authorities` back, which signs certificates");
+  }
+  auto loaded = Authority::load({*certificate, *key});
+  if (!loaded) return bad_usage(authority_file(kind).string() + ": " + loaded.error());
+  return std::move(*loaded);
+}
+
+}  // namespace holdfast::tools

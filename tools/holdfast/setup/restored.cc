@@ -1,0 +1,181 @@
+#include "tools/holdfast/setup/restored.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "protocol/link/terminal_text.h"
+
+#include "real/backup/backup.h"
+
+#include "tools/holdfast/setup/config_text.h"
+#include "tools/holdfast/setup/names.h"
+#include "tools/holdfast/setup/steps.h"
+
+namespace holdfast::tools {
+namespace {
+
+namespace fs = std::filesystem;
+
+// The members of the new cluster, by the names of their folders.
+using Seats = std::map<std::string, real::Config::Member>;
+
+// A backup does not name the members, so without an answer only an unchanged folder tells them.
+SetupResult<std::vector<std::string>> present_folders(const ClusterFolder& folder) {
+  std::vector<std::string> names;
+  std::string all;
+  for (const Holder& holder : folder.holders) {
+    if (!holder.is_machine()) continue;
+    all += " " + holder.name;
+    if (folder.present ? holder.listed_as != NodeId{} : !holder.is_listener())
+      names.push_back(holder.name);
+  }
+  if (names.size() == folder.members().size()) return names;
+  return bad_usage(fmt::format("{}; after {}, name the members of the new cluster, out of:{}",
+                               folder.present ? "some members have no folder with their address"
+                                              : "no member answers, and the members have changed",
+                               folder.path.string(),
+                               all));
+}
+
+// Members keep their ids where these are known, so that cluster.preference keeps its meaning.
+SetupResult<Seats> seats_of(const ClusterFolder& folder, const std::vector<std::string>& names) {
+  Seats seats;
+  for (const std::string& name : names) {
+    const auto found = folder.find(name);
+    if (!found) return tl::unexpected(found.error());
+    const Holder& holder = **found;
+    if (!holder.is_machine()) return bad_usage(name + " is a client, and cannot be a member");
+    if (seats.contains(name)) return bad_usage(name + " is named twice");
+    real::Config::Member seat = holder.config.self->reached;
+    for (const real::Config::Member& listed : folder.members())
+      if (listed.id == holder.listed_as && listed.address != seat.address) seat = listed;
+    if (holder.listed_as != NodeId{}) seat.id = holder.listed_as;
+    if (seat.id == NodeId{}) seat.id.value = static_cast<std::uint8_t>(holder.number_as("member"));
+    const auto has_id = [&](const auto& other) { return other.second.id == seat.id; };
+    if (seats.size() == 255) return bad_usage("a cluster has at most 255 members");
+    while (seat.id == NodeId{} || std::ranges::any_of(seats, has_id))
+      ++seat.id.value;
+    seats.emplace(name, seat);
+  }
+  return seats;
+}
+
+SetupResult<File> restored_configuration(const Holder& holder,
+                                         const Seats& seats,
+                                         std::uint64_t cluster) {
+  std::vector<real::Config::Member> members;
+  for (const auto& [name, seat] : seats)
+    members.push_back(seat);
+  std::ranges::sort(members, {}, &real::Config::Member::id);
+  ConfigText text(holder.config);
+  text.set("cluster", "id", std::to_string(cluster));
+  text.set("cluster", "founders", "");
+  text.set_members(members);
+  if (const auto seat = seats.find(holder.name); seat != seats.end()) {
+    for (const char* const key : {"address", "client_address", "http_address", "grpc_address"})
+      text.set("member", key, "");
+    text.set("member", "id", std::to_string(int{seat->second.id.value}));
+  }
+  return text.as_file(holder.name / fs::path(holder.config.file).filename());
+}
+
+// Adds the certificates and keys of the folder `name`, which may be missing.
+SetupResult<void> copy_credentials(const ClusterFolder& folder,
+                                   const std::string& name,
+                                   std::vector<File>& files) {
+  std::error_code error;
+  for (fs::directory_iterator at(folder.path / name, error), end; !error && at != end;
+       at.increment(error)) {
+    const fs::path& path = at->path();
+    if (path.extension() == ".toml" || path.extension() == ".log" || !at->is_regular_file(error))
+      continue;
+    const auto text = read_setup_file(path);
+    if (!text) return tl::unexpected(text.error());
+    files.push_back(
+        {name / path.filename(), *text, text->find("PRIVATE KEY") != std::string::npos});
+  }
+  if (!error || error == std::errc::no_such_file_or_directory) return {};
+  return bad_usage((folder.path / name).string() + ": cannot be read: " + error.message());
+}
+
+bool is_left_out(const Holder& holder, const Seats& seats) {
+  return holder.is_machine() && !holder.is_listener() && !seats.contains(holder.name);
+}
+
+std::string restore_steps(const ClusterFolder& folder,
+                          const Seats& seats,
+                          const RestoredArguments& arguments) {
+  const fs::path root = arguments.output;
+  std::string said = fmt::format("The files of the restored cluster are in {}.\n\n", root.string());
+  std::string stops, restores, starts, left_out;
+  for (const Holder& holder : folder.holders) {
+    if (is_left_out(holder, seats)) left_out += " " + holder.name;
+    if (!holder.is_machine() || is_left_out(holder, seats)) continue;
+    real::Config::Self self = *holder.config.self;
+    const bool votes = seats.contains(holder.name);
+    if (votes) self.reached = seats.at(holder.name);
+    said += fmt::format("{}: {} at {}\n",
+                        holder.name,
+                        votes ? fmt::format("member {}", self.reached.id.value) : "a listener",
+                        self.reached.address.text());
+    const MachineSteps steps(root / holder.name / fs::path(holder.config.file).filename(), self);
+    stops += steps.set_aside();
+    restores += steps.copy_folder(holder.config.tls ? holder.config.tls->files.key : "");
+    if (votes) restores += steps.restore(arguments.input);
+    starts += steps.start();
+  }
+  if (!left_out.empty()) said += "Left out, and to be stopped if they still run:" + left_out + "\n";
+  return fmt::format(
+      "{}\nStop the old cluster, and move its directories away:\n\n{}\n"
+      "Restore each member. Never repeat that once it has started:\n\n{}\n"
+      "When all are restored:\n\n{}  holdfast upgrade --finish --deadline 10m --config {}\n\n"
+      "Every client needs its new file from {}. Use that folder from now on.\n",
+      said,
+      stops,
+      restores,
+      starts,
+      for_shell(root / seats.begin()->first),
+      root.string());
+}
+
+}  // namespace
+
+SetupResult<std::string> write_restored_cluster(const ClusterFolder& folder,
+                                                const RestoredArguments& arguments) {
+  SetupResult<std::vector<std::string>> names = arguments.members;
+  if (names->empty()) names = present_folders(folder);
+  if (!names) return tl::unexpected(names.error());
+  const auto seats = seats_of(folder, *names);
+  if (!seats) return tl::unexpected(seats.error());
+  const auto backup = real::survey_backup(arguments.input);
+  if (!backup) return tl::unexpected(SetupError{backup.error(), real::ExitCode::kDamaged});
+  const std::uint64_t old_id = folder.model().config.cluster;
+  // The steps would erase the promises of members whose cluster goes on under the same id.
+  if (backup->restored_cluster == old_id) {
+    return bad_usage(folder.path.string() +
+                     " is already the cluster that this backup makes; start a member that has lost "
+                     "its disk with an empty directory");
+  }
+  std::vector<File> files;
+  auto copied = copy_credentials(folder, "authorities", files);
+  for (const Holder& holder : folder.holders) {
+    if (!copied || is_left_out(holder, *seats)) continue;
+    const auto file = restored_configuration(holder, *seats, backup->restored_cluster);
+    if (!file) return tl::unexpected(file.error());
+    files.push_back(*file);
+    copied = copy_credentials(folder, holder.name, files);
+  }
+  if (copied) copied = create_folder(arguments.output, files);
+  if (!copied) return tl::unexpected(copied.error());
+  const std::string steps = restore_steps(folder, *seats, arguments);
+  if (backup->head.cluster == old_id) return steps;
+  return fmt::format("Note: the backup is of another cluster, {} with the id {}.\n{}",
+                     real::terminal_text(backup->head.cluster_name),
+                     backup->head.cluster,
+                     steps);
+}
+
+}  // namespace holdfast::tools

@@ -1,0 +1,24 @@
+#pragma once
+
+// Writes the folder of the cluster that a backup makes, from the folder of the old cluster.
+
+#include <string>
+#include <vector>
+
+#include "tools/holdfast/setup/cluster_folder.h"
+
+namespace holdfast::tools {
+
+struct RestoredArguments {
+  // The backup, and the folder to create.
+  std::string input;
+  std::string output;
+  // The folders of the machines that become the members; empty: the present members.
+  std::vector<std::string> members;
+};
+
+// Returns the steps that restore and start the cluster.  `folder` is only read.
+SetupResult<std::string> write_restored_cluster(const ClusterFolder& folder,
+                                                const RestoredArguments& arguments);
+
+}  // namespace holdfast::tools
