@@ -21,6 +21,8 @@
 #include "real/config/exit_code.h"
 
 #include "tools/holdfast/call.h"
+#include "tools/holdfast/config.h"
+#include "tools/holdfast/setup/config_text.h"
 #include "tools/holdfast/status.h"
 
 namespace holdfast::tools {
@@ -42,6 +44,8 @@ struct MemberArguments : CommonArguments {
   unsigned id = 0;
   std::string address;
   std::string client_address;
+  // Of `config`.
+  std::vector<std::string> write;
   bool instead = false;
   bool two = false;
   bool check = false;
@@ -64,6 +68,20 @@ constexpr const char* kUpgradeFooter =
 
 // How long a member may take to say how it is.
 constexpr Duration kAnswer = Duration::seconds(3);
+
+// Members that have just been started neither listen nor answer yet.
+real::ClientResult<ListOfMembers> await_list(Client& client, Duration patience) {
+  const Duration pause = client.options().pause;
+  const Instant end = client.dialer().now() + patience;
+  auto list = client.members(patience);
+  while (
+      !list && client.dialer().now() + pause * 2 < end &&
+      (list.error().kind == ErrorKind::kUnreachable || list.error().kind == ErrorKind::kNotReady)) {
+    client.dialer().sleep_until(client.dialer().now() + pause);
+    list = client.members(std::max(end - client.dialer().now(), pause));
+  }
+  return list;
+}
 
 // --- changes
 
@@ -109,8 +127,9 @@ class Interruption {
 // What the change waits for is shown on one line of a terminal, or else on a line for each reason.
 int run_change(const Call& call, ChangeMembersRequest request) {
   Client client(call.client);
-  auto seen = client.members(call.patience);
+  auto seen = await_list(client, call.patience);
   if (!seen) return complain(seen.error());
+  const std::size_t before = seen->members.size();
   const Interruption interruption;
   const bool is_terminal = ::isatty(STDERR_FILENO) != 0;
   const auto report = [&](const std::string& text) {
@@ -129,6 +148,11 @@ int run_change(const Call& call, ChangeMembersRequest request) {
     return complain(list.error().text, ExitCode::kUnknown);
   if (!list) return complain(list.error());
   std::printf("members: %s\n", names_of(list->members).c_str());
+  if (list->members.size() == 1 && before > 1) {
+    warn("only member " + names_of(list->members) +
+         " is left: appends stop when it stops, and the log is lost with its disk; `holdfast "
+         "member add` adds others");
+  }
   return static_cast<int>(ExitCode::kDone);
 }
 
@@ -174,7 +198,7 @@ int move(const MemberArguments& arguments) {
 
 // A member of release 0.2.0 sends its list as it is, with any bytes in the addresses.
 real::ClientResult<ListOfMembers> printable_list(Client& client, Duration patience) {
-  auto list = client.members(patience);
+  auto list = await_list(client, patience);
   if (!list) return list;
   for (auto* const members : {&list->members, &list->goal}) {
     for (ListedClient& member : *members) {
@@ -248,9 +272,51 @@ int show_list(const MemberArguments& arguments) {
   return static_cast<int>(ExitCode::kDone);
 }
 
-// Strings of TOML, whatever is in them.
-std::string toml_text(const std::string& text) {
-  return ordered_json(text).dump();
+SetupResult<File> with_present_members(const real::Config& config, const ListOfMembers& list) {
+  const auto members = members_in(list, config.members);
+  if (!members) return tl::unexpected(members.error());
+  ConfigText text(config);
+  text.set_members(*members);
+  if (const auto& self = config.self) {
+    const auto own = std::ranges::find(*members, self->id, &real::Config::Member::id);
+    // A machine that was removed, or that is about to be moved, has its addresses nowhere else.
+    if (own == members->end() || address_lines(*own) != address_lines(self->reached)) {
+      const auto& at = self->reached;
+      const auto value = [](const std::optional<real::Address>& address) {
+        return address ? toml_text(address->text()) : "";
+      };
+      text.set("member", "id", "");
+      text.set("member", "grpc_address", value(at.grpc_address));
+      text.set("member", "http_address", value(at.http_address));
+      text.set("member", "client_address", value(at.client_address));
+      text.set("member", "address", value(at.address));
+    }
+  }
+  return text.as_file(config.file);
+}
+
+int write_config(const MemberArguments& arguments, const Call& call, const ListOfMembers& list) {
+  if (list.version == 0) {
+    std::puts("nothing to write: until `holdfast upgrade --finish`, the files define the members");
+    return static_cast<int>(ExitCode::kDone);
+  }
+  std::vector<File> files;
+  for (const std::string& place : arguments.write) {
+    const auto config = load_or_complain(place);
+    if (!config) return static_cast<int>(ExitCode::kUsage);
+    if (config->cluster != call.config.cluster || config->log != call.config.log)
+      return complain(place + ": is of another cluster; nothing was written", ExitCode::kUsage);
+    const auto file = with_present_members(*config, list);
+    if (!file) return complain(file.error().text, file.error().code);
+    files.push_back(*file);
+  }
+  if (const auto done = replace_files(files); !done)
+    return complain(done.error().text, done.error().code);
+  for (const File& file : files)
+    fmt::print("{} lists the members {}\n",
+               real::terminal_text(file.path.string()),
+               names_of(list.members));
+  return static_cast<int>(ExitCode::kDone);
 }
 
 int show_config(const MemberArguments& arguments) {
@@ -259,11 +325,17 @@ int show_config(const MemberArguments& arguments) {
   Client client(call->client);
   const auto list = printable_list(client, call->patience);
   if (!list) return complain(list.error());
+  if (!arguments.write.empty()) return write_config(arguments, *call, *list);
+  for (const NodeId id : call->config.node.preference) {
+    if (std::ranges::count(list->members, id, &ListedClient::id) != 0) continue;
+    warn(fmt::format("also remove member {} from cluster.preference, or use --write", id.value));
+  }
   std::string founders;
   for (const NodeId id : list->founders)
     founders += (founders.empty() ? "" : ", ") + std::to_string(int{id.value});
-  std::string text =
-      fmt::format("# In [cluster], since the members have changed:\n# founders = [{}]\n", founders);
+  std::string text = fmt::format(
+      "# Only members of release 0.2.0 need this line, in [cluster]:\n# founders = [{}]\n",
+      founders);
   if (list->version == 0) text.clear();
   for (const ListedClient& member : list->members) {
     for (const std::string& address : {member.address, member.client_address}) {
@@ -412,7 +484,9 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
       "7 no answer in time, 8 outcome unknown: see `holdfast member list`.");
   cancelling.first->add_flag(
       "--two", cancelling.second->two, "Cancel even if only two members remain");
-  add("config", "Print the current [[members]] for configuration files", show_config);
+  const auto config =
+      add("config", "Print the current [[members]] for configuration files", show_config);
+  config.first->add_option("--write", config.second->write, "Put them into these files instead");
   add_upgrade_command(app, done);
 }
 
