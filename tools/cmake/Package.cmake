@@ -23,7 +23,9 @@ install(FILES ${documents}/monitoring/grafana.json ${documents}/monitoring/alert
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfast COMPONENT holdfast)
 install(FILES ${from}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfast COMPONENT holdfast)
 
-install(FILES ${from}/holdfastd@.service DESTINATION /usr/lib/systemd/system COMPONENT system EXCLUDE_FROM_ALL)
+install(FILES ${from}/holdfastd@.service ${from}/holdfast-backup@.service ${from}/holdfast-backup@.timer
+        DESTINATION /usr/lib/systemd/system COMPONENT system EXCLUDE_FROM_ALL)
+install(PROGRAMS ${from}/scheduled-backup DESTINATION /usr/libexec/holdfast COMPONENT system EXCLUDE_FROM_ALL)
 install(FILES ${from}/lintian-overrides DESTINATION /usr/share/lintian/overrides RENAME holdfast COMPONENT system EXCLUDE_FROM_ALL)
 # What an operator makes of it is kept, and asked for, at upgrades (tools/package/conffiles).
 install(FILES ${from}/example.toml DESTINATION /etc/holdfast COMPONENT system EXCLUDE_FROM_ALL)

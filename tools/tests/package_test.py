@@ -19,6 +19,8 @@ import systemd_apart
 from cluster import free_ports
 
 FILES = {"usr/bin/holdfast", "usr/bin/holdfastd", "usr/bin/holdfast-sim", "etc/holdfast/example.toml", "usr/lib/systemd/system/holdfastd@.service",
+         "usr/lib/systemd/system/holdfast-backup@.service", "usr/lib/systemd/system/holdfast-backup@.timer",
+         "usr/libexec/holdfast/scheduled-backup",
          "usr/share/doc/holdfast/copyright", "usr/share/doc/holdfast/test/simulator.md", "usr/share/doc/holdfast/operate/deploy.md",
          "usr/share/doc/holdfast/operate/maintenance.md", "usr/share/doc/holdfast/holdfast.proto"}
 # What others keep of a package that was there and is gone.
