@@ -147,6 +147,14 @@ groups:
         annotations:
           summary: "a certificate or authority of member {{ $labels.member }} of {{ $labels.cluster }} expires within a day, or has, and new connections fail then: {{ $labels.file }}"
           runbook: "operate/maintenance.md, Certificates"
+      # The metric comes from holdfast-backup@.service, through the node exporter.  For daily backups.
+      - alert: HoldfastBackupIsOld
+        expr: time() - max by (cluster) (last_over_time(holdfast_backup_last_success_seconds[7d])) > 30 * 3600
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.cluster }} has had no complete backup for 30 hours"
+          runbook: "operate/maintenance.md, Backups on a schedule"
       - alert: HoldfastVersionsDiffer
         expr: count by (cluster) (count by (cluster, version, core) (holdfast_build_info)) > 1
         for: 1d

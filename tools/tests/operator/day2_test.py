@@ -67,6 +67,18 @@ class Site:
                 printed += self.hosts[name].must(line)
         return printed
 
+    def follow(self, said):
+        """Types printed steps at admin, except the change of members.  The test stands in for ssh:
+        it takes the command and its input to the other machine."""
+        admin = self.hosts["admin"]
+        ssh = 'ssh() { echo "$1 $2" >ssh.command; cat >ssh.input; }; : >ssh.command'
+        for step in re.findall(r"^  (?!holdfast member)(\S.*(?:\n    .*)*)", said, re.M):
+            admin.must(f"{ssh}\n{step}")
+            if called := admin.path("/srv/ssh.command").read_text():
+                name, command = called.removeprefix("root@").split(" ", 1)
+                self.copy("admin", "/srv/ssh.input", name, "/srv")
+                self.hosts[name].must(f"exec <ssh.input\n{command}")
+
     def copy(self, source, pattern, target, folder):
         files = list(self.hosts[source].root.glob(pattern.lstrip("/")))
         check(files, f"{source} has {pattern}")
@@ -113,8 +125,10 @@ def install(machine, programs):
     for program in ("holdfast", "holdfastd"):
         machine.write(f"/usr/bin/{program}", "")
         shutil.copy(programs / program, machine.path("/usr/bin"))
-    unit = (ROOT / "tools/package/holdfastd@.service").read_text()
-    machine.write("/usr/lib/systemd/system/holdfastd@.service", unit)
+    for unit in ROOT.glob("tools/package/*@.*"):
+        machine.write(f"/usr/lib/systemd/system/{unit.name}", unit.read_text())
+    machine.must("mkdir -p /usr/libexec/holdfast /var/lib/prometheus/node-exporter")
+    shutil.copy(ROOT / "tools/package/scheduled-backup", machine.path("/usr/libexec/holdfast"))
     # A call that the unit forbids is to end the member, and not to fail unnoticed.
     strict = "[Service]\nSystemCallErrorNumber=kill\nRestart=no\n"
     machine.write("/etc/systemd/system/holdfastd@.service.d/strict.conf", strict)
@@ -124,13 +138,12 @@ def install(machine, programs):
 
 
 def begin(site):
+    # So that gRPC, too, starts under the unit's restrictions.
     site.hosts["admin"].must(
-        "holdfast new-cluster --name orders --tls --client shop:append db1 db2 db3"
+        "holdfast new-cluster --name orders --tls --grpc-port 7301 --client shop:append db1 db2 db3"
     )
     for member, name in enumerate(FOUNDERS, 1):
         site.copy("admin", f"/srv/orders/member{member}/*", name, "/etc/holdfast")
-        # So that gRPC, too, starts under the unit's restrictions.
-        site.edit(name, f'(client_address = "{name}:7101"\n)', rf'\1grpc_address = "{name}:7301"\n')
         site.hosts[name].must("chown holdfast /etc/holdfast/orders.key")
         site.hosts[name].must(f"holdfast init --config {CONFIG}")
     for name in FOUNDERS:
@@ -168,15 +181,24 @@ def lost_disk(site):
 
 
 def restore(site, backup):
-    said = site.db1.must(f"holdfast check-backup --json {backup}")
-    site.type("orders.old")
-    for name in FOUNDERS:
-        site.edit(name, r"id = \d+", f"id = {json.loads(said)['restored_cluster']}")
-        site.hosts[name].path("/srv/orders.backup").write_bytes(
-            site.db1.path(f"/srv/{backup}").read_bytes()
-        )
-    site.type("holdfast restore")
+    admin = site.hosts["admin"]
+    shutil.copy(site.db1.path(f"/srv/{backup}"), admin.path("/srv/orders.backup"))
+    said = site.type("prepare-restore")
+    print(said)
+    site.follow(said)
+    admin.must("rm -r orders && mv restored orders")
+    site.db1.must(f"test -e {CONFIG}.~1~")
     site.is_well()
+
+
+def scheduled_backups(site):
+    site.type("holdfast-backup@")
+    site.type("ln -s")
+    site.db1.must("systemctl is-active holdfast-backup@orders.timer")
+    site.db1.must("printf 'KEEP=1\\nARGUMENTS=--deadline 1m\\n' >/etc/holdfast/orders-backup.env")
+    site.db1.must("systemctl start holdfast-backup@orders")
+    site.db1.must("holdfast check-backup /var/lib/holdfast-backups/*.backup")
+    site.db1.must("setpriv --reuid=nobody grep '} [1-9]' /var/lib/prometheus/*/orders.prom")
 
 
 def backups(site):
@@ -201,12 +223,16 @@ def upgrade(site):
     site.type("upgrade --finish")
 
 
-def prepare_machine(site):
+def prepare_machine(site, steps):
     site.hosts["db4"].must(f"systemctl stop {UNIT}; rm -rf {DATA}/orders")
-    site.copy("db1", "/etc/holdfast/*", "db4", "/etc/holdfast")
-    site.copy("admin", "/srv/orders/member4/*", "db4", "/etc/holdfast")
-    site.edit("db4", r"\[member\]\n.*?\n\n", site.page.block("[member]") + "\n")
-    site.type("db4# chown")
+    site.follow(steps)
+
+
+def new_client(site):
+    admin = site.hosts["admin"]
+    site.follow(admin.must("holdfast new-client orders audit:read"))
+    read = "holdfast read --config orders/client-audit --at db4:7101"
+    site.wait(lambda: admin.run(read)[0] == 0, "the new client reads")
 
 
 def renew_certificate(site):
@@ -215,27 +241,20 @@ def renew_certificate(site):
         text = site.db1.run("openssl s_client -connect db4:7101")[1]
         return re.search("-----BEGIN CERTIFICATE.*END CERTIFICATE-----\n", text, re.S)[0]
 
-    site.type("openssl req")
-    new = site.hosts["admin"].path("/srv/orders/member4/orders.pem").read_text()
-    check(new != shown(), "there is a new certificate")
-    site.copy("admin", "/srv/orders/member4/*", "db4", "/etc/holdfast")
-    site.type("systemctl reload")
-    site.wait(lambda: shown() == new, "db4 presents it")
-    site.is_well()
-
-    site.type("openssl x509")
-    renewed = site.hosts["admin"].path("/srv/orders/authorities/members.pem").read_text()
-    site.hosts["db4"].path("/etc/holdfast/orders-members.pem").write_text(renewed)
-    site.type("systemctl reload")
-    reloads = "event=certificates_read"
-    site.wait(lambda: site.hosts["db4"].log().count(reloads) == 2, "db4 takes the new authority")
-    site.is_well()
+    for words in ("renew-certificates orders", "--authorities"):
+        said = site.type(words)
+        new = site.hosts["admin"].path("/srv/orders/member4/orders.pem").read_text()
+        check(new != shown(), "there is a new certificate")
+        site.follow(said)
+        site.wait(lambda: shown() == new, "db4 presents it")
+        site.is_well()
 
 
 def members_change(site):
     founders = [f"{name}:7001" for name in FOUNDERS]
-    site.type("openssl req")
-    prepare_machine(site)
+    steps = site.type("new-member")
+    print(steps)
+    prepare_machine(site, steps)
     check("db4:7001" in site.type("member add"), "db4 is listed")
     site.is_well(4)
     site.edit("db4", "db4:7001", "db4:7002")
@@ -245,12 +264,13 @@ def members_change(site):
     check(site.addresses() == [*founders, "db4:7002"], "db4 has moved")
     site.type("member remove")
     check(site.addresses() == founders, "db4 has left")
-    prepare_machine(site)
+    prepare_machine(site, steps)
     site.hosts["db3"].power_off()
     site.type("member replace")
     site.type("member cancel")
     site.is_well()
-    listed = site.type("member config")
+    site.type("member config")
+    listed = site.db1.path(CONFIG).read_text()
     check("db4:7001" in listed and "db3" not in listed, f"db4 has the place of db3:\n{listed}")
 
 
@@ -268,8 +288,8 @@ def main():
         for machine in hosts.values():
             install(machine, pathlib.Path(os.path.abspath(sys.argv[1])))
         site = Site(page, hosts)
-        steps = (begin, full_disk, lost_disk, backups, lost_majority, upgrade)
-        for step in (*steps, members_change, renew_certificate, sizing):
+        steps = (begin, full_disk, lost_disk, backups, scheduled_backups, lost_majority, upgrade)
+        for step in (*steps, members_change, renew_certificate, new_client, sizing):
             began = time.monotonic()
             step(site)
             print(f"{step.__name__}: {time.monotonic() - began:.1f} s", flush=True)

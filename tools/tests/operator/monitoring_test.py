@@ -6,6 +6,7 @@ is written into the series of the healthy one.
 """
 
 import json
+import os
 import pathlib
 import re
 import subprocess
@@ -21,6 +22,7 @@ DOCS = pathlib.Path(__file__).resolve().parents[3] / "docs"
 RULES = DOCS / "monitoring" / "alerts.yml"
 MINUTE, HOUR, DAY = 60, 3600, 86400
 LISTENER = 4
+BACKUP = "holdfast_backup_last_success_seconds"
 ONE = {"member": "1", "instance": "db1"}
 TWO = {"member": "2", "instance": "db2"}
 # What depends on the machine that runs this test, and on its load.
@@ -30,6 +32,15 @@ CALM = {
     "holdfast_election_seconds_count": 1,
     "holdfast_listening_age_seconds": 0,
 }
+
+
+def back_up(cluster, programs, folder):
+    """What the node exporter would read after a scheduled backup."""
+    line = [DOCS.parent / "tools/package/scheduled-backup", "orders", folder, "1"]
+    line += ["--config", cluster.client_config, "--deadline", f"{PATIENCE}s"]
+    subprocess.run(line, env=os.environ | {"PATH": f"{programs}:{os.defpath}"}, check=True)
+    series, value = (folder / "orders.prom").read_text().splitlines()[-1].split()
+    return {series: float(value)}
 
 
 def scrape_states(programs, folder):
@@ -69,6 +80,7 @@ def scrape_states(programs, folder):
         reach("held", link_up=6, coordinating=1, listening_depth=1, retention_held=1)
         call("retention", "set", "--size", "1GiB")
         reach("well", link_up=6, listening_depth=1, retention_held=0, log_bytes=3 * 499_999)
+        states["well"].update(back_up(cluster, programs, folder))
         cluster.kill(3)
         reach("one down", link_up=2, coordinating=1, listening_depth=1)
         cluster.kill(2)
@@ -214,6 +226,16 @@ def troubles_of_certificates(alerts):
     story.change(of_file, None)
 
 
+def troubles_of_backups(alerts):
+    old = [("BackupIsOld", {})]
+    for name, fires, value in (
+        ("backups fail", old, 0),
+        ("the machine of the backups is gone", old, lambda time, _: None if time else 0),
+        ("daily backups", [], lambda time, _: 8 * HOUR + time - time % DAY),
+    ):
+        alerts.story(name, fires, 40 * HOUR, quiet=20 * HOUR).change(BACKUP, value)
+
+
 def check_exported(expressions, well):
     metrics = metrics_in(" ".join(expressions))
     for metric in metrics:
@@ -232,6 +254,7 @@ def check_alerts(states, folder):
     for tell in (real_outages, troubles_of_members, troubles_of_disks, troubles_of_clients):
         tell(alerts)
     troubles_of_certificates(alerts)
+    troubles_of_backups(alerts)
     check(alerts.fired == set(alerts.rules), f"no case for {set(alerts.rules) - alerts.fired}")
     play(alerts.stories, folder, metrics, [RULES])
     print(f"{len(alerts.rules)} alerts in {len(alerts.stories)} cases")
