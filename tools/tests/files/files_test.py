@@ -1,0 +1,359 @@
+#!/usr/bin/env python3
+"""The files of a cluster through its life, as an operator types: files_test.py BIN CASE"""
+
+import re
+import sys
+import time
+
+import ports
+from page_testing import ROOT, TIMEOUT, check, new_shell
+
+WAIT = f"--deadline {TIMEOUT - 10}s"
+
+
+class Site:
+    """The cluster `t` on loopback, with the machines t/member1 and so on."""
+
+    def __init__(self, shell):
+        self.shell, self.must, self.folder = shell, shell.must, shell.folder
+        self.port = ports.free_block([100 * kind + n for kind in range(3) for n in range(7)])
+        self.appended = 0
+        self.must('export PATH="$PWD/build/release/bin:$PATH" HOLDFAST_CONFIG=t/client')
+
+    def write(self, flags=""):
+        self.must(f"holdfast new-cluster --name t --port {self.port} --data $PWD {flags} "
+                  + 3 * "127.0.0.1 ")
+
+    def found(self):
+        self.must("for m in t/member?; do holdfast init --config $m; done")
+        self.up(1, 2, 3)
+
+    def begin(self, flags=""):
+        self.write(flags)
+        self.found()
+        # At once: the members do not listen yet.
+        self.must(f"holdfast upgrade --finish {WAIT}")
+
+    def file(self, n):
+        return self.folder / f"t/member{n}/t-{n}.toml"
+
+    def address(self, n):
+        return f"127.0.0.1:{self.port + n - 1}"
+
+    def up(self, *machines):
+        for n in machines:
+            self.must(f"holdfastd --check --config t/member{n}")
+            self.must(f"holdfastd --config t/member{n} 2>>{n}.log & pid[{n}]=$!")
+
+    def down(self, *machines):
+        for n in machines:
+            self.must(f"kill ${{pid[{n}]}} && wait ${{pid[{n}]}}")
+
+    def new(self, *machines):
+        for n in machines:
+            self.must("holdfast new-member t 127.0.0.1", f"...t/member{n}...")
+            self.up(n)
+
+    def replace(self, member, n):
+        self.new(n)
+        self.must(f"holdfast member replace {member} {self.address(n)} {WAIT}")
+
+    def paste(self, *machines):
+        tables = self.must(f"holdfast member config {WAIT}")
+        for file in map(self.file, machines):
+            file.write_text(file.read_text().partition("[[members]]")[0] + tables)
+
+    def lose_disk(self, n):
+        self.down(n)
+        self.must(f"rm -r t-{n}")
+        self.up(n)
+
+    def works(self, *members):
+        rows = "".join(f"\n{member} VOTING ..." for member in members)
+        self.must("holdfast status", f"Appends work...{rows}")
+        self.appended += 1
+        self.must(f"holdfast append {WAIT} entry{self.appended}")
+        entries = "".join(f"...entry{n + 1}" for n in range(self.appended))
+        for member in members:
+            self.must(f"holdfast read --member {member}", entries)
+
+    def fails(self, command, code, says):
+        found, said = self.shell.run(command)
+        check(found == code and says in said, f"{command}: {code} '{says}', not {found} {said}")
+        return said
+
+    def until(self, command):
+        end = time.monotonic() + TIMEOUT
+        while (done := self.shell.run(command))[0] != 0:
+            if time.monotonic() > end:
+                self.shell.fail(f"{command} succeeds: {done}")
+            time.sleep(0.1)
+
+    def follow(self, command):
+        """Types the steps that the command prints."""
+        said = self.must(command)
+        print(f"$ {command}\n{said}")
+        for step in re.findall(r"^  (\S.*(?:\n    .*)*)", said, re.M):
+            self.must(step + (f" {WAIT}" if "member add" in step else ""))
+        return said
+
+    def contents(self, pattern):
+        return {file: file.read_bytes() for file in self.folder.glob(pattern) if file.is_file()}
+
+
+def pasted(site):
+    site.begin()
+    site.replace(3, 4)
+    site.works(1, 2, 4)
+    site.paste(1, 2, 4)
+    site.must("holdfastd --check --config t/member1", "...member 1 of...")
+    site.down(1, 2, 3, 4)
+    site.must("sed '6s/1/2/' t/member1/t-1.toml >wrong.toml")
+    site.must(f"""sed '6c address = "{site.address(2)}"' t/member1/t-1.toml >elsewhere.toml""")
+    for flags in ("--config", "--check --config"):
+        for file in ("wrong.toml", "elsewhere.toml"):
+            site.fails(f"holdfastd {flags} {file}", 4, "belongs to another member")
+    # As release 0.2.0 leaves a directory.
+    site.must("rm t-1/listed")
+    advice = site.fails("holdfastd --config t/member1", 4, "under [cluster]")
+    site.must(f"sed -i '1a {re.search('`(founders.*?)`', advice)[1]}' {site.file(1)}")
+    site.up(1, 2, 4)
+    site.works(1, 2, 4)
+    site.lose_disk(4)
+    site.works(1, 2, 4)
+    # An empty directory finds nobody at first.
+    site.down(1, 4)
+    site.lose_disk(2)
+    site.until("grep -q 'no machine in' 2.log")
+    site.up(1, 4)
+    site.works(1, 2, 4)
+    site.down(2, 4)
+    site.up(2, 4)
+    site.works(1, 2, 4)
+    site.must("tail -n 1 t-2/identity", "members 1 2 3")
+
+
+def unusual_founders(site):
+    """Nobody can tell these founders from their digest and the present list."""
+    site.write()
+    site.must(r"sed -i 's/^id = \([123]\)$/id = \10/' t/*/*.toml")
+    site.found()
+    site.must(f"holdfast upgrade --finish {WAIT}")
+    for member, n in ((20, 4), (30, 5)):
+        name = re.search(r"t/member\d+", site.must("holdfast new-member t 127.0.0.1"))[0]
+        site.must(f"holdfastd --config {name} 2>>{n}.log &")
+        site.must(f"holdfast member replace {member} {site.address(n)} {WAIT}")
+    site.works(1, 2, 10)
+    site.paste(1)
+    site.lose_disk(1)
+    site.works(1, 2, 10)
+    site.down(1)
+    site.up(1)
+    site.works(1, 2, 10)
+
+
+def edited_list(site):
+    """While the files define the members, no edit makes one of three a quorum."""
+    site.write()
+    site.found()
+    site.works(1, 2, 3)
+    site.down(1, 2, 3)
+    alone = site.file(1).read_text().partition("[[members]]\nid = 2")[0]
+    by_address = alone.replace("id = 1\ndata", f'address = "{site.address(1)}"\ndata')
+    for text in (alone, by_address, alone.replace("name =", "founders = [1]\nname =")):
+        site.file(1).write_text(text)
+        for flag in ("", "--check"):
+            site.fails(f"holdfastd {flag} --config t/member1", 4, "members 1 2 3")
+    unlisted = f'address = "{site.address(4)}"\nclient_address = "{site.address(104)}"\ndata'
+    for text in (alone.replace("id = 1\ndata", unlisted), alone):
+        site.file(1).write_text(text)
+        site.must("rm 1.log")
+        site.up(1)
+        site.until("grep -q event=ready 1.log")
+        site.fails("holdfast append --config t/member1 --deadline 3s alone", 7, "")
+        site.down(1)
+        site.must("touch t-1/listed")
+
+
+def all_replaced(site):
+    site.begin()
+    site.new(4, 5, 6, 7)
+    site.must(f"holdfast member add {' '.join(map(site.address, (4, 5, 6)))} {WAIT}")
+    site.must(f"holdfast member remove 1 2 3 {WAIT}")
+    site.must(f"holdfast read --at {site.address(107)}")
+    site.down(1, 2, 3)
+    # A listener's file and a member's: both list only the founders.
+    for n in (7, 4):
+        site.must(f"export HOLDFAST_CONFIG=t/member{n}")
+        site.works(4, 5, 6)
+        for command in ("read", "member list", "listeners", "catchup", "retention show",
+                        "upgrade --check", f"backup --output {n}.backup", "hand-over --to 5",
+                        "append --lines /dev/null --in-flight 4", "doctor | grep 'Appends work'"):
+            site.until(f"holdfast {command}")
+        page = f"http://{site.address(200 + n)}/cluster.json"
+        site.until(f"curl -s --noproxy '*' {page} | grep -q 'Appends work'")
+    site.lose_disk(6)
+    site.until("grep -q 'no machine in .*holdfast member config' 6.log")
+    site.paste(6)
+    site.down(6)
+    site.up(6)
+    site.works(4, 5, 6)
+    site.must("sed -i '1a preference = [2, 1]' t/*/t-[15].toml")
+    site.must("holdfast member config --write t/*/*.toml")
+    site.must("export HOLDFAST_CONFIG=t/client")
+    site.down(5)
+    site.up(1, 5)
+    site.works(4, 5, 6)
+    site.must(f"holdfast member remove 5 6 {WAIT}", "...only member 4 is left...")
+
+
+def stale_founders(site):
+    site.begin()
+    site.replace(3, 4)
+    site.works(1, 2, 4)
+    site.must(f"holdfast backup --output b {WAIT}")
+    site.must(f"cp {site.file(4)} unlisted.toml")
+    site.paste(1, 2, 4)
+    site.must("holdfast member config --write t/client")
+    site.down(1, 2, 3, 4)
+    new_id = site.must("rm -r t-?; cat b | holdfast check-backup -").split()[-1]
+    site.must(rf"sed -i '2cid = {new_id}\nfounders = [1, 2, 3]' t/*/*.toml unlisted.toml")
+    for command in ("init", "restore --input b", "import-mesos nowhere"):
+        site.fails(f"holdfast {command} --config unlisted.toml", 2, "does not list this machine")
+    site.fails("head -c 40 b | holdfast check-backup -", 3, "incomplete")
+    for command in ("restore --config t/member1", "prepare-restore t --output r"):
+        site.fails(f"cat b | holdfast {command} --input -", 2, "save it in a file")
+    for n in (1, 2, 4):
+        site.must(f"holdfast restore --config t/member{n} --input b --never-started",
+                  "...founders is ignored...")
+    site.up(1, 2, 4)
+    site.works(1, 2, 4)
+    site.lose_disk(2)
+    site.works(1, 2, 4)
+    site.must(f"holdfast upgrade --finish {WAIT}", "...members: 1, 2, 4...")
+
+
+def grown(site):
+    site.begin("--tls --client shop:append")
+    site.follow("holdfast new-member t 127.0.0.1")
+    site.must(f"holdfast member remove 1 {WAIT}")
+    site.down(1)
+    site.works(2, 3, 4)
+    site.follow("holdfast new-listener t 127.0.0.1")
+    site.must("grep '^id = .$' t/listener1/*.toml", "id = 2\nid = 3\nid = 4")
+    at = f"--at {site.address(105)}"
+    site.must(f"holdfast read {at}", "...entry1")
+    site.fails(f"holdfast read {at} --config t/client-shop", 6, "not_allowed")
+    site.follow("holdfast new-client t audit:read,truncate")
+    for place in (at, "--member 2", "--member 4"):
+        site.must(f"holdfast read {place} --config t/client-audit", "...entry1")
+    site.fails(f"holdfast append x --config t/client-audit {WAIT}", 6, "not_allowed")
+    site.must("stat -c %a t/*/*.key | sort -u", "600")
+
+
+def renewed(site):
+    site.write("--tls")
+    authority = "t/authorities/members"
+    site.must(f"openssl x509 -in {authority}.pem -signkey {authority}.key -days 20 -out short && "
+              f"for f in {authority}.pem t/*/t-members.pem; do cp short $f; done")
+    site.must("cp -r t/client old-client")
+    site.found()
+    site.works(1, 2, 3)
+    site.must("holdfast status", "...expire...")
+    keys, before = site.contents("t/*/*.key"), site.contents("t/*/*.pem")
+    said = site.must("holdfast renew-certificates t member2")
+    changed = [file.name for file, text in before.items() if file.read_bytes() != text]
+    check(changed == ["t-2.pem"], f"only that certificate is new: {changed}")
+    site.follow(re.search("holdfast .* --authorities", said)[0])
+    site.until("holdfast status >said && ! grep expire said")
+    check(all(file.read_bytes() != text for file, text in before.items()), "all are new")
+    check(site.contents("t/*/*.key") == keys, "the keys stay")
+    site.must("openssl verify -CAfile short -verify_ip 127.0.0.1 t/member1/t-1.pem")
+    site.must("holdfast read --config old-client", "...entry1")
+    site.down(1)
+    site.up(1)
+    site.works(1, 2, 3)
+
+
+def restored(site):
+    site.begin("--tls --client shop:append")
+    site.replace(3, 4)
+    site.down(3)
+    site.follow("holdfast new-listener t 127.0.0.1")
+    site.works(1, 2, 4)
+    site.must(f"holdfast read --at {site.address(105)}")
+    site.must(f"holdfast backup --output 'the backup' {WAIT} && holdfast append later {WAIT}")
+    command = "holdfast prepare-restore t --input 'the backup' --output"
+    site.follow(f"{command} 'new t'")
+    site.must("export HOLDFAST_CONFIG='new t/client'")
+    site.works(1, 2, 4)
+    site.must(f"holdfast read --at {site.address(105)} | cut -f 2", "entry1\nentry2")
+    site.must(f"holdfast append --config 'new t/client-shop' {WAIT} x")
+    site.must("stat -c %a 'new t'/*/*.key | sort -u; ls t-1.old/identity", "600\nt-1.old/identity")
+    # The old cluster answers no more.
+    site.fails(f"{command} again", 2, "member1 member2 member3 member4")
+    site.must(f"{command} again member1 member2 member4 && diff -r -x '*.log' again 'new t'")
+    site.fails(f"{command} again member1", 4, "already exists")
+    site.fails(f"{command.replace(' t ', ' again ')} third", 2, "is already the cluster")
+
+
+def refusals(site):
+    site.write("--tls --client shop:append")
+    site.must("cp t/member3/t-3.pem good.pem; cp t/client/t-client.pem t/member3/t-3.pem")
+    site.must(f"yes '# a comment' | head -n 200 >>{site.file(3)}")
+    before = site.contents("t/**/*")
+    for command, code, says in (
+        ("new-member t/client 127.0.0.1", 2, "no member's folder"),
+        ("new-member t 127.0.0.1:1", 2, "is not a host"),
+        (f"new-member t localhost --port {site.port}", 2, "belongs to another machine"),
+        ("new-listener t 127.0.0.1 --port 65500", 2, "above 65535"),
+        ("new-client t shop:read", 4, "already exists"),
+        ("new-client t audit", 2, "the roles are"),
+        ("new-client t ../audit:read", 2, "is not a name"),
+        ("renew-certificates t", 2, "nothing was changed"),
+        ("renew-certificates t member9", 2, "it has member1"),
+        ("prepare-restore t --input good.pem --output t/r", 3, "not a backup"),
+        ("init --config t/client", 2, "no configuration of a member"),
+        ("status --config t", 2, "has no configuration"),
+    ):
+        site.fails(f"holdfast {command}", code, says)
+    # Only the last file is too large.
+    site.fails("(ulimit -f 2; holdfast new-client t audit:read)", 11, "nothing was changed")
+    site.must("mv t/authorities safe")
+    site.fails("holdfast new-member t 127.0.0.1", 2, "`authorities` back")
+    site.must("mv safe t/authorities")
+    check(site.contents("t/**/*") == before, "a failure changes no file")
+    site.must(r"""sed -i 's/^read = .*/read = [ # x\n  "b",\n]/; s/$/\r/' t/member1/*.toml""")
+    site.must("holdfast new-client t audit:read", "...No member answers...")
+    site.must("holdfast new-member t 127.0.0.1 && holdfastd --check --config t/member4")
+    site.must("grep -A 1 ^read t/member4/*.toml", '..."audit"..."b"...')
+
+
+def scheduled(site):
+    site.write()
+    script = f"{ROOT}/tools/package/scheduled-backup t kept"
+    site.must("mkdir kept; touch kept/t-mine.backup kept/t-2-20010101T000000Z.backup")
+    others = set(site.contents("kept/*"))
+    site.fails(f"{script} 0", 2, "KEEP is 1 or more")
+    site.fails(f"{script} 2 --deadline 100ms", 7, "")
+    site.must("tail -n 1 kept/t.prom", 'holdfast_backup_last_success_seconds{cluster="t"} 0')
+    site.found()
+    site.works(1, 2, 3)
+    made = [re.search("kept as (.*)", site.must(f"{script} 2 {WAIT}"))[1] for _ in range(3)]
+    kept = set(site.contents("kept/*.backup")) ^ others
+    check(sorted(map(str, kept)) == made[1:], f"the last two of {made} stay: {kept}")
+    site.must(f"stat -c %a {made[2]} kept/t.prom", "600\n644")
+    site.must("promtool check metrics <kept/t.prom && grep -q '} [1-9]' kept/t.prom")
+    site.fails(f"flock kept/t.lock {script} 1", 5, "under way")
+    # The clock was ahead once.
+    site.must(f"touch kept/t-29990101T000000Z.backup; {script} 1 {WAIT}")
+    site.must("holdfast check-backup kept/t-????????T*")
+    site.down(1, 2, 3)
+    before = site.contents("kept/*")
+    site.fails(f"{script} 1 --deadline 100ms", 7, "")
+    check(site.contents("kept/*") == before, "a failure keeps the backups and the metric")
+
+
+if __name__ == "__main__":
+    with new_shell(sys.argv[1]) as bash:
+        globals()[sys.argv[2]](Site(bash))
