@@ -44,8 +44,10 @@ Node::Node(NodeOptions options,
       witness_(wiring_),
       coordinator_(wiring_, proposer_, catchup_),
       elector_(wiring_, coordinator_),
-      listener_(wiring_, non_voter_channel_, catchup_),
-      feeds_(wiring_, non_voter_channel_, coordinator_, listener_),
+      freshness_(replica_.image()),
+      listener_(wiring_, non_voter_channel_, catchup_, freshness_),
+      feeds_(wiring_, non_voter_channel_, coordinator_, listener_, freshness_),
+      list_search_(non_voter_channel_, options_.election_timeout),
       changer_(wiring_, non_voter_channel_, coordinator_, elector_),
       recovery_(wiring_, proposer_, catchup_, coordinator_, *this),
       member_barrier_(wiring_, non_voter_channel_),
@@ -92,6 +94,7 @@ void Node::on_opened(StoreResult<Restored> restored) {
 
 void Node::become_ready() {
   state_ = State::kReady;
+  freshness_.restart(scheduler_.now());
   if (witness_.is_on()) scheduler_.spawn([this] { witness_.announce(); });
   scheduler_.spawn([this] { coordinator_.drive(); });
   scheduler_.spawn([this] { catchup_.follow(); });
@@ -118,8 +121,11 @@ void Node::on_frame(const Frame& frame) {
 }
 
 void Node::on_line(ConnectionId line, const Frame& frame) {
-  if (state_ != State::kReady) return;
-  if (auto message = non_voter_channel_.accept(frame)) dispatch(line, *message);
+  if (state_ == State::kStopped) return;
+  auto message = non_voter_channel_.accept(frame);
+  if (!message) return;
+  if (!is_ready()) return non_voter_channel_.refuse(line, message->body);
+  dispatch(line, *message);
   end_step();
 }
 
@@ -132,7 +138,17 @@ void Node::on_line_end(ConnectionId line, std::string_view why) {
   end_step();
 }
 
+// Where the application elects, a voting member need not hear of a coordinator.
+bool Node::may_have_an_old_list() const {
+  if (!is_ready() || !replica_.has_membership() || coordinator_.claims()) return false;
+  if (options_.elections == Elections::kByApplication)
+    return image().metadata().status != Status::kVoting;
+  return scheduler_.now() - freshness_.heard_at() > age_limit(options_);
+}
+
+// The timers of the elector or of the recovery ring often enough for the search.
 void Node::on_alarm() {
+  if (may_have_an_old_list()) list_search_.ask(scheduler_.now());
   end_step();
 }
 
@@ -177,10 +193,16 @@ bool Node::is_fenced(const Envelope& envelope) {
   return !is_fact;
 }
 
-// As far as its sender knows: the highest ballot is its own.
+// The highest ballot is the sender's own.  That stays so after it has stepped down, so the message
+// must also be one of a coordinator.
 bool Node::is_by_coordinator(const Envelope& envelope) const {
   const Ballot ballot = envelope.chosen.ballot;
-  return ballot == peers_.chosen().ballot && (ballot.value & 0xff) == envelope.sender.value;
+  if (ballot != peers_.chosen().ballot || (ballot.value & 0xff) != envelope.sender.value)
+    return false;
+  if (const auto* const beat = std::get_if<Heartbeat>(&envelope.body)) return beat->elected;
+  if (const auto* const write = std::get_if<WriteRequest>(&envelope.body))
+    return write->ballot == ballot;
+  return std::holds_alternative<ChosenNotice>(envelope.body);
 }
 
 void Node::dispatch(Envelope& envelope) {
@@ -252,22 +274,26 @@ void Node::dispatch(ConnectionId line, LineMessage& message) {
   if (message.list && message.list->founders == members_.founders()) {
     replica_.take_over(message.list);
   }
-  std::visit(Overloaded{
-                 [&](FeedRequest& request) { feeds_.on_request(line, message.version, request); },
-                 [&](FeedReply& reply) { listener_.on_reply(line, reply); },
-                 [&](StandingRequest& request) { reply_with_status(line, request); },
-                 [&](StandingReply& reply) {
-                   changer_.newcomers().on_reply(line, message.version, reply);
-                 },
-                 [&](BarrierRequest&) { reply_to_barrier(line); },
-                 [&](BarrierReply& reply) { member_barrier_.on_reply(line, reply); },
-             },
-             message.body);
+  std::visit(
+      Overloaded{
+          [&](FeedRequest& request) { feeds_.on_request(line, message.version, request); },
+          [&](FeedReply& reply) { listener_.on_reply(line, reply); },
+          [&](StandingRequest& request) { reply_with_status(line, message.version, request); },
+          [&](StandingReply& reply) {
+            changer_.newcomers().on_reply(line, message.version, reply);
+            list_search_.on_reply(line);
+          },
+          [&](BarrierRequest&) { reply_to_barrier(line); },
+          [&](BarrierReply& reply) { member_barrier_.on_reply(line, reply); },
+      },
+      message.body);
 }
 
 // An answer says that this machine is at the version that it names, so that no older list can make
 // it vote: it leaves when the disk has that.
-void Node::reply_with_status(ConnectionId line, const StandingRequest& request) {
+void Node::reply_with_status(ConnectionId line,
+                             std::uint64_t version,
+                             const StandingRequest& request) {
   const Metadata& metadata = replica_.image().metadata();
   const bool never_voted = metadata.status == Status::kEmpty && !replica_.has_membership();
   if (never_voted && request.id != NodeId{} && request.id != options_.self) {
@@ -279,7 +305,7 @@ void Node::reply_with_status(ConnectionId line, const StandingRequest& request) 
       callbacks_.invited && std::ranges::count(options_.contacts, options_.address) == 0;
   const bool wants_another = never_voted && request.id == NodeId{} && can_take_another &&
                              members_.describe().known.of(options_.self) != Incarnation{};
-  replica_.when_durable([this, line, id = wants_another ? NodeId{} : options_.self] {
+  replica_.when_durable([this, line, version, id = wants_another ? NodeId{} : options_.self] {
     const Metadata& now = replica_.image().metadata();
     non_voter_channel_.say(line,
                            StandingReply{.id = id,
@@ -288,7 +314,9 @@ void Node::reply_with_status(ConnectionId line, const StandingRequest& request) 
                                          .missing = replica_.image().first_missing(Position{}),
                                          .client_address = options_.client_address,
                                          .http_address = options_.http_address,
-                                         .grpc_address = options_.grpc_address});
+                                         .grpc_address = options_.grpc_address},
+                           members_.version() > version ? NonVoterChannel::Attachment::kMembers
+                                                        : NonVoterChannel::Attachment::kNothing);
   });
 }
 
@@ -361,6 +389,7 @@ bool Node::report_term() {
   const std::uint64_t term = coordinator_.elected() ? coordinator_.term() : 0;
   if (term == reported_term_) return false;
   const std::uint64_t before = std::exchange(reported_term_, term);
+  if (before != 0) feeds_.heard_coordinator();
   if (before != 0 && callbacks_.lost) callbacks_.lost(before, coordinator_.stepped_down_for());
   changer_.on_news();
   if (term != 0 && callbacks_.elected) callbacks_.elected(term);

@@ -21,6 +21,7 @@
 #include "protocol/log.h"
 #include "protocol/members/changer.h"
 #include "protocol/members/feeds.h"
+#include "protocol/members/list_search.h"
 #include "protocol/members/listener.h"
 #include "protocol/model/replica_store.h"
 #include "protocol/paxos/elector.h"
@@ -170,6 +171,9 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // recently.  Meaningful only while this member is the coordinator.
   bool hears(NodeId other) const { return elector_.hears(other); }
 
+  // Returns for how long `other` has not answered this coordinator's heartbeats.
+  Duration silence_of(NodeId other) const { return elector_.silence(other); }
+
   // Returns the best member to hand over to, among those that answer heartbeats.  Meaningful only
   // while this member is the coordinator.
   std::optional<NodeId> successor() const { return elector_.successor(); }
@@ -245,9 +249,10 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   void dispatch(Envelope& envelope);
   void hear_chosen(const ChosenUpto& chosen);
   void dispatch(ConnectionId line, LineMessage& message);
-  void reply_with_status(ConnectionId line, const StandingRequest& request);
+  void reply_with_status(ConnectionId line, std::uint64_t version, const StandingRequest& request);
   void reply_to_barrier(ConnectionId line);
   void find_own_id();
+  bool may_have_an_old_list() const;
   bool is_fenced(const Envelope& envelope);
   bool is_by_coordinator(const Envelope& envelope) const;
   void stop(const StoreError& error);
@@ -291,8 +296,10 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   Witness witness_;
   Coordinator coordinator_;
   Elector elector_;
+  Freshness freshness_;
   Listener listener_;
   Feeds feeds_;
+  ListSearch list_search_;
   Changer changer_;
   Recovery recovery_;
   MemberBarrier member_barrier_;

@@ -204,6 +204,7 @@ void Node::add_surroundings(StateHash& hash) const {
   elector_.add_state(hash);
   non_voter_channel_.add_state(hash);
   feeds_.add_state(hash);
+  list_search_.add_state(hash);
   listener_.add_state(hash);
   member_barrier_.add_state(hash);
   hash.add(barriers_);

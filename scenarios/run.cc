@@ -88,6 +88,7 @@ class Run {
     if (!read_everything()) return;
     check_witnesses();
     is_load_over_ = true;
+    check_depths();
     check_idle_frames();
     check_listeners_disks();
     check_room();
@@ -450,7 +451,7 @@ class Run {
     const std::vector<NodeId> ids = everybody();
     // The application of an earlier release only catches up.
     for (const NodeId id : ids) {
-      if (!is_earlier(id) && !is_stranded(id)) judge.require_read(id);
+      if (!is_earlier(id)) judge.require_read(id);
       with_earlier(id, [&](EarlierMember& member) {
         catching_up_ = catching_up_ | NodeSet::of(id);
         member.catch_up_then([this, id] { catching_up_ = catching_up_ - NodeSet::of(id); });
@@ -477,37 +478,8 @@ class Run {
     }
     if (met()) return true;
     excuse_if_disks_were_lost();
-    // A machine that no fault has hit was never away, so it must learn of its removal.
-    const auto is_explained = [&](NodeId id) {
-      return !judge.awaits(id) || (cluster_.disturbed().contains(id) && knows_no_member(id));
-    };
-    if (std::ranges::all_of(ids, is_explained))
-      undecided("of a known fault: a removed machine that knows no present member is never told");
     if (!is_cut_short()) judge.report_missing_reads();
     return false;
-  }
-
-  // True if the machine believes that it is a member, but all members of its list were removed.
-  // Over real connections only members answer it; without them, it must have nobody else to ask.
-  bool knows_no_member(NodeId id) {
-    const properties::Facts& facts = cluster_.judge_set().facts();
-    const ByteSet& known = facts.chosen().lists().at(facts.replica(id).version).members;
-    const std::size_t index = *facts.member(id);
-    return known.contains(index) && (known & facts.latest_list().members).empty() &&
-           (cluster_.clients() != nullptr || (known - ByteSet::of(index)).empty());
-  }
-
-  // A founder that lost its disk knows only the founders.  If it was removed, nobody calls it, and
-  // if the other founders have lost the list with their disks too, none of them can tell it.
-  bool is_stranded(NodeId id) const {
-    const properties::Facts& facts = cluster_.judge_set().facts();
-    const NodeSet founders = NodeSet::first(static_cast<int>(facts.members().founders));
-    if (!founders.contains(id) || cluster_.lists_in_use().front().members.contains(id))
-      return false;
-    return std::ranges::none_of(everybody(), [&](NodeId other) {
-      const properties::ReplicaView& view = facts.replica(other);
-      return founders.contains(other) && (view.disks_lost == 0 || view.version != 0);
-    });
   }
 
   Application::ReadLevel read_level(NodeId id) const {
@@ -587,6 +559,27 @@ class Run {
              latest.second.members.contains(*facts.member(id));
     });
     return ids;
+  }
+
+  // No listener may stay below another one while a member that does not coordinate has a place.
+  // Runs with clients are left out, because their operator keeps listeners away from members.
+  void check_depths() {
+    if (plan_.cluster.newcomers == 0 || cluster_.clients() != nullptr || rollout_) return;
+    const auto has_place = [&](NodeId id) {
+      const NodeSet voters = cluster_.lists_in_use().front().members & cluster_.voting();
+      return voters.contains(id) && is_ready(id) && !cluster_.node(id)->coordinating() &&
+             cluster_.node(id)->listeners() < plan_.cluster.feeds_max;
+    };
+    NodeId deep;
+    const auto is_flat = [&] {
+      deep = {};
+      for (const NodeId id : listeners())
+        if (!cluster_.node(id)->listener().path().empty()) deep = id;
+      return deep == NodeId{} || std::ranges::none_of(everybody(), has_place);
+    };
+    if (run_until(is_flat, plan_.liveness_events_max) || is_cut_short()) return;
+    cluster_.judge_set().feeds()->object(
+        deep, "this listener stays below another one, although a member has a free place");
   }
 
   // A listener may be all that is left of the log one day, so it must write what it learns without

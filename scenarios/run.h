@@ -30,7 +30,7 @@ enum class RunOutcome : std::uint8_t {
   kViolated,
   // The run neither passed nor failed: it reached its limit of events before its end, the
   // injected faults exceeded what the log promises to survive, or no entry was chosen in a run
-  // without phase 2.  A run is also undecided if it shows a known fault (docs/test/simulator.md).
+  // without phase 2.
   kUndecided,
 };
 

@@ -19,7 +19,8 @@ inline constexpr PropertyInfo kFeeds{
     .beyond = Beyond::kNotPromised,
     .statement =
         "a listener that never voted learns the log from its beginning, without gaps; no machine "
-        "serves more listeners than its limit; and no cycle of upstreams lasts long",
+        "serves more listeners than its limit; no cycle of upstreams lasts long; and listeners "
+        "move up to free places at the members",
     .reference = "docs/internals/protocol.md 12",
 };
 

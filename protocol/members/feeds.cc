@@ -11,7 +11,7 @@ namespace {
 
 // A listener that has not asked for so many holds has left.
 constexpr std::int64_t kHoldsKept = 4;
-// After this many holds without a coordinator, this machine may be cut off.
+// Where the application elects, a machine that is this many holds old may be cut off.
 constexpr std::int64_t kHoldsOld = 15;
 constexpr Duration kSentAwayFor = Duration::seconds(60);
 // Higher ages are reported as this.
@@ -56,9 +56,15 @@ std::vector<DirectoryId> Feeds::path() const {
 
 Duration Feeds::age() const {
   if (coordinator_.claims()) return {};
-  const Instant heard = votes() ? heard_ : listener_.heard();
   // Clocks jump.
-  return std::clamp(w_.scheduler.now() - heard, Duration(), kAgeTold);
+  return std::clamp(w_.scheduler.now() - freshness_.complete_at(), Duration(), kAgeTold);
+}
+
+// In an idle cluster, each machine above a listener delays the news by one hold.
+bool Feeds::is_out_of_touch() const {
+  const auto depth =
+      static_cast<std::int64_t>(listener_.listens() ? listener_.path().size() + 1 : 0);
+  return has_elector() && age() > age_limit(w_.options) + feed_hold(w_.options) * depth;
 }
 
 FeedRefusal Feeds::judge(ConnectionId line, const FeedRequest& request) {
@@ -73,10 +79,9 @@ FeedRefusal Feeds::judge(ConnectionId line, const FeedRequest& request) {
   const bool is_above = std::ranges::find(path, request.directory) != path.end();
   if (is_above && request.directory != DirectoryId{}) return FeedRefusal::kCircle;
   if (path.size() >= Listener::kDepthMax) return FeedRefusal::kTooDeep;
-  if (places_.empty()) heard_ = w_.scheduler.now();
-  if (age() > feed_hold(w_.options) * kHoldsOld && !request.last_resort) {
-    return FeedRefusal::kOutOfDate;
-  }
+  if (votes() && !keeps_age()) freshness_.restart(w_.scheduler.now());
+  const bool is_old = has_elector() ? is_out_of_touch() : age() > feed_hold(w_.options) * kHoldsOld;
+  if (is_old && !request.last_resort) return FeedRefusal::kOutOfDate;
   if (is_known) return FeedRefusal::kNone;
   std::erase_if(places_, [&](const auto& entry) { return is_free(entry.second); });
   return places_.size() < w_.options.feeds_max ? FeedRefusal::kNone : FeedRefusal::kFull;
@@ -154,7 +159,7 @@ void Feeds::add_state(StateHash& hash) const {
     hash.add(directory);
     hash.add(until);
   }
-  if (!places_.empty()) hash.add(heard_);
+  if (keeps_age()) freshness_.add_state(hash);
   for (const auto& [line, place] : places_) {
     hash.add(line);
     hash.add(place.listener.address);

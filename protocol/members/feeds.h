@@ -28,15 +28,17 @@ class Feeds {
   Feeds(Proposer::Wiring wiring,
         NonVoterChannel& non_voter_channel,
         const Coordinator& coordinator,
-        const Listener& listener)
+        const Listener& listener,
+        Freshness& freshness)
       : w_(wiring),
         non_voter_channel_(non_voter_channel),
         coordinator_(coordinator),
-        listener_(listener) {}
+        listener_(listener),
+        freshness_(freshness) {}
 
-  // Call when a message from the coordinator has arrived.
+  // Call when a message from the coordinator has arrived, and when this member's own term ends.
   void heard_coordinator() {
-    if (!places_.empty()) heard_ = w_.scheduler.now();
+    if (keeps_age()) freshness_.hear(w_.peers.chosen().upto, w_.scheduler.now());
   }
 
   // Handles a listener's request.  `version` is the version of the listener's member list.
@@ -61,10 +63,13 @@ class Feeds {
   // listener has this address.
   bool kick(std::string_view address);
 
-  // Returns the staleness of this machine's copy of the log.  Updates start at a member that is in
-  // contact with the coordinator, and travel down the tree.  The result is the age of the latest
-  // update received here, counted from when it left that member.
+  // Returns the time since this machine last had every position that a coordinator then called
+  // chosen, or since its start (freshness.h).
   Duration age() const;
+
+  // Returns true if the age is so high that readers should use another machine.  Always false where
+  // the application elects.
+  bool is_out_of_touch() const;
 
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
@@ -79,6 +84,12 @@ class Feeds {
 
   bool votes() const { return w_.replica.image().metadata().status == Status::kVoting; }
 
+  bool has_elector() const { return w_.options.elections == Elections::kByElector; }
+
+  // Where the application elects, a log may have no coordinator for long, and only listeners ask
+  // for the age.  It then counts from the arrival of the first listener.
+  bool keeps_age() const { return has_elector() || !places_.empty(); }
+
   std::vector<DirectoryId> path() const;
   bool is_free(const Place& place) const;
   void refuse(ConnectionId line, FeedRefusal refusal);
@@ -89,12 +100,10 @@ class Feeds {
   NonVoterChannel& non_voter_channel_;
   const Coordinator& coordinator_;
   const Listener& listener_;
+  Freshness& freshness_;
   std::map<ConnectionId, Place> places_;
   // The listeners that kick() has disconnected, each with the time until which it is refused.
   std::map<DirectoryId, Instant> kicked_;
-  // The time of the last message from the coordinator, or the time at which the first listener
-  // arrived if that is later.  Updated only while there are listeners.
-  Instant heard_;
 };
 
 }  // namespace holdfast

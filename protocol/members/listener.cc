@@ -13,8 +13,6 @@ namespace {
 // After so many holds without a word the upstream is gone.
 constexpr std::int64_t kHoldsSilent = 3;
 constexpr std::int64_t kPatienceMax = 64;
-// A coordinator has better things to do, but it may be the only member that is up.
-constexpr std::int64_t kHoldsAtCoordinator = 60;
 // Answers in a row that lack entries which are known to be chosen.
 constexpr std::uint64_t kBehindMax = 2;
 // In one round; then it begins again with the members.
@@ -27,13 +25,13 @@ std::string text_of(FeedRefusal refusal) {
     case FeedRefusal::kFull:
       return "it has as many listeners as it takes";
     case FeedRefusal::kNotVoting:
-      return "it does not vote, and learns from nobody";
+      return "it is starting, or has neither a vote nor an upstream";
     case FeedRefusal::kCircle:
       return "it learns from this machine";
     case FeedRefusal::kTooDeep:
       return "it is too far from the members";
     case FeedRefusal::kOutOfDate:
-      return "it has heard of no coordinator for long";
+      return "it is out of touch with the coordinator";
     case FeedRefusal::kSentAway:
       return "an administrator has sent this machine away from it";
     case FeedRefusal::kNone:
@@ -44,10 +42,15 @@ std::string text_of(FeedRefusal refusal) {
 
 }  // namespace
 
-Listener::Listener(Proposer::Wiring wiring, NonVoterChannel& non_voter_channel, CatchUp& catchup)
+Listener::Listener(Proposer::Wiring wiring,
+                   NonVoterChannel& non_voter_channel,
+                   CatchUp& catchup,
+                   Freshness& freshness)
     : w_(wiring),
       non_voter_channel_(non_voter_channel),
       catchup_(catchup),
+      freshness_(freshness),
+      probe_(wiring, non_voter_channel, feed_hold(wiring.options), [this] { return request(); }),
       news_(wiring.scheduler) {}
 
 std::optional<std::string> Listener::upstream() const {
@@ -67,26 +70,32 @@ void Listener::run() {
   }
 }
 
+const std::vector<std::string>& Listener::upstreams() const {
+  const std::vector<std::string>& stored = w_.replica.image().metadata().upstreams;
+  return stored.empty() ? w_.options.upstreams : stored;
+}
+
 std::vector<std::string> Listener::addresses() const {
-  const std::vector<std::string>& wanted = w_.replica.image().metadata().upstreams;
-  if (!wanted.empty()) return wanted;
-  std::vector<std::string> all = non_voter_channel_.members();
-  if (!last_resort_) return all;
-  // Those of an old list may all have left.
-  for (const std::string& contact : w_.options.contacts) {
-    const bool is_known = std::ranges::find(all, contact) != all.end();
-    if (!is_known && contact != w_.options.address) all.push_back(contact);
-  }
-  return all;
+  if (!upstreams().empty()) return upstreams();
+  return last_resort_ ? non_voter_channel_.members_and_contacts() : non_voter_channel_.members();
+}
+
+void Listener::begin_again() {
+  round_.clear();
+  next_ = 0;
+  last_resort_ = false;
 }
 
 // False: all have been asked, and it has waited.
 bool Listener::find_next() {
+  // The refusals from before the lost upstream are outdated.  Without the elector, a member that is
+  // cut off accepts each listener at first, so the search must go on to the last resort.
+  if (std::exchange(is_fed_, false) && w_.options.elections == Elections::kByElector) begin_again();
   if (next_ == round_.size()) {
     const bool is_first = round_.empty();
-    if (!is_first && !std::exchange(is_answered_, false)) {
-      patience_ = std::min(patience_ * 2, kPatienceMax);
-    }
+    // A refused connection says nothing about how slow the network is.
+    if (has_timed_out_ && !is_answered_) patience_ = std::min(patience_ * 2, kPatienceMax);
+    has_timed_out_ = is_answered_ = false;
     last_resort_ = !is_first && !last_resort_;
     round_ = addresses();
     next_ = 0;
@@ -100,10 +109,8 @@ bool Listener::find_next() {
     }
   }
   if (round_.empty()) return false;
-  stays_until_ = last_resort_ ? w_.scheduler.now() + feed_hold(w_.options) * kHoldsAtCoordinator
-                              : Instant::never();
+  probe_.cancel();
   line_ = non_voter_channel_.call(round_[next_++]);
-  is_fed_ = false;
   behind_ = 0;
   return true;
 }
@@ -111,9 +118,7 @@ bool Listener::find_next() {
 void Listener::reset(std::vector<std::string> upstreams) {
   std::erase(upstreams, w_.options.address);
   w_.replica.keep_upstreams(std::move(upstreams));
-  round_.clear();
-  next_ = 0;
-  last_resort_ = false;
+  begin_again();
   refused_for_.clear();
   if (line_ != ConnectionId{}) leave("");
   news_.notify_all();
@@ -128,30 +133,47 @@ void Listener::note_upstream(DirectoryId upstream, std::uint64_t depth) {
 }
 
 void Listener::leave(std::string why) {
+  probe_.cancel();
   non_voter_channel_.hang_up(line_);
   line_ = {};
   note_upstream({}, 0);
   if (!why.empty()) refused_for_ = std::move(why);
 }
 
+FeedRequest Listener::request() const {
+  return {.directory = w_.replica.image().metadata().directory,
+          .from = w_.replica.image().first_missing(Position{}),
+          .address = w_.options.address,
+          .client_address = w_.options.client_address,
+          .http_address = w_.options.http_address};
+}
+
+// Any place is better than the last resort, which may coordinate or be cut off.
+void Listener::move_up() {
+  if (auto better = probe_.take()) {
+    non_voter_channel_.hang_up(std::exchange(line_, better->line));
+    begin_again();
+    round_ = {std::move(better->address)};
+    next_ = 1;
+    behind_ = 0;
+  } else if (is_fed_ && (last_resort_ || !path_.empty()) && probe_.is_due()) {
+    std::vector<std::string> others =
+        upstreams().empty() ? non_voter_channel_.members() : upstreams();
+    if (!last_resort_) std::erase(others, round_[next_ - 1]);
+    probe_.begin({.addresses = std::move(others),
+                  .descends = upstreams().empty(),
+                  .depth = (last_resort_ ? kDepthMax : path_.size()) + 1,
+                  .timeout = feed_hold(w_.options) * kHoldsSilent * patience_});
+  }
+}
+
 // One question, and its answer.
 void Listener::ask() {
-  if (w_.scheduler.now() >= stays_until_) {
-    round_.clear();
-    next_ = 0;
-    last_resort_ = false;
-    return leave("");
-  }
-  const Metadata& metadata = w_.replica.image().metadata();
-  const Position from = w_.replica.image().first_missing(Position{});
+  move_up();
+  FeedRequest question = request();
+  question.last_resort = last_resort_;
   reply_.reset();
-  non_voter_channel_.say(line_,
-                         FeedRequest{.directory = metadata.directory,
-                                     .from = from,
-                                     .last_resort = last_resort_,
-                                     .address = w_.options.address,
-                                     .client_address = w_.options.client_address,
-                                     .http_address = w_.options.http_address});
+  non_voter_channel_.say(line_, std::move(question));
   const Duration least = feed_hold(w_.options) * kHoldsSilent;
   const Instant asked = w_.scheduler.now();
   const Instant deadline = asked + least * patience_;
@@ -161,6 +183,7 @@ void Listener::ask() {
     const NotedWait wait(w_.scheduler, "for an answer");
     const bool heard =
         news_.await_until(deadline, [&] { return reply_ || line_ == ConnectionId{}; });
+    has_timed_out_ |= !heard;
     if (!heard) return leave("it does not answer");
   }
   if (!reply_) return;
@@ -176,7 +199,7 @@ void Listener::take(FeedReply& reply) {
     for (std::string& other : reply.others) {
       const bool is_news =
           other != w_.options.address && std::ranges::find(round_, other) == round_.end();
-      const bool is_free = w_.replica.image().metadata().upstreams.empty() && !last_resort_;
+      const bool is_free = upstreams().empty() && !last_resort_;
       if (is_news && is_free && round_.size() < kAskedMax) round_.push_back(std::move(other));
     }
     return leave(text_of(reply.refusal));
@@ -188,7 +211,7 @@ void Listener::take(FeedReply& reply) {
   is_fed_ = was_fed_ = true;
   path_ = std::move(reply.path);
   note_upstream(path_.empty() ? DirectoryId{} : path_.back(), path_.size() + 1);
-  heard_ = w_.scheduler.now() + (Duration() - reply.age);
+  freshness_.hear(w_.peers.chosen().upto, w_.scheduler.now() + (Duration() - reply.age));
   w_.ports.tracer.reach(Point::kListenerFed);
   const FetchReply& learned = reply.learned;
   const bool is_news = learned.upto >= learned.from || learned.begin.position > learned.from;
@@ -212,13 +235,14 @@ void Listener::store(FetchReply& learned) {
 }
 
 void Listener::on_reply(ConnectionId line, FeedReply& reply) {
-  if (line != line_) return;
+  if (line != line_) return probe_.on_reply(line, reply);
   reply_ = std::move(reply);
   news_.notify_all();
 }
 
 void Listener::on_line_end(ConnectionId line, std::string_view why) {
-  if (line != line_) return;
+  if (line != line_) return probe_.on_line_end(line);
+  probe_.cancel();
   line_ = {};
   note_upstream({}, 0);
   refused_for_ = why;
@@ -230,12 +254,13 @@ void Listener::add_state(StateHash& hash) const {
   hash.add(next_);
   hash.add(std::uint64_t{last_resort_} << 1 | std::uint64_t{reply_.has_value()});
   hash.add(std::uint64_t{is_fed_} << 1 | std::uint64_t{was_fed_});
-  hash.add(heard_);
+  if (was_fed_) freshness_.add_state(hash);
+  probe_.add_state(hash);
   hash.add(noted_upstream_);
   hash.add(noted_depth_);
   hash.add(behind_);
   hash.add(static_cast<std::uint64_t>(patience_));
-  hash.add(std::uint64_t{is_answered_});
+  hash.add(std::uint64_t{is_answered_} << 1 | std::uint64_t{has_timed_out_});
   for (const DirectoryId above : path_)
     hash.add(above);
   for (const std::string& address : round_)

@@ -10,6 +10,8 @@
 // reply lists its own listeners, and those are asked next.  So the trees fill from the top.  The
 // coordinator (the leader) normally refuses.  If all machines refuse, the listener asks the members
 // again with the flag `last_resort` set in its request, and then the coordinator accepts too.
+// A listener below another one, or at its last resort, keeps looking for a better place
+// (upstream_probe.h).
 
 #include <cstddef>
 #include <cstdint>
@@ -18,7 +20,9 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/members/freshness.h"
 #include "protocol/members/non_voter_channel.h"
+#include "protocol/members/upstream_probe.h"
 #include "protocol/paxos/catchup.h"
 
 namespace holdfast {
@@ -33,7 +37,10 @@ class Listener {
   // The maximum length of a chain of listeners below a member.
   static constexpr std::size_t kDepthMax = 6;
 
-  Listener(Proposer::Wiring wiring, NonVoterChannel& non_voter_channel, CatchUp& catchup);
+  Listener(Proposer::Wiring wiring,
+           NonVoterChannel& non_voter_channel,
+           CatchUp& catchup,
+           Freshness& freshness);
 
   // The background loop that finds an upstream and polls it.  Run it in its own fiber.
   void run();
@@ -42,9 +49,12 @@ class Listener {
   void on_line_end(ConnectionId line, std::string_view why);
 
   // Restricts the listener to these upstream addresses, and stores them in the data directory so
-  // that the restriction survives a restart.  With an empty list, the listener chooses its upstream
-  // itself again.
+  // that the restriction survives a restart.  With an empty list, NodeOptions::upstreams applies
+  // again.
   void reset(std::vector<std::string> upstreams);
+
+  // Returns the upstreams to which the listener is restricted, or none if it may use any.
+  const std::vector<std::string>& upstreams() const;
 
   // Call when the members have changed, because this machine may have gained or lost its vote.
   void on_news() { news_.notify_all(); }
@@ -66,7 +76,7 @@ class Listener {
 
   // Updates start at the member at the root of the tree, while that member is in contact with the
   // coordinator.  Returns the time at which the latest update received here left that member.
-  Instant heard() const { return heard_; }
+  Instant heard() const { return freshness_.heard_at(); }
 
   // Says in words why the machine that was asked last does not serve this listener.  Empty if there
   // was no refusal.
@@ -78,6 +88,9 @@ class Listener {
  private:
   std::vector<std::string> addresses() const;
   bool find_next();
+  void begin_again();
+  void move_up();
+  FeedRequest request() const;
   void leave(std::string why);
   void note_upstream(DirectoryId upstream, std::uint64_t depth);
   void ask();
@@ -87,14 +100,13 @@ class Listener {
   Proposer::Wiring w_;
   NonVoterChannel& non_voter_channel_;
   CatchUp& catchup_;
+  Freshness& freshness_;
+  UpstreamProbe probe_;
   Event news_;
   // The addresses to try in the current search for an upstream, and the index of the next one.
   std::vector<std::string> round_;
   std::size_t next_ = 0;
   bool last_resort_ = false;
-  // If the upstream accepted only because FeedRequest::last_resort was set: the time at which the
-  // listener leaves it to look for a better one.
-  Instant stays_until_ = Instant::never();
   // The connection to the upstream, or 0 if there is none.
   ConnectionId line_;
   // True if the current upstream has accepted a request.
@@ -102,8 +114,10 @@ class Listener {
   bool was_fed_ = false;
   // A power of two by which the reply timeout is multiplied, to allow for slow networks.
   std::int64_t patience_ = 1;
-  // True if any machine has replied during the current search for an upstream.
+  // True if, during the current search for an upstream, any machine has replied, and if any
+  // request has timed out.
   bool is_answered_ = false;
+  bool has_timed_out_ = false;
   // The number of consecutive replies that brought no entries although the requested position is
   // known to be chosen.
   std::uint64_t behind_ = 0;
@@ -112,7 +126,6 @@ class Listener {
   // event (kListening).
   DirectoryId noted_upstream_;
   std::uint64_t noted_depth_ = 0;
-  Instant heard_;
   std::optional<FeedReply> reply_;
   std::string refused_for_;
 };

@@ -7,14 +7,27 @@
 
 namespace holdfast {
 
-std::vector<std::string> NonVoterChannel::members() const {
+std::vector<std::string> NonVoterChannel::listed() const {
   std::vector<std::string> all;
-  if (members_.list()) {
-    for (const ListedMember& member : members_.list()->members)
-      if (!member.address.empty()) all.push_back(member.address);
-  }
-  if (all.empty()) all = options_.contacts;
-  std::erase(all, options_.address);
+  if (!members_.list()) return all;
+  for (const ListedMember& member : members_.list()->members)
+    if (!member.address.empty() && member.address != options_.address)
+      all.push_back(member.address);
+  return all;
+}
+
+std::vector<std::string> NonVoterChannel::members() const {
+  const MemberListPtr& list = members_.list();
+  const bool has_all =
+      list && std::ranges::count(list->members, std::string(), &ListedMember::address) == 0;
+  return has_all ? listed() : members_and_contacts();
+}
+
+std::vector<std::string> NonVoterChannel::members_and_contacts() const {
+  std::vector<std::string> all = listed();
+  for (const std::string& contact : options_.contacts)
+    if (std::ranges::count(all, contact) == 0 && contact != options_.address)
+      all.push_back(contact);
   return all;
 }
 
@@ -40,6 +53,16 @@ void NonVoterChannel::say(ConnectionId line, LineBody body, Attachment telling) 
                       .version = members_.version(),
                       .list = telling == Attachment::kMembers ? members_.list() : MemberListPtr(),
                       .body = std::move(body)}));
+}
+
+void NonVoterChannel::refuse(ConnectionId line, const LineBody& request) {
+  LineMessage reply{.cluster = options_.cluster, .log = options_.log, .body = BarrierReply{}};
+  if (std::holds_alternative<FeedRequest>(request)) {
+    reply.body = FeedReply{.refusal = FeedRefusal::kNotVoting, .learned = {}};
+  } else if (!std::holds_alternative<BarrierRequest>(request)) {
+    return;
+  }
+  if (ports_.lines != nullptr) ports_.lines->send(line, codec_.encode(reply));
 }
 
 std::optional<LineMessage> NonVoterChannel::accept(const Frame& frame) {

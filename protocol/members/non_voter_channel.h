@@ -32,8 +32,11 @@ class NonVoterChannel {
         ports_(ports) {}
 
   // Returns the addresses of the other members.  They come from the member list stored in the log
-  // or, if that has none, from the configuration.
+  // and, if that lacks any, from the configuration.
   std::vector<std::string> members() const;
+
+  // Also returns the addresses in the configuration, since all members of an old list may be gone.
+  std::vector<std::string> members_and_contacts() const;
 
   ConnectionId call(const std::string& address);
 
@@ -43,6 +46,10 @@ class NonVoterChannel {
   enum class Attachment : std::uint8_t { kNothing, kMembers };
   void say(ConnectionId line, LineBody body, Attachment telling = Attachment::kNothing);
 
+  // Answers a listener's request with a refusal, for a machine that is still starting.  The reply
+  // says nothing about the log.
+  void refuse(ConnectionId line, const LineBody& request);
+
   // Decodes `frame`.  If the frame is damaged or belongs to another log, returns nullopt, and tells
   // the tracer so that tests can count the case (protocol/model/points.h).
   std::optional<LineMessage> accept(const Frame& frame);
@@ -51,6 +58,8 @@ class NonVoterChannel {
   void add_state(StateHash& hash) const { hash.add(calls_); }
 
  private:
+  std::vector<std::string> listed() const;
+
   const NodeOptions& options_;
   const Members& members_;
   const Peers& peers_;

@@ -57,16 +57,15 @@ struct FeedReply {
   // The chain of listeners through which the entries came, from the one whose upstream is a member
   // to the sender of this reply.  Empty if the sender is a member.
   std::vector<DirectoryId> path{};
-  // The staleness of the reply.  The entries come from a member, directly or through the listeners
-  // in `path`.  `age` is the time since that member last had news from the coordinator, as far as
-  // the sender knows.  It is 0 if the sender is the coordinator.
+  // The sender's age (protocol/members/freshness.h).  It is 0 if the sender is the coordinator.
   Duration age{};
   // Set in a refusal: the addresses of the sender's own listeners, which the refused listener may
   // try instead.
   std::vector<std::string> others{};
 };
 
-// The coordinator asks a machine that is about to join for its identity and its progress.
+// The coordinator asks a machine that is about to join for its identity and its progress.  A
+// member that may have an old list asks too, because the reply carries a newer one.
 struct StandingRequest {
   // The id under which the machine would join, or 0 if that is not decided yet.
   NodeId id;

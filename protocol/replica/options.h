@@ -168,6 +168,10 @@ struct NodeOptions {
   // For tests only.
   MesosCompat mesos_compat;
 
+  // While this machine has no vote, it receives the log only from these addresses, unless
+  // Node::reset_upstreams() has stored others.  If there are none, it may use any machine.
+  std::vector<std::string> upstreams{};
+
   // Validates the options.  Returns an error message for the operator, or an empty string if they
   // are valid.
   std::string invalid() const;

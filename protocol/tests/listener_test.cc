@@ -128,6 +128,49 @@ TEST_F(Tree, fills_from_the_top) {
   EXPECT_LE(deepest, 4u);
 }
 
+TEST_F(Tree, ends_with_every_listener_at_the_least_free_depth) {
+  ASSERT_TRUE(cluster_.elect(1).ok());
+  cluster_.crash(5);
+  cluster_.run_for(Duration::seconds(20));
+  cluster_.restart(5);
+  cluster_.run_for(Duration::seconds(200));
+  std::vector<int> at_depth(Listener::kDepthMax);
+  for (std::uint8_t id = kMembers + 1; id <= kAll; ++id)
+    ++at_depth.at(cluster_.node(id).listener().path().size());
+  EXPECT_THAT(at_depth, ElementsAre(12, 36, 12, 0, 0, 0));
+}
+
+TEST(Listener, uses_only_the_upstreams_of_its_options) {
+  Cluster cluster(with_a_newcomer());
+  ASSERT_TRUE(cluster.elect(1).ok());
+  cluster.member(kNewcomer).options.upstreams = {"1", "3"};
+  cluster.crash(3);
+  cluster.restart(kNewcomer);
+  const Listener& listener = cluster.node(kNewcomer).listener();
+  ASSERT_TRUE(cluster.run_until([&] { return listener.upstream().has_value(); }));
+  EXPECT_EQ(listener.upstream(), "1") << "the coordinator is the last resort";
+  cluster.restart(3);
+  EXPECT_TRUE(cluster.run_until([&] { return listener.upstream() == "3"; }, Duration::seconds(15)));
+}
+
+TEST(Listener, is_back_within_seconds_after_its_connections_were_refused) {
+  Cluster cluster(with_a_newcomer());
+  for (const std::uint8_t id : {1, 2, 3})
+    cluster.crash(id);
+  cluster.restart(kNewcomer);
+  for (int turn = 0; turn < 100; ++turn) {
+    cluster.run_for(Duration::milliseconds(200));
+    for (std::uint64_t line = 1; line < 1000; line += 2)
+      cluster.node(kNewcomer).on_line_end(ConnectionId{line}, "Connection refused");
+  }
+  // Its next question is lost.
+  cluster.run_for(Duration::seconds(2));
+  for (const std::uint8_t id : {1, 2, 3})
+    cluster.restart(id);
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.node(kNewcomer).listener().is_fed(); },
+                                Duration::seconds(6)));
+}
+
 TEST_F(Tree, goes_on_when_members_and_listeners_end) {
   ASSERT_TRUE(cluster_.elect(1).ok());
   ASSERT_TRUE(cluster_.append(1, "a").ok());

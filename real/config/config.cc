@@ -113,10 +113,38 @@ class Loader : public ConfigReader {
     return all;
   }
 
+  void load_upstreams(const toml::table& member) {
+    const std::string type =
+        "a list of at most 255 strings HOST:PORT: addresses of other members or listeners";
+    const auto* const listed = array(member, "upstreams", type, Need::kOptional);
+    if (listed == nullptr) return;
+    if (listed->size() > kMembersMax) return fail(*listed, full("upstreams"), "must be " + type);
+    for (const toml::node& entry : *listed) {
+      const auto address = Address::parse(entry.value_exact<std::string>().value_or(""));
+      if (!address || address->text() == member["address"].value_or(std::string())) {
+        fail(entry, full("upstreams"), "must be " + type);
+      } else if (std::ranges::count(cluster().members, *address, &Config::Member::client_address) !=
+                 0) {
+        fail(entry,
+             full("upstreams"),
+             address->text() + " is a client_address; name that member's address");
+      } else {
+        config_.node.upstreams.push_back(address->text());
+      }
+    }
+  }
+
   void load_self(const toml::table& member) {
     enter("member");
     known(member,
-          {"id", "data_directory", "address", "client_address", "http_address", "grpc_address"});
+          {"id",
+           "data_directory",
+           "address",
+           "client_address",
+           "http_address",
+           "grpc_address",
+           "upstreams"});
+    load_upstreams(member);
     const bool has_id = member.contains("id");
     if (!has_id && !member.contains("address")) {
       fail(member,

@@ -56,15 +56,6 @@ bool is_corrupt_without_cause(const sim::TraceEvent& stop, const sim::DiskFaultC
          !may_be_damaged(faults);
 }
 
-// The machines that a fault can keep from hearing of a change.
-sim::NodeSet victims_of(const sim::FaultNote& note, sim::NodeSet everybody) {
-  const sim::FaultKind kind = note.fault.kind;
-  if (kind == sim::FaultKind::kDuplicate || info(kind).fault_class == sim::FaultClass::kClocks)
-    return {};
-  if (note.node == NodeId{}) return everybody;
-  return sim::NodeSet::of(note.node) | note.fault.group.nodes;
-}
-
 // Null while the node is down or runs today's code.
 EarlierMember* earlier_member(const Rollout* rollout, NodeId id) {
   return rollout == nullptr ? nullptr : rollout->member(id);
@@ -327,6 +318,7 @@ NodeOptions Cluster::options_of(NodeId id) {
   const AddressBook addresses = clients_ ? clients_->addresses() : AddressBook();
   options.address = addresses.member_address(id).text();
   options.client_address = addresses.client_address(id).text();
+  options.contacts.resize(static_cast<std::size_t>(nodes_));
   for (unsigned i = 0; i < options.contacts.size(); ++i)
     options.contacts[i] = addresses.member_address(sim::node_at(i)).text();
   return options;
@@ -525,8 +517,6 @@ NodeId Cluster::redirect(const Operation& operation) {
 void Cluster::perform(const Operation& operation) {
   if (state_machines_ != nullptr) return state_machines_->perform(operation);
   if (changes_release(operation)) return install(operation);
-  if (operation.kind == OperationKind::kStop && world_->up(operation.node))
-    disturbed_ = disturbed_ | sim::NodeSet::of(operation.node);
   if (clients_ && is_for_clients(operation.kind)) return clients_->perform(operation);
   if (operation.kind == OperationKind::kRescue) return judge_rescue(operation);
   const NodeId id = redirect(operation);
@@ -676,8 +666,6 @@ void Cluster::on_fault(const sim::FaultNote& note) {
   if (watcher_ != nullptr) watcher_->on_fault(note);
   if (state_machines_ != nullptr) state_machines_->on_fault(note);
   if (clients_) clients_->on_fault(note);
-  if (note.moment == sim::FaultMoment::kBegan)
-    disturbed_ = disturbed_ | victims_of(note, sim::NodeSet::first(nodes_));
   if (note.fault.kind == sim::FaultKind::kDiskFull && options_.clients.on == 0) tell_of_space(note);
   if (note.fault.kind != sim::FaultKind::kPhase || note.moment != sim::FaultMoment::kBegan) return;
   // A phase is a set of held links and one operation.

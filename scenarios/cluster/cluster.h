@@ -119,9 +119,6 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   // reason.  Otherwise returns "".
   const std::string& beyond_promise() const { return beyond_promise_; }
 
-  // The machines that an injected fault or an order to shut down has hit so far.
-  sim::NodeSet disturbed() const { return disturbed_; }
-
   // Merges copies of the disks of `machines`, as if all other disks were lost (rescuer.h).  Leaves
   // out disks that a fault may have damaged or replaced.  Must not be called inside a step.
   RescueCheck rescue(sim::NodeSet machines);
@@ -195,7 +192,6 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   std::uint64_t power_failures_ = 0;
   OlderCopies copies_;
   std::string beyond_promise_;
-  sim::NodeSet disturbed_;
   // The backup from which the founders were restored, if they were.
   std::optional<Backup> restored_;
   // Present in runs with clients.

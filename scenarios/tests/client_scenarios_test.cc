@@ -193,8 +193,8 @@ TEST_F(ClientScenarios, AMemberIsReachedOnlyAtItsNewAddress) {
   EXPECT_EQ(run(plan, stacks, {.at_end = check}).outcome, RunOutcome::kPassed);
 }
 
-// An expected failure.  The removals are repeated, because the operator does not always say --two.
-TEST_F(ClientScenarios, ARemovedMachineThatKnowsNoPresentMemberIsNeverTold) {
+// The removals are repeated, because the operator does not always say --two.
+TEST_F(ClientScenarios, ARemovedMachineThatKnowsNoPresentMemberAsksForTheList) {
   plan.cluster.newcomers = 1;
   plan.world.nodes = 5;
   plan.world.length = Duration::seconds(12);
@@ -203,9 +203,11 @@ TEST_F(ClientScenarios, ARemovedMachineThatKnowsNoPresentMemberIsNeverTold) {
   at(2500, 4, OperationKind::kMemberReplace, 3);
   for (std::int64_t time = 4000; time < 11'000; time += 500)
     at(time, time < 8000 ? 1 : 2, OperationKind::kMemberRemove);
-  const RunResult result = run(plan, stacks);
-  EXPECT_EQ(result.outcome, RunOutcome::kUndecided);
-  EXPECT_THAT(result.note, testing::HasSubstr("a removed machine that knows no present member"));
+  const auto check = [](Cluster& cluster) {
+    EXPECT_EQ(sim::to_string(cluster.lists_in_use().front().members), "4");
+    EXPECT_TRUE(cluster.node(NodeId{3})->listener().listens());
+  };
+  EXPECT_EQ(run(plan, stacks, {.at_end = check}).outcome, RunOutcome::kPassed);
 }
 
 TEST_F(ClientScenarios, EveryMistypedAddressIsRefused) {

@@ -1,0 +1,75 @@
+#pragma once
+
+// Freshness keeps the last time at which this machine had every position that a coordinator then
+// called chosen.  The time since then is the machine's *age*.  The age only helps readers and
+// listeners to choose a source; agreement does not depend on it.
+
+#include <algorithm>
+
+#include "protocol/env/state_hash.h"
+#include "protocol/env/time.h"
+
+#include "protocol/replica/log_image.h"
+#include "protocol/replica/options.h"
+
+namespace holdfast {
+
+// Returns the age above which a member is *out of touch*.  An election takes less time.
+inline Duration age_limit(const NodeOptions& options) {
+  return options.election_timeout * 5;
+}
+
+class Freshness {
+ public:
+  // `image` must outlive this object.
+  explicit Freshness(const LogImage& image) : image_(image) {}
+
+  // Counts the age from `now`.
+  void restart(Instant now) {
+    complete_at_ = now;
+    awaited_ = latest_ = {.next = {}, .at = now};
+  }
+
+  // Notes that at the time `at` a coordinator called all positions up to `upto` chosen.
+  void hear(Position upto, Instant at) {
+    complete_at_ = complete_at();
+    latest_ = {upto.next(), std::max(at, latest_.at)};
+    if (has(awaited_)) awaited_ = latest_;
+  }
+
+  Instant complete_at() const {
+    if (has(latest_)) return latest_.at;
+    return has(awaited_) ? std::max(awaited_.at, complete_at_) : complete_at_;
+  }
+
+  // Returns the time of the latest news, whether or not this machine has its positions.
+  Instant heard_at() const { return latest_.at; }
+
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
+  void add_state(StateHash& hash) const {
+    hash.add(complete_at());
+    for (const News& news : {awaited_, latest_}) {
+      if (news.at <= complete_at()) continue;
+      hash.add(news.next);
+      hash.add(news.at);
+    }
+  }
+
+ private:
+  struct News {
+    // The first position that was not called chosen.
+    Position next;
+    Instant at;
+  };
+
+  bool has(const News& news) const { return image_.first_missing(Position{}) >= news.next; }
+
+  const LogImage& image_;
+  Instant complete_at_;
+  // Under load a machine may never have the positions of the latest news, so older news is kept
+  // until it has those.  The age may therefore be up to twice the machine's true lag.
+  News awaited_;
+  News latest_;
+};
+
+}  // namespace holdfast

@@ -1,0 +1,42 @@
+#pragma once
+
+// A member that hears no coordinator may have missed its own removal, or a change of all members
+// that it knows.  Nobody then calls it, and members refuse its calls.  ListSearch asks for the
+// member list as a machine without a vote would, at one known address after the other.
+//
+// Only a newer list has an effect, never a refusal.  Such a list was chosen, whoever passes it on.
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "protocol/members/non_voter_channel.h"
+
+namespace holdfast {
+
+class ListSearch {
+ public:
+  // `channel` must outlive this object.
+  ListSearch(NonVoterChannel& channel, Duration interval)
+      : channel_(channel),
+        interval_(interval) {}
+
+  // Asks at the next address, unless the last question is less than `interval` ago.
+  void ask(Instant now);
+
+  // Call for each StandingReply, after its list was adopted.
+  void on_reply(ConnectionId line);
+
+  // Hashes all state that affects future behaviour, so that the model checker can compare states.
+  void add_state(StateHash& hash) const;
+
+ private:
+  NonVoterChannel& channel_;
+  const Duration interval_;
+  std::uint64_t questions_ = 0;
+  Instant asked_at_;
+  // The unanswered questions by address.  Each stays open until that address is asked again.
+  std::map<std::string, ConnectionId> lines_;
+};
+
+}  // namespace holdfast
