@@ -69,6 +69,7 @@ constexpr auto kCatalog = std::to_array<CatalogEntry>({
     {&kSettings, make<SettingsJudge>},
     {&kAccess, make<ReportedJudge<kAccess>>},
     {&kReports, make<ReportedJudge<kReports>>},
+    {&kFresh, make<ReportedJudge<kFresh>>},
     {&kBackups, make<ReportedJudge<kBackups>>},
 });
 

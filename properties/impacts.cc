@@ -61,6 +61,8 @@ constexpr std::pair<std::string_view, std::string_view> kImpacts[] = {
     {"reports",
      "a reader can miss entries without being told, an operator can act on wrong figures, or a "
      "disk can fill up in spite of a limit"},
+    {"fresh",
+     "a reader can wait without end, and without a warning, for entries that are in the log"},
     {"backups",
      "a cluster that is restored or rescued can lack acknowledged entries, or delete entries that "
      "readers still need"},

@@ -156,6 +156,11 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // The component that receives the log from another machine while this machine has no vote.
   const Listener& listener() const { return listener_; }
 
+  // Returns true if this data directory is that of a former member.
+  bool was_removed() const {
+    return members_.list() && listener_.listens() && image().metadata().status != Status::kEmpty;
+  }
+
   // The id of this data directory.  A membership change uses it to identify a newcomer.
   DirectoryId directory() const { return replica_.image().metadata().directory; }
 

@@ -38,6 +38,17 @@ inline constexpr PropertyInfo kBackups{
     .reference = "docs/operate/maintenance.md, Backups and A majority is lost",
 };
 
+// Applies once no fault has begun or ended for a while (scenarios/cluster/conditions.h).
+inline constexpr PropertyInfo kFresh{
+    .name = "fresh",
+    .statement =
+        "a machine that has long lacked an acknowledged entry says that it is out of touch; a "
+        "reader "
+        "leaves it, or warns if there is no other; the coordinator names the members that are cut "
+        "off",
+    .reference = "docs/operate/listeners.md, Machines that are out of touch",
+};
+
 template <const PropertyInfo& kInfo>
 class ReportedJudge : public Judge {
  public:

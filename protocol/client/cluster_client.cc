@@ -68,25 +68,38 @@ ClientResult<ListOfMembers> ClusterClient::members(Duration patience) {
       tl::unexpected(Failed{.kind = ErrorKind::kUnreachable, .text = "no member answers"});
   const std::vector<ClientOptions::Member> known = options().members;
   const auto left = [&] { return std::min(deadline - dialer_->now(), options().silence); };
+  std::optional<NodeId> coordinator;
+  bool is_from_coordinator = false;
+  // A machine that knows no coordinator may have missed its own removal.
   for (const ClientOptions::Member& member : known) {
-    if (left() <= Duration()) break;
-    list = members(member.id, left());
-    if (!list) continue;
-    const auto known_to_it = status(member.id, left());
-    follow_list(list->members);
-    // The coordinator takes the steps of a change, and others hear of them a little later.
-    const NodeId coordinator =
-        known_to_it ? known_to_it->coordinator.value_or(member.id) : member.id;
-    if (coordinator == member.id ||
-        options().members[place_of(options(), coordinator)].id != coordinator) {
-      return list;
-    }
-    auto latest = members(coordinator, left());
-    if (!latest || latest->version <= list->version) return list;
-    follow_list(latest->members);
-    return latest;
+    if (coordinator || left() <= Duration()) break;
+    auto its = members(member.id, left());
+    if (const auto known_to_it = its ? status(member.id, left()) : tl::unexpected(its.error()))
+      coordinator = known_to_it->coordinator;
+    is_from_coordinator = coordinator == member.id;
+    if (!list || (its && its->version > list->version)) list = std::move(its);
   }
+  if (list) adopt(*list);
+  // The coordinator takes the steps of a change, and others hear of them a little later.
+  if (!coordinator || is_from_coordinator ||
+      options().members[place_of(options(), *coordinator)].id != *coordinator) {
+    return list;
+  }
+  auto latest = members(*coordinator, left());
+  if (!latest || latest->version <= list->version) return list;
+  adopt(*latest);
+  return latest;
+}
+
+ClientResult<ListOfMembers> ClusterClient::members(const Address& at, Duration patience) {
+  auto list = answer_of<ListOfMembers>(ask(at, {.body = MembersRequest{}}, patience));
+  // Until a list is stored, a listener reports what its own file says.
+  if (list && list->version > 0) adopt(*list);
   return list;
+}
+
+void ClusterClient::keep_only(const Address& at) {
+  std::erase_if(channels_, [&](const auto& channel) { return channel.first != at.text(); });
 }
 
 ClientResult<ListOfMembers> ClusterClient::change_members(const ChangeMembersRequest& request,
@@ -99,9 +112,11 @@ ClientResult<ListOfMembers> ClusterClient::change_members(const ChangeMembersReq
   return list;
 }
 
-void ClusterClient::follow_list(const std::vector<ListedClient>& list) {
+void ClusterClient::adopt(const ListOfMembers& list) {
+  if (list.version < list_version_) return;
+  list_version_ = list.version;
   const std::vector<ClientOptions::Member> before = options().members;
-  if (route_.follow(list)) hang_up_on_leavers(before);
+  if (route_.follow(list.members)) hang_up_on_leavers(before);
 }
 
 void ClusterClient::hang_up_on_leavers(const std::vector<ClientOptions::Member>& before) {

@@ -64,6 +64,7 @@ class ClusterClient {
   // Returns the next entries starting at `from`, as soon as the member has any.  The member waits
   // at most `patience` for new entries, and the client waits an additional ClientOptions::silence
   // (options.h) for each reply.  After an error, continue at the same position with any member.
+  // A member that is out of touch with the coordinator fails with kNotReady instead of waiting.
   // The call pauses before it returns an error or kTruncated, so a loop around it does not spin.
   ClientResult<Followed> follow(NodeId member, Position from, Duration patience);
 
@@ -94,10 +95,16 @@ class ClusterClient {
                                        std::vector<std::string> upstreams,
                                        Duration patience);
 
-  // Returns the member list.  It asks the first member that answers, and then the coordinator if
-  // that member knows one.  The client also adopts the list, so from then on it can reach members
-  // that are missing from its own configuration.
+  // Returns the newest member list that it finds.  It asks the members until one knows a
+  // coordinator, and then that coordinator.  The client also adopts the list, so from then on it
+  // can reach members that are missing from its own configuration.
   ClientResult<ListOfMembers> members(Duration patience);
+
+  // Asks only the machine at `at`, and adopts its list unless the client has seen a newer one.
+  ClientResult<ListOfMembers> members(const Address& at, Duration patience);
+
+  // Closes all connections except the one to `at`.
+  void keep_only(const Address& at);
 
   // Asks the coordinator to change the members.  The client waits for the reply for `patience` plus
   // ClientOptions::silence.
@@ -131,7 +138,7 @@ class ClusterClient {
                              Duration grace = {});
   ClientResult<Followed> read_on(const Address& at, Position from, Duration patience);
   const Address& address_of(NodeId member) const;
-  void follow_list(const std::vector<ListedClient>& list);
+  void adopt(const ListOfMembers& list);
   void hang_up_on_leavers(const std::vector<ClientOptions::Member>& before);
 
   Route route_;
@@ -139,6 +146,8 @@ class ClusterClient {
   // The open connections, keyed by the text of their address.
   std::map<std::string, std::unique_ptr<Channel>> channels_;
   std::uint64_t last_id_ = 0;
+  // The highest version of a list that was adopted.
+  std::uint64_t list_version_ = 0;
 };
 
 }  // namespace holdfast::protocol_client

@@ -340,6 +340,10 @@ void print(const MemberStatus& in, client::Response& out) {
   if (!in.version.empty()) status.set_version(in.version);
   if (in.certificate_expires) status.set_certificate_expires(*in.certificate_expires);
   if (in.clock_ms != 0) status.set_clock_ms(in.clock_ms);
+  if (in.age) status.set_age_ms(static_cast<std::uint64_t>(in.age->ns() / 1'000'000));
+  if (in.out_of_touch) status.set_out_of_touch(true);
+  for (const NodeId id : in.unheard)
+    status.add_unheard(id.value);
   if (!in.disk) return;
   client::DiskStatus& disk = *status.mutable_disk();
   disk.set_free_bytes(in.disk->free_bytes);
@@ -514,7 +518,9 @@ bool parse(const client::MemberStatus& in, Response& out) {
       in.role() <= 2 && in.incarnation() <= 0xffff && is_position(in.begin()) &&
       is_position(in.end()) && is_position(in.learned()) &&
       (!in.has_coordinator() || is_member(in.coordinator())) && in.uptime_ms() < kMillisecondsMax &&
-      in.waits_for().size() <= kTextMax && in.version().size() <= kTextMax;
+      in.waits_for().size() <= kTextMax && in.version().size() <= kTextMax &&
+      in.age_ms() < kMillisecondsMax && in.unheard_size() <= kMembersMax &&
+      std::ranges::all_of(in.unheard(), is_member);
   if (!known) return false;
   MemberStatus status{.member = NodeId{static_cast<std::uint8_t>(in.member())},
                       .status = static_cast<Status>(in.status()),
@@ -533,6 +539,10 @@ bool parse(const client::MemberStatus& in, Response& out) {
   status.version = in.version();
   if (in.has_certificate_expires()) status.certificate_expires = in.certificate_expires();
   status.clock_ms = in.clock_ms();
+  if (in.has_age_ms()) status.age = Duration::milliseconds(static_cast<std::int64_t>(in.age_ms()));
+  status.out_of_touch = in.out_of_touch();
+  for (const std::uint32_t id : in.unheard())
+    status.unheard.push_back(NodeId{static_cast<std::uint8_t>(id)});
   if (in.has_disk() && !parse(in.disk(), status)) return false;
   out.body = std::move(status);
   return true;
@@ -649,6 +659,11 @@ std::string encode(const Response& response, std::uint16_t version) {
   if (version < kDiskStatusVersion && message.has_status()) {
     message.mutable_status()->clear_disk();
     message.mutable_status()->clear_refuses_appends();
+  }
+  if (version < kAgesVersion && message.has_status()) {
+    message.mutable_status()->clear_age_ms();
+    message.mutable_status()->clear_out_of_touch();
+    message.mutable_status()->clear_unheard();
   }
   if (version < kMembersVersion) leave_out_news(message);
   return frame_of(message);

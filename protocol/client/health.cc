@@ -1,5 +1,7 @@
 #include "protocol/client/health.h"
 
+#include <algorithm>
+
 #include "protocol/link/units.h"
 #include "protocol/model/quorum.h"
 
@@ -22,23 +24,49 @@ std::string trouble_of(const DiskStatus& disk) {
          size_text(*disk.wanted_bytes) + " needed";
 }
 
+std::string out_of_touch_text(Duration age) {
+  return "out of touch: it has not been up to date with a coordinator for " +
+         std::to_string(age.ns() / 1'000'000'000) + " s";
+}
+
+// For a moment two members may coordinate, one of which does not know of its successor.
+std::vector<NodeId> cut_off_among(std::span<const MemberStatus* const> members) {
+  std::vector<NodeId> cut_off;
+  for (const MemberStatus* const member : members) {
+    bool is_missed = false;
+    bool is_heard = false;
+    for (const MemberStatus* const other : members) {
+      if (other->role != MemberRole::kCoordinator) continue;
+      (std::ranges::count(other->unheard, member->member) != 0 ? is_missed : is_heard) = true;
+    }
+    if (member->status == Status::kVoting && is_missed && !is_heard)
+      cut_off.push_back(member->member);
+  }
+  return cut_off;
+}
+
 std::string why_unready(const MemberStatus& status, const Branch& branch) {
+  std::string staleness = status.out_of_touch ? out_of_touch_text(branch.age) : "";
   // Without a vote it still serves readers.
-  if (branch.depth > 0) return "";
+  if (branch.depth > 0) return staleness;
   if (status.status != Status::kVoting) {
     return std::string(status_name(status.status)) + ": " + status.waits_for;
   }
   if (!status.coordinator) return "no coordinator is known";
   if (status.refuses_appends) return "appends are refused: " + trouble_of(*status.disk);
-  return is_silent(status) ? trouble_of(*status.disk) : "";
+  return is_silent(status) ? trouble_of(*status.disk) : staleness;
 }
 
 Health health_of(std::span<const ClientResult<MemberStatus>> members) {
   Health health;
   std::size_t voting = 0;
-  for (const ClientResult<MemberStatus>& status : members) {
-    if (!status) continue;
-    if (status->status == Status::kVoting && !is_silent(*status)) ++voting;
+  std::vector<const MemberStatus*> answers;
+  for (const ClientResult<MemberStatus>& status : members)
+    if (status) answers.push_back(&*status);
+  const std::vector<NodeId> cut_off = cut_off_among(answers);
+  for (const MemberStatus* const status : answers) {
+    const bool answers_coordinator = std::ranges::count(cut_off, status->member) == 0;
+    if (status->status == Status::kVoting && !is_silent(*status) && answers_coordinator) ++voting;
     health.has_coordinator |= status->role == MemberRole::kCoordinator;
     health.appends_refused |= status->refuses_appends;
   }

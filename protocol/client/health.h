@@ -5,6 +5,7 @@
 
 #include <span>
 #include <string>
+#include <vector>
 
 #include "protocol/client/options.h"
 
@@ -19,8 +20,15 @@ std::string trouble_of(const DiskStatus& disk);
 // if the machine is ready.
 std::string why_unready(const MemberStatus& status, const Branch& branch);
 
+// Says for how long a machine that is out of touch has not been up to date.
+std::string out_of_touch_text(Duration age);
+
+// Returns the members that vote but answer no coordinator.  They do not help to choose entries.
+std::vector<NodeId> cut_off_among(std::span<const MemberStatus* const> members);
+
 struct Health {
-  // True if a quorum of members can vote.  A member whose disk does not respond does not count.
+  // True if a quorum of members can vote.  A member that is cut off, or whose disk does not
+  // respond, does not count.
   bool quorum_votes = false;
   bool has_coordinator = false;
   bool appends_refused = false;

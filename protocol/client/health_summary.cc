@@ -1,5 +1,6 @@
 #include "protocol/client/health_summary.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "protocol/env/check.h"
@@ -12,12 +13,13 @@ namespace {
 using Level = HealthSummary::Level;
 using Ids = std::vector<NodeId>;
 
-// Each member is in one of the first six.
+// Each member is in one of the first seven.
 struct Groups {
   Ids voting;
   Ids down;
   Ids starting;
   Ids stalled;
+  Ids cut_off;
   Ids recovering;
   Ids empty;
   Ids low;
@@ -27,6 +29,10 @@ struct Groups {
 
 Groups groups_of(std::span<const SeenMember> members) {
   Groups groups;
+  std::vector<const MemberStatus*> answers;
+  for (const SeenMember& member : members)
+    if (member.status) answers.push_back(&*member.status);
+  const Ids cut_off = cut_off_among(answers);
   for (const auto& [id, status, is_starting] : members) {
     if (!status) {
       (is_starting ? groups.starting : groups.down).push_back(id);
@@ -35,7 +41,7 @@ Groups groups_of(std::span<const SeenMember> members) {
     if (status->disk && status->disk->silent != Duration()) {
       groups.stalled.push_back(id);
     } else if (status->status == Status::kVoting) {
-      groups.voting.push_back(id);
+      (std::ranges::count(cut_off, id) != 0 ? groups.cut_off : groups.voting).push_back(id);
     } else {
       (status->status == Status::kRecovering ? groups.recovering : groups.empty).push_back(id);
     }
@@ -74,6 +80,10 @@ std::string step_for_absent(const Groups& groups, bool has_quorum) {
   }
   if (!groups.stalled.empty())
     return "Check the disk and the kernel's log of " + named(groups.stalled) + ".";
+  if (!groups.cut_off.empty()) {
+    return "The coordinator gets no answer from " + named(groups.cut_off) +
+           ". Check the network between them, and the addresses in `holdfast member list`.";
+  }
   if (!groups.starting.empty())
     return "Wait for " + named(groups.starting) + " to finish starting, and stop no other member.";
   if (groups.voting.empty() && groups.recovering.empty()) {

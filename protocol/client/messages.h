@@ -43,7 +43,7 @@ enum class ErrorKind : std::uint8_t {
   kNoQuorum = 15,  // fewer than a quorum of voting members answered in time
 
   // Errors of any request.
-  kNotReady = 16,    // the member is still opening its data directory
+  kNotReady = 16,    // the member is still starting, or is out of touch
   kOverloaded = 17,  // too many requests in progress
   kStopping = 18,    // the member is shutting down
   kBadRequest = 19,  // the request is invalid
@@ -111,7 +111,8 @@ struct ReadRequest {
   std::optional<Position> from;
   std::optional<Position> to;
   // If set, the member first waits until this position is learned or truncated.  The read fails
-  // with kNotCaughtUp if the deadline passes first.
+  // with kNotCaughtUp if the deadline passes first, and with kNotReady if the member is out of
+  // touch (MemberStatus::out_of_touch).
   std::optional<Position> await = std::nullopt;
 };
 
@@ -225,6 +226,8 @@ struct Request {
   // The identity of the client.  It is not sent; the receiving member fills it in.  Null means that
   // the member itself made the request.
   std::shared_ptr<const Peer> peer{};
+  // True for a read with which the client polls for new entries.  It is not sent either.
+  bool polls = false;
 };
 
 struct Written {
@@ -316,6 +319,13 @@ struct MemberStatus {
   std::optional<std::int64_t> certificate_expires{};
   // The time on the member's wall clock, in Unix milliseconds.
   std::uint64_t clock_ms = 0;
+  // The time since the machine last had every entry that a coordinator then called chosen, or since
+  // its start.  Unset for releases up to 0.2.0, which report none of the following fields.
+  std::optional<Duration> age{};
+  // True if the age is so high that readers should use another machine.
+  bool out_of_touch = false;
+  // For the coordinator: the members that have not answered it for an election timeout.
+  std::vector<NodeId> unheard{};
 
   bool operator==(const MemberStatus&) const = default;
 };
@@ -363,9 +373,7 @@ struct Branch {
   std::optional<std::string> upstream{};
   // The number of hops from a member to this machine, or 0 if the machine has no upstream.
   std::uint32_t depth = 0;
-  // The staleness of this machine's copy of the log.  Updates start at a member that is in contact
-  // with the coordinator, and travel down the tree.  This is the time since the latest update
-  // received here left that member.
+  // Has the same meaning as MemberStatus::age.
   Duration age{};
   // Has the same meaning as MemberStatus::learned.
   std::optional<Position> learned{};

@@ -22,6 +22,7 @@ class Walk {
       members.pop_back();
     }
     if (last_resort_) return std::move(*last_resort_);
+    if (youngest_) return std::move(youngest_->second);
     return tl::unexpected(std::move(last_error_));
   }
 
@@ -34,7 +35,8 @@ class Walk {
     return std::max(deadline_ - client_.dialer().now(), Duration::milliseconds(1));
   }
 
-  // A machine below that member, or itself; none: it does not answer, or coordinates.
+  // A machine below that member, or itself; none: it does not answer, is out of touch, or
+  // coordinates.
   std::optional<Address> from(const Address& member) {
     const auto status = client_.status(member, left());
     if (!status) {
@@ -44,6 +46,10 @@ class Walk {
     if (status->status != Status::kVoting) {
       last_error_ = {.kind = ErrorKind::kNotVoting,
                      .text = "none of the members that answer votes"};
+      return std::nullopt;
+    }
+    if (status->out_of_touch) {
+      if (!youngest_ || status->age < youngest_->first) youngest_ = {status->age, member};
       return std::nullopt;
     }
     std::optional<Address> at = member;
@@ -60,7 +66,8 @@ class Walk {
       const std::size_t choice = below(branch->listeners.size() + (at ? 1 : 0));
       if (choice == branch->listeners.size()) return at;
       const auto next = Address::parse(branch->listeners[choice].client_address);
-      if (!next || !client_.status(*next, left())) return at;
+      if (!next) return at;
+      if (const auto its = client_.status(*next, left()); !its || its->out_of_touch) return at;
       at = top = *next;
     }
   }
@@ -68,6 +75,8 @@ class Walk {
   ClusterClient& client_;
   const Instant deadline_;
   std::optional<Address> last_resort_;
+  // Of the members that are out of touch, with its age.
+  std::optional<std::pair<std::optional<Duration>, Address>> youngest_;
   Failed last_error_{.kind = ErrorKind::kUnreachable, .text = "no member answers"};
 };
 
@@ -79,18 +88,24 @@ ClientResult<Address> choose_reader(ClusterClient& client, Duration patience) {
 
 ClientResult<NodeId> choose_voter(ClusterClient& client, Duration timeout) {
   Failed last;
+  ClientResult<NodeId> any_voter = tl::unexpected(last);
   // All configured members may have been removed; then ask them for the present list.
   for (const bool again : {false, true}) {
     if (again && !client.members(timeout)) break;
+    any_voter = tl::unexpected(last);
     const std::vector<ClientOptions::Member> members = client.options().members;
     for (const ClientOptions::Member& member : members) {
       const auto status = client.status(member.id, timeout);
-      if (status && status->status == Status::kVoting) return member.id;
+      if (status && status->status == Status::kVoting) {
+        if (status->coordinator && !status->out_of_touch) return member.id;
+        any_voter = any_voter.value_or(member.id);
+      }
       last = status ? Failed{.kind = ErrorKind::kNotVoting,
                              .text = "none of the members that answer votes"}
                     : status.error();
     }
   }
+  if (any_voter) return any_voter;
   return tl::unexpected(std::move(last));
 }
 

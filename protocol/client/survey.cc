@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "protocol/client/health.h"
 #include "protocol/client/member_change.h"
 
 namespace holdfast::protocol_client {
@@ -52,6 +53,18 @@ Survey::Row ask(ClusterClient& client, const ClientOptions::Member& member, Dura
       static_cast<std::int64_t>(std::min(row.status->clock_ms, std::uint64_t{1} << 56));
   row.clock = {.offset_ms = shown - asked.ns() / kNsPerMs - half_ms, .uncertainty_ms = half_ms + 1};
   return row;
+}
+
+// A member that has just begun to vote has not answered a heartbeat yet.
+void confirm_cut_off(ClusterClient& client, Survey& found, Duration patience) {
+  std::vector<const MemberStatus*> answers;
+  for (const Survey::Row& row : found.rows)
+    if (row.status) answers.push_back(&*row.status);
+  if (cut_off_among(answers).empty()) return;
+  client.dialer().sleep_until(client.dialer().now() + client.options().pause * 5);
+  for (Survey::Row& row : found.rows)
+    if (row.status && row.status->role == MemberRole::kCoordinator)
+      row = ask(client, row.member, patience);
 }
 
 // Finds the listeners, from the members down.
@@ -113,6 +126,7 @@ Survey survey(ClusterClient& client, Duration patience) {
     found.begin = std::max(found.begin, status->begin);
     found.next = std::max(found.next, first_unlearned(status->begin, status->learned));
   }
+  confirm_cut_off(client, found, patience);
   std::vector<SeenMember> seen;
   for (Survey::Row& row : found.rows) {
     const auto lag = [&] {

@@ -33,10 +33,12 @@ inline constexpr std::uint16_t kListsVersion = 3;
 // Versions of the protocol between clients and members.  kClientVersion is the newest.  From
 // kDiskStatusVersion on, a member's status includes the state of its disk.  From kMembersVersion
 // on, all other features that are newer than release 0.1.0 are supported, such as membership
-// changes.
-inline constexpr std::uint16_t kClientVersion = 4;
+// changes.  From kAgesVersion on, the features that are newer than release 0.2.0 are supported,
+// such as a machine's age in its status.
+inline constexpr std::uint16_t kClientVersion = 5;
 inline constexpr std::uint16_t kDiskStatusVersion = 3;
 inline constexpr std::uint16_t kMembersVersion = 4;
+inline constexpr std::uint16_t kAgesVersion = 5;
 
 // Maximum size of a hello or a welcome.  Longer ones are not read.
 inline constexpr std::size_t kHelloBytesMax = 64;

@@ -34,6 +34,8 @@ class Admission {
   void set_roles(std::optional<Roles> roles) { roles_ = std::move(roles); }
 
  private:
+  Reply checked_again(const Request& request, Reply reply) const;
+
   Loop& loop_;
   Journal& journal_;
   std::optional<Roles> roles_;

@@ -12,6 +12,9 @@ namespace {
 // so this many of them take none of the places that are kept for writers.
 constexpr std::size_t kMembersLinesMax = 16;
 
+// The `tail` of releases up to 0.2.0 leaves a machine after one error, but exits if errors last.
+constexpr Duration kPollRefusalInterval = Duration::seconds(1);
+
 Frame frame_of(std::string bytes) {
   return std::make_shared<const std::string>(std::move(bytes));
 }
@@ -48,6 +51,8 @@ class ClientConnections::Caller {
 
   // May end this object.
   void answer(const Response& response) {
+    const auto* const page = std::get_if<Entries>(&response.body);
+    got_nothing_ = page != nullptr && page->entries.empty() && !page->next;
     const bool was_full = --waiting_ + 1 == port_.options_.requests_max;
     if (!connection_->send(frame_of(encode(response, version_)))) {
       send_away("slow", "it does not read its replies");
@@ -69,6 +74,16 @@ class ClientConnections::Caller {
   bool has_written() const { return has_written_; }
 
   void wrote() { has_written_ = true; }
+
+  // True, at most once per interval, for a read that repeats one which returned nothing.
+  bool polls(const Request& request) {
+    const auto* const read = std::get_if<ReadRequest>(&request.body);
+    if (read == nullptr || read->to || read->await) return false;
+    const bool repeats = std::exchange(read_from_, read->from) == read->from && got_nothing_;
+    if (!repeats || port_.loop_.now() < next_poll_) return false;
+    next_poll_ = port_.loop_.now() + kPollRefusalInterval;
+    return true;
+  }
 
   void asked() {
     if (++waiting_ == port_.options_.requests_max) connection_->pause_reading();
@@ -114,6 +129,10 @@ class ClientConnections::Caller {
   bool stranger_ = true;
   bool says_it_is_member_ = false;
   bool has_written_ = false;
+  // The start of the last read, and whether the last response was an empty page.
+  std::optional<Position> read_from_;
+  bool got_nothing_ = false;
+  Instant next_poll_;
   std::uint16_t version_ = kWireVersionMin;
   std::size_t waiting_ = 0;
   Timer deadline_;
@@ -200,6 +219,7 @@ void ClientConnections::take(Caller& caller, const Frame& frame) {
     return caller.dismiss({request->id, Failed{.kind = ErrorKind::kOverloaded, .text = why}}, why);
   }
   request->peer = caller.peer();
+  request->polls = caller.polls(*request);
   caller.asked();
   ++waiting_;
   const std::uint64_t id = request->id;

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "protocol/client/health.h"
 #include "protocol/link/hello.h"
 
 namespace holdfast::protocol_service {
@@ -19,7 +20,9 @@ Dispatcher::Dispatcher(Node& node, Loop& loop, Host host, Limits limits)
       waiting_reads_(loop,
                      limits_.awaiting_max,
                      {.is_learned = [this](Position p) { return is_learned(p); },
-                      .resume = [this](PendingRequest read) { enqueue(std::move(read)); }}) {}
+                      .resume = [this](PendingRequest read) { enqueue(std::move(read)); },
+                      .staleness = [this] { return staleness(); },
+                      .check_interval = node.options().election_timeout}) {}
 
 RequestHandler::Host Dispatcher::handler_host() {
   // A machine that was removed stays connected, so that it can be told.
@@ -65,6 +68,14 @@ std::optional<std::uint64_t> Dispatcher::wanted_bytes() const {
   return limits_.disk == nullptr ? std::nullopt : limits_.disk->wanted_bytes();
 }
 
+std::optional<Failed> Dispatcher::staleness() const {
+  if (!node_.feeds().is_out_of_touch()) return std::nullopt;
+  return Failed{.kind = ErrorKind::kNotReady,
+                .text = "this machine is " +
+                        protocol_client::out_of_touch_text(node_.feeds().age()) +
+                        "; go on at the same position at another machine"};
+}
+
 // Decided here, because it depends on connections, which a recording does not hold.
 std::optional<Failed> Dispatcher::refusal_of(const Request& request) const {
   if (!node_.is_ready()) {
@@ -73,6 +84,7 @@ std::optional<Failed> Dispatcher::refusal_of(const Request& request) const {
                               ? "this member is starting, and waits for the others; retry"
                               : "this member is still opening its directory; retry"};
   }
+  if (request.polls) return staleness();
   if (!node_.coordinating()) return std::nullopt;
   if (std::holds_alternative<ChangeMembersRequest>(request.body) &&
       node_.members().version() == 0) {

@@ -123,6 +123,7 @@ class Dispatcher {
   RequestHandler::Host handler_host();
   std::optional<std::uint64_t> wanted_bytes() const;
   std::string unready_for_lists() const;
+  std::optional<Failed> staleness() const;
   std::optional<Failed> refusal_of(const Request& request) const;
 
   Node& node_;

@@ -73,6 +73,20 @@ std::optional<Failed> confirm_list(Log::Reader& reader, Duration timeout) {
               upto.error().text()};
 }
 
+std::string why_no_vote(const Node& node) {
+  const Listener& listener = node.listener();
+  if (node.image().metadata().status == Status::kVoting) return "";
+  if (!listener.listens()) return node.recovery().text();
+  std::string text = node.was_removed()
+                         ? "this machine was removed from the members, and is a listener"
+                         : "this machine is a listener";
+  if (listener.upstream()) return text;
+  text += " without an upstream";
+  return listener.refused_for().empty()
+             ? text
+             : text + "; the last attempt failed: " + listener.refused_for();
+}
+
 // A search that a truncation overtakes begins again.
 template <typename Search>
 auto despite_truncation(const Search& search) {
@@ -314,7 +328,7 @@ Branch RequestHandler::branch() const {
                 .votes = node_.image().metadata().status == Status::kVoting,
                 .age = node_.feeds().age(),
                 .learned = reader_.learned(),
-                .upstreams = node_.image().metadata().upstreams,
+                .upstreams = listener.upstreams(),
                 .places = static_cast<std::uint32_t>(options.feeds_max)};
   if (listener.listens()) {
     branch.upstream = listener.upstream();
@@ -404,9 +418,15 @@ MemberStatus RequestHandler::status() const {
       .incarnation = image.metadata().incarnation,
       .connected = host_.connected(),
       .uptime = node_.scheduler().now() - started_,
-      .waits_for = image.metadata().status == Status::kVoting ? "" : node_.recovery().text(),
+      .waits_for = why_no_vote(node_),
       .disk = host_.disk ? host_.disk() : std::nullopt,
-      .refuses_appends = node_.coordinating() && refuses_appends(host_.wanted_bytes())};
+      .refuses_appends = node_.coordinating() && refuses_appends(host_.wanted_bytes()),
+      .age = node_.feeds().age(),
+      .out_of_touch = node_.feeds().is_out_of_touch()};
+  for (const NodeId id : node_.members().now().members) {
+    const bool is_silent = node_.silence_of(id) > node_.options().election_timeout;
+    if (node_.coordinating() && id != status.member && is_silent) status.unheard.push_back(id);
+  }
   if (host_.describe) host_.describe(status);
   return status;
 }

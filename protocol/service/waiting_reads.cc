@@ -26,7 +26,12 @@ void WaitingReads::add(PendingRequest read) {
   }
   const Instant deadline = loop_.now() + read.request.patience;
   reads_.push_back({std::move(read), deadline});
-  if (deadline < next_deadline_) timer_.set(next_deadline_ = deadline);
+  check_by(deadline);
+}
+
+void WaitingReads::check_by(Instant deadline) {
+  const Instant due = std::min(deadline, loop_.now() + host_.check_interval);
+  if (due < next_deadline_) timer_.set(next_deadline_ = due);
 }
 
 // One check serves all positions that are learned in the same step.
@@ -41,11 +46,15 @@ void WaitingReads::on_learned() {
 
 void WaitingReads::check() {
   next_deadline_ = Instant::never();
+  Instant earliest = Instant::never();
+  const std::optional<Failed> stale = host_.staleness ? host_.staleness() : std::nullopt;
   for (Read& read : std::exchange(reads_, {})) {
     const Request& request = read.pending.request;
     const Position wanted = *std::get<ReadRequest>(request.body).await;
     if (host_.is_learned(wanted)) {
       host_.resume(std::move(read.pending));
+    } else if (stale) {
+      read.pending.reply({request.id, *stale});
     } else if (read.deadline <= loop_.now()) {
       read.pending.reply(
           {request.id,
@@ -53,11 +62,11 @@ void WaitingReads::check() {
                   .text = "position " + std::to_string(wanted.value) + " was not learned in time",
                   .position = wanted}});
     } else {
-      next_deadline_ = std::min(next_deadline_, read.deadline);
+      earliest = std::min(earliest, read.deadline);
       reads_.push_back(std::move(read));
     }
   }
-  if (next_deadline_ != Instant::never()) timer_.set(next_deadline_);
+  if (earliest != Instant::never()) check_by(earliest);
 }
 
 }  // namespace holdfast::protocol_service

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "protocol/link/loop.h"
@@ -21,6 +22,10 @@ class WaitingReads {
     std::function<bool(Position)> is_learned;
     // Receives each waiting read once its position is learned.
     std::function<void(PendingRequest)> resume;
+    // Returns the error for a read that should not wait here, because the member is out of touch.
+    // It is asked every `check_interval` while reads wait.  May be left empty.
+    std::function<std::optional<Failed>()> staleness = {};
+    Duration check_interval = Duration::seconds(1);
   };
 
   // `loop` must outlive this object.  At most `reads_max` reads wait at the same time.
@@ -51,13 +56,14 @@ class WaitingReads {
 
   // Resumes the reads whose position is learned, and fails those whose deadline has passed.
   void check();
+  void check_by(Instant deadline);
 
   Loop& loop_;
   const std::size_t reads_max_;
   const Host host_;
   std::vector<Read> reads_;
   bool is_check_posted_ = false;
-  // The earliest deadline of a waiting read; `timer_` is set for this time.
+  // The time of the next check, for which `timer_` is set.
   Instant next_deadline_ = Instant::never();
   Timer timer_;
   // Posted tasks hold a weak pointer to this, and do nothing after this object is destroyed.

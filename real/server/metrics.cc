@@ -124,6 +124,10 @@ void add_members(const AddGauge& gauge, const MetricsSnapshot& now) {
   gauge("holdfast_members_changing",
         "1 while a change of the members is under way",
         now.members_change ? 1 : 0);
+  gauge(
+      "holdfast_out_of_touch",
+      "1 while this machine has not been up to date with a coordinator for five election timeouts",
+      now.status.out_of_touch ? 1 : 0);
   gauge("holdfast_listeners",
         "Listeners that learn the log from this machine",
         static_cast<double>(now.branch.listeners.size()));

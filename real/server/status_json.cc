@@ -36,6 +36,8 @@ ordered_json status_json(const MemberStatus& status) {
           {"uptime_ms", status.uptime.ns() / 1'000'000},
           {"waits_for", status.waits_for},
           {"refuses_appends", status.refuses_appends},
+          {"age_ms", status.age ? ordered_json(status.age->ns() / 1'000'000) : nullptr},
+          {"out_of_touch", status.out_of_touch},
           {"disk", disk_json(status.disk)},
           {"version", version_of(status)},
           {"certificate_expires",

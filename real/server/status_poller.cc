@@ -26,6 +26,7 @@ StatusPoller::StatusPoller(Member& member,
       dispatcher_(dispatcher),
       pages_(pages),
       progress_(journal, [&surveyor] { return furthest(surveyor); }),
+      contact_(journal),
       timer_(member.loop(), [this] { look(); }) {
   pages_.show(&recent_events_);
   timer_.set(member_.loop().now() + kPeriod / 4);
@@ -40,6 +41,7 @@ void StatusPoller::look() {
   timer_.set(now + kPeriod);
   const Node& node = member_.node();
   if (!node.is_ready()) return;
+  contact_.note(node);
 
   RecentEvents::Moment moment{.status = dispatcher_.status(), .list = dispatcher_.members()};
   for (const auto& [id, link] : links_to_members(node, member_.machine().network()))

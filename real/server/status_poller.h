@@ -1,13 +1,14 @@
 #pragma once
 
 // Samples a member's status once a second and passes it to RecentEvents (the history on the status
-// page) and ProgressLog (the log lines about catching up).  It uses neither the disk nor the
-// network, except that it asks the other members how far their logs reach while this member is
-// behind.
+// page), ProgressLog (the log lines about catching up) and ContactLog.  It uses neither the disk
+// nor the network, except that it asks the other members how far their logs reach while this member
+// is behind.
 
 #include "protocol/service/dispatcher.h"
 
 #include "real/member/member.h"
+#include "real/server/contact_log.h"
 #include "real/server/http_pages.h"
 #include "real/server/progress_log.h"
 #include "real/server/recent_events.h"
@@ -36,6 +37,7 @@ class StatusPoller {
   HttpPages& pages_;
   RecentEvents recent_events_;
   ProgressLog progress_;
+  ContactLog contact_;
   Timer timer_;
 };
 

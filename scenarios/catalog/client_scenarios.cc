@@ -72,6 +72,7 @@ ClusterOptions draw_cluster(const KeyedRandom& key) {
   o.election_timeout = o.witness_deadline = o.resend_max = ms(200);
   o.heartbeat_interval = o.resend_min = ms(40);
   o.election_deadline = o.write_deadline = o.recovery_deadline = ms(500);
+  o.chosen_interval = ms(100);
   o.window = number("window", 4, 64);
   o.entry_bytes_max = number("entry_bytes_max", 32, 1 << 10);
   if (sim::chance(key.at("preferred").draw(0), 200'000))
@@ -146,6 +147,28 @@ void add_deposition(std::vector<sim::Fault>& faults, const RunPlan& plan, Durati
                     .at = at,
                     .duration = kDeposedPause,
                     .target = sim::Role::kCoordinator});
+  std::ranges::stable_sort(faults, {}, &sim::Fault::at);
+}
+
+// In some runs up to two machines are cut off from the others for good, but not from their readers.
+bool has_minority(const RunPlan& plan, const KeyedRandom& key) {
+  return plan.world.length > ms(2000) && sim::chance(key.draw(0), 150'000);
+}
+
+void add_minority(std::vector<sim::Fault>& faults, const RunPlan& plan, const KeyedRandom& key) {
+  const int machines = members_in(plan.world, plan.cluster);
+  sim::NodeSet minority =
+      sim::NodeSet::of(sim::node_at(static_cast<unsigned>(sim::below(key.draw(1), machines))));
+  if (machines > 3)
+    minority = minority | sim::NodeSet::of(sim::node_at(static_cast<unsigned>(machines - 1)));
+  for_each_node(minority, [&](NodeId id) {
+    faults.push_back({.kind = sim::FaultKind::kCut,
+                      .at = sim::uniform(key.draw(2), ms(1000), ms(2000)),
+                      .duration = plan.world.length,
+                      .target = id,
+                      .group = {.nodes = sim::NodeSet::first(machines) - minority},
+                      .arg = static_cast<std::int64_t>(sim::Direction::kBoth)});
+  });
   std::ranges::stable_sort(faults, {}, &sim::Fault::at);
 }
 
@@ -260,6 +283,8 @@ std::vector<sim::Fault> draw_client_faults(const RunPlan& plan) {
   add_poor_disks(faults, plan, clients_key(plan.world.seed).at("poor_disks"));
   if (const auto at = draw_deposition(plan, clients_key(plan.world.seed).at("deposition")))
     add_deposition(faults, plan, *at);
+  if (const KeyedRandom key = clients_key(plan.world.seed).at("minority"); has_minority(plan, key))
+    add_minority(faults, plan, key);
   return faults;
 }
 
@@ -290,6 +315,9 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
          .arg = static_cast<std::uint32_t>(plan.cluster.clients.connections_max * 5 / 4)});
   }
   if (plan.cluster.newcomers != 0) add_member_commands(operations, plan, key.at("members"));
+  if (has_minority(plan, clients_key(plan.world.seed).at("minority")))
+    operations.push_back(
+        {.at = ms(400), .node = NodeId{1}, .kind = OperationKind::kTail, .arg = 6});
   add_streams_at_stops(operations, key.at("stops"));
   add_renumbering(operations, plan, key.at("renumbering"));
   const KeyedRandom deposition = clients_key(plan.world.seed).at("deposition");

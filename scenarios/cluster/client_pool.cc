@@ -10,7 +10,6 @@
 #include "protocol/client/append_queue.h"
 #include "protocol/client/codec.h"
 #include "protocol/client/health.h"
-#include "protocol/client/readers.h"
 
 #include "scenarios/cluster/bad_requests.h"
 #include "scenarios/cluster/client_events.h"
@@ -263,48 +262,67 @@ void ClientPool::retain(std::uint32_t keep) {
 
 // --- readers
 
-// As `holdfast tail`, but it waits at the member for what is to come.
+// Readers poll as `holdfast tail` does, or wait at their source as programs do.
 void ClientPool::tail(std::optional<NodeId> at) {
   const std::uint64_t number = readers_++;
-  const Duration poll = options_.clients.bound / kPollParts;
+  const Duration bound = options_.clients.bound;
+  const Duration pause = bound / kPollParts;
   SimClient client = calls_.connect(NodeId{1}, Certificate::kReader);
-  std::optional<protocol_link::Address> where;
+  protocol_client::TailSource source(
+      client,
+      at ? std::optional(machine_.addresses.client_address(*at)) : std::nullopt,
+      calls_.timeout());
   std::optional<Position> from;
-  for (bool is_first = true; !is_closed_ && number >= readers_gone_; is_first = false) {
-    scheduler_.sleep_for(ports_.random.between(RandomStream::kWorkload, poll / 2, poll * 2));
-    if (at) where = machine_.addresses.client_address(*at);
-    if (!where) {
-      SimClient asking = calls_.connect(NodeId{1}, Certificate::kReader);
-      const auto chosen = protocol_client::choose_reader(asking, poll);
-      if (!chosen) continue;
-      where = *chosen;
-    }
-    if (is_first) {
-      from = calls_.barrier(
-          [&] { return client.catchup(*where, options_.clients.bound / kSilenceParts); });
-    }
-    if (!at && from && number % 2 == 1) {
-      const auto followed = client.follow(*where, *from, poll * 2);
-      if (!followed) {
-        where.reset();
-      } else if (followed->kind == protocol_client::Followed::Kind::kTruncated) {
-        from = followed->begin;
-      } else {
-        calls_.record_page(from, {followed->entries, followed->next});
-      }
+  Instant served_at = loop_.now();
+  while (!is_closed_ && number >= readers_gone_) {
+    scheduler_.sleep_for(ports_.random.between(RandomStream::kWorkload, pause / 2, pause * 2));
+    if (!from) {
+      const auto where = source.choose();
+      if (where)
+        from = calls_.barrier([&] { return client.catchup(*where, bound / kSilenceParts); });
+      if (!from) source.leave();
+    } else if (!at && number % 2 == 1) {
+      follow(client, source, from);
+    } else if (poll(source, from) && !at) {
+      // A crowd of readers may fill the machines that are in touch.
+      const bool has_room = std::cmp_less(2 * readers_, options_.clients.connections_max);
+      if (has_room && std::min(loop_.now() - served_at, host_.reachable_for()) > bound)
+        calls_.object(properties::kFresh, "a reader stays although " + source.warning());
       continue;
     }
-    // Those of one member poll, as `holdfast tail` does, and so keep their connections.
-    const auto page =
-        client.read(*where, {.from = from, .await = at ? std::nullopt : from}, poll * 2);
-    if (page) {
-      calls_.record_page(from, *page);
-    } else if (page.error().kind == ErrorKind::kTruncated) {
-      from.reset();
-    } else if (page.error().kind != ErrorKind::kNotCaughtUp) {
-      where.reset();
-    }
+    served_at = loop_.now();
   }
+}
+
+void ClientPool::follow(SimClient& client,
+                        protocol_client::TailSource& source,
+                        std::optional<Position>& from) {
+  const auto where = source.choose();
+  if (!where) return;
+  const auto followed = client.follow(*where, *from, options_.clients.bound / kPollParts * 2);
+  if (!followed) {
+    source.leave();
+  } else if (followed->kind == protocol_client::Followed::Kind::kTruncated) {
+    from = followed->begin;
+  } else {
+    calls_.record_page(from, {followed->entries, followed->next});
+  }
+}
+
+// Returns true if the reader got a warning instead of entries.
+bool ClientPool::poll(protocol_client::TailSource& source, std::optional<Position>& from) {
+  const bool is_late = from <= host_.overdue();
+  const auto page = source.read(*from);
+  if (!page && page.error().kind == ErrorKind::kTruncated) from.reset();
+  if (!page) return false;
+  calls_.record_page(from, *page);
+  if (!page->entries.empty() || page->next) return false;
+  if (is_late && host_.overdue() && source.warning().empty()) {
+    calls_.object(properties::kFresh,
+                  "a reader gets neither a warning nor the acknowledged entries from position " +
+                      std::to_string(from->value));
+  }
+  return !source.warning().empty();
 }
 
 // The judge `times` sees the entries and the result of the search as the member sends them.

@@ -13,6 +13,8 @@
 
 #include "protocol/env/process.h"
 
+#include "protocol/client/tail.h"
+
 #include "sim/network/step_loop.h"
 
 #include "scenarios/cluster/client_calls.h"
@@ -32,6 +34,9 @@ class ClientPool final : public Process {
     std::function<void(bool acknowledged, bool status_says_yes)> probed;
     // Takes the role of Certificate::kContractor away, on all machines.
     std::function<void()> revoke;
+    // The functions of Conditions (conditions.h) with these names.
+    std::function<std::optional<Position>()> overdue;
+    std::function<Duration()> reachable_for;
   };
 
   // The references must outlive the pool.
@@ -72,6 +77,10 @@ class ClientPool final : public Process {
   void truncate(NodeId first, std::uint32_t keep);
   void retain(std::uint32_t keep);
   void tail(std::optional<NodeId> at);
+  void follow(SimClient& client,
+              protocol_client::TailSource& source,
+              std::optional<Position>& from);
+  bool poll(protocol_client::TailSource& source, std::optional<Position>& from);
   void find(NodeId at, std::uint32_t back);
   void stall(NodeId at, std::uint32_t count);
 

@@ -49,16 +49,20 @@ ClusterClients::ClusterClients(Host host)
       world_(host_.world),
       judge_set_(host_.judge_set) {
   if (judge_set_.available() != nullptr) {
-    conditions_.emplace(judge_set_,
-                        host_.options.clients.bound,
-                        Conditions::Host{.members = host_.members,
-                                         .clients = machine(),
-                                         .membership = host_.membership,
-                                         .node = host_.node,
-                                         .finds_name_of = [this](NodeId id) {
-                                           return id != addresses_.renumbered() &&
-                                                  client_pool_->finds_name_of(id);
-                                         }});
+    conditions_.emplace(
+        judge_set_,
+        host_.options.clients.bound,
+        Conditions::Host{.members = host_.members,
+                         .clients = machine(),
+                         .membership = host_.membership,
+                         .node = host_.node,
+                         .finds_name_of =
+                             [this](NodeId id) {
+                               return id != addresses_.renumbered() &&
+                                      client_pool_->finds_name_of(id);
+                             },
+                         .age_limit = host_.options.election_timeout * 5 +
+                                      feed_hold(host_.options) * (host_.options.newcomers + 1)});
   }
   if (judge_set_.times() != nullptr) judge_set_.times()->watch();
   if (host_.restored != nullptr && judge_set_.settings() != nullptr) {
@@ -136,7 +140,10 @@ void ClusterClients::watch() {
     if (world_.up(machine())) client_pool_->close();
     return;
   }
-  if (conditions_) conditions_->look(world_);
+  if (conditions_) {
+    conditions_->note_acknowledged(world_.now(), host_.notebook.last_acknowledged());
+    conditions_->look(world_);
+  }
   world_.at(std::min(world_.now() + host_.options.clients.bound / kLookParts,
                      Instant() + world_.options().length),
             [this] { watch(); });
@@ -170,7 +177,16 @@ std::unique_ptr<Process> ClusterClients::boot(const Ports& ports, std::uint64_t 
           .listed = [this] { return host_.membership.lists_in_use().front().members; },
           .start_rpc = std::bind_front(&ClusterClients::start_rpc, this)},
       ClientPool::Host{
-          .life = boot, .addresses = addresses_, .probed = probed, .revoke = [this] { revoke(); }});
+          .life = boot,
+          .addresses = addresses_,
+          .probed = probed,
+          .revoke = [this] { revoke(); },
+          .overdue =
+              [this] { return conditions_ ? conditions_->overdue(world_.now()) : std::nullopt; },
+          .reachable_for =
+              [this] {
+                return conditions_ ? conditions_->reachable_for(world_.now()) : Duration();
+              }});
   client_pool_ = client_pool.get();
   if (faults_have_ended()) client_pool->close();
   return client_pool;
@@ -235,12 +251,50 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
                    {since_ns, node.image().begin().position, end, found->position});
     };
   }
-  return [this, times, id = node.options().self](const protocol_client::Response& response) {
+  // These requests must tell if the machine is out of touch.
+  const bool tells = std::holds_alternative<protocol_client::ReadRequest>(request.body) ||
+                     std::holds_alternative<protocol_client::StatusRequest>(request.body);
+  return [this, times, &node, tells](const protocol_client::Response& response) {
+    const NodeId id = node.options().self;
+    if (tells) check_freshness(node, response);
     const sim::FaultTable& injected = world_.counters().injected;
     if (std::ranges::any_of(injected, [](auto count) { return count != 0; })) excuse_late_times();
     tell_of_answer(*times, id, response, world_.now());
     compare_with_backup(id, response);
   };
+}
+
+void ClusterClients::check_freshness(const Node& node, const protocol_client::Response& response) {
+  const std::optional<Position> overdue =
+      conditions_ ? conditions_->overdue(world_.now()) : std::nullopt;
+  if (!overdue) return;
+  const NodeId id = node.options().self;
+  const auto* const status = std::get_if<protocol_client::MemberStatus>(&response.body);
+  const auto* const failed = std::get_if<protocol_client::Failed>(&response.body);
+  const bool has_waited =
+      failed != nullptr && failed->kind == protocol_client::ErrorKind::kNotCaughtUp;
+  if ((has_waited || (status != nullptr && !status->out_of_touch)) &&
+      node.image().missing(*overdue)) {
+    judge_set_.object(
+        properties::kFresh,
+        id,
+        "this machine has long lacked the acknowledged position " + std::to_string(overdue->value) +
+            (has_waited ? ", but lets a read wait" : ", but says that it is in touch"));
+  }
+  // A new term or a new list starts the count of missed heartbeats again.
+  const properties::ReplicaView& view = judge_set_.facts().replica(id);
+  if (status == nullptr || !view.elected) return;
+  const Instant since =
+      terms_.try_emplace({*view.elected, view.version}, world_.now()).first->second;
+  if (world_.now() < since + host_.options.election_timeout * 2) return;
+  for (const NodeId other : node.members().now().members) {
+    if (other == id || world_.linked(id, other) || std::ranges::count(status->unheard, other) != 0)
+      continue;
+    judge_set_.object(properties::kFresh,
+                      id,
+                      "this coordinator does not report that member " +
+                          std::to_string(int{other.value}) + " is cut off");
+  }
 }
 
 // The other judges take what a directory held before the run as given.

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -102,6 +103,7 @@ class ClusterClients {
   MemberList with_addresses(MemberList list) const;
   bool start_rpc(NodeId at, std::shared_ptr<RpcExchange> exchange);
   void compare_with_backup(NodeId member, const protocol_client::Response& response);
+  void check_freshness(const Node& node, const protocol_client::Response& response);
   void watch();
   std::function<void(const protocol_client::Response&)> observe(
       const Node& node, const protocol_client::Request& request);
@@ -112,6 +114,8 @@ class ClusterClients {
   // The process on the clients' machine.  The pointer is valid only while that machine is up.
   ClientPool* client_pool_ = nullptr;
   AddressBook addresses_;
+  // When a status first showed a coordinator with this ballot and this version of the list.
+  std::map<std::pair<Ballot, std::uint64_t>, Instant> terms_;
   // True once the role of Certificate::kContractor has been taken away.
   bool is_revoked_ = false;
   // Decides when the cluster must be available.  Present only in runs whose faults stay within what

@@ -25,7 +25,8 @@ constexpr FaultKind kDegradingFaults[] = {FaultKind::kClog,
 Conditions::Conditions(properties::JudgeSet& judge_set, Duration bound, Host host)
     : available_(*judge_set.available()),
       truthful_(*judge_set.truthful()),
-      host_(std::move(host)) {
+      host_(std::move(host)),
+      overdue_after_(host_.age_limit + bound / 4) {
   available_.allow(bound.ns());
   truthful_.allow(bound.ns());
 }
@@ -40,7 +41,21 @@ void Conditions::on_fault(const sim::FaultNote& note) {
     disk_faults_[note.node] += began ? 1 : -1;
 }
 
+void Conditions::note_acknowledged(Instant now, std::optional<Position> position) {
+  acknowledged_.emplace_back(now, position);
+  while (acknowledged_.size() > 1 && acknowledged_[1].first + overdue_after_ <= now)
+    acknowledged_.pop_front();
+}
+
+std::optional<Position> Conditions::overdue(Instant now) const {
+  if (acknowledged_.empty() || now < acknowledged_.front().first + overdue_after_)
+    return std::nullopt;
+  return acknowledged_.front().second;
+}
+
 void Conditions::disturb(Instant now) {
+  acknowledged_.clear();
+  unreachable_at_ = now;
   available_.excuse(now.ns());
   truthful_.excuse();
 }
@@ -96,6 +111,7 @@ void Conditions::look(const sim::World& world) {
     available_.look(world.now().ns());
   } else {
     available_.excuse(world.now().ns());
+    unreachable_at_ = world.now();
   }
 }
 

@@ -3,11 +3,15 @@
 // A judge checks one property during a simulated run.  The judge `available` checks that appends
 // succeed, and `truthful` checks that status reports are correct.  This class tells these two
 // judges when their properties must hold.  That depends on the faults which affect members and
-// clients at the moment, and the judges cannot see those faults themselves.
+// clients at the moment, and the judges cannot see those faults themselves.  It does the
+// same for the judge `fresh`.
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
+#include <optional>
+#include <utility>
 
 #include "protocol/node.h"
 
@@ -30,6 +34,8 @@ class Conditions {
     // Returns true if the clients can resolve that member's name.  Requires: the clients' machine
     // is up.
     std::function<bool(NodeId)> finds_name_of;
+    // The highest age at which any machine of the run may still say that it is in touch.
+    Duration age_limit;
   };
 
   // `judge_set` must outlive this object, and must be for a run whose faults stay within what the
@@ -51,6 +57,16 @@ class Conditions {
   // the status (client_pool.h).
   void probed(const sim::World& world, const properties::Truthful::Turn& turn);
 
+  // Reports the highest position that was acknowledged so far.  Call it before each look().
+  void note_acknowledged(Instant now, std::optional<Position> position);
+
+  // Returns a position that was acknowledged so long ago that a machine which lacks it must know
+  // that it is out of touch.  Returns nullopt if a change has been reported since then.
+  std::optional<Position> overdue(Instant now) const;
+
+  // Returns for how long the clients have reached a healthy quorum and its coordinator.
+  Duration reachable_for(Instant now) const { return now - unreachable_at_; }
+
  private:
   bool runs(const sim::World& world, NodeId id) const;
   bool is_reached(const sim::World& world, NodeId id) const;
@@ -60,6 +76,11 @@ class Conditions {
   properties::Available& available_;
   properties::Truthful& truthful_;
   Host host_;
+  // The age limit, and the time that a coordinator takes to notice that it is cut off.
+  const Duration overdue_after_;
+  // The results of note_acknowledged() since the last change, from the last overdue one on.
+  std::deque<std::pair<Instant, std::optional<Position>>> acknowledged_;
+  Instant unreachable_at_;
   // The number of active faults that make something slow or unreliable, without cutting it off.
   int degrading_faults_ = 0;
   // For each node, the number of active faults that fill or stall its disk.

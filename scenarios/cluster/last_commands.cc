@@ -47,6 +47,7 @@ std::string wrong_in_row(const Survey::Row& row,
       status.learned != facts.chosen().frontier().previous()) {
     return "the range of its log";
   }
+  if (status.out_of_touch || !status.unheard.empty()) return "who is in touch";
   if (status.connected != others) return "the number of connected members";
   return !status.disk || !trouble_of(*status.disk).empty() ? "its disk" : "";
 }

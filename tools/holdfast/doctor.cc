@@ -62,7 +62,7 @@ Findings examine(const real::Config& config, Duration patience) {
       if (finding.topic != "clock") findings.push_back(std::move(finding));
     }
   }
-  for (Finding& finding : examine_cluster(of_client, patience))
+  for (Finding& finding : examine_cluster(of_client, of_member, patience))
     findings.push_back(std::move(finding));
   std::ranges::stable_sort(findings, std::greater(), &Finding::level);
   return findings;

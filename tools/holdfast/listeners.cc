@@ -39,8 +39,8 @@ struct ListenerArguments : CommonArguments {
 };
 
 constexpr const char* kListenersFooter =
-    "Shows for each listener how many positions it lacks, and its staleness: the time since a\n"
-    "member in contact with the coordinator sent its newest information.\n"
+    "Shows for each listener how many positions it lacks, and its age: the time since it last had\n"
+    "every entry that a coordinator then called chosen.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no answer in time, or\n"
     "`reset` has set the upstreams but the listener is not connected to one yet.";
 
@@ -55,6 +55,7 @@ struct Machine {
   std::optional<Address> clients{};
   ClientResult<Branch> branch;
   std::vector<Machine> listeners{};
+  bool coordinates = false;
 };
 
 class Forest {
@@ -72,6 +73,10 @@ class Forest {
     machine.clients = *at;
     machine.branch = client_.listeners(*at, kBranchAnswer);
     if (!machine.branch) return machine;
+    if (machine.branch->votes) {
+      const auto status = client_.status(*at, kBranchAnswer);
+      machine.coordinates = status && status->role == real::MemberRole::kCoordinator;
+    }
     if (machine.branch->learned) {
       learned_ = std::max(learned_, machine.branch->learned->next().value);
     }
@@ -96,7 +101,8 @@ std::string machine_text(const Machine& machine, const Forest& forest) {
   const Branch& branch = *machine.branch;
   std::string text;
   if (branch.votes) {
-    text = fmt::format("member {}", branch.member.value);
+    text =
+        fmt::format("member {}{}", branch.member.value, machine.coordinates ? ", coordinates" : "");
   } else if (!branch.upstream) {
     text = "learns from nobody: " +
            (branch.waits_for.empty() ? "it is looking for an upstream" : branch.waits_for);
@@ -112,6 +118,8 @@ std::string machine_text(const Machine& machine, const Forest& forest) {
   if (!branch.upstreams.empty()) {
     text += fmt::format(", may learn from {} only", fmt::join(branch.upstreams, " "));
   }
+  if (machine.clients && machine.clients->text() != machine.address)
+    text += ", clients at " + machine.clients->text();
   return text;
 }
 
@@ -132,6 +140,8 @@ ordered_json machine_json(const Machine& machine, const Forest& forest) {
   }
   const Branch& branch = *machine.branch;
   out["member"] = branch.member.value;
+  out["client_address"] = machine.clients->text();
+  out["coordinates"] = machine.coordinates;
   out["votes"] = branch.votes;
   out["upstream"] = branch.upstream ? ordered_json(*branch.upstream) : ordered_json(nullptr);
   out["depth"] = branch.depth;
@@ -183,13 +193,14 @@ int show(Client& client, const ListenerArguments& arguments, Duration patience) 
   return static_cast<int>(answered ? ExitCode::kDone : ExitCode::kNoAnswer);
 }
 
-// The machine with this address, and the one it learns from; null: it is nobody's listener.
+// The machine with either address, and the one it learns from; null: it is nobody's listener.
 const Machine* find(const std::vector<Machine>& machines,
                     const std::string& address,
                     const Machine*& upstream) {
   for (const Machine& machine : machines) {
     for (const Machine& listener : machine.listeners) {
-      if (listener.address != address) continue;
+      if (listener.address != address && (!listener.clients || listener.clients->text() != address))
+        continue;
       upstream = &machine;
       return &listener;
     }
@@ -202,13 +213,14 @@ int kick(Client& client, const ListenerArguments& arguments, Duration patience) 
   Forest forest(client);
   const std::vector<Machine> roots = look(client, forest, patience);
   const Machine* upstream = nullptr;
-  if (find(roots, arguments.listener, upstream) == nullptr) {
+  const Machine* const listener = find(roots, arguments.listener, upstream);
+  if (listener == nullptr) {
     return complain(arguments.listener +
                         " learns from no machine that answers; `holdfast listeners` shows those "
                         "that do",
                     ExitCode::kRefused);
   }
-  const auto done = client.kick_listener(*upstream->clients, arguments.listener, patience);
+  const auto done = client.kick_listener(*upstream->clients, listener->address, patience);
   if (!done) return complain(done.error());
   std::puts(real::terminal_text(arguments.listener + " no longer learns from " + upstream->address)
                 .c_str());
@@ -226,6 +238,11 @@ int reset(Client& client, const ListenerArguments& arguments, Duration patience)
   if (!at) return complain(arguments.listener + ": " + at.error(), ExitCode::kUsage);
   auto branch = client.reset_upstreams(*at, arguments.upstreams, patience);
   if (!branch) return complain(branch.error());
+  for (const Machine& root : roots) {
+    if (root.coordinates && std::ranges::count(arguments.upstreams, root.address) != 0)
+      warn(root.address +
+           " coordinates, so the listener uses it only if no other upstream accepts");
+  }
   const Instant deadline = real::monotonic_now() + patience;
   while (branch && !branch->upstream && real::monotonic_now() < deadline) {
     real::sleep_until(real::monotonic_now() + kBranchLook);
@@ -258,15 +275,16 @@ void add_listener_commands(CLI::App& app, const std::function<void(int exit_code
   CLI::App* const kicking =
       command->add_subcommand("kick", "Make a listener switch to another upstream");
   kicking
-      ->add_option(argument_name("HOST:PORT"), arguments->listener, "The listener's member.address")
+      ->add_option(argument_name("HOST:PORT"),
+                   arguments->listener,
+                   "The listener's address or client address")
       ->required();
   CLI::App* const resetting = command->add_subcommand(
-      "reset", "Set the upstreams that a listener may use; without any, it chooses one itself");
+      "reset", "Set the upstreams that a listener may use; without any, its file decides");
   resetting
-      ->add_option(
-          argument_name("HOST:PORT"),
-          arguments->listener,
-          "The listener's member.address; if it has no upstream, its member.client_address")
+      ->add_option(argument_name("HOST:PORT"),
+                   arguments->listener,
+                   "The listener's client address; if it has an upstream, also its address")
       ->required();
   resetting->add_option("UPSTREAM", arguments->upstreams, "Addresses of members or listeners");
   for (CLI::App* const each : {kicking, resetting})

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "protocol/client/readers.h"
+#include "protocol/client/tail.h"
 #include "protocol/link/terminal_text.h"
 #include "protocol/link/units.h"
 
@@ -40,7 +41,8 @@ constexpr const char* kReadFooter =
     "11 the disk of standard output is full, 141 broken pipe on standard output.";
 
 constexpr const char* kTailFooter =
-    "Prints each entry once and in order, even if it has to switch to another member.\n"
+    "Prints each entry once and in order, even if it has to switch to another member.  If it\n"
+    "finds no machine in touch with the coordinator, it warns and waits; with --deadline it ends.\n"
     "On a terminal, control characters in entries are escaped; pipes and files get the bytes.\n"
     "Exit codes: 0 ended by Ctrl-C or SIGTERM, 2 bad usage or configuration, 6 refused (the\n"
     "next entry was truncated), 7 no member answered in time, 11 the disk of standard output is\n"
@@ -207,11 +209,20 @@ int run_read(const ReadArguments& arguments, const CLI::App& command, Output& ou
 // Prints what comes, from a position on.
 class Tail {
  public:
-  Tail(const Call& call, std::optional<Address> at, Duration poll, const Printer& printer)
+  struct Options {
+    std::optional<Address> at;
+    Duration poll;
+    // If true, a source that is out of touch counts as one that does not answer.
+    bool has_deadline = false;
+  };
+
+  Tail(const Call& call, Options options, const Printer& printer)
       : call_(call),
+        options_(std::move(options)),
+        // A machine that hangs must leave time to find another.
+        timeout_(options_.at ? call.patience : call.patience / 2),
         client_(call.client),
-        wanted_(std::move(at)),
-        poll_(poll),
+        source_(client_, options_.at, timeout_),
         printer_(printer) {}
 
   // With neither: behind all that was acknowledged to anybody.
@@ -222,65 +233,70 @@ class Tail {
       const auto worked = follow(from);
       // Standard output may be closed while nothing is new.
       if (!printer_.output.flush()) return 0;
+      report_staleness();
       if (worked) {
         answered = real::monotonic_now();
         if (*worked) continue;
-      } else if (worked.error().kind == ErrorKind::kTruncated ||
-                 worked.error().kind == ErrorKind::kNotAllowed) {
-        return complain_of(client_, *at_, call_, worked.error());
-      } else {
-        at_.reset();
-        if (real::monotonic_now() >= answered + call_.patience) return complain(worked.error());
+      } else if (worked.error().kind == ErrorKind::kTruncated) {
+        const auto at = source_.choose();
+        return at ? complain_of(client_, *at, call_, worked.error()) : complain(worked.error());
+      } else if (worked.error().kind == ErrorKind::kNotAllowed ||
+                 real::monotonic_now() >= answered + call_.patience) {
+        return complain(worked.error());
       }
-      real::sleep_until(real::monotonic_now() + poll_);
+      real::sleep_until(real::monotonic_now() + options_.poll);
     }
     return 0;
   }
 
  private:
+  void report_staleness() {
+    const bool is_stale = !source_.warning().empty();
+    if (std::exchange(has_warned_, is_stale) == is_stale) return;
+    if (!is_stale) return void(complain("in touch again; no entry was skipped", ExitCode::kDone));
+    warn(source_.warning() + "; new entries may be late: " +
+         (options_.at ? "name no machine, and `tail` chooses one" : "see `holdfast status`"));
+  }
+
+  real::ClientResult<Position> find_first() {
+    const auto at = source_.choose();
+    if (!at) return tl::unexpected(at.error());
+    const auto upto = client_.catchup(*at, timeout_);
+    if (!upto) return tl::unexpected(upto.error());
+    if (since_ms_) return find_start(client_, *at, *since_ms_, timeout_);
+    return *upto ? (*upto)->next() : Position{};
+  }
+
   // Whether there may be more at once.
   tl::expected<bool, Failed> follow(std::optional<Position>& from) {
-    if (!at_) {
-      if (wanted_) {
-        at_ = wanted_;
-      } else {
-        // Closes its connections when it is done: the coordinator should not keep idle ones.
-        Client asking(call_.client);
-        // Those of the file may all have left since.
-        maybe(asking.members(call_.patience).has_value());
-        const auto chosen = real::choose_reader(asking, call_.patience);
-        if (!chosen) return tl::unexpected(chosen.error());
-        at_ = *chosen;
-      }
-    }
     if (!from) {
-      const auto upto = client_.catchup(*at_, call_.patience);
-      if (!upto) return tl::unexpected(upto.error());
-      const auto first = since_ms_
-                             ? find_start(client_, *at_, *since_ms_, call_.patience)
-                             : real::ClientResult<Position>(*upto ? (*upto)->next() : Position{});
-      if (!first) return tl::unexpected(first.error());
+      const auto first = find_first();
+      if (!first) {
+        source_.leave();
+        return tl::unexpected(first.error());
+      }
       from = *first;
     }
-    const auto page = client_.read(*at_, {.from = from}, call_.patience);
-    // It has not come as far yet.
-    if (!page && page.error().kind == ErrorKind::kPastEnd) return false;
+    const auto page = source_.read(*from);
     if (!page) return tl::unexpected(page.error());
     for (const real::ReadEntry& entry : page->entries) {
       printer_.print(entry);
       from = entry.position.next();
     }
     if (page->next) from = *page->next;
+    if (options_.has_deadline && page->entries.empty() && !source_.warning().empty())
+      return tl::unexpected(Failed{.kind = ErrorKind::kNotReady, .text = source_.warning()});
     return page->next.has_value();
   }
 
   const Call& call_;
+  const Options options_;
+  const Duration timeout_;
   Client client_;
-  std::optional<Address> wanted_;
-  std::optional<Address> at_;
-  Duration poll_;
+  real::TailSource source_;
   std::optional<std::uint64_t> since_ms_;
   Printer printer_;
+  bool has_warned_ = false;
 };
 
 int tail(const TailArguments& arguments, const CLI::App& command, Output& output) {
@@ -300,7 +316,7 @@ int tail(const TailArguments& arguments, const CLI::App& command, Output& output
   if (!read_since(arguments.time, command, since_ms)) return static_cast<int>(ExitCode::kUsage);
   note_interrupts();
   const Printer printer{output, arguments.json, arguments.time.shown, since_ms};
-  return Tail(*call, at, *poll, printer).run(from, since_ms);
+  return Tail(*call, {at, *poll, command.count("--deadline") != 0}, printer).run(from, since_ms);
 }
 
 void add_read(CLI::App& app, Output& output, const std::function<void(int)>& done) {

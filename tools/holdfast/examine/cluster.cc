@@ -177,13 +177,43 @@ void examine_answers(const real::Config& config, const Survey& found, Findings& 
     findings.push_back({kWarning,
                         "file",
                         config.file + " does not list the current members",
-                        "Update it from `holdfast member config`."});
+                        "Update it with `holdfast member config --write FILE`."});
   }
+}
+
+// A listener without an upstream is in no tree, so the survey does not find it.
+void examine_listener(real::Client& client,
+                      const real::Address& at,
+                      Duration patience,
+                      Findings& findings) {
+  const auto status = client.status(at, patience);
+  const auto branch = client.listeners(at, patience);
+  if (!status || !branch) {
+    return findings.push_back({kWarning,
+                               "listeners",
+                               "this machine is no member, and does not answer at " + at.text(),
+                               "Start it, if it is meant to be a listener."});
+  }
+  const std::string why = real::why_unready(*status, *branch);
+  if (why.empty() && branch->upstream)
+    return findings.push_back(
+        {kFine, "listeners", status->waits_for + "; it learns from " + *branch->upstream});
+  if (why.empty()) return;
+  findings.push_back({kProblem,
+                      "listeners",
+                      "this machine is not ready: " + why,
+                      branch->upstreams.empty()
+                          ? "Unless it is catching up, check that it reaches the members."
+                          : "It may use only some upstreams. Check member.upstreams in its file, "
+                            "and run `holdfast listeners reset " +
+                                at.text() + "`."});
 }
 
 }  // namespace
 
-Findings examine_cluster(const real::Config& config, Duration patience) {
+Findings examine_cluster(const real::Config& config,
+                         const real::Config& machine,
+                         Duration patience) {
   Findings findings;
   if (config.cluster == 1) {
     findings.push_back(
@@ -197,7 +227,11 @@ Findings examine_cluster(const real::Config& config, Duration patience) {
   // The certificate's finding says why.
   if (!options) return findings;
   real::Client client(*options);
-  examine_answers(config, survey(client, patience), findings);
+  const Survey found = survey(client, patience);
+  examine_answers(config, found, findings);
+  const auto is_self = [&](const Survey::Row& row) { return row.member.id == machine.self->id; };
+  if (machine.self && std::ranges::none_of(found.rows, is_self))
+    examine_listener(client, machine.self->reached.client_address, patience, findings);
   return findings;
 }
 

@@ -34,6 +34,9 @@ Findings examine_machine(const real::Config& config);
 
 // Checks that the members' host names resolve, and examines the status that the members report,
 // including their versions, clocks and certificates.
-Findings examine_cluster(const real::Config& config, Duration patience);
+// `machine` is the file of this machine, which is examined too if it is a listener.
+Findings examine_cluster(const real::Config& config,
+                         const real::Config& machine,
+                         Duration patience);
 
 }  // namespace holdfast::tools

@@ -1,0 +1,54 @@
+#include "protocol/client/tail.h"
+
+#include "protocol/client/health.h"
+#include "protocol/client/readers.h"
+
+namespace holdfast::protocol_client {
+
+ClientResult<Address> TailSource::choose() {
+  if (at_ && client_.dialer().now() < check_at_) return *at_;
+  if (fixed_) return check(*fixed_);
+  if (at_ && check(Address(*at_)) && warning_.empty()) {
+    // All members that the client knows may be replaced while it reads.
+    maybe(client_.members(*at_, timeout_).has_value());
+    return *at_;
+  }
+  maybe(client_.members(timeout_).has_value());
+  auto chosen = choose_reader(client_, timeout_);
+  // A listener may be the only machine that answers.
+  if (!chosen && at_) chosen = *at_;
+  if (!chosen) return chosen;
+  // The coordinator should not keep idle connections.
+  client_.keep_only(*chosen);
+  return check(*chosen);
+}
+
+ClientResult<Address> TailSource::check(const Address& at) {
+  leave();
+  const auto status = client_.status(at, timeout_);
+  if (!status) return tl::unexpected(status.error());
+  warning_ = status->out_of_touch
+                 ? at.text() + " is " + out_of_touch_text(status->age.value_or(Duration()))
+                 : "";
+  check_at_ = client_.dialer().now() + client_.options().silence / 3;
+  at_ = at;
+  return at;
+}
+
+ClientResult<Entries> TailSource::read(Position from) {
+  const auto at = choose();
+  if (!at) return tl::unexpected(at.error());
+  auto page = client_.read(*at, {.from = from, .to = {}}, timeout_);
+  if (page || page.error().kind == ErrorKind::kTruncated) return page;
+  // The machine has not come as far yet, or refuses the poll because it is out of touch.
+  if (page.error().kind == ErrorKind::kPastEnd) return Entries{};
+  if (page.error().kind == ErrorKind::kNotReady) {
+    check_at_ = {};
+    if (choose() && !warning_.empty()) return Entries{};
+    return page;
+  }
+  leave();
+  return page;
+}
+
+}  // namespace holdfast::protocol_client

@@ -1,0 +1,48 @@
+#pragma once
+
+// The decisions of `holdfast tail`: from which machine it reads, when it leaves that machine, and
+// when it warns that entries may be late.  The simulator's readers run the same code.
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "protocol/client/cluster_client.h"
+
+namespace holdfast::protocol_client {
+
+class TailSource {
+ public:
+  // `client` must outlive this object.  With `fixed`, only that machine is used.  `timeout` applies
+  // to each request.
+  TailSource(ClusterClient& client, std::optional<Address> fixed, Duration timeout)
+      : client_(client),
+        fixed_(std::move(fixed)),
+        timeout_(timeout) {}
+
+  // Returns the machine to read from.  Call it before each request, because it leaves a machine
+  // that is out of touch, and keeps the client's list of members up to date.
+  ClientResult<Address> choose();
+
+  // Returns the entries from `from` on that the machine has now, which may be none.
+  ClientResult<Entries> read(Position from);
+
+  // Call after a request to the chosen machine has failed.
+  void leave() { at_.reset(); }
+
+  // Not empty while the best machine that was found is out of touch, so that it may lack
+  // acknowledged entries.
+  const std::string& warning() const { return warning_; }
+
+ private:
+  ClientResult<Address> check(const Address& at);
+
+  ClusterClient& client_;
+  const std::optional<Address> fixed_;
+  const Duration timeout_;
+  std::optional<Address> at_;
+  Instant check_at_;
+  std::string warning_;
+};
+
+}  // namespace holdfast::protocol_client
