@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "properties/catalog.h"
+#include "properties/clients/once_per_key.h"
 #include "properties/clients/real_time_order.h"
 #include "properties/clients/reported.h"
 #include "properties/clients/settings.h"
@@ -73,6 +74,8 @@ class JudgeSet {
 
   // Returns the judge for listeners, which are nodes that copy the log from another node without
   // voting.  The judge limits how long listeners may copy from each other in a cycle.
+  OncePerKey* once_per_key() { return once_per_key_; }
+
   Feeds* feeds() { return feeds_; }
 
   // Returns the judge to which the simulation reports that a resource limit was exceeded.
@@ -122,6 +125,7 @@ class JudgeSet {
   Progress* progress_ = nullptr;
   WholeLog* whole_log_ = nullptr;
   Steady* steady_ = nullptr;
+  OncePerKey* once_per_key_ = nullptr;
   Feeds* feeds_ = nullptr;
   Bounded* bounded_ = nullptr;
   Available* available_ = nullptr;

@@ -31,6 +31,11 @@ void OncePerKey::on_chosen(const Event& e, const Decision& decision) {
   if (key != nullptr) place(e, *key, decision.position);
 }
 
+void OncePerKey::protect(const IdempotencyKey& key, Protection protection) {
+  Protection& known = protections_.at(mix(key.client, key.sequence));
+  known = std::max(known, protection);
+}
+
 void OncePerKey::place(const Event& e, Key key, Position p) {
   std::optional<Claim>& known = places_.at(key);
   if (!known) known = Claim{p, e.seq};
@@ -39,6 +44,14 @@ void OncePerKey::place(const Event& e, Key key, Position p) {
   const Position first = std::min(before.position, p);
   const Position second = std::max(before.position, p);
   if (p == second) known = Claim{p, e.seq};
+  if (protections_.at(key) == Protection::kAfter) {
+    return violated(e,
+                    fmt::format("entries with one key ({:016x}) are at positions {} and {}, "
+                                "although every attempt was to send `after`",
+                                key,
+                                first.value,
+                                second.value));
+  }
   if (first < facts().chosen().truncated()) return;
   if (second.value - first.value > facts().members().key_positions) return;
   violated(

@@ -13,6 +13,11 @@ namespace {
 
 // The longest pause for a member that is overloaded, in pauses of the options.
 constexpr int kPausesMax = 32;
+// Many times what a member works on for one connection.  Further appends would only wait in the
+// socket, until their `after` is too old.
+constexpr std::uint64_t kSentMax = 4096;
+// The ids of appends begin at 1.
+constexpr std::uint64_t kStatusId = 0;
 
 }  // namespace
 
@@ -22,13 +27,34 @@ AppendQueue::AppendQueue(ClientOptions options, Duration patience, Random& rando
       random_(random),
       overload_pause_(route_.options().pause) {}
 
-void AppendQueue::append(std::string entry, IdempotencyKey key, Done done, Instant now) {
+void AppendQueue::append(
+    std::string entry, IdempotencyKey key, Done done, Instant now, std::optional<Position> after) {
   HOLDFAST_REQUIRE(key != IdempotencyKey{});
   pending_.emplace(++last_id_,
                    Pending{.entry = std::make_shared<const std::string>(std::move(entry)),
                            .key = key,
                            .deadline = now + patience_,
-                           .done = std::move(done)});
+                           .done = std::move(done),
+                           .after = after,
+                           .sent_before = after.has_value()});
+}
+
+bool AppendQueue::has_more() const {
+  const bool has_room = pending_.empty() || next_to_send_ < pending_.begin()->first + kSentMax;
+  return next_to_send_ <= last_id_ && has_room && !awaits_status_;
+}
+
+std::string AppendQueue::ask_status(Instant now) {
+  awaits_status_ = true;
+  if (!silent_since_) silent_since_ = now;
+  return encode(Request{.id = kStatusId, .body = StatusRequest{}}, version_);
+}
+
+// A member that refuses this request says the same of the appends, which handle that.
+void AppendQueue::take_status(const Response& response, Instant now) {
+  awaits_status_ = false;
+  const auto* const status = std::get_if<MemberStatus>(&response.body);
+  chosen_.note(status == nullptr ? std::nullopt : status->learned, now);
 }
 
 bool AppendQueue::is_due_to_connect(Instant now) const {
@@ -46,6 +72,8 @@ Instant AppendQueue::wake_at(Instant now) const {
 void AppendQueue::disconnect(const Failed& why, Instant now) {
   frame_bytes_max_.reset();
   silent_since_.reset();
+  awaits_status_ = false;
+  chosen_.distrust();
   resume_at_ = {};
   next_to_send_ = pending_.empty() ? last_id_ + 1 : pending_.begin()->first;
   for (auto& [id, pending] : pending_) {
@@ -57,15 +85,19 @@ void AppendQueue::disconnect(const Failed& why, Instant now) {
 
 std::optional<std::string> AppendQueue::next_frame(Instant now) {
   HOLDFAST_REQUIRE(is_connected());
+  const bool sends_after = version_ >= kAgesVersion;
   while (has_frames(now)) {
+    if (sends_after && !chosen_.is_recent(route_.options(), now)) return ask_status(now);
     const auto at = pending_.lower_bound(next_to_send_);
     next_to_send_ = (at == pending_.end() ? last_id_ : at->first) + 1;
     if (at == pending_.end() || at->second.sent) continue;
     Pending& pending = at->second;
+    if (!pending.sent_before)
+      pending.after = sends_after ? std::optional(chosen_.get()) : std::nullopt;
     std::string frame =
         encode({.id = at->first,
                 .patience = std::max(pending.deadline - now, Duration::milliseconds(1)),
-                .body = AppendRequest{pending.entry, pending.key},
+                .body = AppendRequest{pending.entry, pending.key, pending.after},
                 .forward = route_.options().forward},
                version_);
     if (frame.size() > *frame_bytes_max_) {
@@ -86,12 +118,14 @@ void AppendQueue::on_frame(std::string_view frame, Instant now) {
   const auto response = decode_response(frame);
   if (!response) return disconnect({.kind = ErrorKind::kBroken, .text = response.error()}, now);
   take(*response, now);
-  const bool is_owed =
-      std::ranges::any_of(pending_, [](const auto& entry) { return entry.second.sent; });
+  const bool is_owed = awaits_status_ || std::ranges::any_of(pending_, [](const auto& entry) {
+                         return entry.second.sent;
+                       });
   silent_since_ = is_owed ? std::optional(now) : std::nullopt;
 }
 
 void AppendQueue::take(const Response& response, Instant now) {
+  if (response.id == kStatusId && awaits_status_) return take_status(response, now);
   if (!pending_.contains(response.id)) {
     // Its time was up.
     if (response.id <= last_id_) return;
@@ -100,6 +134,7 @@ void AppendQueue::take(const Response& response, Instant now) {
   }
   if (const auto* written = std::get_if<Written>(&response.body)) {
     refusals_ = 0;
+    chosen_.note(written->position, now);
     if (now >= resume_at_) overload_pause_ = route_.options().pause;
     finish(response.id, written->position);
   } else if (const auto* failed = std::get_if<Failed>(&response.body)) {
@@ -111,6 +146,13 @@ void AppendQueue::take(const Response& response, Instant now) {
 
 void AppendQueue::refused(std::uint64_t id, const Failed& failed, Instant now) {
   if (failed.kind == ErrorKind::kOverloaded) return hold_back(id, failed, now);
+  if (failed.is_too_old) {
+    chosen_.note(failed.position, now);
+    if (pending_.at(id).sent_before) return fail(id, failed);
+    pending_.at(id).sent = false;
+    next_to_send_ = std::min(next_to_send_, id);
+    return;
+  }
   // A member that refuses one append for now will refuse the others too.
   if (is_temporary_error(failed.kind) || failed.kind == ErrorKind::kUnknown) {
     // This one is refused for certain.
@@ -138,10 +180,12 @@ void AppendQueue::hold_back(std::uint64_t id, const Failed& failed, Instant now)
 void AppendQueue::fail(std::uint64_t id, Failed failed) {
   const Pending& pending = pending_.at(id);
   if (pending.sent || pending.sent_before) {
-    failed.text =
-        "outcome unknown: the entry may already be in the log, or may still be added; last "
-        "error: " +
-        failed.text;
+    failed.after = pending.after;
+    if (!failed.is_too_old)
+      failed.text =
+          "outcome unknown: the entry may already be in the log, or may still be added; last "
+          "error: " +
+          failed.text;
     failed.kind = ErrorKind::kUnknown;
   }
   finish(id, tl::unexpected(std::move(failed)));

@@ -15,6 +15,7 @@
 #include <string>
 #include <string_view>
 
+#include "protocol/client/chosen_position.h"
 #include "protocol/client/route.h"
 
 namespace holdfast::protocol_client {
@@ -27,8 +28,12 @@ class AppendQueue {
   AppendQueue(ClientOptions options, Duration patience, Random& random);
 
   // Queues an append.  `done` receives the result and may itself call append().  Requires: no other
-  // entry uses the idempotency key `key`.
-  void append(std::string entry, IdempotencyKey key, Done done, Instant now);
+  // entry uses the idempotency key `key`.  `after` is as in ClusterClient::append_again().
+  void append(std::string entry,
+              IdempotencyKey key,
+              Done done,
+              Instant now,
+              std::optional<Position> after = std::nullopt);
 
   std::size_t outstanding() const { return pending_.size(); }
 
@@ -78,15 +83,19 @@ class AppendQueue {
     IdempotencyKey key;
     Instant deadline;
     Done done;
+    // AppendRequest::after.  It is renewed at each sending until `sent_before` is true.
+    std::optional<Position> after{};
     // `sent` is true if the append may have reached a member on the current connection, and
-    // `sent_before` if it may have done so on an earlier connection.
+    // `sent_before` if it may have done so on an earlier connection or in an earlier call.
     bool sent = false;
     bool sent_before = false;
     // The most recent error, which is reported if the deadline passes.
     Failed refusal{.kind = ErrorKind::kDeadline, .text = "no member could be asked in time"};
   };
 
-  bool has_more() const { return next_to_send_ <= last_id_; }
+  bool has_more() const;
+  std::string ask_status(Instant now);
+  void take_status(const Response& response, Instant now);
 
   void take(const Response& response, Instant now);
   void refused(std::uint64_t id, const Failed& failed, Instant now);
@@ -95,6 +104,9 @@ class AppendQueue {
   void finish(std::uint64_t id, const ClientResult<Position>& result);
 
   Route route_;
+  ChosenPosition chosen_;
+  // True while appends wait for the status that renews `chosen_`.
+  bool awaits_status_ = false;
   Duration patience_;
   Random& random_;
   // The number of failed connections since the last successful append.

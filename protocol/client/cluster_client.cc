@@ -43,11 +43,52 @@ ClusterClient::~ClusterClient() = default;
 ClientResult<Position> ClusterClient::append(std::string entry,
                                              Duration patience,
                                              IdempotencyKey key) {
-  const auto written = ask_coordinator<Written>(
-      {.body = AppendRequest{std::make_shared<const std::string>(std::move(entry)), key}},
-      patience);
-  if (!written) return tl::unexpected(written.error());
-  return written->position;
+  return append_again(std::move(entry), patience, key, std::nullopt);
+}
+
+ClientResult<Position> ClusterClient::append_again(std::string entry,
+                                                   Duration patience,
+                                                   IdempotencyKey key,
+                                                   std::optional<Position> after) {
+  Request request{
+      .body = AppendRequest{std::make_shared<const std::string>(std::move(entry)), key, after}};
+  const auto attempt = [&](const WriteCall& call) {
+    const Duration left = call.patience(dialer_->now());
+    const bool is_first = key != IdempotencyKey{} && !after && !call.may_have_written();
+    return is_first ? first_append(request, left) : ask(route_.target().address, request, left);
+  };
+  auto written = retry<Written>({route_, request, dialer_->now() + patience}, attempt);
+  if (written) chosen_.note(written->position, dialer_->now());
+  if (!written && written.error().kind == ErrorKind::kUnknown)
+    written.error().after = std::get<AppendRequest>(request.body).after;
+  return written.map(&Written::position);
+}
+
+// No attempt can have been written yet, so the request may take a newer `after`.
+ClientResult<Response> ClusterClient::first_append(Request& request, Duration patience) {
+  const Address at = route_.target().address;
+  const Instant deadline = dialer_->now() + patience;
+  std::optional<Position>& after = std::get<AppendRequest>(request.body).after;
+  after.reset();
+  const auto open = channel(at, deadline);
+  if (!open) return tl::unexpected(open.error());
+  if ((*open)->version() < kAgesVersion) return ask(at, request, deadline - dialer_->now());
+  if (!chosen_.is_recent(options(), dialer_->now())) {
+    auto known = status(at, deadline - dialer_->now());
+    if (!known && known.error().kind == ErrorKind::kBroken)
+      known.error().kind = ErrorKind::kUnreachable;
+    if (!known) return tl::unexpected(known.error());
+    chosen_.note(known->learned, dialer_->now());
+  }
+  while (dialer_->now() < deadline) {
+    after = chosen_.get();
+    auto response = ask(at, request, deadline - dialer_->now());
+    const auto* const failed = response ? std::get_if<Failed>(&response->body) : nullptr;
+    if (failed == nullptr || !failed->is_too_old) return response;
+    chosen_.note(failed->position, dialer_->now());
+  }
+  return tl::unexpected(
+      Failed{.kind = ErrorKind::kDeadline, .text = "nothing written: the time ran out"});
 }
 
 ClientResult<Position> ClusterClient::truncate(Position to, Duration patience) {
@@ -131,11 +172,17 @@ template <typename Answer>
 ClientResult<Answer> ClusterClient::ask_coordinator(const Request& request,
                                                     Duration patience,
                                                     Duration grace) {
-  WriteCall call(route_, request, dialer_->now() + patience);
+  return retry<Answer>({route_, request, dialer_->now() + patience}, [&](const WriteCall& call) {
+    return ask(route_.target().address, request, call.patience(dialer_->now()), grace);
+  });
+}
+
+template <typename Answer, typename Attempt>
+ClientResult<Answer> ClusterClient::retry(WriteCall call, const Attempt& attempt) {
   while (true) {
-    auto answer = answer_of<Answer>(
-        ask(route_.target().address, request, call.patience(dialer_->now()), grace));
+    auto answer = answer_of<Answer>(attempt(call));
     if (answer) return answer;
+    if (answer.error().kind != ErrorKind::kOverloaded) chosen_.distrust();
     const std::vector<ClientOptions::Member> before = options().members;
     const auto next = call.on_failure(std::move(answer.error()), dialer_->now(), dialer_->random());
     if (!next) return tl::unexpected(next.error());

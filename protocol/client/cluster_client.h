@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "protocol/client/chosen_position.h"
 #include "protocol/client/dialer.h"
 #include "protocol/client/route.h"
 
@@ -32,6 +33,8 @@ struct Followed {
   Position begin = {};
 };
 
+class WriteCall;
+
 class ClusterClient {
  public:
   // The constructor does not connect; connections are opened on demand.
@@ -50,6 +53,14 @@ class ClusterClient {
   // a key is not sent again after its outcome became unknown.
   ClientResult<Position> append(std::string entry, Duration patience, IdempotencyKey key = {});
   ClientResult<Position> truncate(Position to, Duration patience);
+
+  // Repeats an append that has failed with kUnknown.  `after` is Failed::after of that error.  With
+  // it, the entry is not appended twice however late the repeat is; if the members have forgotten
+  // the keys since then, the call fails with kUnknown and Failed::is_too_old.
+  ClientResult<Position> append_again(std::string entry,
+                                      Duration patience,
+                                      IdempotencyKey key,
+                                      std::optional<Position> after);
 
   // Asks the coordinator to finish the writes in flight and to step down in favour of `to`. Returns
   // the new coordinator.  After kUnknown the hand-over may have happened; repeating it is harmless.
@@ -127,6 +138,10 @@ class ClusterClient {
   ClientResult<Answer> ask_coordinator(const Request& request,
                                        Duration patience,
                                        Duration grace = {});
+  // `attempt(call)` makes one attempt at the target of the route.
+  template <typename Answer, typename Attempt>
+  ClientResult<Answer> retry(WriteCall call, const Attempt& attempt);
+  ClientResult<Response> first_append(Request& request, Duration patience);
   ClientResult<Channel*> channel(const Address& at, Instant deadline);
   // Returns the id of the member at that address, or 0 if no member is known there.
   NodeId member_at(const Address& at) const;
@@ -142,6 +157,7 @@ class ClusterClient {
   void hang_up_on_leavers(const std::vector<ClientOptions::Member>& before);
 
   Route route_;
+  ChosenPosition chosen_;
   const std::unique_ptr<Dialer> dialer_;
   // The open connections, keyed by the text of their address.
   std::map<std::string, std::unique_ptr<Channel>> channels_;

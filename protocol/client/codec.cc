@@ -137,6 +137,7 @@ void print(const AppendRequest& in, client::Request& out) {
   client::AppendRequest& append = *out.mutable_append();
   append.set_entry(*in.entry);
   set_key(in.key, append);
+  if (in.after) append.set_after(in.after->value);
 }
 
 void print(const ReadRequest& in, client::Request& out) {
@@ -272,8 +273,9 @@ bool parse(const client::ChangeMembersRequest& in, Request& out) {
 bool parse(client::AppendRequest& in, Request& out) {
   if (!whole(in)) return false;
   out.body = AppendRequest{std::make_shared<const std::string>(std::move(*in.mutable_entry())),
-                           key_of(in)};
-  return true;
+                           key_of(in),
+                           in.has_after() ? std::optional(Position{in.after()}) : std::nullopt};
+  return is_position(in.after());
 }
 
 bool parse(const client::ReadRequest& in, Request& out) {
@@ -304,6 +306,7 @@ void print(const Failed& in, client::Response& out) {
   failed.set_text(in.text.substr(0, kTextMax));
   if (in.position) failed.set_position(in.position->value);
   if (in.coordinator) failed.set_coordinator(in.coordinator->value);
+  if (in.is_too_old) failed.set_is_too_old(true);
   print_members(in.members, [&] { return failed.add_members(); });
 }
 
@@ -469,7 +472,8 @@ bool parse(const client::Failed& in, Response& out) {
       in.text().size() > kTextMax || !is_position(in.position())) {
     return false;
   }
-  Failed failed{.kind = static_cast<ErrorKind>(in.kind()), .text = in.text()};
+  Failed failed{
+      .kind = static_cast<ErrorKind>(in.kind()), .text = in.text(), .is_too_old = in.is_too_old()};
   if (in.has_position()) failed.position = Position{in.position()};
   if (in.has_coordinator()) {
     if (!is_member(in.coordinator())) return false;
@@ -648,6 +652,7 @@ std::string encode(const Request& request, std::uint16_t version) {
   message.set_patience_ms(static_cast<std::uint32_t>(ms));
   if (request.forward && version >= kMembersVersion) message.set_forward(true);
   std::visit([&](const auto& body) { print(body, message); }, request.body);
+  if (version < kAgesVersion && message.has_append()) message.mutable_append()->clear_after();
   return frame_of(message);
 }
 

@@ -96,6 +96,11 @@ struct Failed {
   std::optional<NodeId> coordinator{};
   // The current members if they have changed since the log was founded; otherwise empty.
   std::vector<ListedClient> members{};
+  // For kUnknown: the coordinator no longer knows all keys above AppendRequest::after, so a repeat
+  // cannot help.  That attempt wrote nothing, and `position` is the last chosen position.
+  bool is_too_old = false;
+  // For kUnknown, from the client library: pass this position when the append is repeated.
+  std::optional<Position> after{};
 
   bool operator==(const Failed&) const = default;
 };
@@ -103,6 +108,9 @@ struct Failed {
 struct AppendRequest {
   Payload entry;
   IdempotencyKey key;
+  // A position that was chosen before the first attempt with this key was sent.  If it is set, the
+  // entry is never appended twice, however late the attempt arrives (docs/internals/proofs.md, 8).
+  std::optional<Position> after = std::nullopt;
 };
 
 // Reads entries that the member has learned.  `from` defaults to the beginning of the log, `to` to

@@ -34,7 +34,7 @@ ClientResult<Instant> WriteCall::on_failure(Failed failed, Instant now, Random& 
   const bool again =
       is_temporary_error(failed.kind) || (is_repeatable && failed.kind == ErrorKind::kUnknown);
   // A later refusal says nothing about what was sent before it.
-  if (!again) return tl::unexpected(unknown_.value_or(failed));
+  if (!again || failed.is_too_old) return tl::unexpected(unknown_.value_or(failed));
   // That the last attempt had too little time left explains less than what was said before.
   if (failed.kind == ErrorKind::kUnreachable && now >= deadline_ && reason_) {
     last_of_.try_emplace(route_.target().id, failed.text);

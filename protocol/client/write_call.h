@@ -29,6 +29,9 @@ class WriteCall {
   // passed, or nullopt if the attempt should be made.
   std::optional<Failed> expired(Instant now) const;
 
+  // True once the outcome of an attempt was unknown.
+  bool may_have_written() const { return unknown_.has_value(); }
+
  private:
   Route& route_;
   const Instant deadline_;

@@ -73,6 +73,30 @@ std::optional<Failed> confirm_list(Log::Reader& reader, Duration timeout) {
               upto.error().text()};
 }
 
+// An earlier copy of the entry lies above `after`, so the table of keys must reach back that far.
+std::optional<Failed> refusal_of_after(const Node& node, const AppendRequest& request) {
+  if (!request.after || request.key == IdempotencyKey{}) return std::nullopt;
+  const LogImage& image = node.image();
+  const auto back = [](Position from, std::uint64_t count) {
+    return Position{from.value - std::min(from.value, count)};
+  };
+  // A start restores the keys near the last record, which may be a vote above the frontier.
+  const Position floor =
+      std::max({image.begin().position,
+                back(image.first_missing(Position{}), node.options().key_positions),
+                back(image.voting_end(), Restored::kKeyPositionsMax - 1)});
+  if (request.after->value + 1 >= floor.value || image.find_key(request.key)) return std::nullopt;
+  return Failed{.kind = ErrorKind::kUnknown,
+                .text =
+                    "outcome unknown: the append is too old to tell whether it is in the log, and "
+                    "was not repeated; an earlier attempt may have put it at a position from " +
+                    std::to_string(request.after->value + 1) + " to " +
+                    std::to_string(floor.value - 1) +
+                    ": look for it there, unless those are truncated",
+                .position = image.first_missing(Position{}).previous(),
+                .is_too_old = true};
+}
+
 std::string why_no_vote(const Node& node) {
   const Listener& listener = node.listener();
   if (node.image().metadata().status == Status::kVoting) return "";
@@ -190,9 +214,16 @@ RequestHandler::Answer RequestHandler::answer(const AppendRequest& request,
     return Failed{.kind = ErrorKind::kNotReady,
                   .text = "nothing written: this member has only just been elected; retry"};
   }
-  return write(deadline, [&](Log::Writer& writer) {
-    return writer.append_at(knows_time ? starting.wall_ms : 0, request.entry, request.key);
+  std::optional<Failed> refusal;
+  // With no wait between the look at the keys and the write.
+  Answer written = write(deadline, [&](Log::Writer& writer) {
+    refusal = refusal_of_after(node_, request);
+    return refusal
+               ? WriteResult{}
+               : writer.append_at(knows_time ? starting.wall_ms : 0, request.entry, request.key);
   });
+  if (refusal) return std::move(*refusal);
+  return written;
 }
 
 // Until another member takes over, what is kept back on the disk is enough.

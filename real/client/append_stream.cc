@@ -26,6 +26,13 @@ void AppendStream::append(std::string entry, IdempotencyKey key, Done done) {
   queue_.append(std::move(entry), key, std::move(done), monotonic_now());
 }
 
+void AppendStream::append_again(std::string entry,
+                                IdempotencyKey key,
+                                std::optional<Position> after,
+                                Done done) {
+  queue_.append(std::move(entry), key, std::move(done), monotonic_now(), after);
+}
+
 void AppendStream::wait(Instant until) {
   const std::size_t before = outstanding();
   const std::uint64_t appended = queue_.appended();

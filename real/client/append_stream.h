@@ -10,12 +10,14 @@
 // An AppendStream belongs to one thread.  Every append has a unique idempotency key (see "Keys" in
 // docs/program/cpp.md).  If the connection breaks or the coordinator changes, the stream sends all
 // outstanding appends again, and the log holds each entry once.  If the coordinator is overloaded,
-// the stream retries with growing pauses.  Retried entries may be reordered; otherwise the log
-// keeps the order of the calls.
+// the stream retries with growing pauses.  It also retries an entry if the log was truncated past
+// the stream's last acknowledgement while the entry was on its way.  Retried entries may be
+// reordered; otherwise the log keeps the order of the calls.
 
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "protocol/client/append_queue.h"
@@ -42,6 +44,12 @@ class AppendStream {
   // Queues an entry; wait() and progress() send it.  They also call `done`, which may call
   // append(). Requires: no other entry uses `key`.
   void append(std::string entry, IdempotencyKey key, Done done);
+
+  // Like append(), for an entry whose outcome was unknown; see Client::append_again().
+  void append_again(std::string entry,
+                    IdempotencyKey key,
+                    std::optional<Position> after,
+                    Done done);
 
   std::size_t outstanding() const { return queue_.outstanding(); }
 

@@ -87,6 +87,10 @@ ClusterOptions draw_cluster(const KeyedRandom& key) {
   clients.queue_bytes_max = number("queue_bytes_max", 8 << 10, 64 << 10);
   if (sim::chance(key.at("keys").draw(), 500'000))
     clients.even_key_positions = number("even_key_positions", 1, 64);
+  if (sim::chance(key.at("forgets").draw(), 250'000)) {
+    clients.forgets_keys = 1;
+    o.key_positions = number("key_positions", 8, 128);
+  }
   if (sim::chance(key.at("restored").draw(), 250'000)) {
     clients.restored_entries = number("restored_entries", 1, 200);
     o.first_position = static_cast<std::uint64_t>(number("first_position", 1, 100) - 1);

@@ -37,29 +37,40 @@ Notebook::Attempt ClientCalls::new_entry(std::optional<std::size_t> bytes) {
 }
 
 ClientCalls::Append ClientCalls::called(const Notebook::Attempt& entry) {
-  const Append append{.op = host_.notebook.ids().next(), .key = entry.key, .bytes = entry.bytes};
+  const Append append{.op = host_.notebook.ids().next(),
+                      .key = entry.key,
+                      .bytes = entry.bytes,
+                      .after = acknowledged()};
   tracer_.record(EventKind::kAppendCalled,
                  {append.op,
                   Value::append(entry.bytes, entry.key).digest(),
                   entry.key.client,
                   entry.key.sequence});
   if (entry.key != IdempotencyKey{}) host_.notebook.note(entry.key, entry.bytes, Outcome::kUnknown);
-  floors_[append.op] = acknowledged();
+  if (auto* const judge = host_.judges.once_per_key(); judge && entry.key != IdempotencyKey{})
+    judge->protect(entry.key, properties::OncePerKey::Protection::kAfter);
   return append;
 }
 
-// A request that was given up may still arrive, when the key is truncated and forgotten: for the
-// judges it is one more call, which never returns.  Not so if the client says that nothing was
-// written, or if the append has no key, because it is then never repeated after it may have
-// arrived.
+// A first call that is still in progress may yet take a newer `after`.
+std::optional<Position> ClientCalls::repeat(const IdempotencyKey& key) {
+  repeated_.insert(key);
+  if (afters_.contains(key) && below(4) != 0) return afters_.at(key);
+  leave_unprotected(key);
+  return std::nullopt;
+}
+
+void ClientCalls::leave_unprotected(const IdempotencyKey& key) {
+  if (auto* const judge = host_.judges.once_per_key(); judge && key != IdempotencyKey{})
+    judge->protect(key, properties::OncePerKey::Protection::kWindow);
+}
+
 void ClientCalls::returned(const Append& append,
-                           const protocol_client::ClientResult<Position>& result,
-                           std::uint64_t sent) {
+                           const protocol_client::ClientResult<Position>& result) {
   const Outcome outcome = outcome_of(result);
   const bool has_key = append.key != IdempotencyKey{};
-  for (std::uint64_t i = 1; i < sent && has_key && outcome != Outcome::kFailed; ++i)
-    floors_.erase(called({append.key, append.bytes}).op);
-  floors_.erase(append.op);
+  afters_.try_emplace(append.key,
+                      result ? append.after : result.error().after.value_or(append.after));
   if (has_key) host_.notebook.note(append.key, append.bytes, outcome);
   if (result) host_.notebook.acknowledged(*result);
   tracer_.record(EventKind::kAppendReturned,
@@ -76,10 +87,7 @@ void ClientCalls::streamed(const std::map<IdempotencyKey, Position>& positions) 
 
 Position ClientCalls::first_of_last(std::uint32_t count) const {
   const Position last = acknowledged();
-  Position to{last.value - std::min<std::uint64_t>(count, last.value)};
-  for (const auto& [op, floor] : floors_)
-    to = std::min(to, floor);
-  return to;
+  return {last.value - std::min<std::uint64_t>(count, last.value)};
 }
 
 void ClientCalls::truncate(

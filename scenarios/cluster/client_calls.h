@@ -27,8 +27,6 @@ class SimClient final : public protocol_client::ClusterClient {
  public:
   SimClient(ClientMachine& machine, protocol_client::ClientOptions options, Certificate certificate)
       : ClusterClient(std::move(options), std::make_unique<StreamDialer>(machine, certificate)) {}
-
-  std::uint64_t connections() { return static_cast<StreamDialer&>(dialer()).opened(); }
 };
 
 template <typename T>
@@ -62,6 +60,8 @@ class ClientCalls {
     std::uint64_t op = 0;
     IdempotencyKey key;
     Payload bytes;
+    // The last acknowledged position at the time of the call.
+    Position after;
   };
 
   ClientCalls(ClientMachine& machine, Tracer& tracer, Host host)
@@ -96,20 +96,21 @@ class ClientCalls {
   // Returns an entry with a new key, and with a random size unless `bytes` is given.
   Notebook::Attempt new_entry(std::optional<std::size_t> bytes = std::nullopt);
 
-  // These two record an append.  `sent` is how often its request may have left.
+  // These two record an append.
   Append called(const Notebook::Attempt& entry);
-  void returned(const Append& append,
-                const protocol_client::ClientResult<Position>& result,
-                std::uint64_t sent);
+  void returned(const Append& append, const protocol_client::ClientResult<Position>& result);
 
   // Notes that an earlier append is sent again, whose entry may then land before a stream sends it.
-  void repeat(const IdempotencyKey& key) { repeated_.insert(key); }
+  // Returns the `after` for the repeat, or nullopt if it goes without one.
+  std::optional<Position> repeat(const IdempotencyKey& key);
+
+  // Notes that an append with this key is sent without `after`.
+  void leave_unprotected(const IdempotencyKey& key);
 
   // Shows the judges the positions of the entries that one stream has sent exactly once.
   void streamed(const std::map<IdempotencyKey, Position>& positions);
 
-  // Returns the first of the last `count` acknowledged positions, or a lower one that an append
-  // under way may get, because the key of that append must be remembered.
+  // Returns the first of the last `count` acknowledged positions.
   Position first_of_last(std::uint32_t count) const;
 
   // Calls `truncate` with first_of_last(keep), and records that truncation.
@@ -140,8 +141,8 @@ class ClientCalls {
   ClientMachine& machine_;
   Tracer& tracer_;
   const Host host_;
-  // For each append in progress, by operation id, the lowest position that its entry can get.
-  std::map<std::uint64_t, Position> floors_;
+  // The `after` for repeats of each key whose first call has returned.
+  std::map<IdempotencyKey, Position> afters_;
   std::set<IdempotencyKey> repeated_;
   // The highest argument of allow_retention().
   Position released_;

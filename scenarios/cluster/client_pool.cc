@@ -148,11 +148,12 @@ bool ClientPool::append(NodeId first, const Notebook::Attempt& entry, bool forwa
   return append_by(client, entry);
 }
 
-// Requires: `client` has made no call yet.
-bool ClientPool::append_by(SimClient& client, const Notebook::Attempt& entry) {
+bool ClientPool::append_by(SimClient& client,
+                           const Notebook::Attempt& entry,
+                           std::optional<Position> after) {
   const ClientCalls::Append append = calls_.called(entry);
-  const auto result = client.append(*entry.bytes, calls_.timeout(), entry.key);
-  calls_.returned(append, result, client.connections());
+  const auto result = client.append_again(*entry.bytes, calls_.timeout(), entry.key, after);
+  calls_.returned(append, result);
   return result.has_value();
 }
 
@@ -194,8 +195,8 @@ void ClientPool::append_again(NodeId first, std::uint32_t count) {
   for (std::uint32_t i = 0; i < count; ++i) {
     const auto entry = notebook_.pick(ports_.random.draw(RandomStream::kWorkload));
     if (!entry) continue;
-    calls_.repeat(entry->key);
-    append(first, *entry, forwards());
+    SimClient client = calls_.connect(first, Certificate::kWriter, forwards());
+    append_by(client, *entry, calls_.repeat(entry->key));
   }
 }
 
@@ -210,7 +211,7 @@ void ClientPool::stream(NodeId first, std::uint32_t count) {
   for (std::uint32_t i = 0; i < count; ++i) {
     const ClientCalls::Append append = calls_.called(calls_.new_entry());
     const auto done = [&, append](const auto& result) {
-      calls_.returned(append, result, dialer.opened());
+      calls_.returned(append, result);
       if (result && times_sent[append.key] == 1) sent_once[append.key] = *result;
     };
     queue.append(*append.bytes, append.key, done, loop_.now());
@@ -232,7 +233,8 @@ void ClientPool::stream(NodeId first, std::uint32_t count) {
     }
     while (const auto frame = queue.next_frame(loop_.now())) {
       const auto request = protocol_client::decode_request(*frame);
-      ++times_sent[std::get<protocol_client::AppendRequest>(request->body).key];
+      if (const auto* const sent = std::get_if<protocol_client::AppendRequest>(&request->body))
+        ++times_sent[sent->key];
       maybe(channel->send_frame(*frame, Instant::never()).empty());
     }
     if (!channel->await_readable(queue.wake_at(loop_.now()))) {

@@ -104,7 +104,7 @@ LastFailure LastCommands::write_natively() {
     SimClient client(calls_.machine(), std::move(options), Certificate::kWriter);
     const ClientCalls::Append append = calls_.called(calls_.new_entry());
     const auto result = client.append(*append.bytes, calls_.timeout(), append.key);
-    calls_.returned(append, result, client.connections());
+    calls_.returned(append, result);
     if (!result)
       return {"an append at " + node_text(at) + " fails with " + error_text(result.error())};
   }

@@ -52,8 +52,11 @@ bool RpcClient::append(NodeId at) {
   if (calls_.below(2) == 0) entry.key = {};
   const ClientCalls::Append append = calls_.called(entry);
   const auto written = ask<protocol_client::Written>(
-      "Append", at, Certificate::kWriter, protocol_client::AppendRequest{entry.bytes, entry.key});
-  calls_.returned(append, written.map(&protocol_client::Written::position), 1);
+      "Append",
+      at,
+      Certificate::kWriter,
+      protocol_client::AppendRequest{entry.bytes, entry.key, append.after});
+  calls_.returned(append, written.map(&protocol_client::Written::position));
   return written.has_value();
 }
 
@@ -66,6 +69,7 @@ bool RpcClient::stream(NodeId at, std::uint32_t count, std::optional<std::size_t
     if (calls_.below(2) == 0) request.timeout = calls_.timeout() / 2;
     for (auto left = calls_.below(batch_max + 1); left > 0 && appends.size() < count; --left) {
       appends.push_back(calls_.called(calls_.new_entry(bytes)));
+      calls_.leave_unprotected(appends.back().key);
       request.entries.push_back({appends.back().bytes, appends.back().key});
     }
   }
@@ -85,7 +89,7 @@ bool RpcClient::stream(NodeId at, std::uint32_t count, std::optional<std::size_t
   results.resize(appends.size(), tl::unexpected(failed.value_or(*failure_of({}))));
   std::map<IdempotencyKey, Position> positions;
   for (std::size_t i = 0; i < appends.size(); ++i) {
-    calls_.returned(appends[i], results[i], 1);
+    calls_.returned(appends[i], results[i]);
     if (results[i]) positions[appends[i].key] = *results[i];
   }
   calls_.streamed(positions);

@@ -77,7 +77,6 @@ protocol_client::ClientResult<std::unique_ptr<StreamChannel>> StreamDialer::open
       std::make_unique<StreamChannel>(machine_, machine_.addresses.resolve(to), certificate_);
   if (auto greeted = channel->greet(hello, deadline); !greeted)
     return tl::unexpected(greeted.error());
-  ++opened_;
   return channel;
 }
 

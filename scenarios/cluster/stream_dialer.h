@@ -87,13 +87,9 @@ class StreamDialer final : public protocol_client::Dialer {
   protocol_client::ClientResult<std::unique_ptr<StreamChannel>> open_stream(
       const protocol_link::Address& to, const protocol_link::Hello& hello, Instant deadline);
 
-  // The number of connections so far that a member has accepted.
-  std::uint64_t opened() const { return opened_; }
-
  private:
   ClientMachine& machine_;
   const Certificate certificate_;
-  std::uint64_t opened_ = 0;
 };
 
 }  // namespace holdfast::scenarios

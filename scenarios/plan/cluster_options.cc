@@ -69,6 +69,11 @@ void visit_clients(Options& o, Visit& visit) {
               65'536,
               "key_positions of the members with even ids; 0: the same as the others"),
         o.even_key_positions);
+  visit(count("service.forgets_keys",
+              0,
+              1,
+              "1: members remember log.key_positions keys, not the maximum"),
+        o.forgets_keys);
   visit(time("service.bound",
              100'000'000,
              "longest allowed time without an acknowledged append, or with a wrong status"),
@@ -261,7 +266,7 @@ NodeOptions member_options(const ClusterOptions& options, int nodes, NodeId self
     member.preference.push_back(
         NodeId{static_cast<std::uint8_t>((options.preferred - 1 + i) % founders + 1)});
   }
-  if (options.clients.on == 0) return member;
+  if (options.clients.on == 0 || options.clients.forgets_keys != 0) return member;
   if (self.value % 2 == 0 && options.clients.even_key_positions != 0) {
     member.key_positions = static_cast<std::size_t>(options.clients.even_key_positions);
   }

@@ -38,6 +38,9 @@ struct ClientSettings {
   // If not 0, members with even ids use this value for NodeOptions::key_positions (for how many
   // positions idempotency keys are remembered), so that the members' configurations differ.
   std::int64_t even_key_positions = 0;
+  // If 1, all members remember only NodeOptions::key_positions keys, so that short runs forget
+  // some.
+  std::int64_t forgets_keys = 0;
   // From the time `clocks_wrong_from` on, the wall clocks of the first `wrong_clocks` members are
   // behind by `clock_error`, or ahead by that much if `clocks_ahead` is 1.
   std::int64_t wrong_clocks = 0;

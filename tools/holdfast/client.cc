@@ -45,6 +45,7 @@ struct AppendArguments : WriteArguments {
   std::string lines;
   std::string file;
   std::string key;
+  std::uint64_t after = 0;
   std::size_t in_flight = 1;
 };
 
@@ -93,27 +94,26 @@ void add_place(CLI::App& command, WriteArguments& arguments) {
 // coordinators, it is in the log once.
 class Appender {
  public:
-  Appender(Client& client, Duration patience, IdempotencyKey first_key)
+  Appender(Client& client, Duration patience, const LineKeys& keys)
       : client_(client),
         patience_(patience),
-        key_(first_key) {}
+        keys_(keys) {}
 
   // Prints the position, or complains.
   ExitCode append(std::string entry) {
-    const auto position = client_.append(std::move(entry), patience_, key_);
+    const auto position = client_.append_again(
+        std::move(entry), patience_, keys_.key_of(line_), keys_.after_of(line_));
     if (!position) {
-      const int code = complain(position.error());
-      if (position.error().kind == ErrorKind::kUnknown) {
-        std::fprintf(
-            stderr,
-            "holdfast: to retry without a duplicate, append the same entry with --key %" PRIu64
-            ":%" PRIu64 "\n",
-            key_.client,
-            key_.sequence);
+      const Failed& failed = position.error();
+      const int code = complain(failed);
+      if (failed.kind == ErrorKind::kUnknown && !failed.is_too_old) {
+        std::fprintf(stderr,
+                     "holdfast: to retry without a duplicate, append the same entry with %s\n",
+                     keys_.flags_from(line_, failed.after).c_str());
       }
       return static_cast<ExitCode>(code);
     }
-    ++key_.sequence;
+    ++line_;
     std::printf("%" PRIu64 "\n", position->value);
     return ExitCode::kDone;
   }
@@ -121,7 +121,8 @@ class Appender {
  private:
   Client& client_;
   Duration patience_;
-  IdempotencyKey key_;
+  const LineKeys keys_;
+  std::size_t line_ = 0;
 };
 
 // One that nobody has used.
@@ -182,13 +183,17 @@ int run_append(const AppendArguments& arguments, const CLI::App& command, Output
                         "' is not valid; write CLIENT:SEQUENCE, two numbers that are not both 0",
                     ExitCode::kUsage);
   }
+  LineKeys keys{.first = *key};
+  if (command.count("--after") != 0) keys.after = Position{arguments.after};
+  if (keys.after > Position::max())
+    return complain("--after: not a valid position", ExitCode::kUsage);
   Client client(call->client);
-  Appender appender(client, call->patience, *key);
+  Appender appender(client, call->patience, keys);
   if (command.count("--file") != 0) return append_file(appender, arguments.file);
   if (command.count("ENTRY") != 0) return static_cast<int>(appender.append(arguments.entry));
   LineReader reader(command.count("--lines") == 0 ? "-" : arguments.lines, warn);
   const int code = arguments.in_flight > 1
-                       ? append_many_lines(*call, reader, {arguments.in_flight, *key}, output)
+                       ? append_many_lines(*call, reader, {arguments.in_flight, keys}, output)
                        : append_lines(appender, reader, output);
   if (code != 0 || reader.problem().empty()) return code;
   return complain(reader.problem(), reader.met_long_line() ? ExitCode::kRefused : ExitCode::kUsage);
@@ -264,14 +269,20 @@ void add_append(CLI::App& app, Output& output, const std::function<void(int)>& d
       "--file", arguments->file, "A file whose whole content is one entry, of at most 64 MiB");
   command->add_option("--key",
                       arguments->key,
-                      "CLIENT:SEQUENCE: append only if the log has no entry with this key; further "
-                      "lines use the next sequence numbers");
+                      "CLIENT:SEQUENCE: append only if none of the last 65536 positions has an "
+                      "entry with this key; further lines use the next sequence numbers");
+  command
+      ->add_option("--after",
+                   arguments->after,
+                   "The position that exit code 8 has printed with --key: if the keys since then "
+                   "are forgotten, fail instead of appending again")
+      ->needs("--key");
   command
       ->add_option("--in-flight",
                    arguments->in_flight,
                    "How many lines may be in flight at once.  More than 1 is much faster, but "
                    "lines that have to be sent again may change places in the log")
-      ->check(CLI::Range(1, 1024))
+      ->check(CLI::Range(1, LineKeys::kInFlightMax))
       ->capture_default_str()
       ->excludes(entry)
       ->excludes(file);

@@ -1,5 +1,6 @@
 #include "tools/holdfast/many_lines.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <deque>
 #include <optional>
@@ -58,13 +59,15 @@ class Feeder {
     fmt::print(
         stderr,
         "holdfast: stopped at line {0}; the lines before it are in the log, and so are {1} of "
-        "the {2} that were sent after it\n"
-        "holdfast: to go on without duplicates, append the lines from {0} on with --key {3}:{4}\n",
+        "the {2} that were sent after it\n",
         printed_ + 1,
         written,
-        open_.size() - 1,
-        lines_.key.client,
-        lines_.key.sequence + printed_);
+        open_.size() - 1);
+    if (open_.front().result->error().is_too_old) return code;
+    fmt::print(stderr,
+               "holdfast: to go on without duplicates, append the lines from {} on with {}\n",
+               printed_ + 1,
+               lines_.keys.flags_from(printed_, below_open_lines()));
     return code;
   }
 
@@ -74,19 +77,35 @@ class Feeder {
     std::optional<real::ClientResult<Position>> result = {};
   };
 
+  // Returns a position below every copy that the log may have of the open lines, if one is known.
+  std::optional<Position> below_open_lines() const {
+    std::optional<Position> lowest = lines_.keys.after_of(printed_);
+    for (const Line& line : open_) {
+      const auto& result = *line.result;
+      if (!result && result.error().kind != real::ErrorKind::kUnknown) continue;
+      const auto below = result ? std::optional(result->previous()) : result.error().after;
+      if (!below) return std::nullopt;
+      lowest = std::min(lowest.value_or(*below), *below);
+    }
+    return lowest;
+  }
+
   bool has_room() const {
     return !has_failed_ && is_output_open_ && open_.size() < lines_.in_flight &&
            bytes_ < kBytesInFlightMax;
   }
 
   void send(std::string entry) {
-    const IdempotencyKey key{lines_.key.client, lines_.key.sequence + printed_ + open_.size()};
+    const std::size_t index = printed_ + open_.size();
     Line& line = open_.emplace_back(Line{entry.size()});
     bytes_ += line.bytes;
-    stream_.append(std::move(entry), key, [this, &line](const auto& result) {
-      line.result = result;
-      has_failed_ |= !result;
-    });
+    stream_.append_again(std::move(entry),
+                         lines_.keys.key_of(index),
+                         lines_.keys.after_of(index),
+                         [this, &line](const auto& result) {
+                           line.result = result;
+                           has_failed_ |= !result;
+                         });
   }
 
   void print_acknowledged() {
@@ -111,6 +130,12 @@ class Feeder {
 };
 
 }  // namespace
+
+std::string LineKeys::flags_from(std::size_t line, std::optional<Position> below) const {
+  const IdempotencyKey key = key_of(line);
+  return fmt::format("--key {}:{}", key.client, key.sequence) +
+         (below ? fmt::format(" --after {}", below->value) : "");
+}
 
 int append_many_lines(const Call& call,
                       LineReader& reader,

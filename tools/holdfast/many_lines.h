@@ -4,6 +4,8 @@
 // earlier lines.
 
 #include <cstddef>
+#include <optional>
+#include <string>
 
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/input/line_reader.h"
@@ -11,10 +13,27 @@
 
 namespace holdfast::tools {
 
+// The flags --key and --after.  Lines count from 0.
+struct LineKeys {
+  static constexpr int kInFlightMax = 1024;
+
+  IdempotencyKey first;
+  std::optional<Position> after{};
+
+  IdempotencyKey key_of(std::size_t line) const { return {first.client, first.sequence + line}; }
+
+  // The command that has printed --after cannot have sent later lines.
+  std::optional<Position> after_of(std::size_t line) const {
+    return line < kInFlightMax ? after : std::nullopt;
+  }
+
+  // Returns the flags with which another command goes on at `line`.
+  std::string flags_from(std::size_t line, std::optional<Position> below) const;
+};
+
 struct ManyLines {
   std::size_t in_flight = 1;
-  // The idempotency key of the first line.  The following lines get the next sequence numbers.
-  IdempotencyKey key;
+  LineKeys keys;
 };
 
 // Appends all lines of `reader`, and prints their positions in the order of the lines.  Returns the

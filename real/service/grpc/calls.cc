@@ -90,6 +90,7 @@ void AppendStreamCall::write(const std::vector<RpcAppended>& results) {
       text_bytes += failure.text().size() + failure.coordinator_address().size();
     } else {
       result.mutable_failure()->set_kind(std::string(error_name(failed->kind)));
+      result.mutable_failure()->set_too_old(failed->is_too_old);
     }
   }
   send(response);

@@ -1,5 +1,6 @@
 #include "real/service/grpc/convert.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -64,12 +65,16 @@ grpc::StatusCode code_of(ErrorKind kind) {
 
 AppendRequest request_of(v1::AppendRequest&& in) {
   return {.entry = std::make_shared<const std::string>(std::move(*in.mutable_entry())),
-          .key = {.client = in.key().client(), .sequence = in.key().sequence()}};
+          .key = {.client = in.key().client(), .sequence = in.key().sequence()},
+          .after = in.has_after()
+                       ? std::optional(Position{std::min(in.after(), Position::max().value)})
+                       : std::nullopt};
 }
 
 void fill(v1::Failure& out, const Failed& failed, const Config& config) {
   out.set_kind(std::string(error_name(failed.kind)));
   out.set_text(failed.text);
+  out.set_too_old(failed.is_too_old);
   if (failed.position) out.set_position(failed.position->value);
   if (!failed.coordinator) return;
   out.set_coordinator(failed.coordinator->value);

@@ -61,6 +61,7 @@ void put_body(const protocol_client::AppendRequest& body, ServiceMessage& out) {
   out.details = fmt::format(", {} bytes", body.entry->size());
   if (body.key != IdempotencyKey{})
     out.details += fmt::format(", key {}.{}", body.key.client, body.key.sequence);
+  if (body.after) out.details += fmt::format(", after {}", body.after->value);
 }
 
 void put_body(const protocol_client::TruncateRequest& body, ServiceMessage& out) {
