@@ -1,5 +1,6 @@
 #include "real/service/grpc/calls.h"
 
+#include <charconv>
 #include <chrono>
 #include <cstddef>
 #include <string>
@@ -57,10 +58,33 @@ std::optional<Duration> time_left_of(const grpc::CallbackServerContext& context)
   return Duration::milliseconds(std::chrono::floor<std::chrono::milliseconds>(left).count());
 }
 
+std::optional<Failed> refusal_of_cluster(const grpc::CallbackServerContext& context,
+                                         const Config& config) {
+  for (auto [at, end] = context.client_metadata().equal_range("holdfast-cluster"); at != end;
+       ++at) {
+    std::uint64_t wanted = 0;
+    const auto read = std::from_chars(at->second.begin(), at->second.end(), wanted);
+    if (read.ec != std::errc() || read.ptr != at->second.end()) {
+      return Failed{.kind = ErrorKind::kBadRequest,
+                    .text =
+                        "nothing was done: the metadata holdfast-cluster is not a decimal number; "
+                        "send the field `cluster` of an earlier response"};
+    }
+    if (wanted == config.cluster) continue;
+    return Failed{.kind = ErrorKind::kRefused,
+                  .text = "nothing was done: this is cluster " + std::to_string(config.cluster) +
+                          ", not " + std::to_string(wanted) +
+                          "; check the address. After a restore, forget what you read above the "
+                          "end of the backup, and use the new id"};
+  }
+  return std::nullopt;
+}
+
 void ReadCall::write(const Entries& page) {
   v1::Page out;
   fill(out, page);
   out.set_next(page.next->value);
+  out.set_cluster(config().cluster);
   send(out);
 }
 
@@ -93,6 +117,7 @@ void AppendStreamCall::write(const std::vector<RpcAppended>& results) {
       result.mutable_failure()->set_too_old(failed->is_too_old);
     }
   }
+  response.set_cluster(config().cluster);
   send(response);
 }
 

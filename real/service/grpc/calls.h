@@ -66,6 +66,10 @@ grpc::Status final_status(const RpcEnd& how,
 // Returns the time until the client's deadline, or nullopt if the client has set none.
 std::optional<Duration> time_left_of(const grpc::CallbackServerContext& context);
 
+// Returns an error if the call's metadata demands another cluster.
+std::optional<Failed> refusal_of_cluster(const grpc::CallbackServerContext& context,
+                                         const Config& config);
+
 // The base class of all calls.  It joins a reactor of gRPC with a class derived from RpcCall.
 template <typename Reactor, typename Decisions>
 class ReactorCall : public Reactor, public Decisions {
@@ -76,6 +80,12 @@ class ReactorCall : public Reactor, public Decisions {
       : Decisions(calls, calls.credentials().peer_of(context), std::move(more)...),
         calls_(calls),
         context_(context) {}
+
+  // Begins the call, unless it is meant for another cluster.  Requires: not ended().
+  void begin_if_meant() {
+    const auto refusal = refusal_of_cluster(context_, config());
+    refusal ? this->fail(*refusal) : this->begin();
+  }
 
   void OnCancel() override {
     this->post([this] { this->cancel(); });

@@ -24,6 +24,7 @@ grpc::StatusCode code_of(ErrorKind kind) {
     case ErrorKind::kNotCoordinator:
     case ErrorKind::kChangeRefused:
     case ErrorKind::kNewcomerWaits:
+    case ErrorKind::kRefused:
       return grpc::StatusCode::FAILED_PRECONDITION;
     case ErrorKind::kLostElection:
     case ErrorKind::kTooFewVoters:
@@ -53,7 +54,6 @@ grpc::StatusCode code_of(ErrorKind kind) {
     case ErrorKind::kNotAllowed:
       return grpc::StatusCode::PERMISSION_DENIED;
     case ErrorKind::kUnreachable:
-    case ErrorKind::kRefused:
     case ErrorKind::kBroken:
       break;
   }
@@ -108,6 +108,9 @@ void fill(v1::StatusResponse& out, const MemberStatus& status, const Config& con
   out.set_connected(status.connected);
   out.set_uptime_ms(static_cast<std::uint64_t>(status.uptime.ns() / 1'000'000));
   out.set_refuses_appends(status.refuses_appends);
+  out.set_cluster(config.cluster);
+  out.set_age_ms(static_cast<std::uint64_t>(status.age.value_or(Duration()).ns() / 1'000'000));
+  out.set_out_of_touch(status.out_of_touch);
 }
 
 void fill(v1::MembersResponse& out, const ListOfMembers& list, const Config&) {

@@ -26,7 +26,8 @@ using namespace grpc_api;
 constexpr std::size_t kMemoryMax = 256 << 20;
 constexpr int kThreadsMax = 8;
 
-void fill_written(v1::AppendResponse& out, const Written& written, const Config&) {
+void fill_written(v1::AppendResponse& out, const Written& written, const Config& config) {
+  out.set_cluster(config.cluster);
   out.set_position(written.position.value);
 }
 
@@ -38,7 +39,8 @@ void fill_held(v1::HoldResponse& out, const RetentionReport& report, const Confi
   out.set_begin(report.begin.value);
 }
 
-void fill_caught_up(v1::CatchUpResponse& out, const CaughtUp& caught_up, const Config&) {
+void fill_caught_up(v1::CatchUpResponse& out, const CaughtUp& caught_up, const Config& config) {
+  out.set_cluster(config.cluster);
   if (caught_up.upto) out.set_upto(caught_up.upto->value);
 }
 
@@ -189,7 +191,7 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
     T* const reactor = call.get();
     if (calls_.add(call)) {
       calls_.loop().post([call = std::move(call)] {
-        if (!call->ended()) call->begin();
+        if (!call->ended()) call->begin_if_meant();
       });
     } else {
       // The loop runs no more, and the server that is shut down waits for this one as well.
