@@ -1,5 +1,8 @@
 #include "protocol/client/backup.h"
 
+#include <algorithm>
+#include <string>
+
 #include "protocol/client/readers.h"
 
 namespace holdfast::protocol_client {
@@ -19,20 +22,39 @@ class BackupCall {
       auto end = try_once();
       const bool may_repeat =
           attempt < kBackupAttempts && (control_.can_begin_again || !has_begun_);
-      if (end != BackupEnd::kOvertaken || !may_repeat) return end;
+      if (end == BackupEnd::kOvertaken && may_repeat) continue;
+      pin(Position::max());
+      return end;
     }
   }
 
  private:
+  ClientResult<Address> choose_source() {
+    if (control_.at) return *control_.at;
+    return choose_voter(client_, control_.timeout).map([this](NodeId member) {
+      return client_.options().members[place_of(client_.options(), member)].address;
+    });
+  }
+
+  // Without a pin the backup may still succeed, so a failure only postpones the next attempt.
+  void pin(Position from) {
+    if (!may_pin_) return;
+    const Duration timeout = std::min(control_.timeout, client_.options().silence);
+    const auto pinned = client_.retention(
+        {.purpose = RetentionRequest::Purpose::kPin, .hold = {name_, from}}, timeout);
+    pin_at_ = client_.dialer().now() + (pinned ? timeout / 3 : timeout * 3);
+  }
+
   ClientResult<BackupEnd> try_once() {
-    const auto member = choose_voter(client_, control_.timeout);
-    if (!member) return tl::unexpected(member.error());
-    const Address at = client_.options().members[place_of(client_.options(), *member)].address;
+    const auto source = choose_source();
+    if (!source) return tl::unexpected(source.error());
+    const Address& at = *source;
     // A member that is behind may have missed the first list, and with it all limits and holds.
     if (const auto current = control_.catch_up(at); !current)
       return tl::unexpected(current.error());
     // Before the end is fixed, so that no reader has gone beyond what the backup holds.
-    const std::optional<Retention> retention = ask_retention(*member);
+    const std::optional<Retention> retention = ask_retention(at);
+    pin(Position{});
     const auto upto = control_.catch_up(at);
     if (!upto) return tl::unexpected(upto.error());
     if (!*upto) return BackupEnd::kEmpty;
@@ -43,10 +65,11 @@ class BackupCall {
   }
 
   // A backup without limits and holds is better than none.
-  std::optional<Retention> ask_retention(NodeId member) {
+  std::optional<Retention> ask_retention(const Address& at) {
     // Until the upgrade is finished a log has none, and its coordinator may not know the question.
-    const auto list = client_.members(member, control_.timeout);
+    const auto list = client_.members(at, control_.timeout);
     if (list ? list->version == 0 : list.error().kind == ErrorKind::kRefused) return Retention();
+    may_pin_ = true;
     const auto report = client_.retention({}, control_.timeout);
     if (report) return report->retention;
     control_.lacks_retention(report.error());
@@ -57,6 +80,7 @@ class BackupCall {
     has_begun_ = true;
     if (!control_.begin(range)) return BackupEnd::kStopped;
     for (std::optional<Position> next = range.begin; next && *next <= range.end;) {
+      if (client_.dialer().now() >= pin_at_) pin(*next);
       const auto page = client_.read(at, {.from = next, .to = range.end}, control_.timeout);
       if (!page && page.error().kind == ErrorKind::kTruncated) return BackupEnd::kOvertaken;
       if (!page) return tl::unexpected(page.error());
@@ -69,6 +93,10 @@ class BackupCall {
   ClusterClient& client_;
   const BackupControl& control_;
   bool has_begun_ = false;
+  // The name of the pin, whether the log can have limits, and when the pin is moved on.
+  const std::string name_ = std::to_string(client_.dialer().random().draw(RandomStream::kBackoff));
+  bool may_pin_ = false;
+  Instant pin_at_;
 };
 
 }  // namespace

@@ -1,7 +1,8 @@
 #pragma once
 
 // The decisions of `holdfast backup`: which member is read, which positions and settings the backup
-// gets, and when it begins again.  The caller writes the file.
+// gets, and when it begins again.  It keeps retention from deleting what it has yet to copy
+// (protocol/service/backup_pins.h).  The caller writes the file.
 
 #include <cstdint>
 #include <functional>
@@ -33,6 +34,8 @@ struct BackupControl {
   // return false to end the call.
   std::function<bool(const BackupRange&)> begin;
   std::function<bool(const Entries&)> add;
+  // The member or listener that is read.  If it is unset, a voting member is chosen.
+  std::optional<Address> at{};
 };
 
 enum class BackupEnd : std::uint8_t {

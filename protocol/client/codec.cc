@@ -226,7 +226,7 @@ bool parse(const client::FindRequest& in, Request& out) {
 
 bool parse(const client::RetentionRequest& in, Request& out) {
   using Purpose = RetentionRequest::Purpose;
-  if (!whole(in) || in.purpose() > static_cast<std::uint32_t>(Purpose::kCarryOut)) return false;
+  if (!whole(in) || in.purpose() > static_cast<std::uint32_t>(Purpose::kPin)) return false;
   RetentionRequest request{.purpose = static_cast<Purpose>(in.purpose()), .now_ms = in.now_ms()};
   if (in.has_age_ms()) request.age_ms = in.age_ms();
   if (in.has_bytes()) request.bytes = in.bytes();
@@ -615,6 +615,11 @@ bool parse_body(client::Response& in, Response& out) {
   return parse(in.caught_up(), out);
 }
 
+bool needs_ages_version(const Request& request) {
+  const auto* const retention = std::get_if<RetentionRequest>(&request.body);
+  return retention != nullptr && retention->purpose == RetentionRequest::Purpose::kPin;
+}
+
 // A client of release 0.1.0 refuses what it does not know.
 void leave_out_news(client::Response& message) {
   if (message.has_status()) {
@@ -637,6 +642,13 @@ void leave_out_news(client::Response& message) {
 }  // namespace
 
 std::optional<Failed> too_new_for(std::uint16_t version, const Request& request) {
+  // Another attempt would meet the same coordinator, so this error is final.
+  if (version < kAgesVersion && needs_ages_version(request)) {
+    return Failed{.kind = ErrorKind::kBadRequest,
+                  .text =
+                      "this member runs release 0.2.0 or older, which does not support this "
+                      "request: upgrade it"};
+  }
   const bool is_new = request.body.index() >= Request{.body = MembersRequest{}}.body.index();
   if (!is_new || version >= kMembersVersion) return std::nullopt;
   return Failed{

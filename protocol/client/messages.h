@@ -197,6 +197,7 @@ struct RetentionRequest {
     kHold = 2,      // add `hold`, or move the hold that has its name
     kRelease = 3,   // remove the hold that has the name of `hold`
     kCarryOut = 4,  // apply the limits as of `now_ms`; the coordinator sends this to itself
+    kPin = 5,       // like kHold, but for a while and in memory; Position::max() ends it
   };
 
   Purpose purpose = Purpose::kShow;

@@ -37,7 +37,7 @@ struct RoleFor {
   Needed operator()(const RetentionRequest& request) const {
     using Purpose = RetentionRequest::Purpose;
     const bool of_readers = request.purpose == Purpose::kShow ||
-                            request.purpose == Purpose::kHold ||
+                            request.purpose == Purpose::kHold || request.purpose == Purpose::kPin ||
                             request.purpose == Purpose::kRelease;
     return of_readers ? Role::kRead : Role::kAdminister;
   }

@@ -1,6 +1,6 @@
 # What a member does for its clients, in production and in the simulator.
 holdfast_layer(service
-  HEADERS address_guard.h admission.h append_batcher.h ballast_keeper.h client_connection.h client_connections.h
+  HEADERS address_guard.h admission.h append_batcher.h backup_pins.h ballast_keeper.h client_connection.h client_connections.h
     clock_readings.h disk_gauge.h dispatcher.h follow_members.h forwarder.h batch_policy.h leadership.h
     quorum_clock.h request_handler.h restore.h retention_keeper.h server.h shutdown.h stamp_search.h waiting_reads.h
     wanted_members.h wanted_retention.h

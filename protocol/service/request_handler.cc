@@ -13,6 +13,9 @@
 namespace holdfast::protocol_service {
 namespace {
 
+// A backup that stalls for this many election timeouts loses its pin.
+constexpr std::int64_t kPinTimeouts = 60;
+
 ErrorKind kind_of(ReadError::Kind kind) {
   switch (kind) {
     case ReadError::Kind::kBadRange:
@@ -144,7 +147,8 @@ RequestHandler::RequestHandler(Node& node, const Limits& limits, Host host)
       host_(std::move(host)),
       started_(node.scheduler().now()),
       leadership_(node),
-      reader_(node.log().reader()) {}
+      reader_(node.log().reader()),
+      pins_(node.options().election_timeout * kPinTimeouts) {}
 
 void RequestHandler::begin(std::vector<StartingRequest> starting) {
   const auto all = std::make_shared<std::vector<StartingRequest>>(std::move(starting));
@@ -490,7 +494,12 @@ RequestHandler::Answer RequestHandler::answer(const FindRequest& request, Instan
 RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
                                               const StartingRequest& starting) {
   using Purpose = RetentionRequest::Purpose;
+  // Appends matter more than a backup.  The state of the disk is recorded only at the start.
+  const auto pinned = [this, is_low = host_.wanted_bytes().has_value()] {
+    return is_low ? std::nullopt : pins_.lowest(node_.scheduler().now());
+  };
   if (auto failed = leadership_.lead(starting.deadline)) return std::move(*failed);
+  if (request.purpose == Purpose::kPin) return pin(request.hold, starting.deadline);
   const bool carries_out = request.purpose == Purpose::kCarryOut;
   if (request.purpose == Purpose::kShow) {
     // The keeper's own look has a time.  It needs no barrier, since a truncation needs a quorum.
@@ -505,6 +514,7 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
     std::string why = apply(request, kept);
     if (!why.empty()) return Failed{.kind = ErrorKind::kBadRequest, .text = std::move(why)};
   }
+  if (carries_out && pinned()) kept.holds.push_back({"backup", *pinned()});
   const std::uint64_t now_ms = carries_out ? request.now_ms : starting.wall_ms;
   auto report = despite_truncation([&] { return plan_retention(learned_log(), kept, now_ms); });
   if (!report) {
@@ -519,10 +529,22 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
   if (const Retention now = retention(); now.age_ms != kept.age_ms || now.bytes != kept.bytes) {
     return Failed{.kind = ErrorKind::kChangeRefused, .text = "the limits have just changed"};
   }
+  if (pinned() && *pinned() < report->keep_from)
+    return Failed{.kind = ErrorKind::kChangeRefused, .text = "a backup has just begun"};
   // The truncation would wait for a barrier, during which the limits could change again.
   if (auto refusal = refusal_of_truncation(report->keep_from)) return std::move(*refusal);
   Answer written = answer(TruncateRequest{report->keep_from}, starting.deadline);
   return std::holds_alternative<Failed>(written) ? written : std::move(*report);
+}
+
+RequestHandler::Answer RequestHandler::pin(const Retention::Hold& wanted, Instant deadline) {
+  if (!pins_.set(wanted, node_.scheduler().now())) {
+    return Failed{.kind = ErrorKind::kBadRequest,
+                  .text = "too many backups are running, or the name of this one is too long"};
+  }
+  // A truncation that is under way did not know of the pin.
+  if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return *failed;
+  return RetentionReport{.begin = reader_.beginning()};
 }
 
 std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& request,

@@ -12,6 +12,7 @@
 
 #include "protocol/client/messages.h"
 #include "protocol/node.h"
+#include "protocol/service/backup_pins.h"
 #include "protocol/service/leadership.h"
 #include "protocol/service/stamp_search.h"
 
@@ -122,6 +123,7 @@ class RequestHandler {
 
   Retention retention() const;
   LearnedLog learned_log();
+  Answer pin(const Retention::Hold& wanted, Instant deadline);
   std::optional<Failed> change_retention(const RetentionRequest& request, Instant deadline);
   std::optional<Failed> refusal_of_truncation(Position to) const;
 
@@ -132,6 +134,7 @@ class RequestHandler {
   Leadership leadership_;
   Log::Reader reader_;
   std::size_t reads_ = 0;
+  BackupPins pins_;
 };
 
 }  // namespace holdfast::protocol_service

@@ -64,8 +64,10 @@ LastFailure LastCommands::run(NodeId newcomer) {
                               &LastCommands::compare_retention,
                               &LastCommands::release_holds,
                               &LastCommands::limit_size,
+                              &LastCommands::back_up_slowly,
                               &LastCommands::limit_age};
   newcomer_ = newcomer;
+  if (!choice_) choice_ = calls_.below(8);
   operator_.be_careful();
   for (; step_ < kSteps.size(); ++step_)
     if (LastFailure failure = (this->*kSteps[step_])(); !failure.text.empty()) return failure;
@@ -248,6 +250,21 @@ LastFailure LastCommands::limit_size() {
   }
   if (!operator_.set_size(1)) return failed_command();
   return await_truncation(kMebibyte - options.entry_bytes_max, kMebibyte + kMebibyte / 64);
+}
+
+// While the backup stalls, all its entries pass the age limit.
+LastFailure LastCommands::back_up_slowly() {
+  if (choice_ != 0 || calls_.host().options.clients.wrong_clocks != 0) return {};
+  if (!operator_.set_age(0)) return failed_command();
+  if (LastFailure failure = write_natively(); !failure.text.empty()) return failure;
+  calls_.allow_retention(calls_.host().judges.facts().chosen().frontier());
+  bool has_limit = false;
+  const auto backup = operator_.back_up([&] {
+    has_limit = operator_.set_age(1);
+    calls_.machine().scheduler.sleep_for(calls_.timeout() * 3);
+  });
+  if (backup && has_limit) return {};
+  return {operator_.last_failure(), &properties::kBackups};
 }
 
 // Entries with a late time stay until that time, and retention waits for clocks that differ.

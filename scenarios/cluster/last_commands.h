@@ -42,6 +42,7 @@ class LastCommands {
   LastFailure compare_retention();
   LastFailure release_holds();
   LastFailure limit_size();
+  LastFailure back_up_slowly();
   LastFailure limit_age();
   LastFailure await_truncation(std::uint64_t bytes_min, std::uint64_t bytes_max);
 
@@ -56,6 +57,8 @@ class LastCommands {
   Operator& operator_;
   NodeId newcomer_;
   std::size_t step_ = 0;
+  // Decides which of the longer steps this run takes.
+  std::optional<std::uint64_t> choice_;
   // The request of send_bad_request(), which is the same in each attempt.
   std::optional<std::uint32_t> bad_request_;
   // The bytes that limit_size() has appended.

@@ -188,26 +188,32 @@ std::optional<NodeId> Operator::hand_over(NodeId to) {
   return coordinator;
 }
 
-std::optional<Backup> Operator::back_up() {
+std::optional<Backup> Operator::back_up(const std::function<void()>& stall) {
   using protocol_client::BackupEnd;
   const Position acknowledged = calls_.acknowledged();
   Backup backup;
+  std::optional<protocol_link::Address> source;
+  if (calls_.below(3) == 0)
+    source = calls_.machine().addresses.client_address(calls_.any_machine());
   const auto take = [&](ClusterClient& client, std::uint64_t op) -> ClientResult<void> {
     const auto end = take_backup(
         client,
         {.timeout = calls_.timeout(),
+         .can_begin_again = !stall,
          .catch_up = [&](const auto& at) { return client.catchup(at, calls_.timeout()); },
          .lacks_retention = [](const auto&) {},
          .begin =
              [&](const auto& range) {
                backup = {range, {}};
+               if (stall) stall();
                return true;
              },
          .add =
              [&](const auto& page) {
                std::ranges::copy(page.entries, std::back_inserter(backup.entries));
                return true;
-             }});
+             },
+         .at = source});
     if (!end) return tl::unexpected(end.error());
     if (*end == BackupEnd::kEmpty && acknowledged != Position{})
       calls_.object(properties::kBackups, "a backup finds the log empty, but it has entries");

@@ -60,8 +60,9 @@ class Operator {
   // Returns the new coordinator.
   std::optional<NodeId> hand_over(NodeId to);
 
-  // Takes a backup, checks it, and checks what a restore makes of it.
-  std::optional<Backup> back_up();
+  // Takes a backup, checks it, and checks what a restore makes of it.  With `stall`, the backup
+  // goes into a pipe whose reader calls that function before it reads.
+  std::optional<Backup> back_up(const std::function<void()>& stall = {});
 
  private:
   using Request = protocol_client::ChangeMembersRequest;

@@ -74,6 +74,7 @@ constexpr const char* kCheckFooter =
 
 struct BackupArguments : CommonArguments {
   std::string output;
+  std::string at;
 
   bool to_pipe() const { return output == "-"; }
 };
@@ -194,6 +195,12 @@ int back_up(const BackupArguments& arguments) {
   if (arguments.to_pipe() && ::isatty(STDOUT_FILENO) == 1)
     return complain_of_file("--output -: a backup is not text; send it to a pipe or a file");
   Client client(call->client);
+  std::optional<real::Address> source;
+  if (!arguments.at.empty()) {
+    const auto parsed = real::Address::parse(arguments.at);
+    if (!parsed) return complain("--at: " + parsed.error(), ExitCode::kUsage);
+    source = *parsed;
+  }
   BackupOutput output(*call, arguments);
   const auto catch_up = [&](const real::Address& at) {
     output.hide_progress();
@@ -205,7 +212,8 @@ int back_up(const BackupArguments& arguments) {
                                           .catch_up = catch_up,
                                           .lacks_retention = warn_of_retention,
                                           .begin = std::bind_front(&BackupOutput::begin, &output),
-                                          .add = std::bind_front(&BackupOutput::add, &output)}));
+                                          .add = std::bind_front(&BackupOutput::add, &output),
+                                          .at = source}));
 }
 
 // Shows how far a backup is read, for as long as the result lives.
@@ -377,6 +385,10 @@ void add_backup_commands(CLI::App& app, const std::function<void(int)>& done) {
   CLI::App* command = add_command(app, "backup", "Copy the log into a file", *backup);
   command->add_option("--output", backup->output, "The file to create; - is the standard output")
       ->required();
+  command->add_option(
+      "--at",
+      backup->at,
+      "The client_address of the member or listener to read from (default: a voting member)");
   command->add_flag("--json", backup->json, "Print a summary as one JSON object");
   command->footer(kBackupFooter);
   command->callback([=] { done(back_up(*backup)); });

@@ -142,6 +142,9 @@ std::string retention_text(const protocol_client::RetentionRequest& body) {
       return "set the " + hold_text(body.hold);
     case Change::kRelease:
       return fmt::format("release the hold \"{}\"", body.hold.name);
+    case Change::kPin:
+      if (body.hold.from == Position::max()) return "end the pin of a backup";
+      return fmt::format("pin the positions from {} for a backup", body.hold.from.value);
     case Change::kCarryOut:
       return "apply the retention";
   }

@@ -73,6 +73,7 @@ constexpr GatedCall kGatedCalls[] = {
     {"request retention set --age"},
     {"request retention set --size"},
     {"request retention hold"},
+    {"request retention pin"},
     {"request retention release"},
     {"request retention carry out"},
     // The run records the following calls in words that begin with these names.
@@ -203,6 +204,8 @@ struct RequestVariants {
         return {"request retention hold"};
       case Change::kRelease:
         return {"request retention release"};
+      case Change::kPin:
+        return {"request retention pin"};
       case Change::kCarryOut:
         return {"request retention carry out"};
     }
