@@ -301,7 +301,7 @@ class Run {
   bool recover() {
     // A member that has missed a renumbering cannot call the moved member, and needs the others.
     const ClusterClients* const clients = cluster_.clients();
-    const bool was_renumbered = clients != nullptr && clients->addresses().renumbered() != NodeId{};
+    const bool was_renumbered = clients != nullptr && clients->addresses().has_renumbered();
     const NodeSet core = was_renumbered ? all_members() : draw_core();
     std::vector<NodeId> ids;
     for (int i = 0; i < plan_.world.nodes; ++i) {

@@ -34,6 +34,8 @@ ChangeProgress progress_of(const ChangeMembersRequest& request, const ListOfMemb
     case ChangeMembersRequest::Purpose::kCancel:
       return list.goal.empty() ? kDone : kAbsent;
     case ChangeMembersRequest::Purpose::kChange:
+    case ChangeMembersRequest::Purpose::kCheckMove:
+    case ChangeMembersRequest::Purpose::kCallMoved:
       break;
   }
   if (list.goal.empty()) return is_true_of(request, list.members) ? kDone : kAbsent;

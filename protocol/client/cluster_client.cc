@@ -153,6 +153,13 @@ ClientResult<ListOfMembers> ClusterClient::change_members(const ChangeMembersReq
   return list;
 }
 
+ClientResult<ListOfMembers> ClusterClient::tell_of_move(const Address& at,
+                                                        const ChangeMembersRequest& request,
+                                                        Duration patience) {
+  HOLDFAST_REQUIRE(request.needs_no_quorum() && request.moved);
+  return answer_of<ListOfMembers>(ask(at, {.body = request}, patience, options().silence));
+}
+
 void ClusterClient::adopt(const ListOfMembers& list) {
   if (list.version < list_version_) return;
   list_version_ = list.version;

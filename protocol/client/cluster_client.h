@@ -128,6 +128,11 @@ class ClusterClient {
   ClientResult<ListOfMembers> change_members(const ChangeMembersRequest& request,
                                              Duration patience);
 
+  // Sends a request that needs no quorum to the machine at `at`, once.
+  ClientResult<ListOfMembers> tell_of_move(const Address& at,
+                                           const ChangeMembersRequest& request,
+                                           Duration patience);
+
   const ClientOptions& options() const { return route_.options(); }
 
   Dialer& dialer() { return *dialer_; }

@@ -266,7 +266,7 @@ bool parse(const client::ChangeMembersRequest& in, Request& out) {
     if (!change.moved) return false;
   }
   out.body = std::move(change);
-  return whole(in) && in.purpose() <= 2 && in.add_size() <= kMembersMax &&
+  return whole(in) && in.purpose() <= (in.has_moved() ? 4 : 2) && in.add_size() <= kMembersMax &&
          in.remove_size() <= kMembersMax;
 }
 
@@ -616,6 +616,8 @@ bool parse_body(client::Response& in, Response& out) {
 }
 
 bool needs_ages_version(const Request& request) {
+  if (const auto* const change = std::get_if<ChangeMembersRequest>(&request.body))
+    return change->needs_no_quorum();
   const auto* const retention = std::get_if<RetentionRequest>(&request.body);
   return retention != nullptr && retention->purpose == RetentionRequest::Purpose::kPin;
 }
@@ -642,7 +644,7 @@ void leave_out_news(client::Response& message) {
 }  // namespace
 
 std::optional<Failed> too_new_for(std::uint16_t version, const Request& request) {
-  // Another attempt would meet the same coordinator, so this error is final.
+  // Another attempt would meet the same member, so this error is final.
   if (version < kAgesVersion && needs_ages_version(request)) {
     return Failed{.kind = ErrorKind::kBadRequest,
                   .text =

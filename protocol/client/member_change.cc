@@ -102,6 +102,8 @@ class MemberChange {
     if (failed.kind == ErrorKind::kNewcomerWaits) {
       failed.text += "; nothing was changed";
       if (request_.moved) failed.kind = ErrorKind::kChangeRefused;
+    } else if (request_.moved && is_temporary_error(failed.kind)) {
+      failed.text += "; if most members have new addresses, run `holdfast member move --all`";
     }
     return tl::unexpected(std::move(failed));
   }

@@ -149,6 +149,9 @@ struct ChangeMembersRequest {
     kChange = 0,
     kCancel = 1,         // stop the change after the addition or removal in progress
     kFinishUpgrade = 2,  // allow the log to use features that older releases cannot read
+    // Any member answers these two by itself, without a quorum (member_move.h).
+    kCheckMove = 3,  // check that `moved` answers at its new addresses, and not at its old one
+    kCallMoved = 4,  // check that, and call it there until the list changes its address
   };
 
   // The version of the member list that the client saw.  If set, the request is refused when the
@@ -164,6 +167,8 @@ struct ChangeMembersRequest {
   // Confirms that a cluster of two members is intended, although it cannot survive the loss of
   // either.
   bool two = false;
+
+  bool needs_no_quorum() const { return purpose >= Purpose::kCheckMove; }
 };
 
 // Asks a machine from which machine it learns the log, and which listeners learn the log from it.

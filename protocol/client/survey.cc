@@ -67,6 +67,22 @@ void confirm_cut_off(ClusterClient& client, Survey& found, Duration patience) {
       row = ask(client, row.member, patience);
 }
 
+// True if no member coordinates, and a member answers only at the client address in the file.
+bool is_renumbered(ClusterClient& client, const Survey& found) {
+  const auto knows_coordinator = [](const Survey::Row& row) {
+    return row.status && row.status->coordinator;
+  };
+  const auto has_moved = [&](const Survey::Row& row) {
+    const ClientOptions& options = client.options();
+    return row.status && fallback_of(options, row.member.id) != nullptr &&
+           !client.dialer().open(row.member.address,
+                                 hello_of(options, row.member.id),
+                                 client.dialer().now() + options.connect_deadline);
+  };
+  return std::ranges::none_of(found.rows, knows_coordinator) &&
+         std::ranges::any_of(found.rows, has_moved);
+}
+
 // Finds the listeners, from the members down.
 class Descent {
  public:
@@ -145,6 +161,11 @@ Survey survey(ClusterClient& client, Duration patience) {
                     .is_starting = !row.status && row.status.error().kind == ErrorKind::kNotReady});
   }
   found.health_summary = health_summary_of(seen);
+  if (is_renumbered(client, found)) {
+    found.health_summary.next_step =
+        "Members answer at the addresses in this file, but call each other at older ones. Switch "
+        "off any machine at the old addresses, and run `holdfast member move --all`.";
+  }
   Descent(client, found, patience).run();
   return found;
 }

@@ -409,10 +409,28 @@ void Mesh::follow(const std::vector<MemberAddress>& members, std::uint64_t found
     members_.insert(member.id);
     if (!is_member) continue;
     std::unique_ptr<Link>& link = links_[member.id];
+    const auto replaced = replaced_.find(member.id);
+    if (link != nullptr && replaced != replaced_.end() && replaced->second == member.address)
+      continue;
+    replaced_.erase(member.id);
     if (link != nullptr && link->address() == member.address) continue;
     link = std::make_unique<Link>(*this, member);
     link->call();
   }
+}
+
+void Mesh::call_at(NodeId member, const Address& address) {
+  const auto link = links_.find(member);
+  if (link == links_.end() || link->second->address() == address) return;
+  replaced_.try_emplace(member, link->second->address());
+  link->second = std::make_unique<Link>(*this, MemberAddress{member, address});
+  link->second->call();
+}
+
+std::optional<Address> Mesh::reached_at(NodeId member) const {
+  const auto link = links_.find(member);
+  if (link == links_.end() || !link->second->up()) return std::nullopt;
+  return link->second->address();
 }
 
 void Mesh::send(NodeId to, Frame frame) {

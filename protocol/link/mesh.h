@@ -145,6 +145,13 @@ class Mesh : public Network {
   // the log began.  Hellos carry that digest to identify the log.
   void follow(const std::vector<MemberAddress>& members, std::uint64_t founders);
 
+  // Calls `member` at `address`, until follow() is given another address for it than the present
+  // list has.  Does nothing if this machine does not call that member.
+  void call_at(NodeId member, const Address& address);
+
+  // Returns the address of the established connection to `member`, if there is one.
+  std::optional<Address> reached_at(NodeId member) const;
+
   NonVoterNetwork& lines() { return lines_; }
 
   const NetworkOptions& options() const { return options_; }
@@ -190,6 +197,8 @@ class Mesh : public Network {
 
   NonVoterPort lines_;
   std::map<NodeId, std::unique_ptr<Link>> links_;
+  // The listed address of each member that call_at() has given another.
+  std::map<NodeId, Address> replaced_;
   // The ids that are allowed to connect as members.
   std::set<NodeId> members_;
   // All incoming connections, by serial number, whether or not their handshake is complete.

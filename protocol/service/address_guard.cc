@@ -9,7 +9,6 @@
 
 #include "protocol/client/change_progress.h"
 #include "protocol/codec/codec.h"
-#include "protocol/link/mesh.h"
 #include "protocol/link/terminal_text.h"
 #include "protocol/service/leadership.h"
 #include "protocol/service/wanted_members.h"
@@ -87,6 +86,7 @@ class AddressGuard::Check {
   bool is_move() const { return machine().id != NodeId{}; }
 
   void begin_round() {
+    if (change().needs_no_quorum()) return begin_without_quorum();
     if (!node_.coordinating()) return refer();
     list_ = node_.members().describe();
     const bool is_repeated =
@@ -97,6 +97,33 @@ class AddressGuard::Check {
     std::ranges::reverse(machines_);
     client_addresses_.clear();
     call_next();
+  }
+
+  void begin_without_quorum() {
+    list_ = node_.members().describe();
+    // A member that lags finds the newer list by itself.
+    if (list_.members_version() < change().version)
+      return try_again("this member has an older list");
+    const auto goal = wanted_members(list_, change(), {});
+    if (!goal) return refuse(goal.error());
+    machines_ = {*std::ranges::find(*goal, change().moved->id, &ListedMember::id)};
+    call_as_non_voter();
+  }
+
+  // The machine at the new address may be a copy of one that still runs.
+  void end_without_quorum() {
+    const ListedClient& moved = *change().moved;
+    const Address address = *Address::parse(moved.address);
+    Mesh& mesh = guard_.mesh_();
+    if (const auto old = mesh.reached_at(moved.id); old && old != address) {
+      return try_again(
+          machine_text(moved.id) + " is still connected at " + old->text() +
+          "; if two machines have its directory, switch the one with the older copy off");
+    }
+    if (change().purpose == ChangeMembersRequest::Purpose::kCallMoved)
+      mesh.call_at(moved.id, address);
+    const auto self = guard_.checks_.extract(number_);
+    reply_({request_.id, guard_.dispatcher_.members()});
   }
 
   // The dispatcher would wait for a coordinator too, but this member may turn out to be that one.
@@ -163,6 +190,9 @@ class AddressGuard::Check {
     hang_up();
     if (is_move()) {
       if (standing->id != machine().id) return refuse_wrong_machine(machine_text(standing->id));
+      if (change().needs_no_quorum() && standing->status != Status::kVoting)
+        return refuse(called_ +
+                      " leads to a directory that does not vote, which only a quorum can move");
       return call_as_client(standing->id, standing->client_address);
     }
     const ListedMember* const listed = list_.find(standing->id);
@@ -263,13 +293,13 @@ class AddressGuard::Check {
   }
 
   void give_up() {
-    if (!node_.coordinating() || machines_.empty()) {
+    if (!change().needs_no_quorum() && (!node_.coordinating() || machines_.empty())) {
       return fail({.kind = ErrorKind::kDeadline,
                    .text = "nothing was changed: this member knows of no coordinator; check that "
                            "a quorum of members is up"});
     }
     std::string text = waits_for_.empty() ? called_ + " does not answer" : waits_for_;
-    if (is_move()) {
+    if (!machines_.empty() && is_move()) {
       text += "; " + machine_text(machine().id) +
               " has to run at both addresses first: check them, and its file";
     }
@@ -300,6 +330,7 @@ class AddressGuard::Check {
     if (node_.members().describe().members_version() != list_.members_version()) {
       return try_again("");
     }
+    if (change().needs_no_quorum()) return end_without_quorum();
     if (!change().version) change().version = list_.members_version();
     request_.patience = std::max(end_ - context_.loop.now(), Duration::milliseconds(1));
     const auto self = guard_.checks_.extract(number_);
@@ -343,10 +374,12 @@ class AddressGuard::Check {
 AddressGuard::AddressGuard(const Node& node,
                            const Dispatcher& dispatcher,
                            const ClientConnection::Context& context,
+                           std::function<Mesh&()> mesh,
                            Handle next)
     : node_(node),
       dispatcher_(dispatcher),
       context_(context),
+      mesh_(std::move(mesh)),
       next_(std::move(next)) {}
 
 AddressGuard::~AddressGuard() = default;

@@ -9,12 +9,15 @@
 // addresses at all.  The guard assumes such a network if none of the other members can be reached
 // at their client addresses either.  It then accepts the client address if the machine's own
 // configuration names that address.
+//
+// The guard also answers the requests of `holdfast member move --all`, which need no coordinator.
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 
+#include "protocol/link/mesh.h"
 #include "protocol/node.h"
 #include "protocol/service/client_connection.h"
 #include "protocol/service/dispatcher.h"
@@ -30,6 +33,7 @@ class AddressGuard {
   AddressGuard(const Node& node,
                const Dispatcher& dispatcher,
                const ClientConnection::Context& context,
+               std::function<Mesh&()> mesh,
                Handle next);
   ~AddressGuard();
 
@@ -48,6 +52,7 @@ class AddressGuard {
   const Node& node_;
   const Dispatcher& dispatcher_;
   const ClientConnection::Context& context_;
+  const std::function<Mesh&()> mesh_;
   const Handle next_;
   std::map<std::uint64_t, std::unique_ptr<Check>> checks_;
   std::uint64_t last_ = 0;

@@ -45,6 +45,8 @@ class Server {
     Dispatcher::Host machine;
     // Opens a connection to another machine, with this member's certificate.
     Dial dial;
+    // Returns the connections between the members.
+    std::function<Mesh&()> mesh;
     // Returns the free space on the file system of the data directory.
     DiskGauge::FreeBytes free_bytes;
     // Returns how long the oldest unfinished write has been waiting for the disk.

@@ -65,6 +65,8 @@ Wanted with_address(const MemberList& now, const ListedClient& moved) {
   }
   member->address = moved.address;
   member->client_address = moved.client_address;
+  if (Address::parse(moved.http_address)) member->http_address = moved.http_address;
+  if (Address::parse(moved.grpc_address)) member->grpc_address = moved.grpc_address;
   return goal;
 }
 

@@ -303,7 +303,9 @@ void Member::look_at_addresses() {
                "address_differs",
                {{"configured", address},
                 {"listed", own->address},
-                {"next", "run `holdfast member move`, so that the other members reach this one"}});
+                {"next",
+                 "if the others do not reach this member, run `holdfast member move --all` with "
+                 "this file"}});
 }
 
 std::vector<MemberAddress> Member::listed() const {

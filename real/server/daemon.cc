@@ -180,6 +180,7 @@ class Daemon {
             .ballast = ballast_,
             .machine = dispatcher_host(member_.machine(), member_.recording()),
             .dial = dial_member,
+            .mesh = [this]() -> Mesh& { return member_.machine().network(); },
             .free_bytes = DiskWatch::free_bytes_of(config_.self->data_directory),
             .commit_waits = [this] { return member_.machine().commit_waits(); },
             .set_short_of_space = [this](bool is_short) { member_.set_short_of_space(is_short); },

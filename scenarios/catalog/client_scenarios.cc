@@ -213,7 +213,7 @@ void add_streams_at_stops(std::vector<Operation>& operations, const KeyedRandom&
   }
 }
 
-// One member gets a new address, and later restarts, so that the others must call it there.  With
+// One member or all get new addresses, and restart, so that the others must call them there.  With
 // further changes of addresses or members, a member that was away might know nobody's address.
 void add_renumbering(std::vector<Operation>& operations,
                      const RunPlan& plan,
@@ -221,11 +221,13 @@ void add_renumbering(std::vector<Operation>& operations,
   if (plan.cluster.newcomers != 0 || !sim::chance(key.draw(0), 250'000)) return;
   const auto members = static_cast<std::uint64_t>(members_in(plan.world, plan.cluster));
   const NodeId node = sim::node_at(static_cast<unsigned>(sim::below(key.draw(1), members)));
+  const bool is_all = sim::chance(key.draw(3), 400'000);
   std::erase_if(operations, [&](const Operation& operation) {
-    return operation.kind == OperationKind::kMemberMove && operation.node == node;
+    return operation.kind == OperationKind::kMemberMove && (is_all || operation.node == node);
   });
   const Duration at = sim::uniform(key.draw(2), Duration(), plan.world.length / 2);
-  operations.push_back({.at = at, .node = node, .kind = OperationKind::kRenumber});
+  operations.push_back(
+      {.at = at, .node = node, .kind = OperationKind::kRenumber, .arg = is_all ? 2u : 1u});
   operations.push_back(
       {.at = at + plan.world.length / 4, .node = node, .kind = OperationKind::kStop});
 }

@@ -36,8 +36,9 @@ NodeId machine_at(const protocol_link::Address& address) {
 }
 
 protocol_link::Address AddressBook::resolve(const protocol_link::Address& address) const {
-  const bool is_gone =
-      stage_ != Stage::kBothNames && address.host == host_of(renumbered_, HostName::kConfigured);
+  const NodeId machine = machine_at(address);
+  const bool is_gone = stage_ != Stage::kBothNames && is_renumbered(machine) &&
+                       address.host == host_of(machine, HostName::kConfigured);
   return is_gone
              ? protocol_link::Address{host_of(kNoSuchMachine, HostName::kConfigured), address.port}
              : address;

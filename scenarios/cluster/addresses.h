@@ -28,8 +28,8 @@ NodeId machine_at(const protocol_link::Address& address);
 // A machine that the world does not have.  Nobody answers at its addresses.
 inline constexpr NodeId kNoSuchMachine{99};
 
-// The addresses that the configuration files have, and those at which the machines answer.  At most
-// one machine of a run is *renumbered*: it stops answering under its configured name.
+// The addresses that the configuration files have, and those at which the machines answer.  One
+// machine of a run, or all, may be *renumbered*: they stop answering under their configured names.
 class AddressBook {
  public:
   protocol_link::Address member_address(NodeId machine) const {
@@ -43,8 +43,13 @@ class AddressBook {
   // Returns `address`, or one of kNoSuchMachine if no machine answers there any more.
   protocol_link::Address resolve(const protocol_link::Address& address) const;
 
-  // The machine that is or was renumbered, or 0.
-  NodeId renumbered() const { return renumbered_; }
+  bool has_renumbered() const { return renumbered_ != NodeId{}; }
+
+  // True if the machine is or was renumbered.
+  bool is_renumbered(NodeId machine) const { return renumbered_ == machine || renumbered_ == kAll; }
+
+  // Stands for all machines, whose files get the new names at once.
+  static constexpr NodeId kAll{255};
 
   // Returns false, and does nothing, if a machine was renumbered before.
   bool begin_renumbering(NodeId machine);
@@ -57,8 +62,9 @@ class AddressBook {
   enum class Stage : std::uint8_t { kBothNames, kMoving, kMoved };
 
   HostName name_of(NodeId machine) const {
-    return machine == renumbered_ && stage_ == Stage::kMoved ? HostName::kSecond
-                                                             : HostName::kConfigured;
+    const bool has_files =
+        stage_ == Stage::kMoved || (stage_ == Stage::kMoving && renumbered_ == kAll);
+    return is_renumbered(machine) && has_files ? HostName::kSecond : HostName::kConfigured;
   }
 
   NodeId renumbered_;

@@ -53,6 +53,8 @@ class ClientCalls {
     std::function<sim::NodeSet()> listed;
     // Starts a gRPC call at a machine.  Returns false if no connection can be made.
     std::function<bool(NodeId, std::shared_ptr<RpcExchange>)> start_rpc;
+    // Tells all machines to shut down.  They then start again with their present files.
+    std::function<void()> restart_all;
   };
 
   // An append whose client has not received the outcome yet.

@@ -58,7 +58,7 @@ ClusterClients::ClusterClients(Host host)
                          .node = host_.node,
                          .finds_name_of =
                              [this](NodeId id) {
-                               return id != addresses_.renumbered() &&
+                               return !addresses_.is_renumbered(id) &&
                                       client_pool_->finds_name_of(id);
                              },
                          .age_limit = host_.options.election_timeout * 5 +
@@ -110,6 +110,14 @@ void ClusterClients::revoke() {
   is_revoked_ = true;
   for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
     if (SimServer* const server = host_.server(id)) server->set_roles(roles_of_certificates(true));
+  });
+}
+
+void ClusterClients::restart_all() {
+  world_.at(world_.now(), [this] {
+    for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
+      perform({.at = {}, .node = id, .kind = OperationKind::kStop});
+    });
   });
 }
 
@@ -175,7 +183,8 @@ std::unique_ptr<Process> ClusterClients::boot(const Ports& ports, std::uint64_t 
           .notebook = host_.notebook,
           .judges = judge_set_,
           .listed = [this] { return host_.membership.lists_in_use().front().members; },
-          .start_rpc = std::bind_front(&ClusterClients::start_rpc, this)},
+          .start_rpc = std::bind_front(&ClusterClients::start_rpc, this),
+          .restart_all = [this] { restart_all(); }},
       ClientPool::Host{
           .life = boot,
           .addresses = addresses_,

@@ -100,6 +100,7 @@ class ClusterClients {
   void excuse_late_times();
   void check_clocks_of(sim::NodeSet members);
   void revoke();
+  void restart_all();
   MemberList with_addresses(MemberList list) const;
   bool start_rpc(NodeId at, std::shared_ptr<RpcExchange> exchange);
   void compare_with_backup(NodeId member, const protocol_client::Response& response);

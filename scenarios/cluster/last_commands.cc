@@ -65,7 +65,8 @@ LastFailure LastCommands::run(NodeId newcomer) {
                               &LastCommands::release_holds,
                               &LastCommands::limit_size,
                               &LastCommands::back_up_slowly,
-                              &LastCommands::limit_age};
+                              &LastCommands::limit_age,
+                              &LastCommands::renumber_all};
   newcomer_ = newcomer;
   if (!choice_) choice_ = calls_.below(8);
   operator_.be_careful();
@@ -272,6 +273,13 @@ LastFailure LastCommands::limit_age() {
   if (calls_.host().options.clients.wrong_clocks != 0) return {};
   calls_.allow_retention(calls_.host().judges.facts().chosen().frontier());
   return operator_.set_age(1) ? await_truncation(0, 0) : failed_command();
+}
+
+LastFailure LastCommands::renumber_all() {
+  if (choice_ != 1 || !(has_renumbered_ || operator_.renumber_all())) return {};
+  has_renumbered_ = true;
+  if (!operator_.move_all() || !operator_.set_age(0)) return failed_command();
+  return write_natively();
 }
 
 LastFailure LastCommands::await_truncation(std::uint64_t bytes_min, std::uint64_t bytes_max) {

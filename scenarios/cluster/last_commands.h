@@ -44,6 +44,7 @@ class LastCommands {
   LastFailure limit_size();
   LastFailure back_up_slowly();
   LastFailure limit_age();
+  LastFailure renumber_all();
   LastFailure await_truncation(std::uint64_t bytes_min, std::uint64_t bytes_max);
 
   LastFailure failed_command() const { return {operator_.last_failure()}; }
@@ -59,6 +60,7 @@ class LastCommands {
   std::size_t step_ = 0;
   // Decides which of the longer steps this run takes.
   std::optional<std::uint64_t> choice_;
+  bool has_renumbered_ = false;
   // The request of send_bad_request(), which is the same in each attempt.
   std::optional<std::uint32_t> bad_request_;
   // The bytes that limit_size() has appended.

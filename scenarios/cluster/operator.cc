@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/client/member_change.h"
+#include "protocol/client/member_move.h"
 
 #include "scenarios/cluster/addresses.h"
 
@@ -55,7 +55,7 @@ void Operator::perform(const Operation& operation) {
     change("member remove " + id_text(node), {.remove = {node}}, {SettingsJudge::member(node)});
   if (operation.kind == K::kMemberMove)
     move(node, calls_.below(3) == 0 ? HostName::kConfigured : HostName::kSecond);
-  if (operation.kind == K::kRenumber) renumber(node);
+  if (operation.kind == K::kRenumber) renumber(operation.arg == 2 ? AddressBook::kAll : node);
   if (operation.kind == K::kMemberMistype) mistype(node, operation.arg);
   if (operation.kind == K::kMemberCancel) cancel();
   if (operation.kind == K::kHold) {
@@ -78,19 +78,24 @@ bool Operator::command(const std::string& text, NodeId first, Values wanted, con
   return result.has_value();
 }
 
+protocol_client::ChangeControl Operator::change_control() {
+  return {.timeout = calls_.timeout(),
+          .poll_interval = calls_.timeout() / 20,
+          .request_timeout = calls_.timeout() / 3,
+          .report = [](const std::string&) {},
+          .is_interrupted =
+              [this, is_careful = is_careful_, gives_up = calls_.below(6) == 0] {
+                return !is_careful && (gives_up || is_closed_());
+              }};
+}
+
 bool Operator::change(const std::string& text, Request request, Values wanted) {
   const bool has_choices = request.purpose != Request::Purpose::kFinishUpgrade && !request.moved;
   const bool is_careful = is_careful_;
   request.two = has_choices && (is_careful || calls_.below(2) == 0);
   request.instead = has_choices && request.purpose == Request::Purpose::kChange &&
                     (is_careful || calls_.below(4) == 0);
-  const bool gives_up = calls_.below(6) == 0;
-  const protocol_client::ChangeControl control{
-      .timeout = calls_.timeout(),
-      .poll_interval = calls_.timeout() / 20,
-      .request_timeout = calls_.timeout() / 3,
-      .report = [](const std::string&) {},
-      .is_interrupted = [&] { return !is_careful && (gives_up || is_closed_()); }};
+  const protocol_client::ChangeControl control = change_control();
   return command(text + (request.two ? " --two" : "") + (request.instead ? " --instead" : ""),
                  calls_.any_machine(),
                  std::move(wanted),
@@ -274,8 +279,41 @@ bool Operator::move(NodeId member, HostName name) {
 // If the command fails, the operator gives the machine its old address back.
 void Operator::renumber(NodeId member) {
   AddressBook& addresses = calls_.machine().addresses;
-  if (is_closed_() || !addresses.begin_renumbering(member)) return;
-  move(member, HostName::kSecond) ? addresses.finish_renumbering() : addresses.undo_renumbering();
+  const bool is_all = member == AddressBook::kAll;
+  if (is_closed_() || !(is_all ? renumber_all() : addresses.begin_renumbering(member))) return;
+  const bool is_moved = is_all ? move_all() : move(member, HostName::kSecond);
+  is_moved ? addresses.finish_renumbering() : addresses.undo_renumbering();
+}
+
+bool Operator::renumber_all() {
+  if (!calls_.machine().addresses.begin_renumbering(AddressBook::kAll)) return false;
+  calls_.host().restart_all();
+  calls_.machine().scheduler.sleep_for(calls_.timeout());
+  return true;
+}
+
+bool Operator::move_all() {
+  using protocol_client::OldMachines;
+  std::vector<protocol_client::ListedClient> file;
+  Values wanted;
+  for_each_node(calls_.host().listed(), [&](NodeId id) {
+    file.push_back({id,
+                    member_address_of(id, HostName::kSecond).text(),
+                    client_address_of(id, HostName::kSecond).text()});
+    wanted.insert(member_at(id, HostName::kSecond));
+  });
+  const OldMachines old = calls_.below(2) == 0 ? OldMachines::kAreOff : OldMachines::kMayRun;
+  return command(
+      old == OldMachines::kAreOff ? "member move --all --old-machine-is-off" : "member move --all",
+      calls_.any_machine(),
+      std::move(wanted),
+      [&](ClusterClient& client, std::uint64_t) {
+        auto list = protocol_client::move_all(client, file, old, change_control());
+        // The command leaves out the members that do not answer, and says so.
+        if (list && list->members != file)
+          list = tl::unexpected(protocol_client::Failed{ErrorKind::kUnknown, "not all have moved"});
+        return list;
+      });
 }
 
 // The command asks the judge for a value that no list can have.  So the judge objects if the

@@ -11,6 +11,8 @@
 #include <string>
 #include <utility>
 
+#include "protocol/client/member_change.h"
+
 #include "properties/clients/settings.h"
 #include "scenarios/backups/backup.h"
 #include "scenarios/cluster/client_calls.h"
@@ -46,6 +48,11 @@ class Operator {
   // Adds `count` machines, from `first` on.  `replaced` is 0 if no member leaves.
   bool add(NodeId first, std::uint32_t count, NodeId replaced);
 
+  // Takes the old addresses from all machines, unless one was renumbered before, and restarts them.
+  bool renumber_all();
+  // Runs `holdfast member move --all`.  Succeeds only if all members then have their new addresses.
+  bool move_all();
+
   bool hold(const std::string& name, Position from);
   bool release(const std::string& name);
 
@@ -74,6 +81,7 @@ class Operator {
   template <typename Call>
   bool command(const std::string& text, NodeId first, Values wanted, const Call& call);
   bool change(const std::string& text, Request request, Values wanted);
+  protocol_client::ChangeControl change_control();
   void cancel();
   bool retention(const std::string& text,
                  const protocol_client::RetentionRequest& request,

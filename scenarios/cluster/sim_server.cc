@@ -183,6 +183,7 @@ protocol_service::Server::Host SimServer::server_host() {
                       .connected = [this] { return mesh_.versions(); },
                       .wall_ms = host_.wall_ms},
           .dial = dial(),
+          .mesh = [this]() -> protocol_link::Mesh& { return mesh_; },
           .free_bytes = host_.free_bytes,
           .commit_waits = [this] { return ports_.commit_waits(); },
           .set_short_of_space = [this](bool is_short) { node_.set_short_of_space(is_short); },

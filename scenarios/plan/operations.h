@@ -102,7 +102,7 @@ enum class OperationKind : std::uint8_t {
 
   kBackup = 50,         // The operator takes a backup, and restores it on a spare machine.
   kShowRetention = 51,  // The operator asks `node` first for the limits and holds.
-  kRenumber = 52,       // The member `node` loses its address, and the operator moves it.
+  kRenumber = 52,       // The operator moves `node` (`arg` 2: all) after a loss of address.
   kBadRequest = 53,     // A client sends `node` a request that must be refused; `arg` picks it.
 };
 

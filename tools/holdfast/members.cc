@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "protocol/client/member_change.h"
+#include "protocol/client/member_move.h"
 #include "protocol/link/terminal_text.h"
 
 #include "real/config/exit_code.h"
@@ -48,6 +49,8 @@ struct MemberArguments : CommonArguments {
   std::vector<std::string> write;
   bool instead = false;
   bool two = false;
+  bool all = false;
+  bool old_machine_is_off = false;
   bool check = false;
   bool finish = false;
 };
@@ -125,7 +128,8 @@ class Interruption {
 };
 
 // What the change waits for is shown on one line of a terminal, or else on a line for each reason.
-int run_change(const Call& call, ChangeMembersRequest request) {
+template <typename Change>
+int run_visibly(const Call& call, const Change& change) {
   Client client(call.client);
   auto seen = await_list(client, call.patience);
   if (!seen) return complain(seen.error());
@@ -137,12 +141,11 @@ int run_change(const Call& call, ChangeMembersRequest request) {
     std::fprintf(stderr, is_terminal ? "\r\033[K%s" : "%s\n", real::terminal_text(text).c_str());
   };
   const auto list =
-      real::change_and_wait(client,
-                            std::move(request),
-                            std::move(*seen),
-                            {.timeout = call.patience, .report = report, .is_interrupted = [&] {
-                               return interruption.has_come();
-                             }});
+      change(client,
+             std::move(*seen),
+             real::ChangeControl{.timeout = call.patience, .report = report, .is_interrupted = [&] {
+                                   return interruption.has_come();
+                                 }});
   if (is_terminal) std::fputs("\r\033[K", stderr);
   if (!list && list.error().kind == ErrorKind::kUnknown)
     return complain(list.error().text, ExitCode::kUnknown);
@@ -154,6 +157,12 @@ int run_change(const Call& call, ChangeMembersRequest request) {
          "member add` adds others");
   }
   return static_cast<int>(ExitCode::kDone);
+}
+
+int run_change(const Call& call, const ChangeMembersRequest& request) {
+  return run_visibly(call, [&](Client& client, ListOfMembers seen, const auto& control) {
+    return real::change_and_wait(client, request, std::move(seen), control);
+  });
 }
 
 std::optional<std::vector<NodeId>> ids_of(const std::vector<unsigned>& numbers) {
@@ -186,7 +195,42 @@ int replace(MemberArguments arguments) {
   return change(arguments, ChangeMembersRequest::Purpose::kChange);
 }
 
+int move_all(const MemberArguments& arguments) {
+  const auto call = prepare(arguments);
+  if (!call) return static_cast<int>(ExitCode::kUsage);
+  std::vector<ListedClient> file;
+  for (const real::Config::Member& member : call->config.members) {
+    file.push_back({member.id,
+                    member.address.text(),
+                    member.client_address.text(),
+                    member.http_address ? member.http_address->text() : "",
+                    member.grpc_address ? member.grpc_address->text() : ""});
+  }
+  using enum real::OldMachines;
+  std::string summary;
+  const int code =
+      run_visibly(*call, [&](Client& client, const ListOfMembers& before, const auto& control) {
+        auto list =
+            real::move_all(client, file, arguments.old_machine_is_off ? kAreOff : kMayRun, control);
+        for (const ListedClient& member : list.value_or(ListOfMembers()).members) {
+          const bool stays = std::ranges::count(before.members, member) != 0;
+          summary += real::terminal_text(fmt::format("member {} {} at {}",
+                                                     member.id.value,
+                                                     stays ? "stays" : "is now",
+                                                     member.address)) +
+                     "\n";
+        }
+        return list;
+      });
+  std::fputs(summary.c_str(), stdout);
+  return code;
+}
+
 int move(const MemberArguments& arguments) {
+  if (arguments.all) return move_all(arguments);
+  if (arguments.client_address.empty())
+    return complain("member move: give the member's id and both addresses, or --all",
+                    ExitCode::kUsage);
   const auto call = prepare(arguments);
   const auto id = ids_of({arguments.id});
   if (!call || !id) return static_cast<int>(ExitCode::kUsage);
@@ -405,6 +449,26 @@ int upgrade(const MemberArguments& arguments) {
   return code;
 }
 
+// Requires: `command` has the arguments ID and HOST:PORT.
+void add_move_options(CLI::App& command, MemberArguments& arguments) {
+  command.add_option(argument_name("CLIENTS-HOST:PORT"),
+                     arguments.client_address,
+                     "The address at which clients reach the member");
+  CLI::Option* const all =
+      command.add_flag("--all",
+                       arguments.all,
+                       "Move every member that answers only at its addresses in the configuration "
+                       "file; needs no quorum.  First switch off any machine at the old addresses");
+  all->excludes(command.get_option("ID")->required(false));
+  command.get_option(argument_name("HOST:PORT"))->required(false);
+  command
+      .add_flag(
+          "--old-machine-is-off",
+          arguments.old_machine_is_off,
+          "Confirm that nothing runs at the old addresses; needed if some members do not answer")
+      ->needs(all);
+}
+
 void add_upgrade_command(CLI::App& app, const std::function<void(int exit_code)>& done) {
   const auto arguments = std::make_shared<MemberArguments>();
   CLI::App* const command =
@@ -466,11 +530,7 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
                             "Record the new addresses of a member that has moved",
                             move,
                             "The address at which other members reach the member");
-  moving.first
-      ->add_option(argument_name("CLIENTS-HOST:PORT"),
-                   moving.second->client_address,
-                   "The address at which clients reach the member")
-      ->required();
+  add_move_options(*moving.first, *moving.second);
 
   const auto removing = changes("remove", "Remove members");
   removing.first->add_option("ID", removing.second->remove, "The members' ids")->required();

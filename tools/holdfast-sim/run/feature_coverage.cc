@@ -61,6 +61,8 @@ constexpr GatedCall kGatedCalls[] = {
     {"request member remove"},
     {"request member replace"},
     {"request member move"},
+    {"request member move --all, check"},
+    {"request member move --all, apply"},
     {"request member cancel"},
     {"request member change with --instead"},
     {"request member change with --two"},
@@ -168,6 +170,10 @@ struct RequestVariants {
         return {"request member cancel"};
       case Change::kFinishUpgrade:
         return {"request upgrade --finish"};
+      case Change::kCheckMove:
+        return {"request member move --all, check"};
+      case Change::kCallMoved:
+        return {"request member move --all, apply"};
       case Change::kChange:
         break;
     }
