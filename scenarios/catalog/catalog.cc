@@ -343,6 +343,14 @@ constexpr Share kSwarmShares[] = {{OperationKind::kAppendKeyless, 30, 8, 1},
 void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
   const Duration length = plan.world.length;
   plan.cluster.steady_load = std::max(ms(2), length / sim::uniform(key.draw(1), 100, 500));
+  // A listener gets one answer per round trip, which must have room for more than the load.
+  if (ClusterOptions& cluster = plan.cluster; cluster.newcomers != 0) {
+    const Duration round_trip =
+        (plan.world.network.delay_base + plan.world.network.delay_spread) * 2;
+    const auto entries = static_cast<std::size_t>(2 * round_trip.ns() / cluster.steady_load.ns());
+    cluster.fetch_positions_max = std::max(cluster.fetch_positions_max, entries + 1);
+    cluster.fetch_bytes_max = std::max(cluster.fetch_bytes_max, entries * cluster.entry_bytes_max);
+  }
   const auto nodes = static_cast<std::uint64_t>(plan.world.nodes);
   plan.faults.push_back(
       {.kind = FaultKind::kIsolate,
