@@ -121,13 +121,14 @@ ClientResult<ListOfMembers> ClusterClient::members(Duration patience) {
     if (!list || (its && its->version > list->version)) list = std::move(its);
   }
   if (list) adopt(*list);
-  // The coordinator takes the steps of a change, and others hear of them a little later.
+  // The coordinator takes the steps of a change, and others hear of them a little later.  Only it
+  // knows what a change waits for.
   if (!coordinator || is_from_coordinator ||
       options().members[place_of(options(), *coordinator)].id != *coordinator) {
     return list;
   }
   auto latest = members(*coordinator, left());
-  if (!latest || latest->version <= list->version) return list;
+  if (!latest || latest->version < list->version) return list;
   adopt(*latest);
   return latest;
 }

@@ -95,7 +95,11 @@ LastFailure LastCommands::change_settings() {
   const bool is_done = operator_.finish_upgrade() &&
                        operator_.hold("last", calls_.acknowledged().next()) &&
                        (newcomer_ == NodeId{} || operator_.add(newcomer_, 1, NodeId{}));
-  return is_done ? LastFailure{} : failed_command();
+  if (is_done) return {};
+  LastFailure failure = failed_command();
+  if (failure.text.find("cancel the change, and add it again") != std::string::npos)
+    operator_.cancel();
+  return failure;
 }
 
 // The client knows only one machine, which must name the coordinator or pass the append on.
@@ -262,7 +266,7 @@ LastFailure LastCommands::back_up_slowly() {
   bool has_limit = false;
   const auto backup = operator_.back_up([&] {
     has_limit = operator_.set_age(1);
-    calls_.machine().scheduler.sleep_for(calls_.timeout() * 3);
+    let_retention_work(calls_.timeout() * 3);
   });
   if (backup && has_limit) return {};
   return {operator_.last_failure(), &properties::kBackups};
@@ -282,8 +286,17 @@ LastFailure LastCommands::renumber_all() {
   return write_natively();
 }
 
+// Appends that began earlier may still arrive meanwhile.
+void LastCommands::let_retention_work(Duration time) {
+  constexpr int kParts = 4;
+  for (int part = 0; part < kParts; ++part) {
+    calls_.machine().scheduler.sleep_for(time / kParts);
+    calls_.allow_retention(calls_.host().judges.facts().chosen().frontier());
+  }
+}
+
 LastFailure LastCommands::await_truncation(std::uint64_t bytes_min, std::uint64_t bytes_max) {
-  calls_.machine().scheduler.sleep_for(calls_.timeout());
+  let_retention_work(calls_.timeout());
   const auto report = operator_.show_retention(calls_.any_machine());
   if (!report) return failed_command();
   if (report->bytes >= bytes_min && report->bytes <= bytes_max) return {};

@@ -45,6 +45,7 @@ class LastCommands {
   LastFailure back_up_slowly();
   LastFailure limit_age();
   LastFailure renumber_all();
+  void let_retention_work(Duration time);
   LastFailure await_truncation(std::uint64_t bytes_min, std::uint64_t bytes_max);
 
   LastFailure failed_command() const { return {operator_.last_failure()}; }

@@ -53,6 +53,8 @@ class Operator {
   // Runs `holdfast member move --all`.  Succeeds only if all members then have their new addresses.
   bool move_all();
 
+  void cancel();
+
   bool hold(const std::string& name, Position from);
   bool release(const std::string& name);
 
@@ -82,7 +84,6 @@ class Operator {
   bool command(const std::string& text, NodeId first, Values wanted, const Call& call);
   bool change(const std::string& text, Request request, Values wanted);
   protocol_client::ChangeControl change_control();
-  void cancel();
   bool retention(const std::string& text,
                  const protocol_client::RetentionRequest& request,
                  Values wanted);
