@@ -16,5 +16,10 @@ foreach(case limits compression truncated time_to_come keepalive listener listen
   add_client_test(grpc_${case} grpc_contract_test.py ${case})
 endforeach()
 
+foreach(case cut_off_member cut_off_listener given_upstreams removed_while_away late_repeat
+             all_addresses_change move_with_a_silent_member slow_backup other_cluster)
+  add_client_test(mishaps_${case} mishaps_test.py ${case})
+endforeach()
+
 # These also run with sanitizers.
 set_tests_properties(outcomes_sigterm_no_quorum grpc_limits grpc_listener PROPERTIES LABELS real)

@@ -1,0 +1,38 @@
+#include "protocol/service/admission.h"
+
+#include <memory>
+#include <optional>
+
+#include <gtest/gtest.h>
+
+#include "protocol/service/tests/test_loop.h"
+
+namespace holdfast::protocol_service {
+namespace {
+
+class UnreadJournal final : public Journal {
+ public:
+  void say(Level, std::string_view, const Fields&) override {}
+};
+
+TEST(Admission, AWaitingReadGetsNoPageAfterItsRoleWasTaken) {
+  TestLoop loop;
+  UnreadJournal journal;
+  Roles roles;
+  roles.grant(Role::kRead, "audit");
+  Admission::Reply waiting;
+  Admission admission(loop, journal, roles, [&](const Request&, Admission::Reply reply) {
+    waiting = std::move(reply);
+  });
+  std::optional<Response> got;
+  admission.handle({.body = ReadRequest{}, .peer = std::make_shared<const Peer>(Peer{"audit"})},
+                   [&](Response response) { got = std::move(response); });
+  ASSERT_FALSE(got.has_value());
+  admission.set_roles(Roles());
+  waiting({.body = Entries{}});
+  ASSERT_TRUE(std::holds_alternative<Failed>(got->body));
+  EXPECT_EQ(std::get<Failed>(got->body).kind, ErrorKind::kNotAllowed);
+}
+
+}  // namespace
+}  // namespace holdfast::protocol_service
