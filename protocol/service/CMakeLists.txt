@@ -2,11 +2,11 @@
 holdfast_layer(service
   HEADERS address_guard.h admission.h append_batcher.h backup_pins.h ballast_keeper.h client_connection.h client_connections.h
     clock_readings.h disk_gauge.h dispatcher.h follow_members.h forwarder.h batch_policy.h leadership.h
-    quorum_clock.h request_handler.h restore.h retention_keeper.h server.h shutdown.h stamp_search.h waiting_reads.h
+    quorum_clock.h request_handler.h restore/restore.h retention_keeper.h server.h shutdown.h stamp_search.h waiting_reads.h
     wanted_members.h wanted_retention.h
   SOURCES address_guard.cc admission.cc append_batcher.cc ballast_keeper.cc client_connection.cc client_connections.cc
     clock_readings.cc disk_gauge.cc dispatcher.cc follow_members.cc forwarder.cc leadership.cc
-    quorum_clock.cc request_handler.cc restore.cc retention_keeper.cc server.cc shutdown.cc stamp_search.cc waiting_reads.cc
+    quorum_clock.cc request_handler.cc restore/restore.cc retention_keeper.cc server.cc shutdown.cc stamp_search.cc waiting_reads.cc
     wanted_members.cc wanted_retention.cc
   DEPS protocol calls link)
 

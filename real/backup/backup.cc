@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/service/restore.h"
+#include "protocol/service/restore/restore.h"
 #include "protocol/service/wanted_retention.h"
 
 #include "real/backup/backup.pb.h"

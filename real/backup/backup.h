@@ -107,7 +107,7 @@ BackupResult<BackupSurvey> survey_backup(
     const std::string& file, const std::function<void(const BackupHead&, Position)>& at = nullptr);
 
 // Returns the retention limits and holds with which a cluster restored from this backup starts; see
-// retention_after_restore() in protocol/service/restore.h.
+// retention_after_restore() in protocol/service/restore/restore.h.
 Retention restored_retention(const BackupHead& head);
 
 // Checks that `config` has the cluster id that this backup requires

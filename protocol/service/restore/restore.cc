@@ -1,4 +1,4 @@
-#include "protocol/service/restore.h"
+#include "protocol/service/restore/restore.h"
 
 #include <algorithm>
 
