@@ -113,7 +113,8 @@ def compression(cluster):
             "/grpc.health.v1.Health/Check"
         )
         grpc_test.failure_of(lambda: health(b"\x0a\x64" + b"s" * 100), Code.NOT_FOUND)
-        check(health(b"", timeout=PATIENCE) == b"\x08\x01", "and those of the health service")
+        # The service follows /readyz only at the member's next check of its disk.
+        wait_until(lambda: health(b"", timeout=PATIENCE) == b"\x08\x01", "it says SERVING", cluster)
 
     before, large = peak_memory(cluster, coordinator), entry(bytes(128 << 20))
     refused(stub.Append, large, Code.INVALID_ARGUMENT, "too_large")
