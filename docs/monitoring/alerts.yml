@@ -42,7 +42,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "a listener in {{ $labels.cluster }} ({{ $labels.instance }}) learns from nobody, or is over 15 s behind"
-          runbook: "operate/deploy.md, Listeners; holdfast listeners shows from whom it learns"
+          runbook: "operate/listeners.md, Upstreams; holdfast listeners shows from whom it learns"
       - alert: HoldfastMemberRestarts
         expr: resets(holdfast_uptime_seconds[30m]) > 2
         labels: {severity: page}
