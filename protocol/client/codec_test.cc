@@ -335,5 +335,23 @@ RC_GTEST_PROP(ClientCodecRefusal, DamagedFrames, (std::uint8_t flip)) {
   RC_ASSERT(response.has_value() || !response.error().empty());
 }
 
+TEST(ClientVersions, OnlyVersionFiveCarriesAgesAndAfter) {
+  const MemberStatus status{
+      .member = {1}, .age = Duration::seconds(6), .out_of_touch = true, .unheard = {{2}, {3}}};
+  EXPECT_EQ(std::get<MemberStatus>(decode_response(encode(Response{1, status}))->body), status);
+  EXPECT_EQ(encode(Response{1, status}, kMembersVersion),
+            encode(Response{1, MemberStatus{.member = {1}}}));
+  const Payload entry = std::make_shared<const std::string>("x");
+  EXPECT_EQ(encode(Request{.body = AppendRequest{entry, {1, 1}, Position{7}}}, kMembersVersion),
+            encode(Request{.body = AppendRequest{entry, {1, 1}}}));
+  for (const Request& request :
+       {Request{.body = RetentionRequest{.purpose = RetentionRequest::Purpose::kPin}},
+        Request{.body =
+                    ChangeMembersRequest{.purpose = ChangeMembersRequest::Purpose::kCheckMove}}}) {
+    EXPECT_TRUE(too_new_for(kMembersVersion, request).has_value());
+    EXPECT_FALSE(too_new_for(kAgesVersion, request).has_value());
+  }
+}
+
 }  // namespace
 }  // namespace holdfast::protocol_client

@@ -1,0 +1,71 @@
+#include "protocol/client/append_queue.h"
+
+#include <optional>
+
+#include <gtest/gtest.h>
+
+#include "protocol/client/codec.h"
+
+namespace holdfast::protocol_client {
+namespace {
+
+class AppendQueueTest : public ::testing::Test, private Random {
+ protected:
+  AppendQueueTest() {
+    queue_.append(
+        "entry", {1, 1}, [this](const auto& result) { result_ = result; }, Instant());
+  }
+
+  // Connects to a member that has learned up to `learned`, and returns the append's `after`.
+  std::optional<Position> connect(std::uint64_t learned) {
+    queue_.on_connected(1 << 20, kClientVersion);
+    const Request status = next();
+    EXPECT_FALSE(queue_.has_frames(Instant())) << "the append waits for the status";
+    answer({status.id, MemberStatus{.member = {1}, .learned = Position{learned}}});
+    return next_after();
+  }
+
+  Request next() { return decode_request(queue_.next_frame(Instant()).value()).value(); }
+
+  std::optional<Position> next_after() { return std::get<AppendRequest>(next().body).after; }
+
+  void answer(const Response& response) { queue_.on_frame(encode(response), Instant()); }
+
+  void answer_too_old() {
+    answer({1, Failed{.kind = ErrorKind::kUnknown, .position = Position{900}, .is_too_old = true}});
+  }
+
+  AppendQueue queue_{{.members = {{NodeId{1}, {"db1", 7101}}}}, Duration::seconds(10), *this};
+  std::optional<ClientResult<Position>> result_;
+
+ private:
+  std::uint64_t draw(RandomStream) override { return 0; }
+};
+
+TEST_F(AppendQueueTest, AFirstAttemptThatIsTooOldTakesANewerAfter) {
+  EXPECT_EQ(connect(7), Position{7});
+  answer_too_old();
+  EXPECT_EQ(next_after(), Position{900});
+  EXPECT_FALSE(result_.has_value());
+}
+
+TEST_F(AppendQueueTest, AnAppendThatMayBeWrittenKeepsItsAfter) {
+  EXPECT_EQ(connect(7), Position{7});
+  queue_.disconnect({.kind = ErrorKind::kBroken}, Instant());
+  EXPECT_EQ(connect(800), Position{7});
+  answer_too_old();
+  ASSERT_TRUE(result_ && !*result_);
+  EXPECT_EQ(result_->error().kind, ErrorKind::kUnknown);
+  EXPECT_TRUE(result_->error().is_too_old);
+  EXPECT_EQ(result_->error().after, Position{7});
+}
+
+TEST_F(AppendQueueTest, AnAppendThatAnOlderReleaseMayHaveWrittenGetsNoAfter) {
+  queue_.on_connected(1 << 20, kMembersVersion);
+  EXPECT_EQ(next_after(), std::nullopt);
+  queue_.disconnect({.kind = ErrorKind::kBroken}, Instant());
+  EXPECT_EQ(connect(800), std::nullopt);
+}
+
+}  // namespace
+}  // namespace holdfast::protocol_client
