@@ -22,7 +22,7 @@ target_include_directories(holdfast_calls SYSTEM PRIVATE ${generated})
 holdfast_rest_is_for_developers()
 
 holdfast_test(calls_test
-  SOURCES append_queue_test.cc change_progress_test.cc codec_test.cc health_summary_test.cc route_test.cc
+  SOURCES tests/append_queue_test.cc tests/change_progress_test.cc tests/codec_test.cc tests/health_summary_test.cc tests/route_test.cc
   DEPS calls
   LIBS rapidcheck rapidcheck_gtest protobuf::libprotobuf-lite)
 target_include_directories(calls_test SYSTEM PRIVATE ${generated})
