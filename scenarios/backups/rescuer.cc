@@ -56,6 +56,21 @@ std::string compare(const storage::Inspection& seen,
   return agrees ? "" : "`holdfast check` and `holdfast rescue read` find different contents";
 }
 
+// If a disk has a record of a later list, the rescue may keep more than the newest adopted one.
+std::string check_retention(const std::vector<storage::Survivor>& survivors,
+                            const Retention& kept) {
+  MemberList newest;
+  std::uint64_t last_recorded = 0;
+  for (const storage::Survivor& survivor : survivors) {
+    const MemberListPtr& list = survivor.metadata.list;
+    if (list && list->version > newest.version) newest = *list;
+    for (const Action& record : survivor.lists)
+      last_recorded = std::max(last_recorded, record.value->list->version);
+  }
+  if (last_recorded > newest.version || kept == newest.retention) return "";
+  return "its limits and holds are not those of list " + std::to_string(newest.version);
+}
+
 }  // namespace
 
 void Rescuer::add(NodeId machine, const storage::MemoryImage& image) {
@@ -140,6 +155,7 @@ RescueCheck Rescuer::merge() const {
                     .is_complete = rescue.report().may_miss.empty(),
                     .has_lost = lost.has_value()};
   if (check.wrong.empty()) check.wrong = check_certain(rescue, merged);
+  if (check.wrong.empty()) check.wrong = check_retention(survivors, *backup.range.retention);
   if (check.wrong.empty() && lost && (check.has_quorum || check.is_complete))
     check.wrong = "it says that nothing is missing, but lacks the value of " + position_text(*lost);
   if (check.wrong.empty() && rescue.end() >= rescue.begin()) {

@@ -100,24 +100,6 @@ std::optional<protocol_client::Failed> send_by_rpc(RpcClient& rpc,
   return RpcClient::failure_of(*rpc.call(bad.method, at, std::move(request)));
 }
 
-std::optional<protocol_client::Failed> send_natively(ClientCalls& calls,
-                                                     NodeId at,
-                                                     const BadRequest& bad) {
-  StreamDialer dialer(calls.machine(), bad.certificate);
-  const Instant deadline = dialer.now() + calls.timeout();
-  const auto channel = dialer.open(calls.machine().addresses.client_address(at),
-                                   hello_of(calls.options_for(at), NodeId{}),
-                                   deadline);
-  if (!channel) return channel.error();
-  const auto response = exchange(**channel,
-                                 {.id = 1, .body = bad.body, .forward = calls.below(2) == 0},
-                                 dialer.now(),
-                                 deadline);
-  if (!response) return response.error();
-  const auto* const failed = std::get_if<protocol_client::Failed>(&response->body);
-  return failed == nullptr ? std::nullopt : std::optional(*failed);
-}
-
 // True for an error that a member may report before it looks at the request.
 bool is_no_verdict(ErrorKind kind, const BadRequest& bad) {
   const bool is_lost = kind == ErrorKind::kUnknown || kind == ErrorKind::kBroken ||
@@ -153,8 +135,10 @@ std::string send_bad_request(ClientCalls& calls, RpcClient& rpc, NodeId at, std:
     return "";
   }
   const BadRequest& bad = all[index];
-  const auto failed = !bad.method.empty() && calls.below(2) == 0 ? send_by_rpc(rpc, at, bad)
-                                                                 : send_natively(calls, at, bad);
+  const auto failed =
+      !bad.method.empty() && calls.below(2) == 0
+          ? send_by_rpc(rpc, at, bad)
+          : calls.ask_once(at, bad.certificate, {.body = bad.body, .forward = calls.below(2) == 0});
   if (failed && failed->kind == bad.error) return "";
   std::string wrong = bad.text + " must fail with `" + std::string(error_name(bad.error)) +
                       "`, but " + (failed ? "fails with " + error_text(*failed) : "succeeds");

@@ -27,6 +27,21 @@ protocol_client::ClientOptions ClientCalls::options_for(NodeId first, bool forwa
   return options;
 }
 
+std::optional<protocol_client::Failed> ClientCalls::ask_once(NodeId at,
+                                                             Certificate certificate,
+                                                             protocol_client::Request request) {
+  StreamDialer dialer(machine_, certificate);
+  const Instant deadline = dialer.now() + timeout();
+  const auto channel = dialer.open(
+      machine_.addresses.client_address(at), hello_of(options_for(at), NodeId{}), deadline);
+  if (!channel) return channel.error();
+  request.id = 1;
+  const auto response = exchange(**channel, std::move(request), dialer.now(), deadline);
+  if (!response) return response.error();
+  const auto* const failed = std::get_if<protocol_client::Failed>(&response->body);
+  return failed == nullptr ? std::nullopt : std::optional(*failed);
+}
+
 Notebook::Attempt ClientCalls::new_entry(std::optional<std::size_t> bytes) {
   const std::uint64_t number = host_.notebook.ids().next();
   std::string entry = "entry " + std::to_string(number);

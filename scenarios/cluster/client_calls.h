@@ -95,6 +95,11 @@ class ClientCalls {
     return {machine_, options_for(first, forward), certificate};
   }
 
+  // Sends one request without the library's retries.  Returns nullopt if it has succeeded.
+  std::optional<protocol_client::Failed> ask_once(NodeId at,
+                                                  Certificate certificate,
+                                                  protocol_client::Request request);
+
   // Returns an entry with a new key, and with a random size unless `bytes` is given.
   Notebook::Attempt new_entry(std::optional<std::size_t> bytes = std::nullopt);
 

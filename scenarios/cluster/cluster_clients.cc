@@ -1,9 +1,12 @@
 #include "scenarios/cluster/cluster_clients.h"
 
 #include <algorithm>
+#include <concepts>
 #include <limits>
 #include <utility>
 #include <variant>
+
+#include "protocol/client/codec.h"
 
 #include "scenarios/cluster/client_pool.h"
 #include "scenarios/cluster/sim_server.h"
@@ -40,6 +43,26 @@ void tell_of_answer(properties::Times& times,
     if (entry.time_ms == 0) continue;
     times.read(member, {entry.position, entry.key, simulated_ns(entry.time_ms)}, now.ns());
   }
+}
+
+// Most fields of most responses are only shown to people, so no other judge would miss them.
+bool survives_encoding(protocol_client::Response response) {
+  const auto round = [](Duration& time) { time = Duration::milliseconds(time.ns() / kNsPerMs); };
+  if (auto* const branch = std::get_if<protocol_client::Branch>(&response.body)) round(branch->age);
+  if (auto* const status = std::get_if<protocol_client::MemberStatus>(&response.body)) {
+    round(status->uptime);
+    round(status->age.value());
+    round(status->disk.value().silent);
+  }
+  const auto survives = [&]<typename Body>(const Body& body) {
+    // Pages cannot be compared, and have judges of their own.
+    if constexpr (std::equality_comparable<Body>) {
+      const auto read = protocol_client::decode_response(encode(response));
+      return read && std::holds_alternative<Body>(read->body) && std::get<Body>(read->body) == body;
+    }
+    return true;
+  };
+  return std::visit(survives, response.body);
 }
 
 }  // namespace
@@ -253,24 +276,34 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
   tell_of_request(*times, request);
   if (const auto* const find = std::get_if<protocol_client::FindRequest>(&request.body)) {
     const Position end = node.image().first_missing(Position{});
-    return [times, &node, end, since_ns = simulated_ns(find->since_ms)](const auto& response) {
-      const auto* const found = std::get_if<protocol_client::Found>(&response.body);
-      if (found == nullptr) return;
-      times->found(node.options().self,
-                   {since_ns, node.image().begin().position, end, found->position});
-    };
+    return
+        [this, times, &node, end, since_ns = simulated_ns(find->since_ms)](const auto& response) {
+          check_encoding(node.options().self, response);
+          const auto* const found = std::get_if<protocol_client::Found>(&response.body);
+          if (found == nullptr) return;
+          times->found(node.options().self,
+                       {since_ns, node.image().begin().position, end, found->position});
+        };
   }
   // These requests must tell if the machine is out of touch.
   const bool tells = std::holds_alternative<protocol_client::ReadRequest>(request.body) ||
                      std::holds_alternative<protocol_client::StatusRequest>(request.body);
   return [this, times, &node, tells](const protocol_client::Response& response) {
     const NodeId id = node.options().self;
+    check_encoding(id, response);
     if (tells) check_freshness(node, response);
     const sim::FaultTable& injected = world_.counters().injected;
     if (std::ranges::any_of(injected, [](auto count) { return count != 0; })) excuse_late_times();
     tell_of_answer(*times, id, response, world_.now());
     compare_with_backup(id, response);
   };
+}
+
+void ClusterClients::check_encoding(NodeId member, const protocol_client::Response& response) {
+  if (!survives_encoding(response))
+    judge_set_.object(properties::kReports,
+                      member,
+                      "a client would decode another response than this member has made");
 }
 
 void ClusterClients::check_freshness(const Node& node, const protocol_client::Response& response) {

@@ -104,6 +104,7 @@ class ClusterClients {
   MemberList with_addresses(MemberList list) const;
   bool start_rpc(NodeId at, std::shared_ptr<RpcExchange> exchange);
   void compare_with_backup(NodeId member, const protocol_client::Response& response);
+  void check_encoding(NodeId member, const protocol_client::Response& response);
   void check_freshness(const Node& node, const protocol_client::Response& response);
   void watch();
   std::function<void(const protocol_client::Response&)> observe(

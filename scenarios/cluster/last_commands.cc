@@ -60,6 +60,7 @@ LastFailure LastCommands::run(NodeId newcomer) {
                               &LastCommands::use_rpc,
                               &LastCommands::send_bad_request,
                               &LastCommands::hand_over,
+                              &LastCommands::ask_without_retries,
                               &LastCommands::compare_status,
                               &LastCommands::compare_retention,
                               &LastCommands::release_holds,
@@ -167,6 +168,34 @@ LastFailure LastCommands::hand_over() {
   // A preferred member takes the role back.
   if (coordinator == to || calls_.host().options.preferred != 0) return {};
   return {"a hand-over to " + node_text(*to) + " elects " + node_text(*coordinator)};
+}
+
+// The library's retries hide a member whose first answer is always wrong.  So each request here
+// must succeed at once, and after a failure all of them are repeated.
+LastFailure LastCommands::ask_without_retries() {
+  using protocol_client::ChangeMembersRequest;
+  const sim::NodeSet members = calls_.host().listed();
+  NodeId old;
+  for_each_node(members, [&](NodeId id) {
+    if (calls_.host().judges.facts().replica(id).elected) old = id;
+  });
+  if (old == NodeId{}) return {"no member coordinates"};
+  if (const sim::NodeSet listeners = current_machines() - members; !listeners.empty()) {
+    const auto failed = calls_.ask_once(
+        any_of(listeners),
+        Certificate::kOperator,
+        {.body = ChangeMembersRequest{.purpose = ChangeMembersRequest::Purpose::kCancel},
+         .forward = true});
+    if (!failed || failed->coordinator != old)
+      return wrong_report("a listener does not name the coordinator for a change of members");
+  }
+  if (members.size() == 1) return {};
+  if (!rpc_.append(old)) return {"gRPC Append fails at the coordinator"};
+  const protocol_client::HandOverRequest request{any_of(members - sim::NodeSet::of(old))};
+  if (const auto failed = calls_.ask_once(old, Certificate::kOperator, {.body = request}))
+    return {"a request to hand over fails with " + error_text(*failed)};
+  if (!rpc_.append(old)) return {"the first gRPC Append after a hand-over fails"};
+  return {};
 }
 
 LastFailure LastCommands::compare_status() {

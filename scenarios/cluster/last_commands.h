@@ -38,6 +38,7 @@ class LastCommands {
   LastFailure use_rpc();
   LastFailure send_bad_request();
   LastFailure hand_over();
+  LastFailure ask_without_retries();
   LastFailure compare_status();
   LastFailure compare_retention();
   LastFailure release_holds();
