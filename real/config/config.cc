@@ -12,6 +12,7 @@
 
 #include "real/client/config_reader.h"
 #include "real/client/toml.h"
+#include "real/config/host_name.h"
 #include "real/config/tunables.h"
 
 namespace holdfast::real {
@@ -491,8 +492,13 @@ tl::expected<Config, ConfigErrors> load_config(const std::string& file) {
 }
 
 tl::expected<Config, ConfigErrors> parse_config(std::string_view text, const std::string& file) {
-  const auto root = parse_toml(text, file);
+  auto root = parse_toml(text, file);
   if (!root) return tl::unexpected(root.error());
+  // Nowhere else: a path may hold these characters, and [[members]] is the same for all machines.
+  for (const char* const key : {"address", "client_address", "http_address", "grpc_address"}) {
+    if (auto* const address = (*root)["member"][key].as_string())
+      address->get() = with_host_name(address->get());
+  }
   auto config = Loader(*root, file).load();
   if (config) config->text = text;
   return config;

@@ -10,6 +10,7 @@
 
 #include "protocol/client/codec.h"
 
+#include "real/config/host_name.h"
 #include "real/record/recorded_calls.h"
 #include "real/record/recording_file.h"
 #include "real/wire/system_text.h"
@@ -238,7 +239,8 @@ tl::expected<std::unique_ptr<Recording>, std::string> Recording::create(const st
   auto impl = std::make_unique<Impl>(std::move(*writer), journal);
   impl->head.set_version(build.version);
   impl->head.set_core(build.core);
-  impl->head.set_config(config.text);
+  // It may be replayed on another machine.
+  impl->head.set_config(with_host_name(config.text));
   impl->head.set_config_file(config.file);
   impl->head.set_started(static_cast<std::uint64_t>(::time(nullptr)));
   if (config.node.newcomer) impl->head.set_member(config.self->id.value);
