@@ -243,6 +243,7 @@ tl::expected<std::unique_ptr<Recording>, std::string> Recording::create(const st
   impl->head.set_config(with_host_name(config.text));
   impl->head.set_config_file(config.file);
   impl->head.set_started(static_cast<std::uint64_t>(::time(nullptr)));
+  if (config.node.auto_initialise == AutoInitialise::kOn) impl->head.set_first_start(true);
   if (config.node.newcomer) impl->head.set_member(config.self->id.value);
   for (const NodeId id : config.node.membership.founders().members)
     impl->head.add_founder(id.value);

@@ -472,6 +472,7 @@ class Replay {
 
 // What the member took from its directory.  False: no member can have run like that.
 bool take_identity(const recording::Head& head, Config& config) {
+  if (head.first_start()) config.node.auto_initialise = AutoInitialise::kOn;
   if (head.has_member()) config.give_id(NodeId{static_cast<std::uint8_t>(head.member())});
   std::vector<NodeId> founders;
   for (const std::uint32_t id : head.founder()) {

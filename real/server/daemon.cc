@@ -19,6 +19,7 @@
 #include "real/config/descriptors.h"
 #include "real/disk/ballast.h"
 #include "real/disk/disk_watch.h"
+#include "real/member/first_start.h"
 #include "real/member/member.h"
 #include "real/record/flight_record.h"
 #include "real/server/certificate_keeper.h"
@@ -143,10 +144,12 @@ class Daemon {
     if (const auto booted = member_.boot(callbacks()); !booted) return booted.error();
     member_.flight().catch_crashes();
     signals_.take();
-    member_.run_until([this] { return signal_.has_value(); });
+    member_.run_until([this] { return signal_ || first_start_.needs_restart(); });
     if (!member_.failed() && signal_) wind_down();
     return member_.end();
   }
+
+  bool restarts_for_first_start() const { return first_start_.needs_restart() && !signal_; }
 
  private:
   Member::Callbacks callbacks() {
@@ -373,6 +376,7 @@ class Daemon {
   HttpPages pages_;
   StatusPoller status_poller_{member_, server_.dispatcher(), journal_, surveyor_, pages_};
   RefusalLog http_refusals_{member_.loop(), journal_, "http"};
+  FirstStartWatch first_start_{config_, member_.node(), member_.loop()};
   std::unique_ptr<HttpPort> http_port_;
   std::unique_ptr<ClientEndpoint> endpoint_;
   Watchdog watchdog_;
@@ -389,12 +393,17 @@ void raise_limits(Journal& journal) {
                {"next", "raise the hard limit of open files (LimitNOFILE=, ulimit -Hn)"}});
 }
 
-// The member that `config` is for.  Returns the id under which it has to start again, if there is
-// one; else the exit code.
-tl::expected<NodeId, ExitCode> run_member(const Config& config,
-                                          Journal& journal,
-                                          const Signals& signals,
-                                          const DaemonOptions& options) {
+// How a member starts again within its process.
+struct Restart {
+  NodeId id;
+  AutoInitialise auto_initialise;
+};
+
+// Runs the member that `config` is for.  Returns the exit code unless it has to start again.
+tl::expected<Restart, ExitCode> run_member(const Config& config,
+                                           Journal& journal,
+                                           const Signals& signals,
+                                           const DaemonOptions& options) {
   const auto member = Member::open(config, journal, options.extras);
   if (!member) return tl::unexpected(member.error());
   if (!options.trace_file.empty()) {
@@ -408,7 +417,15 @@ tl::expected<NodeId, ExitCode> run_member(const Config& config,
   }
   const auto daemon = std::make_unique<Daemon>(config, options, journal, signals, **member);
   const ExitCode code = daemon->run();
-  if (const auto id = (*member)->invited(); id && code == ExitCode::kDone) return *id;
+  if (const auto id = (*member)->invited(); id && code == ExitCode::kDone)
+    return Restart{*id, config.node.auto_initialise};
+  if (daemon->restarts_for_first_start() && code == ExitCode::kDone) {
+    journal.say(
+        Level::kInfo,
+        "first_start_allowed",
+        {{"next", "the log begins once `holdfast init --running` has run at every member"}});
+    return Restart{config.self->id, AutoInitialise::kOn};
+  }
   journal.say(Level::kInfo, "ended", {{"exit_code", std::to_string(static_cast<int>(code))}});
   return tl::unexpected(code);
 }
@@ -431,7 +448,8 @@ ExitCode run_daemon(const Config& config, Journal& journal, const DaemonOptions&
     raise_limits(journal);
     const auto next = run_member(own, journal, signals, of_boot);
     if (!next) return next.error();
-    own.give_id(*next);
+    own.give_id(next->id);
+    own.node.auto_initialise = next->auto_initialise;
     // Files of a life are never written over.
     const std::string suffix = "." + std::to_string(boots);
     if (!options.trace_file.empty()) of_boot.trace_file = options.trace_file + suffix;

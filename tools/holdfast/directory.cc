@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -18,6 +19,7 @@
 #include "real/config/exit_code.h"
 #include "real/disk/machine_files.h"
 #include "real/member/data_directory.h"
+#include "real/member/first_start.h"
 #include "real/wire/system_text.h"
 #include "storage/files/file_env.h"
 #include "storage/inspect.h"
@@ -42,7 +44,10 @@ constexpr const char* kInitFooter =
     "is\n"
     "changed unless the directory is empty.  Exit codes: 0 done, 2 bad usage or configuration,\n"
     "3 damaged, 4 the directory is not empty, or belongs to another member, 5 in use, 6 the\n"
-    "cluster is in use already, 10 the disk failed, 11 the disk is full.";
+    "cluster is in use already, 7 with --running: a member does not answer, 10 the disk failed,\n"
+    "11 the disk is full.";
+
+constexpr Duration kInitPause = Duration::milliseconds(100);
 
 struct Request {
   std::string directory;
@@ -122,12 +127,78 @@ int init(const std::string& file) {
     return complain(proof + kInUse, ExitCode::kRefused);
   }
   const auto made = real::initialise(*config);
+  if (!made && made.error().kind == StoreError::Kind::kLocked) {
+    return complain(made.error().text +
+                        "; or, if all members of a new cluster run already, add --running at each",
+                    ExitCode::kInUse);
+  }
   if (!made) return complain(made.error().text, real::exit_code_of(made.error().kind));
   give_to_owner_of_parent(config->self->data_directory);
   std::printf("initialised member %d of cluster %s in %s\n",
               int{config->self->id.value},
               real::terminal_text(config->cluster_name).c_str(),
               real::terminal_text(config->self->data_directory).c_str());
+  return static_cast<int>(ExitCode::kDone);
+}
+
+// Returns the exit code unless every member says by `end` that it has no log.  The members check
+// that again (real/member/first_start.h); this tells the operator why no log would begin.
+std::optional<int> refuse_first_start(const real::Config& config,
+                                      real::Client& client,
+                                      Instant end) {
+  constexpr Duration kStatusPatience = Duration::seconds(3);
+  while (true) {
+    std::string silent;
+    for (const real::Config::Member& member : config.members) {
+      const std::string name = "member " + std::to_string(int{member.id.value});
+      const auto status = client.status(member.id, kStatusPatience);
+      if (!status) {
+        silent += name + " does not answer (" + status.error().text + "); ";
+      } else if (status->end ||
+                 (status->status != Status::kEmpty && status->status != Status::kStarting)) {
+        return complain(
+            name +
+                " has a log already, and nothing was changed; a member with an empty directory "
+                "recovers by itself (docs/operate/maintenance.md, A disk is lost)",
+            ExitCode::kRefused);
+      }
+    }
+    if (silent.empty()) return std::nullopt;
+    if (client.dialer().now() >= end)
+      return complain(silent + "start all members, and repeat the command", ExitCode::kNoAnswer);
+    client.dialer().sleep_until(client.dialer().now() + kInitPause);
+  }
+}
+
+int init_running(const CommonArguments& arguments) {
+  const auto config = load_member_or_complain(arguments.config);
+  const auto patience = patience_or_complain(arguments);
+  if (!config || !patience) return static_cast<int>(ExitCode::kUsage);
+  const auto options = config->client_options();
+  if (!options) return complain("tls: " + options.error(), ExitCode::kUsage);
+  real::Client client(*options);
+  auto& clock = client.dialer();
+  if (const auto code = refuse_first_start(*config, client, clock.now() + *patience)) return *code;
+  if (const auto owned = real::check_owner(*config); !owned)
+    return complain(owned.error().text, real::exit_code_of(owned.error().kind));
+  const std::string unused = config->self->data_directory +
+                             ": no holdfastd of this release waits for a first start there; run "
+                             "the command on the member's own machine";
+  if (!real::given_id(*config)) return complain(unused, ExitCode::kNoAnswer);
+  const std::string permit = real::first_start_file(*config);
+  const int fd = ::open(permit.c_str(), O_RDONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+  if (const int code = errno; fd < 0 && code != EEXIST)
+    return complain(permit + ": cannot be created: " + real::system_text(code) +
+                        "; run the command as the member's user",
+                    ExitCode::kStorage);
+  if (fd >= 0) ::close(fd);
+  const Instant end = clock.now() + *patience;
+  while (::access(permit.c_str(), F_OK) == 0 && clock.now() < end)
+    clock.sleep_until(clock.now() + kInitPause);
+  if (::unlink(permit.c_str()) == 0) return complain(unused, ExitCode::kNoAnswer);
+  std::printf("member %d may found cluster %s; the log begins once every member may\n",
+              int{config->self->id.value},
+              real::terminal_text(config->cluster_name).c_str());
   return static_cast<int>(ExitCode::kDone);
 }
 
@@ -155,11 +226,20 @@ std::string log_in(const std::string& directory) {
 }
 
 void add_directory_commands(CLI::App& app, const std::function<void(int exit_code)>& done) {
-  const auto file = std::make_shared<std::string>();
+  const auto arguments = std::make_shared<CommonArguments>();
   CLI::App* command = app.add_subcommand("init", "Initialise the empty directory of a new member");
-  command->add_option("--config", *file, "The member's configuration")->required();
+  command->add_option("--config", arguments->config, "The member's configuration")->required();
+  CLI::Option* const running =
+      command->add_flag("--running")
+          ->description(
+              "All members run already, with empty directories, as in Kubernetes: allow "
+              "this one to found the log with the others, until its process ends");
+  command->add_option("--deadline", arguments->deadline, "How long to wait for the members")
+      ->capture_default_str()
+      ->needs(running);
   command->footer(kInitFooter);
-  command->callback([=] { done(init(*file)); });
+  command->callback(
+      [=] { done(running->count() != 0 ? init_running(*arguments) : init(arguments->config)); });
   add_inspection(app, "check", "Verify every file and record", Detail::kSummary, done);
   add_inspection(app, "dump", "Verify, and print every record", Detail::kRecords, done);
 }
