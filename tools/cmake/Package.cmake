@@ -22,6 +22,7 @@ install(DIRECTORY ${documents}/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfas
 install(FILES ${documents}/monitoring/grafana.json ${documents}/monitoring/alerts.yml ${proto}
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfast COMPONENT holdfast)
 install(FILES ${from}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfast COMPONENT holdfast)
+install(DIRECTORY ${from}/chart DESTINATION ${share} COMPONENT holdfast)
 
 install(FILES ${from}/holdfastd@.service ${from}/holdfast-backup@.service ${from}/holdfast-backup@.timer
         DESTINATION /usr/lib/systemd/system COMPONENT system EXCLUDE_FROM_ALL)

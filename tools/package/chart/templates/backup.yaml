@@ -1,0 +1,40 @@
+{{- if .Values.backup.claimName }}
+{{- $name := .Release.Name }}
+{{- $job := dict "root" . "component" "backup" }}
+{{- if and .Values.backup.fromListener (not .Values.listeners.replicas) }}
+{{- fail "backup.fromListener needs listeners.replicas of 1 or more" }}
+{{- end }}
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ $name }}-backup
+  labels: {{- include "holdfast.labels" $job | nindent 4 }}
+spec:
+  schedule: {{ quote .Values.backup.schedule }}
+  suspend: {{ .Values.stopped }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 3
+      template:
+        metadata:
+          labels: {{- include "holdfast.labels" $job | nindent 12 }}
+        spec:
+          restartPolicy: Never
+          {{- include "holdfast.pod" $job | nindent 10 }}
+            - name: data
+              persistentVolumeClaim: {claimName: {{ quote .Values.backup.claimName }}}
+          containers:
+            - resources: {{ toJson .Values.backup.resources }}
+              {{- include "holdfast.container" $job | nindent 14 }}
+              command:
+                - /usr/libexec/holdfast/scheduled-backup
+                - {{ $name }}
+                - /var/lib/holdfast
+                - {{ int .Values.backup.keep | quote }}
+                - --deadline=2m
+                {{- if .Values.backup.fromListener }}
+                - --at
+                - {{ $name }}-listener-0.{{ $name }}-listener.{{ include "holdfast.domain" . }}:7101
+                {{- end }}
+{{- end }}

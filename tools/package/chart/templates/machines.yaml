@@ -1,0 +1,122 @@
+{{- range $component, $pods := dict "member" .Values.members "listener" .Values.listeners }}
+{{- if $pods.replicas }}
+{{- $name := print $.Release.Name (ternary "" "-listener" (eq $component "member")) }}
+{{- $set := dict "root" $ "component" $component "name" $name }}
+{{- $labels := include "holdfast.labels" $set }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}
+  labels: {{- $labels | nindent 4 }}
+spec:
+  clusterIP: None
+  # A pod becomes ready only after the others have reached it by its name.
+  publishNotReadyAddresses: true
+  selector: {{- $labels | nindent 4 }}
+  ports:
+    - {name: members, port: 7001}
+    - {name: clients, port: 7101}
+    - {name: http, port: 7201}
+{{- if $.Values.grpc }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-grpc
+  labels: {{- $labels | nindent 4 }}
+spec:
+  selector: {{- $labels | nindent 4 }}
+  ports:
+    - {name: grpc, port: 7301}
+{{- end }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ $name }}
+  labels: {{- $labels | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{- $labels | nindent 6 }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: {{- $labels | nindent 4 }}
+spec:
+  serviceName: {{ $name }}
+  replicas: {{ int $pods.replicas }}
+  # No member is ready alone.
+  podManagementPolicy: Parallel
+  minReadySeconds: {{ int $.Values.minReadySeconds }}
+  selector:
+    matchLabels: {{- $labels | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- $labels | nindent 8 }}
+      annotations:
+        checksum/config: {{ include "holdfast.machineConfig" $set | sha256sum | quote }}
+        {{- range $key, $value := $pods.podAnnotations }}
+        {{ $key }}: {{ quote $value }}
+        {{- end }}
+    spec:
+      {{- include "holdfast.pod" $set | nindent 6 }}
+      nodeSelector: {{ toJson $pods.nodeSelector }}
+      tolerations: {{ toJson $pods.tolerations }}
+      {{- with $pods.spreadBy }}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: {{ . }}
+              labelSelector:
+                matchLabels: {{- $labels | nindent 18 }}
+      {{- end }}
+      terminationGracePeriodSeconds: {{ ternary 1 30 $.Values.stopped }}
+      containers:
+        - resources: {{ toJson $pods.resources }}
+          {{- include "holdfast.container" $set | nindent 10 }}
+          {{- if $.Values.stopped }}
+          command: [sleep, infinity]
+          {{- else }}
+          command: [holdfastd, --config, /etc/holdfast/holdfast.toml]
+          ports:
+            - {name: members, containerPort: 7001}
+            - {name: clients, containerPort: 7101}
+            - {name: http, containerPort: 7201}
+            {{- if $.Values.grpc }}
+            - {name: grpc, containerPort: 7301}
+            {{- end }}
+          # After repeated crashes a member pauses before it listens.
+          startupProbe:
+            httpGet: {path: /healthz, port: http}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 150
+          livenessProbe:
+            httpGet: {path: /healthz, port: http}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 3
+          readinessProbe:
+            httpGet: {path: /readyz, port: http}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 3
+          {{- end }}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $pods.storageClassName }}
+        storageClassName: {{ . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ $pods.storage }}}
+{{- end }}
+{{- end }}
