@@ -1,0 +1,15 @@
+set(path PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
+foreach(folder files manual operator)
+  string(APPEND path :${PROJECT_SOURCE_DIR}/tools/tests/${folder})
+endforeach()
+
+foreach(case host_name founding)
+  add_test(NAME kubernetes_${case}
+    COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/one_file_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${case})
+  set_tests_properties(kubernetes_${case} PROPERTIES LABELS real TIMEOUT 600 ENVIRONMENT ${path})
+endforeach()
+
+# Takes root, Helm and the servers of Kubernetes, and is skipped without them.
+add_test(NAME kubernetes_pods
+  COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/pods_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+set_tests_properties(kubernetes_pods PROPERTIES LABELS long TIMEOUT 1800 SKIP_RETURN_CODE 77 ENVIRONMENT ${path})
