@@ -4,7 +4,8 @@
 // that it knows.  Nobody then calls it, and members refuse its calls.  ListSearch asks for the
 // member list as a machine without a vote would, at one known address after the other.
 //
-// Only a newer list has an effect, never a refusal.  Such a list was chosen, whoever passes it on.
+// The member ignores refusals.  It accepts a newer list from any machine, because machines send
+// only lists that a quorum has committed.
 
 #include <cstdint>
 #include <map>
