@@ -316,25 +316,42 @@ int show_list(const MemberArguments& arguments) {
   return static_cast<int>(ExitCode::kDone);
 }
 
+// Returns the value of cluster.founders.
+std::string founders_of(const ListOfMembers& list) {
+  std::string ids;
+  for (const NodeId id : list.founders)
+    ids += (ids.empty() ? "" : ", ") + std::to_string(int{id.value});
+  return "[" + ids + "]";
+}
+
 SetupResult<File> with_present_members(const real::Config& config, const ListOfMembers& list) {
   const auto members = members_in(list, config.members);
   if (!members) return tl::unexpected(members.error());
   ConfigText text(config);
   text.set_members(*members);
-  if (const auto& self = config.self) {
-    const auto own = std::ranges::find(*members, self->id, &real::Config::Member::id);
-    // A machine that was removed, or that is about to be moved, has its addresses nowhere else.
-    if (own == members->end() || address_lines(*own) != address_lines(self->reached)) {
-      const auto& at = self->reached;
-      const auto value = [](const std::optional<real::Address>& address) {
-        return address ? toml_text(address->text()) : "";
-      };
-      text.set("member", "id", "");
-      text.set("member", "grpc_address", value(at.grpc_address));
-      text.set("member", "http_address", value(at.http_address));
-      text.set("member", "client_address", value(at.client_address));
-      text.set("member", "address", value(at.address));
-    }
+  if (!config.self) return text.as_file(config.file);
+  // Release 0.2.0 takes [[members]] for the founders, unless the file names them.
+  if (!std::ranges::equal(list.founders, list.members, {}, {}, &ListedClient::id))
+    text.set("cluster", "founders", founders_of(list));
+  const real::Config::Member& at = config.self->reached;
+  const auto own = std::ranges::find(*members, config.self->id, &real::Config::Member::id);
+  if (own == members->end()) text.set("member", "id", "");
+  if (text.has("member", "address")) return text.as_file(config.file);
+  if (own == members->end()) {
+    // A machine that was removed has its addresses nowhere else.
+    const auto value = [](const std::optional<real::Address>& address) {
+      return address ? toml_text(address->text()) : "";
+    };
+    text.set("member", "grpc_address", value(at.grpc_address));
+    text.set("member", "http_address", value(at.http_address));
+    text.set("member", "client_address", value(at.client_address));
+    text.set("member", "address", value(at.address));
+  } else if (address_lines(*own) != address_lines(at)) {
+    warn(
+        fmt::format("{}: member {} gets the addresses of the cluster's list instead of the "
+                    "file's; to change the list, use `holdfast member move`",
+                    config.file,
+                    own->id.value));
   }
   return text.as_file(config.file);
 }
@@ -374,12 +391,9 @@ int show_config(const MemberArguments& arguments) {
     if (std::ranges::count(list->members, id, &ListedClient::id) != 0) continue;
     warn(fmt::format("also remove member {} from cluster.preference, or use --write", id.value));
   }
-  std::string founders;
-  for (const NodeId id : list->founders)
-    founders += (founders.empty() ? "" : ", ") + std::to_string(int{id.value});
   std::string text = fmt::format(
-      "# Only members of release 0.2.0 need this line, in [cluster]:\n# founders = [{}]\n",
-      founders);
+      "# Only members of release 0.2.0 need this line, in [cluster]:\n# founders = {}\n",
+      founders_of(*list));
   if (list->version == 0) text.clear();
   for (const ListedClient& member : list->members) {
     for (const std::string& address : {member.address, member.client_address}) {

@@ -29,6 +29,10 @@ class ConfigText {
   // `config` must outlive this object.
   explicit ConfigText(const real::Config& config);
 
+  bool has(std::string_view table, std::string_view key) {
+    return line_of(table, key) != lines_.end();
+  }
+
   // Gives a key of an existing table this value, which is TOML.  An empty value removes the key.
   void set(std::string_view table, std::string_view key, const std::string& value);
 

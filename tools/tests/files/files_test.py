@@ -200,6 +200,7 @@ def all_replaced(site):
     site.works(4, 5, 6)
     site.must("sed -i '1a preference = [2, 1]' t/*/t-[15].toml")
     site.must("holdfast member config --write t/*/*.toml")
+    site.must(f"grep -Fx 'founders = [1, 2, 3]' {site.file(5)}")
     site.must("export HOLDFAST_CONFIG=t/client")
     site.down(5)
     site.up(1, 5)
@@ -215,6 +216,9 @@ def stale_founders(site):
     site.must(f"cp {site.file(4)} unlisted.toml")
     site.paste(1, 2, 4)
     site.must("holdfast member config --write t/client")
+    site.must(f"sed 's/{site.address(1)}/127.0.0.1:1/' {site.file(1)} > outdated.toml")
+    site.must("holdfast member config --write outdated.toml", "...member 1 gets the addresses...")
+    site.must("! grep -F '127.0.0.1:1\"' outdated.toml")
     site.down(1, 2, 3, 4)
     new_id = site.must("rm -r t-?; cat b | holdfast check-backup -").split()[-1]
     site.must(rf"sed -i '2cid = {new_id}\nfounders = [1, 2, 3]' t/*/*.toml unlisted.toml")
