@@ -59,6 +59,12 @@ ClientResult<Position> ClusterClient::append_again(std::string entry,
   };
   auto written = retry<Written>({route_, request, dialer_->now() + patience}, attempt);
   if (written) chosen_.note(written->position, dialer_->now());
+  if (!written && after && written.error().kind != ErrorKind::kUnknown) {
+    Failed& failed = written.error();
+    failed.kind = ErrorKind::kUnknown;
+    failed.text =
+        "outcome unknown: an earlier attempt may be in the log; last error: " + failed.text;
+  }
   if (!written && written.error().kind == ErrorKind::kUnknown)
     written.error().after = std::get<AppendRequest>(request.body).after;
   return written.map(&Written::position);

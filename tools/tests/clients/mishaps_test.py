@@ -234,7 +234,11 @@ def late_repeat(cluster):
     cluster.coordinator()
     failure = refused(cluster.stub(cluster.listener).Append, request, Code.ABORTED, "unknown")
     check(failure.too_old and failure.position > 66_000, f"a listener passes it on: {failure}")
+    beyond = (*again[:4], "--after", 999_999, "--deadline=2s")
+    wait_until(lambda: "beyond the end" in attempt(cluster, *beyond).stderr, "a refusal", cluster)
     check(cluster.run("read", *LONG).count("pay") == 1, "the entry is in the log once")
+    cluster.stop_all()
+    ends_with(cluster, UNKNOWN, flags[0], *again[:6], "--deadline=1s")
 
 
 def slow_backup(cluster):
