@@ -88,9 +88,13 @@ void Listener::begin_again() {
 
 // False: all have been asked, and it has waited.
 bool Listener::find_next() {
-  // The refusals from before the lost upstream are outdated.  Without the elector, a member that is
-  // cut off accepts each listener at first, so the search must go on to the last resort.
-  if (std::exchange(is_fed_, false) && w_.options.elections == Elections::kByElector) begin_again();
+  // The refusals from before the lost upstream are outdated.  But in release 0.2.0, and without the
+  // elector, a member that is cut off accepts each listener at first.  Then the search must go on
+  // to the last resort.
+  const bool may_be_cut_off = w_.options.elections != Elections::kByElector ||
+                              behind_ > kBehindMax ||
+                              (reply_ && reply_->refusal == FeedRefusal::kOutOfDate);
+  if (std::exchange(is_fed_, false) && !may_be_cut_off) begin_again();
   if (next_ == round_.size()) {
     const bool is_first = round_.empty();
     // A refused connection says nothing about how slow the network is.

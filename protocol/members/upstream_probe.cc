@@ -59,7 +59,10 @@ void UpstreamProbe::cancel() {
 
 void UpstreamProbe::on_reply(ConnectionId line, const FeedReply& reply) {
   if (line != line_) return;
-  if (reply.refusal == FeedRefusal::kNone && reply.path.size() + 1 < search_.depth) {
+  // A member of release 0.2.0 accepts a listener even if it is cut off.
+  const FetchReply& learned = reply.learned;
+  const bool is_behind = learned.upto < learned.from && learned.from < request_().from;
+  if (reply.refusal == FeedRefusal::kNone && !is_behind && reply.path.size() + 1 < search_.depth) {
     found_ = {search_.addresses[index_], std::exchange(line_, {})};
     depths_.clear();
   } else if (const std::size_t below = depths_[index_] + 1;
