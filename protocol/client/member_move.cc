@@ -63,7 +63,8 @@ class MoveAll {
     return std::nullopt;
   }
 
-  // Outdated files are normal, so a member that answers at its listed address stays there.
+  // Outdated files are normal, so a member that answers at its listed client address stays there.
+  // If only `address` differs, a client cannot tell, and the file decides.
   void find(const ListedClient& listed, const ListedClient& wanted) {
     const bool has_two = wanted.client_address != listed.client_address;
     std::optional<MemberStatus> status = status_of(listed);
@@ -129,7 +130,9 @@ class MoveAll {
     if (has_begun_) {
       failed.kind = ErrorKind::kUnknown;
       failed.text =
-          "some members may have moved; repeat the command; its last step failed: " + failed.text;
+          "some members may have moved; repeat the command or, to keep the listed addresses, "
+          "restart all members; its last step failed: " +
+          failed.text;
     }
     return tl::unexpected(std::move(failed));
   }

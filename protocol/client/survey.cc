@@ -137,6 +137,8 @@ Survey survey(ClusterClient& client, Duration patience) {
   Survey found;
   if (const auto list = client.members(patience)) found.change = change_text(*list);
   for (const auto& member : std::vector(client.options().members)) {
+    // A listener's file also names the listener, without an id.
+    if (member.id == NodeId{}) continue;
     const auto& status = found.rows.emplace_back(ask(client, member, patience)).status;
     if (!status) continue;
     found.begin = std::max(found.begin, status->begin);
