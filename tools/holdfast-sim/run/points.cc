@@ -46,6 +46,7 @@ constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
     {"voting", "fill acceptor elect recovery node"},
     {"lists", "members coordinator"},
     {"feeds", "listeners"},
+    {"fresh", "listeners members"},
     {"durability", "coordinator replica fill recovery storage"},
     {"election_completeness", "elect fill catch-up recovery"},
     {"validity", "fill node storage"},
