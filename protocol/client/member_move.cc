@@ -76,15 +76,15 @@ class MoveAll {
   }
 
   std::optional<Failed> connect_members(OldMachines old_machines) {
-    const auto refuse = [](const std::string& why) {
+    const auto unchanged = [](const std::string& why) {
       return Failed{.kind = ErrorKind::kChangeRefused, .text = "nothing was changed: " + why};
     };
     if (std::ranges::none_of(found_, &Found::has_moved))
-      return refuse(
+      return unchanged(
           "no member coordinates, and none answers at a new address in the file; see `holdfast "
           "status`");
     if (!silent_.empty() && old_machines == OldMachines::kMayRun) {
-      return refuse(
+      return unchanged(
           "these members do not answer, and may still work with the machines at the old "
           "addresses: " +
           names_of(silent_) +
