@@ -106,7 +106,8 @@ def take_stored_ports(folder: pathlib.Path) -> None:
               for port in re.findall(r'127\.0\.0\.1:(\d+)"', file.read_text())}
     end = time.monotonic() + 7 * PATIENCE
     for port in sorted(wanted):
-        while not ports.take(port):
+        # An earlier cluster of this test, now stopped, may have drawn the port.
+        while not (ports.is_ours(port) or ports.take(port)):
             check(time.monotonic() < end, f"port {port} is free; ss -ltnp shows who uses it")
             time.sleep(0.2)
 

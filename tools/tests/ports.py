@@ -23,6 +23,10 @@ def _locks() -> TextIO:
     return pathlib.Path(tempfile.gettempdir(), f"holdfast-ports-{os.getuid()}.lock").open("w")
 
 
+def is_ours(port: int) -> bool:
+    return port in _taken
+
+
 def take(port: int) -> bool:
     """Whether the port is ours from now on, even while the member that uses it is down."""
     if port in _taken:
