@@ -48,8 +48,9 @@ Node::Node(NodeOptions options,
       listener_(wiring_, non_voter_channel_, catchup_, freshness_),
       feeds_(wiring_, non_voter_channel_, coordinator_, listener_, freshness_),
       list_search_(non_voter_channel_, options_.election_timeout),
+      standing_query_(scheduler_, non_voter_channel_),
       changer_(wiring_, non_voter_channel_, coordinator_, elector_),
-      recovery_(wiring_, proposer_, catchup_, coordinator_, *this),
+      recovery_(wiring_, {proposer_, catchup_, coordinator_, witness_, *this}),
       member_barrier_(wiring_, non_voter_channel_),
       log_(wiring_, proposer_, catchup_, coordinator_, member_barrier_) {
   HOLDFAST_REQUIRE(options_.invalid().empty(), options_.invalid());
@@ -111,13 +112,40 @@ void Node::become_ready() {
 
 void Node::on_frame(const Frame& frame) {
   if (!is_open()) return;
-  auto envelope = peers_.accept(frame);
-  // An older copy that learned from the others would no longer show that it is one.
-  if (envelope && !witness_.hear(*envelope) && is_ready()) {
-    replica_.hear_founders(envelope->config);
-    dispatch(*envelope);
+  receive(frame, true);
+  if (is_ready() && witness_.has_objection()) {
+    coordinator_.on_vote_lost();
+    recovery_.on_outnumbered();
   }
   end_step();
+}
+
+void Node::receive(const Frame& frame, bool may_hold) {
+  auto envelope = peers_.accept(frame);
+  if (!envelope) return;
+  if (witness_.hear(*envelope)) {
+    if (const Frame held = witness_.take_held(*envelope)) receive(held, false);
+    return;
+  }
+  // An older copy that learned from the others would no longer show that it is one.
+  if (!is_ready() || witness_.has_objection()) return;
+  replica_.hear_founders(envelope->config);
+  dispatch(*envelope, may_hold ? frame : nullptr);
+}
+
+ChangeResult Node::mark_moved(NodeId member, const std::string& address, Instant deadline) {
+  if (members_.format() < kFormat3) return {};
+  const std::uint64_t version = members_.version();
+  const auto reply = standing_query_.ask(address, deadline);
+  if (!reply || reply->id != member || !reply->lineage || version != members_.version())
+    return {.failure = Failure::kDeadline, .why = address + " does not answer as a voting member"};
+  if (!witness_.mark(member, *reply->lineage)) {
+    return {.failure = Failure::kBadMembers,
+            .why = address + " has an older copy of the directory of member " +
+                   std::to_string(member.value) + "; start it with the latest directory"};
+  }
+  replica_.wait_until_durable();
+  return {};
 }
 
 void Node::on_line(ConnectionId line, const Frame& frame) {
@@ -205,14 +233,14 @@ bool Node::is_by_coordinator(const Envelope& envelope) const {
   return std::holds_alternative<ChosenNotice>(envelope.body);
 }
 
-void Node::dispatch(Envelope& envelope) {
+void Node::dispatch(Envelope& envelope, const Frame& frame) {
   // First, so that a follower that voted for a new list knows it before it is asked under it.
   hear_chosen(envelope.chosen);
   if (envelope.list && envelope.list->founders == members_.founders()) {
     replica_.take_over(envelope.list);
   }
   if (is_by_coordinator(envelope)) feeds_.heard_coordinator();
-  if (is_fenced(envelope)) return;
+  if (is_fenced(envelope) || !witness_.admits(envelope, frame)) return;
   const Asker asker{envelope.sender, envelope.boot, envelope.request};
   const bool must_drop = is_too_much(envelope.body);
   const auto reply = [&](auto&) {
@@ -282,6 +310,7 @@ void Node::dispatch(ConnectionId line, LineMessage& message) {
           [&](StandingReply& reply) {
             changer_.newcomers().on_reply(line, message.version, reply);
             list_search_.on_reply(line);
+            standing_query_.on_reply(line, reply);
           },
           [&](BarrierRequest&) { reply_to_barrier(line); },
           [&](BarrierReply& reply) { member_barrier_.on_reply(line, reply); },
@@ -314,7 +343,8 @@ void Node::reply_with_status(ConnectionId line,
                                          .missing = replica_.image().first_missing(Position{}),
                                          .client_address = options_.client_address,
                                          .http_address = options_.http_address,
-                                         .grpc_address = options_.grpc_address},
+                                         .grpc_address = options_.grpc_address,
+                                         .lineage = replica_.durable_lineage()},
                            members_.version() > version ? NonVoterChannel::Attachment::kMembers
                                                         : NonVoterChannel::Attachment::kNothing);
   });
@@ -446,6 +476,7 @@ void Node::on_members_changed() {
   elector_.on_members_changed();
   requests_.on_members_changed();
   recovery_.on_members_changed();
+  witness_.on_members_changed();
   changer_.on_news();
   changer_.newcomers().tell();
   listener_.on_news();
@@ -472,6 +503,14 @@ WriteBatch initial_batch(const NodeOptions& options, Position first) {
                             .list = {},
                             .directory = {},
                             .rounds_reserved = 0};
+  // The list has no addresses, so that all founders make the same one.  A founder without it cannot
+  // choose another first list, because that takes a confirmation by every founder.
+  if (options.first_format > kFormat2) {
+    MemberList list = Members(options.membership).describe();
+    list.version = 1;
+    list.format = options.first_format;
+    batch.metadata->list = MemberListPtr(std::move(list));
+  }
   if (auto tombstone = tombstone_for(Begin{first, std::nullopt}, Begin{})) {
     batch.actions.push_back(std::move(*tombstone));
   }

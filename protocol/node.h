@@ -23,6 +23,7 @@
 #include "protocol/members/feeds.h"
 #include "protocol/members/list_search.h"
 #include "protocol/members/listener.h"
+#include "protocol/members/standing_query.h"
 #include "protocol/model/replica_store.h"
 #include "protocol/paxos/elector.h"
 #include "protocol/recovery/comparison.h"
@@ -134,6 +135,16 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   ChangeResult change_retention(const Changer::Edit& edit, Instant deadline) {
     return changer_.change_retention(edit, deadline);
   }
+
+  // Changes any setting in the member list; see Changer::change_settings().
+  ChangeResult change_settings(const Changer::ListEdit& edit, Instant deadline) {
+    return changer_.change_settings(edit, deadline);
+  }
+
+  // Durably takes the process at `address` as `member`, so that no other directory of that member
+  // counts here any more.  Fails with kDeadline if it does not answer as a voter, and with
+  // kBadMembers if it is an older copy.  Does nothing before format 3.  Call only from a fiber.
+  ChangeResult mark_moved(NodeId member, const std::string& address, Instant deadline);
 
   // Says in words what an unfinished membership change is waiting for.  Empty unless this member is
   // carrying out such a change and has to wait.
@@ -251,7 +262,8 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   void on_opened(StoreResult<Restored> restored);
   void become_ready();
   bool is_too_much(const Message& message) const;
-  void dispatch(Envelope& envelope);
+  void receive(const Frame& frame, bool may_hold);
+  void dispatch(Envelope& envelope, const Frame& frame);
   void hear_chosen(const ChosenUpto& chosen);
   void dispatch(ConnectionId line, LineMessage& message);
   void reply_with_status(ConnectionId line, std::uint64_t version, const StandingRequest& request);
@@ -305,6 +317,7 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   Listener listener_;
   Feeds feeds_;
   ListSearch list_search_;
+  StandingQuery standing_query_;
   Changer changer_;
   Recovery recovery_;
   MemberBarrier member_barrier_;

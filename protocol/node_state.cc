@@ -45,6 +45,7 @@ void CommitQueue::add_state(StateHash& hash) const {
     add_to(hash, record);
   hash.add(std::uint64_t{wanted_} << 2 | std::uint64_t{in_flight_} << 1 | std::uint64_t{dead_});
   hash.add(next_ - durable_);
+  if (count_ != 0) hash.add(count_ << 1 | std::uint64_t{is_counted_});
   hash.add(held_.size());
   for (const Held& held : held_) {
     hash.add(held.sequence - durable_);
@@ -65,6 +66,7 @@ void Replica::add_state(StateHash& hash) const {
   hash.add(reads_in_flight_);
   hash.add(rounds_staged_in_ - std::min(rounds_staged_in_, commits_.durable()));
   eraser_.add_state(hash);
+  hash.add(count_);
 }
 
 void RecordEraser::add_state(StateHash& hash) const {
@@ -162,7 +164,6 @@ void Elector::add_state(StateHash& hash) const {
 }
 
 void Recovery::add_state(StateHash& hash) const {
-  hash.add(current_);
   hash.add(std::uint64_t{announced_});
   hash.add(next_);
   hash.add(std::uint64_t{outnumbered_times_});
@@ -170,7 +171,15 @@ void Recovery::add_state(StateHash& hash) const {
 }
 
 void Witness::add_state(StateHash& hash) const {
-  if (!is_on()) return;
+  if (!is_on() && w_.members.format() < kFormat3) return;
+  add_to(hash, marks_);
+  hash.add(marked_by_.size());
+  for (const NodeId id : marked_by_)
+    hash.add(id);
+  for (const auto& [key, value] : returned_)
+    add_to(hash, WriteRequest{key.second, key.first, value});
+  for (const auto& [id, frame] : held_)
+    hash.add(*frame);
   add_to(hash, remembered_);
   hash.add(awaited_.size());
   for (const NodeId id : awaited_)
@@ -207,6 +216,7 @@ void Node::add_surroundings(StateHash& hash) const {
   list_search_.add_state(hash);
   listener_.add_state(hash);
   member_barrier_.add_state(hash);
+  standing_query_.add_state(hash);
   hash.add(barriers_);
   changer_.add_state(hash);
   recovery_.add_state(hash);
@@ -245,7 +255,7 @@ bool Node::deaf_to(const Frame& frame, Losses losses) const {
   if (replica_.staged() != replica_.durable()) return false;
   const Metadata& metadata = replica_.image().metadata();
   if (metadata.status != Status::kVoting) return false;
-  if (envelope.version != members_.version() || envelope.list) return false;
+  if (envelope.version != members_.version() || envelope.list || envelope.count) return false;
   const bool may_forget = losses != Losses::kNone;
 
   const Incarnations& numbers = may_forget ? metadata.known : peers_.seen();

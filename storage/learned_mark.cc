@@ -80,6 +80,10 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
   }
   // One at least tells of those that are left out.
   HOLDFAST_CHECK(written_.empty() == batch.actions.empty(), batch.actions.size());
+  // A batch that replaces or truncates this record has a count of its own, at least as high.
+  const auto highest = std::ranges::max_element(
+      written_, {}, [](const Written& one) { return one.action->position; });
+  if (highest != written_.end()) highest->mark.count = batch.count;
   return written_;
 }
 

@@ -63,6 +63,7 @@ void Restorer::add(const Action& action, const RecordMark& mark) {
   HOLDFAST_REQUIRE(mark.learned_below <= action.position.next(), action.position);
   if (!restored_.first) restored_.first = action.position;
   restored_.end = action.position;
+  count_ = std::max(count_, mark.count);
   if (mark.learned_below > learned_below_) {
     learned_below_ = mark.learned_below;
     learn_votes();
@@ -131,6 +132,7 @@ Restored Restorer::take(Metadata metadata) {
     result.unlearned.erase(result.unlearned.begin(), kept);
   }
   result.metadata = std::move(metadata);
+  result.metadata.count = std::max(result.metadata.count, count_);
   check_invariants(result);
   return result;
 }

@@ -46,6 +46,8 @@ class Restorer {
   // plus some older keys that have not been removed yet.
   std::vector<KeyedPosition> keys_;
   Position learned_below_;
+  // The highest RecordMark::count so far.
+  std::uint64_t count_ = 0;
   // The position of the record that determined restored_.begin, the first position that is not
   // truncated.
   Position made_from_;

@@ -8,12 +8,14 @@ namespace holdfast::protocol_client {
 namespace {
 
 bool is_true_of(const ChangeMembersRequest& request, const std::vector<ListedClient>& members) {
-  if (const auto& moved = request.moved) {
+  const auto has_moved = [&](const ListedClient& moved) {
     return std::ranges::any_of(members, [&](const ListedClient& member) {
-      return member.id == moved->id && member.address == moved->address &&
-             member.client_address == moved->client_address;
+      return member.id == moved.id && member.address == moved.address &&
+             member.client_address == moved.client_address;
     });
-  }
+  };
+  if (request.moved)
+    return has_moved(*request.moved) && std::ranges::all_of(request.also_moved, has_moved);
   const auto has = [&](const auto& what, auto field) {
     return std::ranges::find(members, what, field) != members.end();
   };
@@ -30,12 +32,13 @@ ChangeProgress progress_of(const ChangeMembersRequest& request, const ListOfMemb
   using enum ChangeProgress;
   switch (request.purpose) {
     case ChangeMembersRequest::Purpose::kFinishUpgrade:
-      return list.version > 0 ? kDone : kAbsent;
+      return list.version > 0 && list.format >= request.format ? kDone : kAbsent;
     case ChangeMembersRequest::Purpose::kCancel:
       return list.goal.empty() ? kDone : kAbsent;
     case ChangeMembersRequest::Purpose::kChange:
     case ChangeMembersRequest::Purpose::kCheckMove:
     case ChangeMembersRequest::Purpose::kCallMoved:
+    case ChangeMembersRequest::Purpose::kMarkMoved:
       break;
   }
   if (list.goal.empty()) return is_true_of(request, list.members) ? kDone : kAbsent;

@@ -180,6 +180,8 @@ void print(const ChangeMembersRequest& in, client::Request& out) {
   if (in.instead) change.set_instead(true);
   if (in.two) change.set_two(true);
   if (in.moved) print_members({*in.moved}, [&] { return change.mutable_moved(); });
+  print_members(in.also_moved, [&] { return change.add_also_moved(); });
+  if (in.format != kFormat2) change.set_format(in.format);
 }
 
 void print(const ListenersRequest&, client::Request& out) {
@@ -255,7 +257,8 @@ bool parse(const client::ChangeMembersRequest& in, Request& out) {
   ChangeMembersRequest change{.add = {in.add().begin(), in.add().end()},
                               .purpose = static_cast<ChangeMembersRequest::Purpose>(in.purpose()),
                               .instead = in.instead(),
-                              .two = in.two()};
+                              .two = in.two(),
+                              .format = in.format()};
   if (in.has_version()) change.version = in.version();
   for (const std::uint32_t id : in.remove()) {
     if (!is_member(id)) return false;
@@ -263,11 +266,11 @@ bool parse(const client::ChangeMembersRequest& in, Request& out) {
   }
   if (in.has_moved()) {
     change.moved = listed_client(in.moved());
-    if (!change.moved) return false;
+    if (!change.moved || !parse_members(in.also_moved(), change.also_moved)) return false;
   }
   out.body = std::move(change);
-  return whole(in) && in.purpose() <= (in.has_moved() ? 4 : 2) && in.add_size() <= kMembersMax &&
-         in.remove_size() <= kMembersMax;
+  return whole(in) && in.purpose() <= (in.has_moved() ? 5 : 2) && in.format() <= kNewestFormat &&
+         in.add_size() <= kMembersMax && in.remove_size() <= kMembersMax;
 }
 
 bool parse(client::AppendRequest& in, Request& out) {
@@ -366,6 +369,7 @@ void print(const HandedOver& in, client::Response& out) {
 void print(const ListOfMembers& in, client::Response& out) {
   client::MemberList& list = *out.mutable_member_list();
   list.set_version(in.version);
+  if (in.format != kFormat2) list.set_format(in.format);
   print_members(in.members, [&] { return list.add_members(); });
   print_members(in.goal, [&] { return list.add_goal(); });
   if (!in.waits_for.empty()) list.set_waits_for(in.waits_for.substr(0, kTextMax));
@@ -374,7 +378,7 @@ void print(const ListOfMembers& in, client::Response& out) {
 }
 
 bool parse(const client::MemberList& in, Response& out) {
-  ListOfMembers list{.version = in.version(), .waits_for = in.waits_for()};
+  ListOfMembers list{.version = in.version(), .waits_for = in.waits_for(), .format = in.format()};
   for (const std::uint32_t id : in.founders()) {
     if (!is_member(id)) return false;
     list.founders.push_back(NodeId{static_cast<std::uint8_t>(id)});
@@ -390,6 +394,7 @@ void print(const Branch& in, client::Response& out) {
   client::Branch& branch = *out.mutable_branch();
   branch.set_member(in.member.value);
   branch.set_votes(in.votes);
+  if (in.format_max != kFormat2) branch.set_format_max(in.format_max);
   if (in.upstream) branch.set_upstream(*in.upstream);
   if (in.depth != 0) branch.set_depth(in.depth);
   if (in.age != Duration()) {
@@ -419,7 +424,8 @@ bool parse(const client::Branch& in, Response& out) {
                 .age = Duration::milliseconds(static_cast<std::int64_t>(in.age_ms())),
                 .waits_for = in.waits_for(),
                 .upstreams = {in.upstreams().begin(), in.upstreams().end()},
-                .places = in.places()};
+                .places = in.places(),
+                .format_max = in.format_max()};
   if (in.has_upstream()) branch.upstream = in.upstream();
   if (in.has_learned()) branch.learned = Position{in.learned()};
   for (const client::Fed& fed : in.listeners()) {
@@ -617,7 +623,7 @@ bool parse_body(client::Response& in, Response& out) {
 
 bool needs_ages_version(const Request& request) {
   if (const auto* const change = std::get_if<ChangeMembersRequest>(&request.body))
-    return change->needs_no_quorum();
+    return change->needs_no_quorum() || change->format != kFormat2 || !change->also_moved.empty();
   const auto* const retention = std::get_if<RetentionRequest>(&request.body);
   return retention != nullptr && retention->purpose == RetentionRequest::Purpose::kPin;
 }
@@ -684,6 +690,9 @@ std::string encode(const Response& response, std::uint16_t version) {
     message.mutable_status()->clear_out_of_touch();
     message.mutable_status()->clear_unheard();
   }
+  if (version < kAgesVersion && message.has_member_list())
+    message.mutable_member_list()->clear_format();
+  if (version < kAgesVersion && message.has_branch()) message.mutable_branch()->clear_format_max();
   if (version < kMembersVersion) leave_out_news(message);
   return frame_of(message);
 }

@@ -100,7 +100,10 @@ class MemberChange {
           failed.text);
     }
     if (failed.kind == ErrorKind::kNewcomerWaits) {
-      failed.text += "; nothing was changed";
+      failed.text +=
+          request_.format == kFormat2
+              ? "; nothing was changed"
+              : "; the other members may already be unable to go back to an older release";
       if (request_.moved) failed.kind = ErrorKind::kChangeRefused;
     } else if (request_.moved && is_temporary_error(failed.kind)) {
       failed.text += "; if most members have new addresses, run `holdfast member move --all`";

@@ -27,7 +27,7 @@ class MoveAll {
     }
     for (const Found& member : found_) {
       if (!member.has_moved) continue;
-      auto changed = change_and_wait(client_, {.moved = member.now}, list_, control_);
+      auto changed = change_and_wait(client_, request_for(member.now), list_, control_);
       if (!changed) return give_up(std::move(changed.error()));
       has_begun_ = true;
       list_ = std::move(*changed);
@@ -75,6 +75,21 @@ class MoveAll {
     has_coordinator_ |= status->role == MemberRole::kCoordinator;
   }
 
+  // A list names no address twice, so a member that takes another's address moves with the rest.
+  ChangeMembersRequest request_for(const ListedClient& moved) const {
+    ChangeMembersRequest request{.moved = moved};
+    const auto is_taken = [&](const std::string& address) {
+      return std::ranges::any_of(list_.members, [&](const ListedClient& other) {
+        return other.id != moved.id &&
+               (other.address == address || other.client_address == address);
+      });
+    };
+    if (!is_taken(moved.address) && !is_taken(moved.client_address)) return request;
+    for (const Found& other : found_)
+      if (other.has_moved && other.now.id != moved.id) request.also_moved.push_back(other.now);
+    return request;
+  }
+
   std::optional<Failed> connect_members(OldMachines old_machines) {
     const auto unchanged = [](const std::string& why) {
       return Failed{.kind = ErrorKind::kChangeRefused, .text = "nothing was changed: " + why};
@@ -91,8 +106,9 @@ class MoveAll {
           "; start them or, if nothing runs at the old addresses, repeat the command with "
           "--old-machine-is-off");
     }
-    // No member changes over before all have passed the check.
-    for (const Purpose purpose : {Purpose::kCheckMove, Purpose::kCallMoved}) {
+    // No member gives up an original before all have passed the check, and none works with a moved
+    // member before all have given up its original.
+    for (const Purpose purpose : {Purpose::kCheckMove, Purpose::kMarkMoved, Purpose::kCallMoved}) {
       for (const Found& moved : found_) {
         // An empty or recovering directory is served only at its listed address.
         if (!moved.has_moved || !moved.votes) continue;
@@ -104,9 +120,11 @@ class MoveAll {
 
   std::optional<Failed> tell_others(const ListedClient& moved, Purpose purpose) {
     Dialer& dialer = client_.dialer();
-    const ChangeMembersRequest request{
-        .version = list_.version, .moved = moved, .purpose = purpose, .instead = true};
-    has_begun_ |= purpose == Purpose::kCallMoved;
+    ChangeMembersRequest request = request_for(moved);
+    request.version = list_.version;
+    request.purpose = purpose;
+    request.instead = true;
+    has_begun_ |= purpose != Purpose::kCheckMove;
     for (const Found& other : found_) {
       const Instant deadline = dialer.now() + control_.timeout;
       while (other.now.id != moved.id) {

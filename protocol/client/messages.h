@@ -149,9 +149,10 @@ struct ChangeMembersRequest {
     kChange = 0,
     kCancel = 1,         // stop the change after the addition or removal in progress
     kFinishUpgrade = 2,  // allow the log to use features that older releases cannot read
-    // Any member answers these two by itself, without a quorum (member_move.h).
+    // Any member answers these by itself, without a quorum (member_move.h).
     kCheckMove = 3,  // check that `moved` answers at its new addresses, and not at its old one
     kCallMoved = 4,  // check that, and call it there until the list changes its address
+    kMarkMoved = 5,  // check that, and count no other directory of that member any more
   };
 
   // The version of the member list that the client saw.  If set, the request is refused when the
@@ -167,6 +168,10 @@ struct ChangeMembersRequest {
   // Confirms that a cluster of two members is intended, although it cannot survive the loss of
   // either.
   bool two = false;
+  // For kFinishUpgrade: the format that the log should have at least.
+  std::uint32_t format = kFormat2;
+  // With `moved`: other members that move in the same step, because addresses are exchanged.
+  std::vector<ListedClient> also_moved{};
 
   bool needs_no_quorum() const { return purpose >= Purpose::kCheckMove; }
 };
@@ -372,6 +377,8 @@ struct ListOfMembers {
   std::string waits_for{};
   // The members that founded the log, as far as the replying member knows.
   std::vector<NodeId> founders{};
+  // The format of the log (MemberList::format).
+  std::uint32_t format = kFormat2;
 
   bool operator==(const ListOfMembers&) const = default;
 };
@@ -409,6 +416,8 @@ struct Branch {
   std::vector<Fed> listeners{};
   // The maximum number of listeners that this machine accepts.
   std::uint32_t places = 0;
+  // The newest format that the machine reads.
+  std::uint32_t format_max = kFormat2;
 
   bool operator==(const Branch&) const = default;
 };

@@ -129,6 +129,7 @@ void Codec::encode_record(const Action& action, std::string& out, const RecordMa
   codec::print(action, *record.mutable_action());
   if (mark.learned_below > Position{0}) record.set_learned_below(mark.learned_below.value);
   if (mark.alone) record.set_alone(true);
+  if (mark.count != 0) record.set_count(mark.count);
   serialize(record, out, 0);
 }
 

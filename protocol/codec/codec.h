@@ -45,6 +45,8 @@ struct RecordMark {
   // If true, this record's action is not learned, whatever the `learned_below` of other records
   // says.
   bool alone = false;
+  // WriteBatch::count if this is the highest record of its batch; otherwise 0.
+  std::uint64_t count = 0;
 
   bool operator==(const RecordMark&) const = default;
 };

@@ -22,6 +22,8 @@ bool Parser::promise_request(const wire::PromiseRequest& in, PromiseRequest& out
       (in.has_position() && !position(in.position(), kWhere, "position", out.position.emplace()))) {
     return false;
   }
+  if (in.has_format() && !in.whole()) return fail(kWhere, "format", "belongs to whole");
+  if (in.has_format() && !format(in.format(), kWhere, out.format)) return false;
   if (!in.has_settles()) return !in.whole() || fail(kWhere, "whole", "belongs to settles");
   if (in.has_position()) return fail(kWhere, "settles", "belongs to no single position");
   out.whole = in.whole();
@@ -157,7 +159,7 @@ bool Parser::recover_reply(const wire::RecoverReply& in, RecoverReply& out) {
   if (!understood(in, kWhere) || !present(in.has_status(), kWhere, "status")) return false;
   out.status = static_cast<Status>(in.status());
   out.promised = {in.promised()};
-  return position(in.end(), kWhere, "end", out.end) &&
+  return position(in.end(), kWhere, "end", out.end) && voter_marks(in.marks(), kWhere, out.marks) &&
          (!in.has_begin() || begin(in.begin(), kWhere, out.begin));
 }
 
@@ -206,19 +208,41 @@ bool Parser::elector_body(const wire::Envelope& in, Envelope& out) {
   return hand_over(in.hand_over(), out.body.emplace<HandOver>());
 }
 
-bool Parser::witness_body(const wire::Envelope& in, Envelope& out) {
+bool Parser::witness_body(wire::Envelope& in, Envelope& out) {
   if (in.has_watermark_notice()) {
     return watermark(
         in.watermark_notice(), "WatermarkNotice", out.body.emplace<WatermarkNotice>().watermark);
   }
-  if (in.has_recall_request()) {
-    out.body.emplace<RecallRequest>();
-    return understood(in.recall_request(), "RecallRequest");
+  if (in.has_recall_request())
+    return recall_request(in.recall_request(), out.body.emplace<RecallRequest>());
+  return recall_reply(*in.mutable_recall_reply(), out.body.emplace<RecallReply>());
+}
+
+bool Parser::recall_request(const wire::RecallRequest& in, RecallRequest& out) {
+  constexpr std::string_view kWhere = "RecallRequest";
+  return understood(in, kWhere) && position(in.from(), kWhere, "from", out.from) &&
+         (!in.has_mark() || voter_mark(in.mark(), kWhere, out.mark.emplace()));
+}
+
+bool Parser::recall_reply(wire::RecallReply& in, RecallReply& out) {
+  constexpr std::string_view kWhere = "RecallReply";
+  for (log::Action& vote : *in.mutable_votes()) {
+    if (!action(vote, kWhere, out.votes.emplace_back())) return false;
+    if (!out.votes.back().value) return fail(kWhere, "votes", "holds no value");
   }
-  const wire::RecallReply& reply = in.recall_reply();
-  auto& known = out.body.emplace<RecallReply>().watermark;
-  return understood(reply, "RecallReply") &&
-         (!reply.has_watermark() || watermark(reply.watermark(), "RecallReply", known.emplace()));
+  return understood(in, kWhere) &&
+         (!in.has_watermark() || watermark(in.watermark(), kWhere, out.watermark.emplace())) &&
+         (!in.has_mark() || voter_mark(in.mark(), kWhere, out.mark.emplace())) &&
+         (!in.has_lineage() || lineage(in.lineage(), kWhere, out.lineage.emplace())) &&
+         (!in.has_next() || position(in.next(), kWhere, "next", out.next.emplace()));
+}
+
+bool Parser::lineage(const wire::Lineage& in, std::string_view where, Lineage& out) {
+  out.count = in.count();
+  return understood(in, where) && present(in.has_count(), where, "lineage.count") &&
+         present(in.boots_size() > 0, where, "lineage.boots") &&
+         incarnation(in.life(), where, "lineage.life", out.life) &&
+         boots(in.boots(), where, out.boots);
 }
 
 bool Parser::head(const wire::Envelope& in, Envelope& out) {
@@ -236,6 +260,7 @@ bool Parser::head(const wire::Envelope& in, Envelope& out) {
   out.request = {in.request()};
   out.chosen.ballot = {in.chosen_ballot()};
   out.version = in.version();
+  if (in.has_count()) out.count = in.count();
   if (in.has_list() && !list(in.list(), kWhere, out.list)) return false;
   return member(in.sender(), kWhere, "sender", out.sender) &&
          incarnation(in.incarnation(), kWhere, "incarnation", out.incarnation) &&

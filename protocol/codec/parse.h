@@ -42,6 +42,8 @@ class Parser {
 
  private:
   using KnownField = google::protobuf::RepeatedPtrField<log::Known>;
+  using MarksField = google::protobuf::RepeatedPtrField<log::VoterMark>;
+  using BootsField = google::protobuf::RepeatedPtrField<log::Boot>;
 
   bool fail(std::string_view where, std::string_view field, std::string_view why);
   bool number_fail(std::string_view where, std::string_view field, std::uint64_t value);
@@ -100,7 +102,14 @@ class Parser {
   bool heartbeat_reply(const wire::HeartbeatReply& in, HeartbeatReply& out);
   bool canvass_reply(const wire::CanvassReply& in, CanvassReply& out);
   bool hand_over(const wire::HandOver& in, HandOver& out);
-  bool witness_body(const wire::Envelope& in, Envelope& out);
+  bool witness_body(wire::Envelope& in, Envelope& out);
+  bool recall_request(const wire::RecallRequest& in, RecallRequest& out);
+  bool recall_reply(wire::RecallReply& in, RecallReply& out);
+  bool format(std::uint32_t in, std::string_view where, std::uint32_t& out);
+  bool voter_mark(const log::VoterMark& in, std::string_view where, VoterMark& out);
+  bool voter_marks(const MarksField& in, std::string_view where, VoterMarks& out);
+  bool boots(const BootsField& in, std::string_view where, std::vector<Lineage::Boot>& out);
+  bool lineage(const wire::Lineage& in, std::string_view where, Lineage& out);
   bool watermark(const log::Watermark& in, std::string_view where, Watermark& out);
   bool watermarks(const log::Metadata& in, Watermarks& out);
   bool line_body(wire::LineMessage& in, LineMessage& out);

@@ -51,6 +51,7 @@ bool Parser::standing_reply(const wire::StandingReply& in, StandingReply& out) {
   out.grpc_address = in.grpc_address();
   return understood(in, kWhere) && present(in.has_status(), kWhere, "status") &&
          (!in.has_id() || member(in.id(), kWhere, "id", out.id)) &&
+         (!in.has_lineage() || lineage(in.lineage(), kWhere, out.lineage.emplace())) &&
          position(in.missing(), kWhere, "missing", out.missing);
 }
 

@@ -185,6 +185,7 @@ bool Parser::list(const log::MemberList& in, std::string_view where, MemberListP
   for (const log::Member& member : in.goal())
     if (!listed(member, where, read.goal.emplace_back())) return false;
   if (in.has_retention() && !retention(in.retention(), where, read)) return false;
+  if (in.has_format() && !format(in.format(), where, read.format)) return false;
   out = MemberListPtr(std::move(read));
   return true;
 }
@@ -205,6 +206,38 @@ bool Parser::watermarks(const log::Metadata& in, Watermarks& out) {
   return true;
 }
 
+bool Parser::format(std::uint32_t in, std::string_view where, std::uint32_t& out) {
+  out = in;
+  return (kFormat2 < in && in <= kNewestFormat) || number_fail(where, "format", in);
+}
+
+bool Parser::voter_mark(const log::VoterMark& in, std::string_view where, VoterMark& out) {
+  out.boot = {in.boot()};
+  out.count = in.count();
+  return understood(in, where) && present(in.has_boot(), where, "mark.boot") &&
+         present(in.has_count(), where, "mark.count") &&
+         incarnation(in.life(), where, "mark.life", out.life);
+}
+
+bool Parser::voter_marks(const MarksField& in, std::string_view where, VoterMarks& out) {
+  return std::ranges::all_of(in, [&](const log::VoterMark& each) {
+    NodeId id;
+    return member(each.member(), where, "mark.member", id) && voter_mark(each, where, out[id]);
+  });
+}
+
+bool Parser::boots(const BootsField& in, std::string_view where, std::vector<Lineage::Boot>& out) {
+  for (const log::Boot& boot : in) {
+    if (out.size() == Lineage::kBootsMax) return fail(where, "boots", "has too many entries");
+    if (!understood(boot, where) || !present(boot.has_nonce(), where, "boot.nonce") ||
+        !present(boot.has_opened_at(), where, "boot.opened_at")) {
+      return false;
+    }
+    out.push_back({{boot.nonce()}, boot.opened_at()});
+  }
+  return true;
+}
+
 bool Parser::metadata(const log::Metadata& in, Metadata& out) {
   if (!understood(in, "metadata") || !present(in.has_status(), "metadata", "status") ||
       !present(in.has_promised(), "metadata", "promised")) {
@@ -220,6 +253,11 @@ bool Parser::metadata(const log::Metadata& in, Metadata& out) {
   out.upstreams = {in.upstreams().begin(), in.upstreams().end()};
   if (in.has_list() && !list(in.list(), "metadata", out.list)) return false;
   if (!watermarks(in, out.watermarks)) return false;
+  if (in.has_confirmed_format() && !format(in.confirmed_format(), "metadata", out.confirmed_format))
+    return false;
+  out.count = in.count();
+  if (!boots(in.boots(), "metadata", out.boots) || !voter_marks(in.marks(), "metadata", out.marks))
+    return false;
   out.settled.ballot = {in.settled_ballot()};
   if (!position(in.settled_upto(), "metadata", "settled_upto", out.settled.upto)) return false;
   if (in.has_member() && !member(in.member(), "metadata", "member", out.member)) return false;
@@ -230,6 +268,7 @@ bool Parser::metadata(const log::Metadata& in, Metadata& out) {
 bool Parser::mark(const log::Record& in, const Action& action, RecordMark& out) {
   out.learned_below.value = in.learned_below();
   out.alone = in.alone();
+  out.count = in.count();
   if (in.learned_below() > action.position.value + 1) {
     return number_fail("record", "learned_below", in.learned_below());
   }
@@ -242,6 +281,7 @@ bool Parser::record(log::Record& in, Record& out, RecordMark& mark) {
   if (!in.has_action() && (in.has_learned_below() || in.has_alone())) {
     return fail("record", in.has_alone() ? "alone" : "learned_below", "belongs to actions only");
   }
+  if (!in.has_action() && in.has_count()) return fail("record", "count", "belongs to actions only");
   switch (in.type()) {
     case log::Record::PROMISE:
       if (carried != 1 || !in.has_promise()) break;

@@ -30,6 +30,36 @@ void print_known(const Incarnations& known, Holder& out) {
   }
 }
 
+void print_mark(const VoterMark& mark, log::VoterMark& out) {
+  if (mark.life.value != 0) out.set_life(mark.life.value);
+  out.set_boot(mark.boot.value);
+  out.set_count(mark.count);
+}
+
+template <typename Holder>
+void print_marks(const VoterMarks& marks, Holder& out) {
+  for (const auto& [member, mark] : marks) {
+    log::VoterMark& printed = *out.add_marks();
+    printed.set_member(member.value);
+    print_mark(mark, printed);
+  }
+}
+
+template <typename Holder>
+void print_boots(const std::vector<Lineage::Boot>& boots, Holder& out) {
+  for (const Lineage::Boot& boot : boots) {
+    log::Boot& printed = *out.add_boots();
+    printed.set_nonce(boot.nonce.value);
+    printed.set_opened_at(boot.opened_at);
+  }
+}
+
+void print_lineage(const Lineage& lineage, wire::Lineage& out) {
+  if (lineage.life.value != 0) out.set_life(lineage.life.value);
+  out.set_count(lineage.count);
+  print_boots(lineage.boots, out);
+}
+
 void print_member(const ListedMember& member, log::Member& out) {
   out.set_id(member.id.value);
   if (member.first_life.value != 0) out.set_first_life(member.first_life.value);
@@ -49,6 +79,7 @@ void print_list(const MemberList& list, log::MemberList& out) {
   for (const ListedMember& member : list.goal)
     print_member(member, *out.add_goal());
   print_known(list.known, out);
+  if (list.format != kFormat2) out.set_format(list.format);
   if (list.retention_changes == 0) return;
   log::Retention& retention = *out.mutable_retention();
   retention.set_changes(list.retention_changes);
@@ -112,6 +143,7 @@ void print_body(const PromiseRequest& m, wire::Envelope& envelope) {
   if (m.position) out.set_position(m.position->value);
   if (m.settles) out.set_settles(m.settles->value);
   if (m.whole) out.set_whole(true);
+  if (m.format != kFormat2) out.set_format(m.format);
 }
 
 void print_body(const PromiseReply& m, wire::Envelope& envelope) {
@@ -201,6 +233,7 @@ static_assert(static_cast<int>(Status::kEmpty) == log::Metadata::EMPTY);
 
 void print_body(const RecoverReply& m, wire::Envelope& envelope) {
   wire::RecoverReply& out = *envelope.mutable_recover_reply();
+  print_marks(m.marks, out);
   out.set_status(static_cast<log::Metadata::Status>(m.status));
   if (says_something(m.begin)) print_begin(m.begin, *out.mutable_begin());
   if (m.end.value != 0) out.set_end(m.end.value);
@@ -253,13 +286,20 @@ void print_body(const WatermarkNotice& m, wire::Envelope& envelope) {
   print_watermark(m.watermark, *envelope.mutable_watermark_notice());
 }
 
-void print_body(const RecallRequest&, wire::Envelope& envelope) {
-  envelope.mutable_recall_request();
+void print_body(const RecallRequest& m, wire::Envelope& envelope) {
+  wire::RecallRequest& out = *envelope.mutable_recall_request();
+  if (m.mark) print_mark(*m.mark, *out.mutable_mark());
+  if (m.from.value != 0) out.set_from(m.from.value);
 }
 
 void print_body(const RecallReply& m, wire::Envelope& envelope) {
   wire::RecallReply& out = *envelope.mutable_recall_reply();
   if (m.watermark) print_watermark(*m.watermark, *out.mutable_watermark());
+  if (m.mark) print_mark(*m.mark, *out.mutable_mark());
+  if (m.lineage) print_lineage(*m.lineage, *out.mutable_lineage());
+  for (const Action& vote : m.votes)
+    print(vote, *out.add_votes());
+  if (m.next) out.set_next(m.next->value);
 }
 
 // --- on lines
@@ -299,6 +339,7 @@ void print_body(const StandingReply& m, wire::LineMessage& message) {
   if (!m.client_address.empty()) out.set_client_address(m.client_address);
   if (!m.http_address.empty()) out.set_http_address(m.http_address);
   if (!m.grpc_address.empty()) out.set_grpc_address(m.grpc_address);
+  if (m.lineage) print_lineage(*m.lineage, *out.mutable_lineage());
 }
 
 void print_body(const BarrierRequest&, wire::LineMessage& message) {
@@ -349,6 +390,10 @@ void print(const Metadata& metadata, log::Metadata& out) {
     printed.set_member(member.value);
     print_watermark(watermark, printed);
   }
+  if (metadata.confirmed_format != kFormat2) out.set_confirmed_format(metadata.confirmed_format);
+  if (metadata.count != 0) out.set_count(metadata.count);
+  print_boots(metadata.boots, out);
+  print_marks(metadata.marks, out);
 }
 
 void print(const Envelope& envelope, wire::Envelope& out) {
@@ -366,6 +411,7 @@ void print(const Envelope& envelope, wire::Envelope& out) {
   if (envelope.chosen.upto.value != 0) out.set_chosen_upto(envelope.chosen.upto.value);
   print_known(envelope.known, out);
   if (envelope.version != 0) out.set_version(envelope.version);
+  if (envelope.count) out.set_count(*envelope.count);
   if (envelope.list) print_list(*envelope.list, *out.mutable_list());
   std::visit([&](const auto& body) { print_body(body, out); }, envelope.body);
 }

@@ -17,7 +17,7 @@ constexpr std::string_view kWelcomeMagic = "hfreply\n";
 constexpr std::string_view kProofMagic = "hfproof\n";
 
 constexpr std::size_t kHelloBytes = 8 + 2 + 2 + 1 + 1 + 1 + 3 * 8 + 8;
-static_assert(kHelloBytes <= kHelloBytesMax);
+static_assert(kHelloBytes + 8 <= kHelloBytesMax);
 constexpr std::size_t kWelcomeBytes = 8 + 1 + 4 + 2;
 
 }  // namespace
@@ -60,8 +60,9 @@ std::string encode(const Hello& hello) {
   put_number(out, hello.cluster, 8);
   put_number(out, hello.log, 8);
   put_number(out, hello.config, 8);
+  HOLDFAST_CHECK(out.size() + 8 == kHelloBytes, out.size());
+  if (hello.process != 0) put_number(out, hello.process, 8);
   put_number(out, hash_bytes(out), 8);
-  HOLDFAST_CHECK(out.size() == kHelloBytes, out.size());
   return out;
 }
 
@@ -85,6 +86,7 @@ std::optional<Hello> decode_hello(std::string_view bytes) {
   hello.cluster = take_number(bytes, 8);
   hello.log = take_number(bytes, 8);
   hello.config = take_number(bytes, 8);
+  if (bytes.size() >= 16) hello.process = take_number(bytes, 8);
   return hello;
 }
 
@@ -93,7 +95,8 @@ std::string encode(const Welcome& welcome) {
   put_number(out, static_cast<std::uint64_t>(welcome.verdict), 1);
   put_number(out, welcome.frame_bytes_max, 4);
   put_number(out, welcome.version, 2);
-  if (welcome.challenge != 0) put_number(out, welcome.challenge, 8);
+  if (welcome.challenge != 0 || welcome.process != 0) put_number(out, welcome.challenge, 8);
+  if (welcome.process != 0) put_number(out, welcome.process, 8);
   return out;
 }
 
@@ -108,6 +111,7 @@ std::optional<Welcome> decode_welcome(std::string_view bytes) {
   welcome.frame_bytes_max = static_cast<std::uint32_t>(take_number(bytes, 4));
   welcome.version = static_cast<std::uint16_t>(take_number(bytes, 2));
   if (bytes.size() >= 8) welcome.challenge = take_number(bytes, 8);
+  if (bytes.size() >= 8) welcome.process = take_number(bytes, 8);
   return welcome;
 }
 

@@ -21,7 +21,7 @@ namespace holdfast::protocol_link {
 // The newest and the oldest version of the protocol between members that this release supports.  A
 // release that adds a version also supports the previous one, so that members can be upgraded or
 // downgraded one at a time.  Each connection uses the newest version that both sides support.
-inline constexpr std::uint16_t kWireVersion = 3;
+inline constexpr std::uint16_t kWireVersion = 4;
 inline constexpr std::uint16_t kWireVersionMin = 1;
 // From this version on, a calling member must echo Welcome::challenge before it sends anything
 // else.
@@ -29,6 +29,8 @@ inline constexpr std::uint16_t kProvenVersion = 2;
 // From this version on, members support changes of the member list and accept connections from
 // machines that are not members.
 inline constexpr std::uint16_t kListsVersion = 3;
+// From this version on, members read format 3, and the handshake names their processes.
+inline constexpr std::uint16_t kFormat3Version = 4;
 
 // Versions of the protocol between clients and members.  kClientVersion is the newest.  From
 // kDiskStatusVersion on, a member's status includes the state of its disk.  From kMembersVersion
@@ -67,6 +69,9 @@ struct Hello {
   NodeId sender;
   // The member that the caller expects to reach.  A client may send 0 to accept any machine.
   NodeId receiver;
+  // A random number that tells two processes with the same member id apart.  0 for a client, and
+  // before kFormat3Version; older releases pass over the field.
+  std::uint64_t process = 0;
 
   bool operator==(const Hello&) const = default;
 };
@@ -101,6 +106,8 @@ struct Welcome {
   // A random number that the caller must echo with encode_proof().  It is set only when a member
   // accepts another member, with kProvenVersion or later.
   std::uint64_t challenge = 0;
+  // Hello::process of the answering side.
+  std::uint64_t process = 0;
 
   bool operator==(const Welcome&) const = default;
 };

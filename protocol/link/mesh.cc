@@ -5,6 +5,8 @@
 #include <optional>
 #include <utility>
 
+#include "protocol/link/process_probe.h"
+
 namespace holdfast::protocol_link {
 namespace {
 
@@ -56,7 +58,26 @@ class Mesh::Link {
     if (again_.is_set()) again_.set(mesh_.loop_.now());
   }
 
+  // Another process than the connected one calls from `from`.  Either the connection is dead, and
+  // this end has not noticed, or the caller is a copy.
+  void verify(std::uint64_t caller, const std::string& from) {
+    const Instant now = mesh_.loop_.now();
+    if (std::exchange(probed_for_, caller) == caller && now < next_probe_) return;
+    next_probe_ = now + mesh_.options_.call_deadline;
+    probe_.emplace(
+        mesh_.dial_, to_.address, mesh_.options_.hello, [this, from](std::uint64_t found) {
+          if (!up_ || probed_for_ == process_) return;
+          if (found == process_)
+            return mesh_.note_two_processes(to_.id, connection_->remote(), from);
+          fail("it has restarted");
+          cut_pause_short();
+        });
+  }
+
   bool up() const { return up_; }
+
+  // Requires: up().
+  std::uint64_t process() const { return process_; }
 
   const Address& address() const { return to_.address; }
 
@@ -118,6 +139,7 @@ class Mesh::Link {
     }
     up_ = true;
     version_ = welcome->version;
+    process_ = welcome->process;
     late_.cancel();
     frame_bytes_max_ = welcome->frame_bytes_max;
     pause_ = mesh_.options_.reconnect_min;
@@ -190,6 +212,10 @@ class Mesh::Link {
   ConnectionPtr connection_;
   bool up_ = false;
   std::uint16_t version_ = 0;
+  std::uint64_t process_ = 0;
+  std::optional<ProcessProbe> probe_;
+  std::uint64_t probed_for_ = 0;
+  Instant next_probe_;
   // What the other side reads.
   std::size_t frame_bytes_max_ = 0;
   std::string complained_;
@@ -242,6 +268,7 @@ class Mesh::Caller {
   // Requires: this member speaks the version.
   void admit(NodeId id, std::uint16_t version) {
     claimed_ = id;
+    version_ = version;
     Welcome answer = welcome(Verdict::kWelcome, version);
     if (version >= kProvenVersion) {
       // Whatever it is drawn for, nobody can have heard it before.
@@ -256,6 +283,7 @@ class Mesh::Caller {
   // What it says from now on comes on that line.
   void welcome_non_voter(ConnectionId line, std::uint16_t version) {
     line_ = line;
+    version_ = version;
     deadline_.cancel();
     connection_->set_limits(mesh_.options_.limits);
     say(welcome(Verdict::kWelcome, version));
@@ -279,16 +307,7 @@ class Mesh::Caller {
   // turns: to keep the wrong one would shut the member out for good.
   bool holds_out_against(const Caller& rival) const {
     if (!is_contested_) return false;
-    std::uint64_t held_back = 0;
-    if (mesh_.quiet_.allows("twice " + text_of(member_), mesh_.loop_.now(), held_back)) {
-      mesh_.journal_.say(
-          Level::kError,
-          "member_runs_twice",
-          {{"member", text_of(member_)},
-           {"from", connection_->remote()},
-           {"and_from", rival.connection_->remote()},
-           {"next", "two processes use this id, as after a machine was cloned: stop the copy"}});
-    }
+    mesh_.note_two_processes(member_, connection_->remote(), rival.connection_->remote());
     const auto link = mesh_.links_.find(member_);
     const std::string home = link == mesh_.links_.end() ? "" : link->second->host();
     const bool is_home = connection_->remote_host() == home;
@@ -306,13 +325,21 @@ class Mesh::Caller {
 
   NodeId member() const { return member_; }
 
+  std::uint64_t process() const { return process_; }
+
+  bool is_impostor() const { return mesh_.is_impostor(member_, process_); }
+
   bool stranger() const { return member_ == NodeId{} && line_ == ConnectionId{}; }
 
   const ConnectionPtr& connection() const { return connection_; }
 
  private:
   Welcome welcome(Verdict verdict, std::uint16_t version) const {
-    return {verdict, static_cast<std::uint32_t>(mesh_.options_.limits.frame_bytes_max), version};
+    return {verdict,
+            static_cast<std::uint32_t>(mesh_.options_.limits.frame_bytes_max),
+            version,
+            0,
+            mesh_.options_.hello.process};
   }
 
   void say(const Welcome& answer) {
@@ -320,7 +347,10 @@ class Mesh::Caller {
   }
 
   void on_frame(const Frame& frame) {
+    if (!stranger() && version_ < mesh_.options_.hello.version_min)
+      return gone(std::string(verdict_text(Verdict::kVersion)));
     if (line_ != ConnectionId{}) return mesh_.lines_.heard(line_, frame);
+    if (is_impostor()) return mesh_.links_.at(member_)->verify(process_, connection_->remote());
     if (!stranger()) {
       mesh_.count(mesh_.kind_of(frame), &FrameCounts::received);
       mesh_.callbacks_.deliver(frame);
@@ -331,6 +361,7 @@ class Mesh::Caller {
       return gone("it claimed to be a member, and answered the challenge wrongly");
     }
     if (const auto hello = decode_hello(*frame)) {
+      process_ = hello->process;
       mesh_.admit(*this, *hello);
     } else {
       mesh_.refuse(*this, Verdict::kGarbage);
@@ -341,7 +372,7 @@ class Mesh::Caller {
   void gone(const std::string& why) {
     if (stranger()) mesh_.note_refusal(*this, "silence", why);
     Mesh& mesh = mesh_;
-    const NodeId member = member_;
+    const NodeId member = is_impostor() ? NodeId{} : member_;
     const ConnectionId line = line_;
     mesh.drop(*this);
     if (member != NodeId{}) mesh.callbacks_.disconnected(member);
@@ -356,6 +387,8 @@ class Mesh::Caller {
   NodeId member_;
   // Of a guest.
   ConnectionId line_;
+  std::uint16_t version_ = 0;
+  std::uint64_t process_ = 0;
   std::uint64_t challenge_ = 0;
   std::optional<Instant> replaced_at_;
   // It replaced a connection that had just replaced another.
@@ -372,7 +405,10 @@ Mesh::Mesh(Host host, NetworkOptions options, Callbacks callbacks)
       callbacks_(std::move(callbacks)),
       refusals_(loop_, journal_, "members"),
       lingering_connections_(options_.strangers_max),
-      lines_(loop_, dial_, options_, callbacks_.lines) {}
+      lines_(loop_, dial_, options_, callbacks_.lines) {
+  if (options_.hello.version_max >= kFormat3Version)
+    options_.hello.process = random_.draw(RandomStream::kBootNonce) | 1;
+}
 
 Mesh::~Mesh() = default;
 
@@ -400,7 +436,9 @@ void Mesh::follow(const std::vector<MemberAddress>& members, std::uint64_t found
   if (!is_member) links_.clear();
   // Who left may have made room for another one at the same address.
   std::erase_if(links_, [&](const auto& entry) {
-    return std::ranges::any_of(members, [&](const MemberAddress& member) {
+    // Two members may have exchanged their addresses, which the list does not have yet.
+    const bool stays = std::ranges::count(members, entry.first, &MemberAddress::id) != 0;
+    return !stays && std::ranges::any_of(members, [&](const MemberAddress& member) {
       return member.id != entry.first && member.address == entry.second->address();
     });
   });
@@ -492,7 +530,8 @@ void Mesh::admit(Caller& caller, const Hello& hello) {
   const std::uint16_t version = *common_version(hello, options_.hello);
   if (hello.party == Party::kNonVoter) return admit_non_voter(caller, version);
   for (const auto& [number, other] : callers_) {
-    if (other->member() == hello.sender && other->holds_out_against(caller)) {
+    const bool are_alike = other->is_impostor() == is_impostor(hello.sender, hello.process);
+    if (other->member() == hello.sender && are_alike && other->holds_out_against(caller)) {
       return refuse(caller, Verdict::kNoMember);
     }
   }
@@ -509,16 +548,34 @@ void Mesh::admit_non_voter(Caller& caller, std::uint16_t version) {
 // A member calls again when its old connection is dead, whether or not this end knows it yet.  What
 // is left in that must not come after what the new one brings.
 void Mesh::let_in(Caller& caller, NodeId member) {
-  const auto old = std::find_if(callers_.begin(), callers_.end(), [&](const auto& entry) {
-    return entry.second->member() == member;
+  std::erase_if(callers_, [&](const auto& entry) {
+    const Caller& old = *entry.second;
+    const bool is_replaced =
+        old.member() == member && old.is_impostor() == is_impostor(member, caller.process());
+    if (is_replaced) caller.take_place_of(old);
+    return is_replaced;
   });
-  if (old != callers_.end()) {
-    caller.take_place_of(*old->second);
-    callers_.erase(old);
-  }
   strangers_.erase(caller.number());
   caller.let_in(member);
   if (const auto link = links_.find(member); link != links_.end()) link->second->cut_pause_short();
+}
+
+// True if another process answers at the member's address, as far as this machine knows.
+bool Mesh::is_impostor(NodeId member, std::uint64_t process) const {
+  const auto link = links_.find(member);
+  return link != links_.end() && link->second->up() && link->second->process() != process;
+}
+
+void Mesh::note_two_processes(NodeId member, const std::string& from, const std::string& and_from) {
+  std::uint64_t held_back = 0;
+  if (!quiet_.allows("twice " + text_of(member), loop_.now(), held_back)) return;
+  journal_.say(
+      Level::kError,
+      "member_runs_twice",
+      {{"member", text_of(member)},
+       {"from", from},
+       {"and_from", and_from},
+       {"next", "two processes use this id, as after a machine was cloned: stop the copy"}});
 }
 
 Verdict Mesh::judge_hello(const Hello& hello) const {

@@ -99,6 +99,9 @@ struct LinkState {
 // Each member opens a connection to every other member and uses it only for sending; it receives on
 // the connections that the others have opened.  When a connection ends, its queued frames are lost
 // and the member connects again.
+//
+// If two processes call under one id, the one that answers at that member's address is heard.  The
+// other displaces nobody, and its frames are dropped.
 class Mesh : public Network {
  public:
   // The mesh's dependencies.  The referenced objects must outlive the mesh.
@@ -145,6 +148,10 @@ class Mesh : public Network {
   // the log began.  Hellos carry that digest to identify the log.
   void follow(const std::vector<MemberAddress>& members, std::uint64_t founders);
 
+  // Refuses machines that speak no version from `version` on.  Their open connections end with
+  // their next frame.
+  void require_version(std::uint16_t version) { options_.hello.version_min = version; }
+
   // Calls `member` at `address`, until follow() is given another address for it than the present
   // list has.  Does nothing if this machine does not call that member.
   void call_at(NodeId member, const Address& address);
@@ -174,6 +181,8 @@ class Mesh : public Network {
   void admit(Caller& caller, const Hello& hello);
   void admit_non_voter(Caller& caller, std::uint16_t version);
   void let_in(Caller& caller, NodeId member);
+  bool is_impostor(NodeId member, std::uint64_t process) const;
+  void note_two_processes(NodeId member, const std::string& from, const std::string& and_from);
   Verdict judge_hello(const Hello& hello) const;
   void refuse(Caller& caller, Verdict verdict);
   // Closes the oldest connections that wait for their handshake, until there is room for one more.

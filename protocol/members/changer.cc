@@ -110,21 +110,27 @@ ChangeResult Changer::change(std::vector<ListedMember> goal,
 }
 
 ChangeResult Changer::change_retention(const Edit& edit, Instant deadline) {
+  return change_settings([&](MemberList& list) { return edit(list.retention); }, deadline);
+}
+
+ChangeResult Changer::change_settings(const ListEdit& edit, Instant deadline) {
   if (!news_.await_until(deadline, [&] { return !stepping_; })) {
     return {.failure = Failure::kBusy, .why = "a change of the members is under way; try again"};
   }
   if (!coordinator_.elected()) return {.failure = Failure::kNotElected};
   HOLDFAST_REQUIRE(w_.members.version() > 0);
   MemberList next = w_.members.describe();
-  if (std::string why = edit(next.retention); !why.empty()) {
+  if (std::string why = edit(next); !why.empty()) {
     return {.failure = Failure::kBadMembers, .why = std::move(why)};
   }
-  if (next.retention == w_.members.list()->retention) return {};
+  if (next == *w_.members.list()) return {};
   ++next.version;
   ++next.retention_changes;
   const Stepping stepping(*this);
   changes_retention_ = true;
-  return coordinator_.change_members(std::move(next), {});
+  const std::vector<NodeId> required =
+      next.format > w_.members.format() ? w_.members.now().members : std::vector<NodeId>();
+  return coordinator_.change_members(std::move(next), required);
 }
 
 // The first step, which brings the goal into the log.  The goal gets what the newcomers say.

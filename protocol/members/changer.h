@@ -61,6 +61,11 @@ class Changer {
   // only from a fiber, on the coordinator.  Requires: the log already stores a member list.
   ChangeResult change_retention(const Edit& edit, Instant deadline);
 
+  // Like change_retention(), for any setting of the list.  `edit` must leave the members alone.  If
+  // it raises the format, every member has to confirm the change.
+  using ListEdit = std::function<std::string(MemberList&)>;
+  ChangeResult change_settings(const ListEdit& edit, Instant deadline);
+
   // The background loop that continues an unfinished change while this member is the coordinator.
   // Run it in its own fiber.
   void drive();
@@ -97,8 +102,8 @@ class Changer {
   Elector& elector_;
   Newcomers newcomers_;
   Event news_;
-  // `stepping_` is true while change(), drive() or change_retention() is preparing or writing a
-  // member list.  `changes_retention_` is true if the function doing so is change_retention().
+  // `stepping_` is true while change(), drive() or change_settings() is preparing or writing a
+  // member list.  `changes_retention_` is true if the function doing so is change_settings().
   bool stepping_ = false;
   bool changes_retention_ = false;
   // For each member that has not answered a status request, the time of the first unanswered

@@ -38,6 +38,7 @@ std::uint64_t MemberList::digest() const {
         digest,
         std::uint64_t{member.value} << 32 | std::uint64_t{registered.value} << 16 | voted.value);
   }
+  if (format != kFormat2) digest = mix(digest, format);
   if (retention_changes == 0) return digest;
   digest = mix(mix(digest, retention_changes), mix(retention.age_ms, retention.bytes));
   for (const Retention::Hold& hold : retention.holds)

@@ -73,6 +73,12 @@ struct Retention {
   const Hold* lowest_hold() const;
 };
 
+// The format of what members store and send (docs/operate/upgrading.md).  Release 0.2.0 reads
+// format 2 only.
+inline constexpr std::uint32_t kFormat2 = 2;
+inline constexpr std::uint32_t kFormat3 = 3;
+inline constexpr std::uint32_t kNewestFormat = kFormat3;
+
 struct MemberList {
   // Rises by one with each new list.  Version 0 is the configured list of founders, which is not
   // stored in any entry.
@@ -90,10 +96,12 @@ struct MemberList {
   // The retention settings are stored in the member list because the list reaches every member and
   // survives truncations.
   Retention retention{};
-  // The number of versions that changed nothing but `retention`.
+  // The number of versions that changed nothing but settings, such as `retention` or `format`.
   std::uint64_t retention_changes = 0;
+  // Never falls, and rises only after every member has confirmed that it reads the new format.
+  std::uint32_t format = kFormat2;
 
-  // Returns the version that operators see, which does not count changes of the retention settings.
+  // Returns the version that operators see, which does not count changes of settings.
   std::uint64_t members_version() const { return version - retention_changes; }
 
   bool operator==(const MemberList&) const = default;

@@ -16,6 +16,7 @@
 
 #include "protocol/model/action.h"
 #include "protocol/model/incarnations.h"
+#include "protocol/model/lineage.h"
 #include "protocol/model/types.h"
 #include "protocol/model/watermark.h"
 
@@ -55,6 +56,9 @@ struct PromiseRequest {
   // ACCEPT then also means that every position up to `settles` is learned or truncated on the
   // replica's disk.
   bool whole = false;
+  // Allowed only with `whole`: the format of the new list.  A release that does not know the format
+  // drops the request.
+  std::uint32_t format = kFormat2;
 };
 
 // Paxos phase 1b.
@@ -148,6 +152,8 @@ struct RecoverReply {
   Position end;
   // The ballot of the replica's highest implicit promise.
   Ballot promised;
+  // From format 3 on, for a member that registers: the replica's marks of the other members.
+  VoterMarks marks{};
 };
 
 // A message without contents, sent for the sake of Envelope::chosen.  The coordinator uses it to
@@ -207,12 +213,27 @@ struct WatermarkNotice {
 
 // A starting member asks for the highest watermark that the receiver remembers for it, in order to
 // detect that its own data directory is an outdated copy.
-struct RecallRequest {};
+// From format 3 on, any member also asks a voter whose boot it has not checked yet.
+struct RecallRequest {
+  // The sender's mark of the receiver.
+  std::optional<VoterMark> mark{};
+  // The first position that RecallReply::votes should cover.
+  Position from{};
+};
 
 struct RecallReply {
   // The highest watermark that the requesting member has announced.  Absent if the answering member
   // remembers none.
   std::optional<Watermark> watermark;
+
+  // The following fields exist from format 3 on.  `mark` is that of the requesting member, and
+  // `lineage` that of the answering one, if it votes.
+  std::optional<VoterMark> mark{};
+  std::optional<Lineage> lineage{};
+  // The answering member's votes under the requesting member's ballots that are not learned.  If
+  // they do not all fit, `next` is the position of the first one that is left out.
+  std::vector<Action> votes{};
+  std::optional<Position> next{};
 };
 
 using Message = std::variant<PromiseRequest,
@@ -261,6 +282,9 @@ struct Envelope {
   // The sender's member list.  It is included only for a receiver that has an older list.
   MemberListPtr list{};
   Message body;
+  // Set by voters from format 3 on: the durable count of the directory, or 0 while this boot is not
+  // on the disk yet (protocol/model/lineage.h).
+  std::optional<std::uint64_t> count{};
 };
 
 }  // namespace holdfast

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "protocol/model/incarnations.h"
+#include "protocol/model/lineage.h"
 #include "protocol/model/member_list.h"
 #include "protocol/model/types.h"
 #include "protocol/model/watermark.h"
@@ -59,6 +60,16 @@ struct Metadata {
   // This replica has never used a ballot with a round above this number.  The round is the counter
   // in the high bits of a Ballot.
   std::uint64_t rounds_reserved = 0;
+
+  // The newest format that this member has confirmed to a coordinator.  Storing it keeps an older
+  // release from opening the directory between the confirmation and the list of that format.
+  std::uint32_t confirmed_format = kFormat2;
+
+  // From format 3 on (protocol/model/lineage.h).  A store that opens reports the count of its last
+  // batch (WriteBatch::count), and a running replica leaves that number here.
+  std::uint64_t count = 0;
+  std::vector<Lineage::Boot> boots{};
+  VoterMarks marks{};
 
   bool operator==(const Metadata&) const = default;
 };

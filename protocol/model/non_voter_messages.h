@@ -85,6 +85,8 @@ struct StandingReply {
   std::string client_address;
   std::string http_address{};
   std::string grpc_address{};
+  // Set by voters from format 3 on.
+  std::optional<Lineage> lineage{};
 
   bool operator==(const StandingReply&) const = default;
 };

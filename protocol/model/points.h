@@ -124,7 +124,10 @@ namespace holdfast {
   X(kFeedRefused, "listeners: a member refuses to serve a listener", true)                        \
   X(kListenerFed, "listeners: a listener received entries", true)                                 \
   X(kWitnessMissing, "start: a member does not say in time what it remembers of this one", true)  \
-  X(kOlderCopy, "start: a member remembers more than the directory shows", true)
+  X(kOlderCopy, "start: a member remembers more than the directory shows", true)                  \
+  X(kBootUnchecked, "marks: a frame waits until the boot of its sender is checked", true)         \
+  X(kBootRefused, "marks: a boot does not descend from the mark of its member", true)             \
+  X(kVoteReturned, "marks: a witness returns a vote under this member's ballot", true)
 
 enum class Point : std::uint16_t {
 #define HOLDFAST_POINT_ENUMERATOR(name, text, rare) name,

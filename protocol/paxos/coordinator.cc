@@ -610,8 +610,8 @@ ChangeResult Coordinator::confirm(const MemberList& next, const std::vector<Node
     return Quorum(next.members.size()).reached(stay + newcomers) &&
            std::ranges::all_of(required, [&](NodeId id) { return has(accepted, id); });
   };
-  const PromiseOutcome confirmed =
-      proposer_.confirm(ballot_, acknowledged_, suffice, w_.scheduler.now() + patience);
+  const PromiseOutcome confirmed = proposer_.confirm(
+      ballot_, acknowledged_, suffice, w_.scheduler.now() + patience, next.format);
   if (!elected() || term_ != term) return {.failure = stepped_down_for_};
   if (confirmed.phase == Phase::kAccepted) return {};
   if (confirmed.phase == Phase::kRejected) {

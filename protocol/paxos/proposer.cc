@@ -162,11 +162,10 @@ PromiseOutcome Proposer::settle(Ballot ballot, Position end, Instant deadline) {
   return promise(PromiseRequest{.ballot = ballot, .position = {}, .settles = end}, deadline);
 }
 
-PromiseOutcome Proposer::confirm(Ballot ballot,
-                                 Position upto,
-                                 const Suffice& suffice,
-                                 Instant deadline) {
-  const PromiseRequest request{.ballot = ballot, .position = {}, .settles = upto, .whole = true};
+PromiseOutcome Proposer::confirm(
+    Ballot ballot, Position upto, const Suffice& suffice, Instant deadline, std::uint32_t format) {
+  const PromiseRequest request{
+      .ballot = ballot, .position = {}, .settles = upto, .whole = true, .format = format};
   return promise(request, deadline, suffice);
 }
 

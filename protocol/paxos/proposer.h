@@ -101,9 +101,13 @@ class Proposer {
   using Suffice = std::function<bool(const std::vector<NodeId>& accepted)>;
 
   // Like settle(), but used before a new member list is written.  kAccepted means that a quorum has
-  // every position up to `upto` on disk, and that `suffice` returned true for those members.  Call
-  // only from a fiber.
-  PromiseOutcome confirm(Ballot ballot, Position upto, const Suffice& suffice, Instant deadline);
+  // every position up to `upto` on disk, and that `suffice` returned true for those members.
+  // `format` is that of the new list.  Call only from a fiber.
+  PromiseOutcome confirm(Ballot ballot,
+                         Position upto,
+                         const Suffice& suffice,
+                         Instant deadline,
+                         std::uint32_t format = kFormat2);
 
   // Runs Paxos at `position` until this replica has learned the position or has truncated it.
   // Returns false if `patience` runs out first.  Call only from a fiber.

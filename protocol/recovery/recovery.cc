@@ -75,6 +75,7 @@ std::string RecoveryReport::text() const {
 void Recovery::run() {
   if (status() == Status::kRecovering) w_.ports.tracer.reach(Point::kRecoveryResumed);
   while (true) {
+    if (witness_.has_objection()) witness_.disown();
     version_ = w_.members.version();
     report_.incarnation = w_.replica.image().metadata().incarnation;
     report_.voters_needed = members().quorum();
@@ -117,9 +118,9 @@ void Recovery::vote_until_outnumbered() {
   }
   if (is_over()) return;
   w_.ports.tracer.reach(Point::kOutnumbered);
-  if (current_ == Current::kUnknown) current_ = ask_whether_current();
+  const Current current = ask_whether_current();
   if (is_over()) return;
-  switch (current_) {
+  switch (current) {
     case Current::kUnknown:
       pause();
       break;
@@ -175,17 +176,21 @@ bool Recovery::votes(const PeerStatus& t) const {
   return t.reply.status == Status::kVoting && t.incarnation >= w_.peers.seen().voted(t.member);
 }
 
+bool Recovery::vouches(const PeerStatus& t) const {
+  return votes(t) && t.knows_voting <= w_.replica.image().metadata().incarnation;
+}
+
 // Whether a later life of this member may have voted: that takes a quorum of others that were told
 // so before.  If so many know of none that the rest are no quorum, there was none.  A life that was
 // lost on its way to vote may have told its number to anybody.
 Recovery::Current Recovery::ask_whether_current() {
   const Incarnation mine = w_.replica.image().metadata().incarnation;
-  const auto vouches = [&](const PeerStatus& t) { return votes(t) && t.knows_voting <= mine; };
   const auto doubts = [mine](const PeerStatus& t) { return t.knows_voting > mine; };
   const std::size_t to_vouch = members().quorum().witnesses();
   const std::size_t to_doubt = members().members.size() - to_vouch;
   const auto verdict = [&](const PeerStatuses& heard) {
-    if (count_others(heard, vouches) >= to_vouch) return Current::kYes;
+    if (count_others(heard, [this](const PeerStatus& t) { return vouches(t); }) >= to_vouch)
+      return Current::kYes;
     return count_others(heard, doubts) >= to_doubt ? Current::kNo : Current::kUnknown;
   };
   const StackNote note(w_.scheduler, "whether current", [&](StateHash& hash) { hash.add(mine); });
@@ -238,9 +243,9 @@ bool Recovery::register_twice(Incarnation number) {
                                              Proposer::Witnesses::kAny);
     return !is_over() && enough(heard) ? std::optional(std::move(heard)) : std::nullopt;
   };
-  first = round([this](const PeerStatus& t) { return votes(t); });
+  first = round([this](const PeerStatus& t) { return vouches(t); });
   if (!first) return false;
-  return round([&](const PeerStatus& t) { return votes(t) && in_same_boot(*first, t); })
+  return round([&](const PeerStatus& t) { return vouches(t) && in_same_boot(*first, t); })
       .has_value();
 }
 
@@ -251,7 +256,6 @@ void Recovery::start_over() {
   if (too_often()) return;
   w_.ports.tracer.reach(Point::kStaleDirectory);
   ++outnumbered_times_;
-  current_ = Current::kUnknown;
   coordinator_.on_vote_lost();
   w_.replica.become_recovering(w_.replica.image().metadata().incarnation);
 }
@@ -402,6 +406,7 @@ void Recovery::recover() {
     begin = std::max(begin, t.reply.begin);
     end = std::max(end, t.reply.end);
     floor = std::max(floor, t.reply.promised);
+    witness_.adopt(t.reply.marks);
   }
   w_.ports.tracer.record(EventKind::kRegistered, {mine.value, begin.position.value, end.value});
   report_.wait = Wait::kRange;
@@ -413,7 +418,6 @@ void Recovery::recover() {
   Incarnations known = w_.peers.seen();
   known.raise_voted(w_.options.self, mine);
   w_.replica.become_voting_again(as_mesos ? Ballot{} : floor, as_mesos ? Incarnations{} : known);
-  current_ = Current::kYes;
   announced_ = true;
   w_.ports.tracer.reach(Point::kRecoveryDone);
 }

@@ -34,6 +34,7 @@
 
 #include "protocol/paxos/catchup.h"
 #include "protocol/paxos/coordinator.h"
+#include "protocol/recovery/witness.h"
 
 namespace holdfast {
 
@@ -71,16 +72,22 @@ struct RecoveryReport {
 
 class Recovery {
  public:
-  Recovery(Proposer::Wiring wiring,
-           Proposer& proposer,
-           CatchUp& catchup,
-           Coordinator& coordinator,
-           ReplicaListener& listener)
+  // The other parts of the member, which must outlive this object.
+  struct Parts {
+    Proposer& proposer;
+    CatchUp& catchup;
+    Coordinator& coordinator;
+    Witness& witness;
+    ReplicaListener& listener;
+  };
+
+  Recovery(Proposer::Wiring wiring, const Parts& parts)
       : w_(wiring),
-        proposer_(proposer),
-        catchup_(catchup),
-        coordinator_(coordinator),
-        listener_(listener),
+        proposer_(parts.proposer),
+        catchup_(parts.catchup),
+        coordinator_(parts.coordinator),
+        witness_(parts.witness),
+        listener_(parts.listener),
         outnumbered_(wiring.scheduler) {}
 
   // The background loop that brings the member to VOTING and keeps it there.  Run it in its own
@@ -88,7 +95,7 @@ class Recovery {
   void run();
 
   // Call when another member knows a higher incarnation for this member than the one in its data
-  // directory.
+  // directory, and when the Witness has an objection.
   void on_outnumbered() { outnumbered_.notify_all(); }
 
   // Call when a new member list has taken effect.
@@ -104,21 +111,22 @@ class Recovery {
   using PeerStatuses = std::vector<PeerStatus>;
 
   // Whether the data directory is current.  It is an old copy (kNo) if a later incarnation of this
-  // member may have voted.  No later incarnation can arise while this process runs, so the answer
-  // kYes remains valid until the process ends.
+  // member may have voted.  No answer is remembered, because a second directory may run at any
+  // time.
   enum class Current : std::uint8_t { kUnknown, kYes, kNo };
 
   bool outnumbered() const;
 
-  // Returns true if the member list has changed since the current attempt began.  The replies
-  // collected so far then no longer count, and the member's status may have changed.
-  bool is_over() const { return version_ != w_.members.version(); }
+  // Returns true if the member list has changed since the current attempt began, or the directory
+  // has turned out to be an older copy.  The replies collected so far then no longer count.
+  bool is_over() const { return version_ != w_.members.version() || witness_.has_objection(); }
 
   void vote_until_outnumbered();
   void announce();
   template <typename Which>
   std::size_t count_others(const PeerStatuses& heard, Which which) const;
   bool votes(const PeerStatus& t) const;
+  bool vouches(const PeerStatus& t) const;
   Current ask_whether_current();
   bool register_twice(Incarnation number);
   void attend_first_start();
@@ -144,11 +152,11 @@ class Recovery {
   Proposer& proposer_;
   CatchUp& catchup_;
   Coordinator& coordinator_;
+  Witness& witness_;
   ReplicaListener& listener_;
   Event outnumbered_;
   // The version of the member list when the current attempt began.
   std::uint64_t version_ = 0;
-  Current current_ = Current::kUnknown;
   // True once q other members have confirmed, since this process started, that they know the
   // incarnation under which this member votes.
   bool announced_ = false;

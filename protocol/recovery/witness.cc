@@ -19,6 +19,8 @@ constexpr RequestId kInReturn{1};
 bool Witness::begin() {
   const Metadata& metadata = w_.replica.image().metadata();
   remembered_ = metadata.watermarks;
+  marks_ = metadata.marks;
+  on_members_changed();
   if (!is_on() || metadata.status == Status::kEmpty || !w_.replica.has_membership()) return false;
   for (const NodeId id : w_.members.now().members)
     if (id != w_.options.self) awaited_.insert(id);
@@ -26,19 +28,28 @@ bool Witness::begin() {
 }
 
 void Witness::ask() {
+  if (w_.replica.count()) {
+    w_.scheduler.rest("boot not durable");
+    w_.replica.wait_until_durable();
+  }
   const Instant deadline = w_.scheduler.now() + w_.options.witness_deadline;
   const Duration pause = std::min(w_.options.resend_min, w_.options.witness_deadline / kQuestions);
   const StackNote note(w_.scheduler, "witnesses", [&](StateHash& hash) { hash.add(deadline); });
   while (!awaited_.empty() && w_.scheduler.now() < deadline) {
-    w_.peers.broadcast(
-        RequestId{}, RecallRequest{}, [this](NodeId id) { return awaited_.contains(id); });
+    for (const NodeId id : awaited_)
+      recall(id, RequestId{});
     const NotedWait wait(w_.scheduler, "for what they remember");
     maybe(answered_.wait_until(std::min(deadline, w_.scheduler.now() + pause)));
   }
   if (!awaited_.empty()) w_.ports.tracer.reach(Point::kWitnessMissing);
   awaited_.clear();
-  if (!objection_) return;
-  const auto& [member, known] = *objection_;
+  objection_ ? disown() : repeat_votes();
+}
+
+void Witness::disown() {
+  const auto [member, known] = *std::exchange(objection_, std::nullopt);
+  returned_.clear();
+  if (!w_.replica.has_membership()) return;
   if (w_.replica.image().metadata().status != Status::kRecovering) {
     w_.ports.tracer.reach(Point::kOlderCopy);
     w_.ports.tracer.record(
@@ -62,51 +73,194 @@ void Witness::announce() {
   }
 }
 
-// Votes tell nothing: an ACCEPT may confirm a position that is learned in memory only.
+// Votes tell nothing of the watermark: an ACCEPT may confirm a position that is learned in memory
+// only.
 bool Witness::hear(const Envelope& envelope) {
+  if (envelope.count && is_marked(envelope)) {
+    VoterMark& known = marks_.at(envelope.sender);
+    known.life = std::max(known.life, envelope.incarnation);
+    known.count = std::max(known.count, *envelope.count);
+  }
   if (const auto* notice = std::get_if<WatermarkNotice>(&envelope.body)) {
+    if (!is_checked(envelope)) recall(envelope.sender, RequestId{});
+    // The watermark of a running copy would make its original look old.
+    if (w_.members.format() >= kFormat3 && !is_marked(envelope)) return true;
     remember(envelope.sender, notice->watermark);
-    w_.replica.keep_watermarks(remembered_);
+    w_.replica.keep_witnessed(remembered_, marks_);
     return true;
   }
   if (const auto* reply = std::get_if<RecallReply>(&envelope.body)) {
-    if (envelope.echo != BootNonce{}) on_reply(envelope.sender, *reply);
+    if (envelope.echo != BootNonce{}) on_reply(envelope, *reply);
     return true;
   }
-  if (!std::holds_alternative<RecallRequest>(envelope.body)) return false;
-  on_request({envelope.sender, envelope.boot, envelope.request});
-  return true;
+  const auto* request = std::get_if<RecallRequest>(&envelope.body);
+  if (request != nullptr) on_request(envelope, *request);
+  return request != nullptr;
 }
 
 void Witness::remember(NodeId member, const Watermark& watermark) {
   remembered_.try_emplace(member, watermark).first->second.raise(watermark);
 }
 
-void Witness::on_request(const Asker& asker) {
-  const auto known = remembered_.find(asker.node);
-  w_.peers.answer(
-      asker, RecallReply{known == remembered_.end() ? std::nullopt : std::optional(known->second)});
-  // It has just started: it may have missed this member's question, and forgotten what it was told.
-  if (awaited_.contains(asker.node) && asker.request != kInReturn) {
-    w_.peers.ask(asker.node, kInReturn, RecallRequest{});
-  }
-  if (announced_ != Watermark{}) w_.peers.ask(asker.node, RequestId{}, WatermarkNotice{announced_});
+// --- marks
+
+std::optional<VoterMark> Witness::mark_of(NodeId member) const {
+  const auto known = marks_.find(member);
+  return known == marks_.end() ? std::nullopt : std::optional(known->second);
 }
 
-void Witness::on_reply(NodeId member, const RecallReply& reply) {
-  if (awaited_.erase(member) == 0) return;
-  if (reply.watermark) {
+// Under different lists no vote counts, and an id may mean different members.
+bool Witness::shares_marks(const Envelope& envelope) const {
+  return w_.members.format() >= kFormat3 && envelope.version == w_.members.version();
+}
+
+bool Witness::is_marked(const Envelope& envelope) const {
+  return mark_of(envelope.sender).value_or(VoterMark{}).boot == envelope.boot;
+}
+
+bool Witness::is_checked(const Envelope& envelope) const {
+  if (!envelope.count || !shares_marks(envelope)) return true;
+  return is_marked(envelope) && (!w_.replica.count() || marked_by_.contains(envelope.sender));
+}
+
+bool Witness::admits(const Envelope& envelope, const Frame& frame) {
+  if (is_checked(envelope)) return true;
+  if (!frame) return false;
+  w_.ports.tracer.reach(Point::kBootUnchecked);
+  held_[envelope.sender] = frame;
+  recall(envelope.sender, RequestId{});
+  return false;
+}
+
+Frame Witness::take_held(const Envelope& envelope) {
+  if (!held_.contains(envelope.sender) || !is_checked(envelope)) return nullptr;
+  return std::move(held_.extract(envelope.sender).mapped());
+}
+
+bool Witness::mark(NodeId member, const Lineage& lineage) {
+  const auto known = mark_of(member);
+  if (known && !lineage.descends_from(*known)) {
+    w_.ports.tracer.reach(Point::kBootRefused);
+    return false;
+  }
+  if (!known || known->boot != lineage.mark().boot) marks_[member] = lineage.mark();
+  w_.replica.keep_witnessed(remembered_, marks_);
+  return true;
+}
+
+void Witness::adopt(const VoterMarks& marks) {
+  for (const auto& [member, theirs] : marks) {
+    if (member == w_.options.self || !w_.members.contains(member)) continue;
+    VoterMark& own = marks_[member];
+    if (std::pair(own.life, own.count) < std::pair(theirs.life, theirs.count)) own = theirs;
+    w_.replica.keep_witnessed(remembered_, marks_);
+  }
+}
+
+void Witness::on_members_changed() {
+  const auto has_left = [this](const auto& each) { return !w_.members.contains(each.first); };
+  std::erase_if(marks_, has_left);
+  std::erase_if(held_, has_left);
+}
+
+void Witness::check_self(NodeId witness, const std::optional<VoterMark>& known) {
+  const bool votes = w_.replica.image().metadata().status == Status::kVoting;
+  if (votes && known && !w_.replica.lineage().descends_from(*known))
+    object(witness, {.incarnation = known->life});
+}
+
+void Witness::object(NodeId witness, const Watermark& known) {
+  if (!objection_) objection_.emplace(witness, known);
+  awaited_.clear();
+  answered_.notify_all();
+}
+
+// --- recalls
+
+void Witness::recall(NodeId member, RequestId request, Position from) {
+  w_.peers.ask(member, request, RecallRequest{mark_of(member), from});
+}
+
+// A proposer counts its own vote without a frame that could raise its mark.  So it gets back the
+// votes that this member cast with it, once no earlier boot can add another.
+void Witness::answer(const Envelope& envelope, Position from) {
+  constexpr std::size_t kVoteBytes = 128;
+  RecallReply reply{.watermark = {}, .mark = mark_of(envelope.sender)};
+  if (remembered_.contains(envelope.sender)) reply.watermark = remembered_.at(envelope.sender);
+  reply.lineage = w_.replica.durable_lineage();
+  const auto is_its_vote = [&](const Action& record) {
+    const std::uint64_t round = record.performed.value >> Ballot::kRoundShift;
+    return !record.learned && round != 0 &&
+           record.performed == Ballot::of(round, envelope.incarnation.value, envelope.sender);
+  };
+  if (shares_marks(envelope) && is_marked(envelope)) {
+    const LogImage& image = w_.replica.image();
+    std::size_t bytes = 0;
+    for (Action& record : image.in_memory(from, std::max(from, image.voting_end()))) {
+      if (!is_its_vote(record)) continue;
+      bytes += record.value->size() + kVoteBytes;
+      if (bytes > w_.options.fetch_bytes_max && !reply.votes.empty()) {
+        reply.next = record.position;
+        break;
+      }
+      reply.votes.push_back(std::move(record));
+    }
+  }
+  w_.peers.answer({envelope.sender, envelope.boot, envelope.request}, std::move(reply));
+}
+
+void Witness::on_request(const Envelope& envelope, const RecallRequest& request) {
+  const NodeId member = envelope.sender;
+  check_self(member, request.mark);
+  answer(envelope, request.from);
+  // It has just started: it may have missed this member's question, and forgotten what it was told.
+  if ((awaited_.contains(member) || !is_checked(envelope)) && envelope.request != kInReturn)
+    recall(member, kInReturn);
+  // From format 3 on, a notice could prompt another question.
+  if (announced_ != Watermark{} && w_.members.format() < kFormat3)
+    w_.peers.ask(member, RequestId{}, WatermarkNotice{announced_});
+}
+
+// Only a reply gives a mark: it comes from the process at the member's address, and not from a
+// copy that runs elsewhere.
+void Witness::on_reply(const Envelope& envelope, const RecallReply& reply) {
+  const NodeId member = envelope.sender;
+  if (reply.watermark && awaited_.contains(member)) {
     const Watermark& known = *reply.watermark;
     // Only voters announce one, so a directory that does not vote yet has not come as far.
     const auto& own = w_.replica.watermark();
     const bool shows_less =
         own ? own->is_below(known) : w_.replica.image().metadata().incarnation <= known.incarnation;
-    if (shows_less) {
-      objection_.emplace(member, known);
-      awaited_.clear();
-    }
+    if (shows_less) object(member, known);
   }
-  if (awaited_.empty()) answered_.notify_all();
+  check_self(member, reply.mark);
+  if (objection_) return;
+  if (shares_marks(envelope)) {
+    // The other member waits until it hears that its boot is marked.
+    if (reply.lineage && !is_marked(envelope) && mark(member, *reply.lineage)) answer(envelope, {});
+    if (reply.mark && reply.mark->boot == w_.peers.boot()) take_votes(member, reply);
+    if (w_.replica.count() && !marked_by_.contains(member)) return;
+  }
+  if (awaited_.erase(member) != 0 && awaited_.empty()) answered_.notify_all();
+}
+
+void Witness::take_votes(NodeId witness, const RecallReply& reply) {
+  if (marked_by_.contains(witness)) return;
+  for (const Action& vote : reply.votes)
+    returned_.try_emplace({vote.position, vote.performed}, *vote.value);
+  if (awaited_.empty()) repeat_votes();
+  if (reply.next) return recall(witness, kInReturn, *reply.next);
+  marked_by_.insert(witness);
+}
+
+// To the acceptor they are writes that arrive late.
+void Witness::repeat_votes() {
+  for (const auto& [key, value] : std::exchange(returned_, {})) {
+    const auto [position, ballot] = key;
+    if (!w_.replica.image().missing(position)) continue;
+    w_.ports.tracer.reach(Point::kVoteReturned);
+    w_.replica.on_write({w_.options.self, w_.peers.boot(), RequestId{}}, {ballot, position, value});
+  }
 }
 
 }  // namespace holdfast

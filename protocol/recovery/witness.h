@@ -8,7 +8,12 @@
 // It takes no part in the protocol until all have answered or NodeOptions::witness_deadline has
 // passed.  If a remembered watermark is higher than that of the directory, the member recovers as
 // if it had lost its disk (docs/internals/protocol.md, 9.2).
+//
+// From format 3 on, members also keep a *mark* of each voter (protocol/model/lineage.h).  Two
+// voters take only recalls from each other until each has checked the other's boot against its
+// mark, however long after the start they meet.
 
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -39,6 +44,30 @@ class Witness {
   // true if the message was meant for this class and needs no further handling.
   bool hear(const Envelope& envelope);
 
+  // Returns true if a message that is not meant for this class may be handled.  Otherwise this asks
+  // for the sender's boot, and keeps the last such `frame` of each member for take_held().  Pass
+  // null for a frame that has waited before.
+  bool admits(const Envelope& envelope, const Frame& frame);
+
+  // Returns the frame that waited for the check which `envelope` has just completed, or null.
+  Frame take_held(const Envelope& envelope);
+
+  // Replaces the mark of `member`, and stages it.  Returns false, and changes nothing, if `lineage`
+  // does not descend from the present mark.
+  bool mark(NodeId member, const Lineage& lineage);
+
+  // For a recovering member: takes those of another member's marks that are later than its own.
+  void adopt(const VoterMarks& marks);
+
+  // Returns true if another member has shown that the directory is an older copy.  The member must
+  // then take no more messages until a fiber has called disown().
+  bool has_objection() const { return objection_.has_value(); }
+
+  void disown();
+
+  // Call when a new member list has taken effect.
+  void on_members_changed();
+
   // Returns the highest watermark that each other member has announced.
   const Watermarks& remembered() const { return remembered_; }
 
@@ -47,15 +76,30 @@ class Witness {
 
  private:
   void remember(NodeId member, const Watermark& watermark);
-  void on_request(const Asker& asker);
-  void on_reply(NodeId member, const RecallReply& reply);
+  std::optional<VoterMark> mark_of(NodeId member) const;
+  bool shares_marks(const Envelope& envelope) const;
+  bool is_marked(const Envelope& envelope) const;
+  bool is_checked(const Envelope& envelope) const;
+  void check_self(NodeId witness, const std::optional<VoterMark>& known);
+  void object(NodeId witness, const Watermark& known);
+  void recall(NodeId member, RequestId request, Position from = {});
+  void answer(const Envelope& envelope, Position from);
+  void on_request(const Envelope& envelope, const RecallRequest& request);
+  void on_reply(const Envelope& envelope, const RecallReply& reply);
+  void take_votes(NodeId witness, const RecallReply& reply);
+  void repeat_votes();
 
   Proposer::Wiring w_;
   Watermarks remembered_;
+  VoterMarks marks_;
+  // The members that have marked this boot, and returned all their votes under its ballots.
+  std::set<NodeId> marked_by_;
+  // The votes that were returned while ask() waits for other members.
+  std::map<std::pair<Position, Ballot>, Value> returned_;
+  std::map<NodeId, Frame> held_;
   // The members whose replies ask() is still waiting for.
   std::set<NodeId> awaited_;
-  // The sender and the watermark of the first reply whose watermark was higher than that of this
-  // member's directory.
+  // A member that knows more than this directory shows, and what it knows.
   std::optional<std::pair<NodeId, Watermark>> objection_;
   Event answered_;
   Watermark announced_;

@@ -41,8 +41,13 @@ CommitQueue::CommitQueue(Disk& disk,
   HOLDFAST_REQUIRE(failed_ != nullptr);
 }
 
-// A status may say that all up to some position is learned.
 void CommitQueue::stage(const Metadata& metadata) {
+  stage_uncounted(metadata);
+  is_counted_ = true;
+}
+
+// A status may say that all up to some position is learned.
+void CommitQueue::stage_uncounted(const Metadata& metadata) {
   join();
   metadata_ = metadata;
   wanted_ = true;
@@ -56,7 +61,7 @@ void CommitQueue::put(const Action& record) {
 
 void CommitQueue::stage(const Action& record) {
   put(record);
-  wanted_ = true;
+  wanted_ = is_counted_ = true;
 }
 
 void CommitQueue::stage_lazily(const Action& record) {
@@ -117,6 +122,9 @@ void CommitQueue::begin(const std::function<void(const WriteBatch&)>& finished) 
   HOLDFAST_CHECK(job_ == nullptr, next_);
   HOLDFAST_CHECK(held_.empty() || held_.front().sequence == next_, next_);
   HOLDFAST_CHECK(apart_.empty() == (apart_bytes_ == 0), apart_.size(), apart_bytes_);
+  const bool has_count = count_ != 0 || (metadata_ && !metadata_->boots.empty());
+  if (std::exchange(is_counted_, false) && has_count) ++count_;
+  if (metadata_) metadata_->count = count_;
   job_ = std::make_shared<Job>();
   job_->batch.metadata = std::move(metadata_);
   metadata_.reset();
@@ -125,6 +133,7 @@ void CommitQueue::begin(const std::function<void(const WriteBatch&)>& finished) 
     job_->apart = {.metadata = {}, .actions = std::exchange(apart_, {}), .apart = true};
     apart_bytes_ = 0;
   }
+  job_->batch.count = job_->apart.count = count_;
   HOLDFAST_CHECK(!job_->batch.empty() || !job_->apart.empty(), next_);
   lazy_positions_ = 0;
   lazy_bytes_ = 0;

@@ -52,7 +52,14 @@ class CommitQueue {
               Failed failed,
               std::size_t apart_bytes = 0);
 
+  // Sets the count of the directory as it was found (protocol/model/lineage.h).  A directory counts
+  // from the first batch whose metadata has a boot.  Only changes by stage() raise the count.
+  void restore_count(std::uint64_t count) { count_ = count; }
+
   void stage(const Metadata& metadata);
+
+  // Like stage(), for a change in what this member remembers of the others.
+  void stage_uncounted(const Metadata& metadata);
   // Stages `record`, and replaces any staged record for the same position.
   void stage(const Action& record);
   void stage_lazily(const Action& record);
@@ -159,6 +166,9 @@ class CommitQueue {
   std::size_t apart_bytes_ = 0;
   // True if the staged changes require a batch to be written.
   bool wanted_ = false;
+  // Whether they raise the count, and the count of the last batch that has begun.
+  bool is_counted_ = false;
+  std::uint64_t count_ = 0;
   bool in_flight_ = false;
   bool dead_ = false;
   // The number of the batch that is being collected.  The batch being written, if any, has the

@@ -44,6 +44,8 @@ class Members {
   // change.
   std::uint64_t version() const { return list_ ? list_->version : 0; }
 
+  std::uint32_t format() const { return list_ ? list_->format : kFormat2; }
+
   // Returns the current member list, or null while the version is 0.
   const MemberListPtr& list() const { return list_; }
 

@@ -14,6 +14,7 @@
 
 #include "protocol/env/time.h"
 
+#include "protocol/model/member_list.h"
 #include "protocol/model/membership.h"
 #include "protocol/model/types.h"
 #include "protocol/replica/mesos_compat.h"
@@ -171,6 +172,10 @@ struct NodeOptions {
   // While this machine has no vote, it receives the log only from these addresses, unless
   // Node::reset_upstreams() has stored others.  If there are none, it may use any machine.
   std::vector<std::string> upstreams{};
+
+  // The format in which initial_batch() founds a log.  Above kFormat2 the log starts with a member
+  // list, and needs no `holdfast upgrade --finish`.
+  std::uint32_t first_format = kFormat2;
 
   // Validates the options.  Returns an error message for the operator, or an empty string if they
   // are valid.

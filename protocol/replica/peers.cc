@@ -71,7 +71,8 @@ Envelope Peers::envelope(RequestId request, BootNonce echo, Message message) con
                   .chosen = chosen_,
                   .known = known_,
                   .version = members_.version(),
-                  .body = std::move(message)};
+                  .body = std::move(message),
+                  .count = count_ ? count_() : std::nullopt};
 }
 
 void Peers::ask(NodeId to, RequestId request, Message message) {

@@ -51,6 +51,11 @@ class Peers {
 
   void set_incarnation(Incarnation incarnation) { incarnation_ = incarnation; }
 
+  // Sets the function that returns Envelope::count.
+  void take_count_from(std::function<std::optional<std::uint64_t>()> count) {
+    count_ = std::move(count);
+  }
+
   // Sets the incarnations that members have registered with this member.  They are sent in every
   // envelope.  To keep envelopes small, the incarnation of a removed member is left out if the
   // current member list already records that incarnation.  Call this again whenever the member list
@@ -115,6 +120,7 @@ class Peers {
   // For each member, the highest incarnation from which this process has received a frame.
   Incarnations spoken_;
   std::function<void(NodeId)> succeeded_;
+  std::function<std::optional<std::uint64_t>()> count_;
   ChosenUpto chosen_;
 };
 

@@ -66,7 +66,9 @@ Replica::Replica(Wiring wiring)
                .store = store_,
                .records_max = options_.erase_records_max,
                .failed = [this](const StoreError& error) { listener_.on_store_failed(error); }}),
-      watermark_(scheduler_) {}
+      watermark_(scheduler_) {
+  peers_.take_count_from([this] { return count(); });
+}
 
 std::optional<StoreError> Replica::restore(Restored restored) {
   HOLDFAST_REQUIRE(commits_.last_staged() == 0 && !members_.list(), commits_.last_staged());
@@ -90,6 +92,7 @@ std::optional<StoreError> Replica::restore(Restored restored) {
     }
   }
   const auto first = restored.first;
+  commits_.restore_count(metadata.count);
   image_.restore(std::move(restored));
   if (image_.metadata().cluster == 0) {
     image_.metadata().cluster = options_.cluster;
@@ -113,6 +116,7 @@ std::optional<StoreError> Replica::restore(Restored restored) {
   }
   // It heard of that under no id, and was started again under the right one.
   if (membership_.is_named()) membership_.begin_to_vote();
+  stage_boot();
   eraser_.start(first);
   return std::nullopt;
 }
@@ -150,11 +154,37 @@ void Replica::record_restored() {
   if (gaps > unlearned.size()) tracer.reach(Point::kRestoredHoles);
 }
 
+std::optional<std::uint64_t> Replica::count() const {
+  if (members_.format() < kFormat3 || image_.metadata().status != Status::kVoting)
+    return std::nullopt;
+  return count_;
+}
+
+std::optional<Lineage> Replica::durable_lineage() const {
+  if (count() > 0) return lineage();
+  return std::nullopt;
+}
+
+bool Replica::has_this_boot(const Metadata& metadata) const {
+  return !metadata.boots.empty() && metadata.boots.back().nonce == peers_.boot();
+}
+
+// In the same batch as the status or the list that makes this directory count.
+void Replica::stage_boot() {
+  Metadata& metadata = image_.metadata();
+  if (!count() || has_this_boot(metadata)) return;
+  if (metadata.boots.size() == Lineage::kBootsMax) metadata.boots.erase(metadata.boots.begin());
+  metadata.boots.push_back({peers_.boot(), metadata.count});
+  commits_.stage(metadata);
+}
+
 void Replica::begin_commit() {
+  stage_boot();
   commits_.begin([this](const WriteBatch& batch) {
     for (const Action& record : batch.actions)
       image_.became_durable(record);
     watermark_.raise(batch);
+    if (count_ != 0 || (batch.metadata && has_this_boot(*batch.metadata))) count_ = batch.count;
     if (batch.apart) ports_.tracer.reach(Point::kWrittenApart);
   });
   if (commits_.batch_positions() > 1) ports_.tracer.reach(Point::kBatchShared);
@@ -202,7 +232,11 @@ void Replica::on_promise(const Asker& asker, const PromiseRequest& request) {
       if (missing + options_.window > *request.settles) return;
     }
     // Also where the pair is nothing new: what is learned may be in memory only.
-    if (step.reply.answer == Answer::kAccept) commits_.stage(image_.metadata());
+    if (step.reply.answer == Answer::kAccept) {
+      Metadata& metadata = image_.metadata();
+      metadata.confirmed_format = std::max(metadata.confirmed_format, request.format);
+      commits_.stage(metadata);
+    }
   }
   if (step.settled && image_.metadata().settled < *step.settled) {
     HOLDFAST_CHECK(step.settled->ballot >= image_.metadata().settled.ballot,
@@ -436,6 +470,7 @@ void Replica::on_recover(const Asker& asker, const RecoverRequest& request) {
     reply.promised = image_.metadata().promised;
   }
   const bool vouches = reply.status == Status::kVoting && request.registering;
+  if (vouches) reply.marks = image_.metadata().marks;
   const auto member = asker.node.value;
   const auto registered = image_.metadata().known.of(asker.node).value;
   const auto voted = image_.metadata().known.voted(asker.node).value;
@@ -683,11 +718,12 @@ void Replica::take_over(const MemberListPtr& list) {
   if (membership_.take_over(list)) listener_.on_members_changed();
 }
 
-void Replica::keep_watermarks(const Watermarks& watermarks) {
+void Replica::keep_witnessed(const Watermarks& watermarks, const VoterMarks& marks) {
   Metadata& metadata = image_.metadata();
-  if (!metadata.list || metadata.watermarks == watermarks) return;
+  if (!metadata.list || (metadata.watermarks == watermarks && metadata.marks == marks)) return;
   metadata.watermarks = watermarks;
-  commits_.stage(metadata);
+  metadata.marks = marks;
+  commits_.stage_uncounted(metadata);
 }
 
 void Replica::keep_upstreams(std::vector<std::string> upstreams) {

@@ -125,10 +125,23 @@ class Replica {
   // without a vote (Metadata::upstreams).
   void keep_upstreams(std::vector<std::string> upstreams);
 
-  // Stores the watermarks that the other members have announced (see watermark() below).  Does
-  // nothing until the log has stored a member list, because the older format of the metadata has no
-  // field for watermarks.
-  void keep_watermarks(const Watermarks& watermarks);
+  // Stores what this member remembers of the others (protocol/recovery/witness.h).  Does nothing
+  // until the log has stored a member list, because release 0.1.0 would refuse the metadata.
+  void keep_witnessed(const Watermarks& watermarks, const VoterMarks& marks);
+
+  // Returns the value for Envelope::count.
+  std::optional<std::uint64_t> count() const;
+
+  // The history of this directory.
+  Lineage lineage() const {
+    return {image_.metadata().incarnation, count_, image_.metadata().boots};
+  }
+
+  // Returns lineage() if other members may be told of it, which is while count() is above 0.
+  std::optional<Lineage> durable_lineage() const;
+
+  // Blocks the calling fiber until all changes staged so far are durable.
+  void wait_until_durable() { commits_.wait(commits_.last_staged()); }
 
   // The watermark of this replica: the incarnation, the highest promised ballot and the last
   // position that are durable on its disk.  Other members remember it, to detect a disk that was
@@ -231,6 +244,8 @@ class Replica {
   // is not only on the disk.
   AcceptorView view(std::optional<Position> p) const;
   void record_restored();
+  bool has_this_boot(const Metadata& metadata) const;
+  void stage_boot();
   void send(const Asker& asker, Message reply);
   // Sends `reply` when all changes staged so far are durable, and calls `said` just before sending.
   template <typename Said>
@@ -280,6 +295,8 @@ class Replica {
   ReplicaMembers membership_;
   RecordEraser eraser_;
   DurableWatermark watermark_;
+  // The durable count of the directory, or 0 until the disk has this boot.
+  std::uint64_t count_ = 0;
 };
 
 }  // namespace holdfast

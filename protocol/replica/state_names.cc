@@ -54,6 +54,15 @@ void add_to(StateHash& hash, const Watermarks& watermarks) {
   }
 }
 
+void add_to(StateHash& hash, const VoterMarks& marks) {
+  for (const auto& [member, mark] : marks) {
+    hash.add(member);
+    hash.add(mark.life);
+    hash.add(mark.boot);
+    hash.add(mark.count);
+  }
+}
+
 void add_to(StateHash& hash, const Metadata& metadata) {
   hash.add(metadata.status);
   hash.add(metadata.promised);
@@ -70,6 +79,13 @@ void add_to(StateHash& hash, const Metadata& metadata) {
   for (const std::string& upstream : metadata.upstreams)
     hash.add(upstream);
   add_to(hash, metadata.watermarks);
+  hash.add(std::uint64_t{metadata.confirmed_format});
+  hash.add(metadata.count);
+  for (const Lineage::Boot& boot : metadata.boots) {
+    hash.add(boot.nonce);
+    hash.add(boot.opened_at);
+  }
+  add_to(hash, metadata.marks);
 }
 
 void add_to(StateHash& hash, const Begin& begin) {

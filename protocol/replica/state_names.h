@@ -21,6 +21,7 @@ void add_to(StateHash& hash, const ChosenUpto& chosen);
 void add_to(StateHash& hash, const Incarnations& known);
 void add_to(StateHash& hash, const Watermark& watermark);
 void add_to(StateHash& hash, const Watermarks& watermarks);
+void add_to(StateHash& hash, const VoterMarks& marks);
 void add_to(StateHash& hash, const Metadata& metadata);
 void add_to(StateHash& hash, const Begin& begin);
 void add_to(StateHash& hash, const Message& message);

@@ -120,6 +120,7 @@ class AddressGuard::Check {
           machine_text(moved.id) + " is still connected at " + old->text() +
           "; if two machines have its directory, switch the one with the older copy off");
     }
+    if (change().purpose == ChangeMembersRequest::Purpose::kMarkMoved) return hand_on();
     if (change().purpose == ChangeMembersRequest::Purpose::kCallMoved)
       mesh.call_at(moved.id, address);
     const auto self = guard_.checks_.extract(number_);
@@ -332,6 +333,10 @@ class AddressGuard::Check {
     }
     if (change().needs_no_quorum()) return end_without_quorum();
     if (!change().version) change().version = list_.members_version();
+    hand_on();
+  }
+
+  void hand_on() {
     request_.patience = std::max(end_ - context_.loop.now(), Duration::milliseconds(1));
     const auto self = guard_.checks_.extract(number_);
     guard_.next_(std::move(request_), std::move(reply_));

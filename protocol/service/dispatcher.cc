@@ -47,19 +47,21 @@ RequestHandler::Host Dispatcher::handler_host() {
               }};
 }
 
-// Why the members cannot change for the first time, which all of them have to understand; empty:
-// they can.
-std::string Dispatcher::unready_for_lists() const {
+// Why the log cannot have its first list of this format, which every member has to understand;
+// empty: it can.
+std::string Dispatcher::unready_for(std::uint32_t format) const {
   const auto connected = host_.connected();
   for (const NodeId id : node_.members().now().members) {
     if (id == node_.options().self) continue;
     const std::string name = "member " + std::to_string(int{id.value});
     if (!connected.contains(id)) {
-      return name + " is not connected, and every member takes part in the first change: start it";
+      return name + " is not connected, and every member takes part in the finish: start it";
     }
     if (connected.at(id) < kListsVersion) {
       return name + " runs an older release, which knows no changes of members: upgrade it first";
     }
+    if (format >= kFormat3 && connected.at(id) < kFormat3Version)
+      return name + " runs release 0.2.0, which cannot read format 3: upgrade it first";
   }
   return "";
 }
@@ -86,9 +88,10 @@ std::optional<Failed> Dispatcher::refusal_of(const Request& request) const {
   }
   if (request.polls) return staleness();
   if (!node_.coordinating()) return std::nullopt;
-  if (std::holds_alternative<ChangeMembersRequest>(request.body) &&
-      node_.members().version() == 0) {
-    std::string why = unready_for_lists();
+  const auto* const change = std::get_if<ChangeMembersRequest>(&request.body);
+  if (change != nullptr &&
+      (node_.members().version() == 0 || change->format > node_.members().format())) {
+    std::string why = unready_for(change->format);
     if (!why.empty()) return Failed{.kind = ErrorKind::kChangeRefused, .text = std::move(why)};
   }
   const auto* const hand_over = std::get_if<HandOverRequest>(&request.body);

@@ -122,7 +122,7 @@ class Dispatcher {
   void begin_all(std::vector<PendingRequest> all, std::optional<std::uint64_t> time_ms);
   RequestHandler::Host handler_host();
   std::optional<std::uint64_t> wanted_bytes() const;
-  std::string unready_for_lists() const;
+  std::string unready_for(std::uint32_t format) const;
   std::optional<Failed> staleness() const;
   std::optional<Failed> refusal_of(const Request& request) const;
 

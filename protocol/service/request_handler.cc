@@ -64,6 +64,15 @@ std::optional<Failed> refusal_in(const ChangeResult& result) {
                 .text = result.why};
 }
 
+ChangeResult raise_format(Node& node, std::uint32_t format, Instant deadline) {
+  if (format <= node.members().format()) return {};
+  const auto raise = [format](MemberList& list) {
+    list.format = std::max(list.format, format);
+    return std::string();
+  };
+  return node.change_settings(raise, deadline);
+}
+
 // A request that finds nothing to change, or that the list refuses, writes nothing.  So no quorum
 // tells a coordinator that it has a successor with another list.  After a barrier, it has every
 // list that was chosen before.  The same holds for a request that only shows the limits and holds.
@@ -319,7 +328,8 @@ ListOfMembers RequestHandler::members() const {
           .members = listed_clients(now.version == 0 ? host_.founders : now.members),
           .goal = listed_clients(now.goal),
           .waits_for = node_.change_waits_for(),
-          .founders = node_.options().membership.founders().members};
+          .founders = node_.options().membership.founders().members,
+          .format = now.format};
 }
 
 RequestHandler::Answer RequestHandler::answer(const MembersRequest&, Instant) {
@@ -328,6 +338,12 @@ RequestHandler::Answer RequestHandler::answer(const MembersRequest&, Instant) {
 
 RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& request,
                                               Instant deadline) {
+  if (request.purpose == ChangeMembersRequest::Purpose::kMarkMoved) {
+    const ListedClient& moved = *request.moved;
+    if (auto refusal = refusal_in(node_.mark_moved(moved.id, moved.address, deadline)))
+      return std::move(*refusal);
+    return members();
+  }
   if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
   if (progress_of(request, members()) != ChangeProgress::kAbsent ||
       !wanted_members(present_list(), request, host_.founders)) {
@@ -340,11 +356,13 @@ RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& reques
   if (!goal) return Failed{.kind = ErrorKind::kChangeRefused, .text = goal.error()};
   const bool replaces =
       request.instead || request.purpose == ChangeMembersRequest::Purpose::kCancel;
-  const ChangeResult result =
-      node_.change_members(std::move(*goal),
-                           now.version,
-                           deadline - node_.scheduler().now(),
-                           replaces ? OpenGoal::kReplaced : OpenGoal::kStays);
+  ChangeResult result = node_.change_members(std::move(*goal),
+                                             now.version,
+                                             deadline - node_.scheduler().now(),
+                                             replaces ? OpenGoal::kReplaced : OpenGoal::kStays);
+  const bool finishes = request.purpose == ChangeMembersRequest::Purpose::kFinishUpgrade;
+  if (result.ok() && finishes && node_.members().list())
+    result = raise_format(node_, request.format, deadline);
   if (auto refusal = refusal_in(result)) return std::move(*refusal);
   ListOfMembers after = members();
   const ChangeProgress progress = progress_of(request, after);
@@ -353,7 +371,7 @@ RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& reques
   if (progress == ChangeProgress::kUnderWay || (progress == ChangeProgress::kDone && coordinates)) {
     return after;
   }
-  if (coordinates && after.version != now.members_version()) return overruled(after);
+  if (coordinates && !finishes && after.version != now.members_version()) return overruled(after);
   return Failed{.kind = ErrorKind::kUnknown,
                 .text =
                     "outcome unknown: the members may have changed, or may still change; see "
@@ -371,7 +389,8 @@ Branch RequestHandler::branch() const {
                 .age = node_.feeds().age(),
                 .learned = reader_.learned(),
                 .upstreams = listener.upstreams(),
-                .places = static_cast<std::uint32_t>(options.feeds_max)};
+                .places = static_cast<std::uint32_t>(options.feeds_max),
+                .format_max = kNewestFormat};
   if (listener.listens()) {
     branch.upstream = listener.upstream();
     if (branch.upstream) branch.depth = static_cast<std::uint32_t>(listener.path().size() + 1);

@@ -42,19 +42,18 @@ std::string change_text(const MemberList& now) {
   return text.empty() ? "addresses change" : text;
 }
 
-Wanted with_address(const MemberList& now, const ListedClient& moved) {
-  std::vector<ListedMember> goal = now.members;
+Wanted with_address(std::vector<ListedMember> goal, const ListedClient& moved) {
   const auto member = std::ranges::find(goal, moved.id, &ListedMember::id);
   if (member == goal.end()) {
     return refuse("there is no member " + std::to_string(moved.id.value) + "; the members are " +
-                  ids_of(now.members));
+                  ids_of(goal));
   }
   for (const std::string& address : {moved.address, moved.client_address})
     if (const auto parsed = Address::parse(address); !parsed) return refuse(parsed.error());
   if (moved.address == moved.client_address) {
     return refuse(moved.address + " is named twice: members and clients need a port each");
   }
-  for (const ListedMember& other : now.members) {
+  for (const ListedMember& other : goal) {
     for (const std::string& address : {moved.address, moved.client_address}) {
       if (other.id == moved.id) continue;
       if (address != other.address && address != other.client_address) continue;
@@ -67,6 +66,19 @@ Wanted with_address(const MemberList& now, const ListedClient& moved) {
   member->client_address = moved.client_address;
   if (Address::parse(moved.http_address)) member->http_address = moved.http_address;
   if (Address::parse(moved.grpc_address)) member->grpc_address = moved.grpc_address;
+  return goal;
+}
+
+// A member may take an address that another one gives up in the same step.
+Wanted with_addresses(const MemberList& now, const ChangeMembersRequest& request) {
+  Wanted goal = now.members;
+  for (ListedMember& member : *goal) {
+    if (std::ranges::count(request.also_moved, member.id, &ListedClient::id) != 0)
+      member.address = member.client_address = "";
+  }
+  goal = with_address(*goal, *request.moved);
+  for (const ListedClient& moved : request.also_moved)
+    if (goal) goal = with_address(*goal, moved);
   return goal;
 }
 
@@ -119,7 +131,7 @@ Wanted wanted_members(const MemberList& now,
     return refuse("another change is under way: " + change_text(now) +
                   "; wait for it, cancel it, or repeat the command with --instead");
   }
-  if (request.moved) return with_address(now, *request.moved);
+  if (request.moved) return with_addresses(now, request);
   Wanted goal =
       request.purpose == ChangePurpose::kCancel ? now.members : with_changes(now, request);
   if (!goal) return goal;

@@ -87,6 +87,11 @@ class Loader : public ConfigReader {
     } else if (initialise && *initialise != "manual") {
       fail(*cluster.get("initialise"), "cluster.initialise", "must be " + type);
     }
+    if (const toml::node* const format = cluster.get("format")) {
+      config_.node.first_format = format->value_or(std::uint32_t{0});
+      if (config_.node.first_format < kFormat2 || config_.node.first_format > kNewestFormat)
+        fail(*format, "cluster.format", "must be 2 or 3");
+    }
     load_preference(cluster);
   }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <sstream>
 #include <string_view>
@@ -93,6 +94,8 @@ StoreResult<void> make_directory(const std::string& path) {
 // version.
 constexpr std::string_view kVersion = "holdfast 2\n";
 constexpr std::string_view kVersionBefore = "holdfast 1\n";
+// Of a directory whose log may have records of format 3.  Release 0.2.0 would call them damaged.
+constexpr std::string_view kVersion3 = "holdfast 3\n";
 
 // That of 255 members has about 1 KiB.
 constexpr std::uint64_t kIdentityBytesMax = 64 << 10;
@@ -170,7 +173,7 @@ StoreResult<bool> check_identity(const std::string& path,
   if (!*read) return false;
   std::string found = **read;
   const bool before = found.starts_with(kVersionBefore);
-  if (before) found.replace(0, kVersionBefore.size(), kVersion);
+  if (before || found.starts_with(kVersion3)) found.replace(0, kVersionBefore.size(), kVersion);
   const bool is_same = without_founders(found) == without_founders(own);
   if (found == own || (is_same && is_newcomer)) return before;
   if (!found.starts_with(kVersion)) {
@@ -178,7 +181,8 @@ StoreResult<bool> check_identity(const std::string& path,
                 path + "/identity: its first line is \"" + found.substr(0, found.find('\n')) +
                     "\", this release expects \"" +
                     std::string(kVersion.substr(0, kVersion.size() - 1)) +
-                    "\"; start the release that created this directory or, if the file is damaged, "
+                    "\" or \"holdfast 3\"; start the release that created this directory or, if "
+                    "the file is damaged, "
                     "start the member with an empty directory");
   }
   if (const auto founders = founders_of(found); founders && is_same) {
@@ -201,6 +205,73 @@ int write_file(const std::string& path, const std::string& bytes) {
   if (code == 0) code = file->write(0, bytes);
   return code == 0 ? file->sync() : code;
 }
+
+// Replaces `identity` by what `edit` makes of its content, which is `fallback` if there is no file.
+// The event loop and the thread that writes the log both do so.
+StoreResult<void> edit_identity(const std::string& path,
+                                const std::string& fallback,
+                                const std::function<std::string(const std::string&)>& edit) {
+  static std::mutex mutex;
+  const std::lock_guard lock(mutex);
+  const std::string file = path + "/identity";
+  const auto found = read_file(file);
+  if (!found) return tl::unexpected(found.error());
+  const std::string wanted = edit(found->value_or(fallback));
+  if (*found == wanted) return {};
+  int code = write_file(file + ".new", wanted);
+  if (code == 0) code = machine_files().rename(file + ".new", file);
+  if (code == 0) code = machine_files().sync_directory(path);
+  if (code != 0) return fail(code, file + ": cannot be written");
+  return {};
+}
+
+std::string as_version_3(const std::string& identity) {
+  return std::string(kVersion3) + identity.substr(identity.find('\n') + 1);
+}
+
+bool has_format_3(const WriteBatch& batch) {
+  const auto is_new = [](const MemberListPtr& list) { return list && list->format >= kFormat3; };
+  const auto& metadata = batch.metadata;
+  return (metadata && (metadata->confirmed_format >= kFormat3 || is_new(metadata->list))) ||
+         std::ranges::any_of(batch.actions, [&](const Action& action) {
+           return action.value && is_new(action.value->list);
+         });
+}
+
+// Raises the version in `identity` before the first batch of format 3.
+class VersionedStore final : public ReplicaStore {
+ public:
+  VersionedStore(std::shared_ptr<ReplicaStore> store, std::string path, std::string identity)
+      : store_(std::move(store)),
+        path_(std::move(path)),
+        identity_(std::move(identity)) {}
+
+  StoreResult<Restored> open() override { return store_->open(); }
+
+  StoreResult<void> write(const WriteBatch& batch) override {
+    if (!is_raised_ && has_format_3(batch)) {
+      if (auto raised = edit_identity(path_, identity_, as_version_3); !raised) return raised;
+      is_raised_ = true;
+    }
+    return store_->write(batch);
+  }
+
+  StoreResult<std::vector<Action>> read(Position from,
+                                        Position to,
+                                        std::size_t bytes_max) override {
+    return store_->read(from, to, bytes_max);
+  }
+
+  StoreResult<std::size_t> erase_below(Position bound, std::size_t records_max) override {
+    return store_->erase_below(bound, records_max);
+  }
+
+ private:
+  const std::shared_ptr<ReplicaStore> store_;
+  const std::string path_;
+  const std::string identity_;
+  bool is_raised_ = false;
+};
 
 }  // namespace
 
@@ -273,12 +344,9 @@ StoreResult<void> DataDirectory::mark() const {
 }
 
 StoreResult<void> DataDirectory::write_identity() const {
-  const std::string file = path_ + "/identity";
-  int code = write_file(file + ".new", identity_);
-  if (code == 0) code = machine_files().rename(file + ".new", file);
-  if (code == 0) code = machine_files().sync_directory(path_);
-  if (code != 0) return fail(code, file + ": cannot be written");
-  return {};
+  return edit_identity(path_, identity_, [this](const std::string& found) {
+    return found.starts_with(kVersion3) ? as_version_3(identity_) : identity_;
+  });
 }
 
 DataDirectory::DataDirectory(DataDirectory&& other) noexcept
@@ -340,8 +408,9 @@ std::size_t memtable_bytes(std::size_t write_buffer_bytes, NodeId member) {
 
 std::shared_ptr<ReplicaStore> make_store(const DataDirectory& directory, const Config& config) {
   const std::size_t memtable = memtable_bytes(config.write_buffer_bytes, config.self->id);
-  return storage::make_durable_store(
+  auto store = storage::make_durable_store(
       machine_files(), directory.log_path(), {.database = {.write_buffer_bytes = memtable}});
+  return std::make_shared<VersionedStore>(std::move(store), directory.path(), identity_of(config));
 }
 
 StoreResult<void> initialise(const Config& config) {

@@ -314,7 +314,8 @@ std::vector<MemberAddress> Member::listed() const {
 
 void Member::on_members() {
   const Members& members = node_.members();
-  // Only the retention has changed.
+  follow_members();
+  // Only settings have changed.
   if (std::exchange(members_version_, members.list()->members_version()) ==
       members.list()->members_version())
     return;
@@ -327,7 +328,6 @@ void Member::on_members() {
                {{"version", std::to_string(members_version_)},
                 {"members", ids},
                 {"change", is_open ? "under way" : "none"}});
-  follow_members();
   if (callbacks_.members) callbacks_.members();
 }
 

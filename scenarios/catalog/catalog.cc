@@ -361,8 +361,14 @@ void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
 }
 
 RunPlan draw_swarm_without_clients(std::uint64_t seed, sim::Profile profile) {
+  if (profile == sim::Profile::kDefault && sim::chance(key_of(seed, "recent").draw(), 10'000))
+    return draw_recent_copy(seed, profile);
   const bool loses_disks = sim::chance(key_of(seed, "wipes").draw(), 150'000);
   RunPlan plan = loses_disks ? draw_wipes(seed, profile) : draw_members_only(seed, profile);
+  if (const auto key = key_of(seed, "format"); sim::chance(key.draw(0), 500'000)) {
+    plan.cluster.first_format = kFormat3;
+    plan.cluster.copies_run = sim::chance(key.draw(1), 500'000) ? 1 : 0;
+  }
   add_shares(plan.operations, kSwarmShares, plan, key_of(seed, "shares"));
   std::ranges::stable_sort(plan.operations, {}, &Operation::at);
   if (const auto key = key_of(seed, "load"); !loses_disks && sim::chance(key.draw(0), 80'000))
@@ -384,7 +390,7 @@ constexpr std::array kOfChanges{Point::kListLearned,
 constexpr std::array kOfOldCopies{Point::kStaleDirectory};
 constexpr std::array kOfTruncation{Point::kStepDownTruncated};
 
-constexpr std::array<Scenario, 45> kScenarios{{
+constexpr std::array<Scenario, 46> kScenarios{{
     {"swarm", "all settings, faults and operations are drawn from the seed", draw_swarm},
     {"wipes",
      "short runs with many lost disks and recoveries, cheap enough for a million seeds",
@@ -441,6 +447,7 @@ constexpr std::array<Scenario, 45> kScenarios{{
      "a member restarts from an old disk copy while the only member that could detect it is away; "
      "that member later reports the conflict",
      draw_older_copy_unseen},
+    {"recent_copy", "a disk is replaced by a copy that lacks only a few votes", draw_recent_copy},
     {"elector_steady",
      "slow disks, drifting and jumping clocks, short pauses and lost messages must not cause a "
      "second election",

@@ -91,6 +91,8 @@ ClusterOptions draw_cluster(const KeyedRandom& key) {
     clients.forgets_keys = 1;
     o.key_positions = number("key_positions", 8, 128);
   }
+  if (sim::chance(key.at("format").draw(), 300'000)) o.first_format = kFormat3;
+  if (sim::chance(key.at("copies_run").draw(), 500'000)) o.copies_run = 1;
   if (sim::chance(key.at("restored").draw(), 250'000)) {
     clients.restored_entries = number("restored_entries", 1, 200);
     o.first_position = static_cast<std::uint64_t>(number("first_position", 1, 100) - 1);

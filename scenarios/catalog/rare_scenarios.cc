@@ -115,4 +115,36 @@ RunPlan draw_older_copy_unseen(std::uint64_t seed, sim::Profile) {
   return plan;
 }
 
+RunPlan draw_recent_copy(std::uint64_t seed, sim::Profile profile) {
+  RunPlan plan = rare_plan("recent_copy", seed, profile, 3);
+  const sim::KeyedRandom key = sim::KeyedRandom(seed).at(plan.scenario);
+  plan.world.length = Duration::seconds(6);
+  plan.cluster.first_format = kFormat3;
+  plan.cluster.witness_deadline = ms(200);
+  plan.cluster.resend_min = ms(500);
+  plan.cluster.fetch_delay = Duration::seconds(2);
+  const auto append = [&](std::initializer_list<int> times) {
+    for (const int at : times)
+      add_rare_operation(plan, ms(at), 1, OperationKind::kAppend);
+  };
+  if (sim::chance(key.draw(0), 400'000)) {
+    // The copy of n2 lacks a vote below its end, for a write that was sent again.
+    append({300, 1010, 1100});
+    suffer(plan, ms(900), ms(3900), FaultKind::kIsolate, 3);
+    suffer(plan, ms(1000), ms(1050), FaultKind::kIsolate, 2);
+    suffer(plan, ms(1300), ms(2300), FaultKind::kStaleCopy, 2);
+    suffer(plan, ms(3000), ms(5500), FaultKind::kIsolate, 1);
+  } else {
+    // The copy of the coordinator meets its witnesses only long after its start.
+    append({300, 1400, 1600, 1800});
+    suffer(plan, ms(1300), ms(2000), FaultKind::kStaleCopy, 1);
+    suffer(plan, ms(2000) + Duration::nanoseconds(1), ms(3900), FaultKind::kIsolate, 1);
+    const std::int64_t restarts = sim::uniform(key.draw(1), 0, 8);
+    for (std::int64_t i = 0; i < restarts; ++i)
+      suffer(plan, ms(2200 + 150 * i), ms(2220 + 150 * i), FaultKind::kRestart, 1);
+  }
+  add_rare_operation(plan, ms(4000), 3, OperationKind::kAppend);
+  return plan;
+}
+
 }  // namespace holdfast::scenarios

@@ -11,6 +11,7 @@
 #include "scenarios/cluster/addresses.h"
 #include "scenarios/cluster/eager_disk.h"
 #include "scenarios/cluster/rollout.h"
+#include "scenarios/cluster/running_copy.h"
 #include "scenarios/cluster/sim_server.h"
 #include "scenarios/cluster/state_machines.h"
 
@@ -18,6 +19,8 @@ namespace holdfast::scenarios {
 namespace {
 
 constexpr const char* kDirectory = EarlierRelease::kLogDirectory;
+constexpr const char* kUnnoticedCopy =
+    "a member restarted from an old disk copy, and no reachable member could detect it";
 
 int founders_quorum(const sim::WorldOptions& options, const ClusterOptions& cluster) {
   const std::int64_t founders = members_in(options, cluster) - cluster.newcomers;
@@ -147,6 +150,13 @@ class Cluster::Member final : public Process {
     for (const ConnectionId line : non_voter_network_.cut(member))
       node_.on_line_end(line, "the connection ended");
     if (server_) server_->on_disconnect(member);
+    end_step();
+  }
+
+  void send_as_copy(const SentFrames& frames) {
+    Network& network = server_ ? server_->network_of_copy() : ports_.network;
+    for (const auto& [to, frame] : frames)
+      network.send(to, frame);
     end_step();
   }
 
@@ -399,6 +409,7 @@ void Cluster::wiped(NodeId id) {
 
 void Cluster::lose_disk(NodeId id) {
   ++machine(id).disks_lost;
+  copies_.heard_votes().forget(id);
   membership_.on_disk_lost(id);
 }
 
@@ -438,6 +449,17 @@ bool Cluster::may_wipe(NodeId id) {
 
 void Cluster::copied(NodeId id, std::uint64_t copy) {
   copies_.take(copy, node(id), machine(id).image);
+  if (options_.copies_run == 0) return;
+  world_->at(world_->now(), [this, id, copy] {
+    if (node(id) == nullptr || !world_->up(id) || world_->paused(id)) return;
+    // Only voters of format 3 are told apart by their frames.
+    const auto& stored = machine(id).image.metadata();
+    const bool sends = stored && stored->status == Status::kVoting && stored->count != 0;
+    const SentFrames frames =
+        sends ? run_copy(options_of(id), machine(id).image, mix(seed_, copy), stacks_)
+              : SentFrames();
+    world_->step(id, [&] { machine(id).member->send_as_copy(frames); });
+  });
 }
 
 bool Cluster::may_put_back(NodeId id, std::uint64_t copy) {
@@ -467,12 +489,27 @@ std::vector<OlderCopies::Other> Cluster::open_members(std::optional<NodeId> link
 
 void Cluster::on_ready(NodeId id) {
   if (!copies_.is_suspect(id)) return;
-  const bool votes = node(id)->image().metadata().status == Status::kVoting;
-  if (votes && copies_.is_excused(id, open_members())) {
-    beyond_promise_ =
-        "a member restarted from an old disk copy, and no reachable member could detect it";
+  if (node(id)->image().metadata().status != Status::kVoting) return copies_.clear(id);
+  if (copies_.is_excused(id, open_members())) beyond_promise_ = kUnnoticedCopy;
+}
+
+void Cluster::watch_copies(const sim::TraceEvent& event) {
+  if (const Node* const member = node(event.node);
+      member != nullptr && member->members().format() >= kFormat3)
+    copies_.heard_votes().on_event(event, life(event.node), member->members().count() / 2 + 1);
+  if (event.kind == EventKind::kStatus &&
+      static_cast<Status>(*event.words.begin()) != Status::kVoting)
+    copies_.clear(event.node);
+  for (const NodeId id : copies_.impatient()) {
+    // Nobody can stop a copy from running ballots by itself, which the judges take for votes.
+    const bool proposes =
+        event.node == id &&
+        (event.kind == EventKind::kElecting ||
+         (event.kind == EventKind::kPromised && (event.words.begin()[1] & 0xff) == id.value));
+    if (proposes ||
+        (standing_of(node(id), nullptr).votes && copies_.is_excused(id, open_members())))
+      beyond_promise_ = kUnnoticedCopy;
   }
-  copies_.clear(id);
 }
 
 bool Cluster::is_newcomer(NodeId id) {
@@ -578,6 +615,7 @@ void Cluster::on_event(const sim::TraceEvent& event) {
   if (event.kind == EventKind::kStatus || event.kind == EventKind::kRestored) {
     note_status(event.node, *event.words.begin());
   }
+  if (options_.witness_deadline != Duration()) watch_copies(event);
   if (options_.newcomers != 0) membership_.on_event(event);
   const Member* const opened =
       event.kind == EventKind::kRestored ? machine(event.node).member : nullptr;

@@ -167,6 +167,7 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   // only the other members that this node can reach now.
   std::vector<OlderCopies::Other> open_members(std::optional<NodeId> linked_to = std::nullopt);
   void on_ready(NodeId id);
+  void watch_copies(const sim::TraceEvent& event);
   NodeId redirect(const Operation& operation);
   bool is_newcomer(NodeId id);
   void tell_of_space(const sim::FaultNote& note);

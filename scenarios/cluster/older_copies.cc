@@ -13,6 +13,8 @@ void OlderCopies::take(std::uint64_t copy, const Node* node, const storage::Memo
   if (metadata.status != Status::kVoting) return;
   taken.watermark = {metadata.incarnation, metadata.promised, node->image().voting_end()};
   taken.members = node->members().now().members;
+  taken.proposals = heard_.proposals();
+  if (node->members().format() >= kFormat3) taken.version = node->members().version();
 }
 
 std::map<NodeId, std::uint64_t> OlderCopies::witnesses(NodeId id,
@@ -25,9 +27,11 @@ std::map<NodeId, std::uint64_t> OlderCopies::witnesses(NodeId id,
     const auto known = node->watermarks().find(id);
     const bool is_asked =
         std::ranges::count(taken.members, other) != 0 && node->members().contains(id);
-    if (is_asked && known != node->watermarks().end() && taken.watermark.is_below(known->second)) {
-      found.emplace(other, life);
-    }
+    const bool knows_more =
+        node->members().format() >= kFormat3
+            ? heard_.has_heard(other, life, id, taken.proposals)
+            : known != node->watermarks().end() && taken.watermark.is_below(known->second);
+    if (is_asked && knows_more) found.emplace(other, life);
   }
   return found;
 }
@@ -43,20 +47,34 @@ void OlderCopies::put_back(NodeId id,
                            const std::vector<Other>& others,
                            storage::MemoryImage& image) {
   image.copy_from(copies_.at(copy).image);
-  suspects_[id] = {.witnesses = witnesses(id, copy, others)};
+  suspects_[id] = {.witnesses = witnesses(id, copy, others), .copy = copy};
 }
 
 void OlderCopies::gave_up_waiting(NodeId id) {
   if (is_suspect(id)) suspects_.at(id).gave_up_waiting = true;
 }
 
-// A member that restarts may forget.
+// A member that restarts may forget.  In format 3 a copy that has stopped waiting still works with
+// no witness, so it can do no harm if all other members are witnesses.
 bool OlderCopies::is_excused(NodeId id, const std::vector<Other>& up) const {
   const Suspect& suspect = suspects_.at(id);
-  return suspect.gave_up_waiting || std::ranges::none_of(up, [&](const Other& other) {
-           const auto witness = suspect.witnesses.find(other.node->options().self);
-           return witness != suspect.witnesses.end() && witness->second == other.life;
-         });
+  const Copy& copy = copies_.at(suspect.copy);
+  const auto is_witness = [&](const Other& other) {
+    const auto witness = suspect.witnesses.find(other.node->options().self);
+    return witness != suspect.witnesses.end() && witness->second == other.life;
+  };
+  if (!suspect.gave_up_waiting) return std::ranges::none_of(up, is_witness);
+  const auto refuses = [&](const Other& other) {
+    return is_witness(other) && copy.version == other.node->members().version();
+  };
+  return std::ranges::count_if(up, refuses) + 1 != std::ssize(copy.members);
+}
+
+std::vector<NodeId> OlderCopies::impatient() const {
+  std::vector<NodeId> ids;
+  for (const auto& [id, suspect] : suspects_)
+    if (suspect.gave_up_waiting) ids.push_back(id);
+  return ids;
 }
 
 }  // namespace holdfast::scenarios

@@ -2,8 +2,9 @@
 
 // Keeps copies of simulated disks, for the fault in which a disk is replaced by an older copy.  It
 // also decides whether the cluster must survive that fault.  The cluster must survive it if the
-// affected member can reach a witness: another member that remembers a later state of the disk
-// (protocol/recovery/witness.h).
+// affected member can reach a witness: another member that has heard of a vote which the copy
+// lacks (heard_votes.h).  Format 2 promises less: there a witness is a member that remembers a
+// higher watermark (protocol/recovery/witness.h), and other judges check that members do so.
 
 #include <cstdint>
 #include <map>
@@ -12,6 +13,8 @@
 #include "protocol/node.h"
 
 #include "storage/memory_store.h"
+
+#include "scenarios/cluster/heard_votes.h"
 
 namespace holdfast::scenarios {
 
@@ -22,6 +25,9 @@ class OlderCopies {
     const Node* node;
     std::uint64_t life;
   };
+
+  // Must get the events of members whose lists have format 3.
+  HeardVotes& heard_votes() { return heard_; }
 
   // Stores a copy of a disk under the id `copy`.  `node` is the member that uses the disk, or null
   // while that member is down.
@@ -49,6 +55,9 @@ class OlderCopies {
   // could tell that member that its disk is an older copy.  `up` lists all members that are up.
   bool is_excused(NodeId id, const std::vector<Other>& up) const;
 
+  // The suspect members that have stopped waiting.
+  std::vector<NodeId> impatient() const;
+
  private:
   struct Copy {
     storage::MemoryImage image;
@@ -60,12 +69,17 @@ class OlderCopies {
     // disk that they remember.  Empty if the owner was down or not allowed to vote when the copy
     // was taken.
     std::vector<NodeId> members;
+    // HeardVotes::proposals() when the copy was taken.
+    std::uint64_t proposals = 0;
+    // The version of the list on the copy, if that list has format 3.
+    std::optional<std::uint64_t> version;
   };
 
   struct Suspect {
     // The members that were witnesses when the copy replaced the disk, each with how often it had
     // booted by then.
     std::map<NodeId, std::uint64_t> witnesses;
+    std::uint64_t copy = 0;
     bool gave_up_waiting = false;
   };
 
@@ -73,6 +87,7 @@ class OlderCopies {
                                             std::uint64_t copy,
                                             const std::vector<Other>& others) const;
 
+  HeardVotes heard_;
   std::map<std::uint64_t, Copy> copies_;
   std::map<NodeId, Suspect> suspects_;
 };

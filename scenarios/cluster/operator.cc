@@ -127,11 +127,13 @@ bool Operator::retention(const std::string& text,
 }
 
 bool Operator::finish_upgrade() {
-  if (is_upgrade_finished_) return true;
-  const bool is_done =
-      change("upgrade --finish", {.purpose = Request::Purpose::kFinishUpgrade}, {});
-  is_upgrade_finished_ |= is_done;
-  return is_done;
+  // Some clusters work in format 2 for a while, as those of release 0.2.0 do.
+  if (format_ == kNewestFormat || (format_ && calls_.below(4) != 0)) return true;
+  const std::uint32_t format = !format_ && calls_.below(3) == 0 ? kFormat2 : kNewestFormat;
+  const Request request{.purpose = Request::Purpose::kFinishUpgrade, .format = format};
+  if (change("upgrade --finish --format " + std::to_string(format), request, {}))
+    format_ = std::max(format_, std::optional(format));
+  return format_.has_value();
 }
 
 bool Operator::hold(const std::string& name, Position from) {

@@ -96,7 +96,8 @@ class Operator {
   ClientCalls& calls_;
   RpcClient& rpc_;
   const std::function<bool()> is_closed_;
-  bool is_upgrade_finished_ = false;
+  // The newest format for which `upgrade --finish` has succeeded.
+  std::optional<std::uint32_t> format_;
   bool is_careful_ = false;
   std::string last_failure_;
 };

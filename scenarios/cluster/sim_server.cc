@@ -243,6 +243,17 @@ void SimServer::follow_members() {
   protocol_service::follow_members(node_, mesh_);
 }
 
+Network& SimServer::network_of_copy() {
+  using protocol_link::Mesh;
+  if (!mesh_of_copy_) {
+    mesh_of_copy_.emplace(Mesh::Host{ports_.loop(), ports_.random(), *this, dial()},
+                          network_options(),
+                          Mesh::Callbacks());
+    mesh_of_copy_->begin();
+  }
+  return *mesh_of_copy_;
+}
+
 bool SimServer::on_frame(const Frame& frame) {
   if (!sim::Streams::carries(frame)) return false;
   streams_.hear(frame);

@@ -129,6 +129,10 @@ class SimServer final : private protocol_link::Journal,
   // Updates the connections to other members so that they match the node's current member list.
   void follow_members();
 
+  // The connections of a second process with this member's id, which nobody calls.  It goes on
+  // calling the other members for as long as this process runs.
+  Network& network_of_copy();
+
   // Starts an orderly shutdown, as SIGTERM does in holdfastd.
   void stop();
   void block_log(Duration time);
@@ -174,6 +178,7 @@ class SimServer final : private protocol_link::Journal,
   // The calling ends of the connections from this machine to its own ports.
   sim::Streams loopback_;
   protocol_link::Mesh mesh_;
+  std::optional<protocol_link::Mesh> mesh_of_copy_;
   protocol_service::BallastKeeper ballast_;
   const protocol_service::ClientConnectionsOptions connection_options_;
   protocol_service::Server server_;

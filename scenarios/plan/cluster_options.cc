@@ -142,6 +142,10 @@ void visit_options(Options& o, Visit&& visit) {
         o.newcomers);
   visit(count("log.auto_initialise", 0, 1, "1: an empty log is initialised by its members"),
         o.auto_initialise);
+  visit(count("log.first_format", kFormat2, kNewestFormat, "the format of initialised directories"),
+        o.first_format);
+  visit(count("copies.run", 0, 1, "1: a copy of a disk also runs beside its original"),
+        o.copies_run);
   visit_members(o, visit);
   visit(count("log.preferred", 0, 7, "the member that should coordinate; 0: any"), o.preferred);
   visit(

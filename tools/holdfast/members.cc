@@ -17,6 +17,7 @@
 
 #include "protocol/client/member_change.h"
 #include "protocol/client/member_move.h"
+#include "protocol/client/survey.h"
 #include "protocol/link/terminal_text.h"
 
 #include "real/config/exit_code.h"
@@ -53,6 +54,7 @@ struct MemberArguments : CommonArguments {
   bool old_machine_is_off = false;
   bool check = false;
   bool finish = false;
+  std::uint32_t format = kNewestFormat;
 };
 
 constexpr const char* kChangeFooter =
@@ -64,7 +66,7 @@ constexpr const char* kChangeFooter =
     "see `holdfast member list`.";
 
 constexpr const char* kUpgradeFooter =
-    "Until --finish the members write what release 0.1.0 understands, and can go back to it.\n"
+    "Until --finish the members write what the older release reads, and can go back to it.\n"
     "Changes of the members need --finish.  Exit codes: 0 done, or nothing blocks --finish,\n"
     "2 bad usage or configuration, 6 something blocks it, 7 no answer in time, 8 outcome unknown:\n"
     "repeat the command.";
@@ -425,31 +427,51 @@ int show_config(const MemberArguments& arguments) {
 
 // --- upgrades
 
-constexpr const char* kUpgradeFinished =
-    "finished: the members have left the formats of release 0.1.0, which cannot open their "
-    "directories";
+void say_finished(std::uint32_t format) {
+  std::printf(
+      "finished: the members have left the formats of release %s, which cannot open their "
+      "directories\n",
+      format == kFormat2 ? "0.1.0" : "0.1.0 and of 0.2.0");
+}
 
-int check_upgrade(const MemberArguments& arguments) {
-  const auto call = prepare(arguments);
-  if (!call) return static_cast<int>(ExitCode::kUsage);
-  Client client(call->client);
-  if (const auto list = client.members(call->patience); list && list->version > 0) {
-    std::puts(kUpgradeFinished);
+// The listeners that cannot read `format`.  Their upstreams refuse them after the finish.
+std::vector<std::string> older_listeners(Client& client, Duration patience, std::uint32_t format) {
+  std::vector<std::string> lines;
+  for (const auto& listener : real::survey(client, patience).listeners) {
+    if (!listener.branch || listener.branch->format_max >= format) continue;
+    lines.push_back("listener " + real::terminal_text(listener.address) +
+                    ": runs release 0.2.0, and gets no entries after the finish: upgrade it");
+  }
+  return lines;
+}
+
+int check_upgrade(const Call& call, std::uint32_t format) {
+  Client client(call.client);
+  const auto list = client.members(call.patience);
+  const bool has_list = list && list->version > 0;
+  if (has_list && list->format >= format) {
+    say_finished(list->format);
     return static_cast<int>(ExitCode::kDone);
   }
+  const Duration patience = std::min(call.patience, kAnswer);
   bool stands_in_the_way = false;
-  const std::vector<real::ClientOptions::Member> members = client.options().members;
-  for (const real::ClientOptions::Member& member : members) {
-    const auto answer = client.members(member.id, std::min(call->patience, kAnswer));
-    stands_in_the_way |= !answer;
-    std::printf(
-        "member %d: %s\n", int{member.id.value}, answer ? "ready" : answer.error().text.c_str());
+  for (const real::ClientOptions::Member& member : std::vector(client.options().members)) {
+    const auto answer = client.listeners(member.address, patience);
+    const bool is_ready = answer && answer->format_max >= format;
+    const std::string why = answer ? "runs release 0.2.0: upgrade it" : answer.error().text;
+    stands_in_the_way |= !is_ready;
+    std::printf("member %d: %s\n", int{member.id.value}, is_ready ? "ready" : why.c_str());
   }
-  std::puts(
+  for (const std::string& line : older_listeners(client, patience, format)) {
+    stands_in_the_way = true;
+    std::puts(line.c_str());
+  }
+  std::printf(
       stands_in_the_way
-          ? "--finish needs every member to be up and to run this release; a downgrade to 0.1.0 is "
-            "still possible"
-          : "every member is ready for --finish; until then a downgrade to 0.1.0 is possible");
+          ? "--finish needs every member to be up and to run this release; a downgrade to %s is "
+            "still possible\n"
+          : "every member is ready for --finish; until then a downgrade to %s is possible\n",
+      has_list ? "0.2.0" : "0.1.0");
   return static_cast<int>(stands_in_the_way ? ExitCode::kRefused : ExitCode::kDone);
 }
 
@@ -457,9 +479,23 @@ int upgrade(const MemberArguments& arguments) {
   if (arguments.check == arguments.finish) {
     return complain("upgrade: say --check or --finish", ExitCode::kUsage);
   }
-  if (arguments.check) return check_upgrade(arguments);
-  const int code = change(arguments, ChangeMembersRequest::Purpose::kFinishUpgrade);
-  if (code == static_cast<int>(ExitCode::kDone)) std::puts(kUpgradeFinished);
+  const auto call = prepare(arguments);
+  if (!call) return static_cast<int>(ExitCode::kUsage);
+  if (arguments.check) return check_upgrade(*call, arguments.format);
+  const ChangeMembersRequest request{.purpose = ChangeMembersRequest::Purpose::kFinishUpgrade,
+                                     .format = arguments.format};
+  std::optional<std::uint32_t> reached;
+  const int code = run_visibly(*call, [&](Client& client, ListOfMembers seen, const auto& control) {
+    if (seen.format < request.format) {
+      for (const std::string& line :
+           older_listeners(client, std::min(call->patience, kAnswer), request.format))
+        warn(line);
+    }
+    auto list = real::change_and_wait(client, request, std::move(seen), control);
+    if (list) reached = list->format;
+    return list;
+  });
+  if (reached) say_finished(*reached);
   return code;
 }
 
@@ -490,7 +526,12 @@ void add_upgrade_command(CLI::App& app, const std::function<void(int exit_code)>
   command->add_flag("--check", arguments->check, "Only check whether --finish is possible");
   command->add_flag("--finish",
                     arguments->finish,
-                    "Switch to the current formats, which release 0.1.0 cannot read");
+                    "Switch to the current formats, which older releases cannot read");
+  command
+      ->add_option("--format",
+                   arguments->format,
+                   "The format to switch to: 3 (default), or 2, which release 0.2.0 reads")
+      ->check(CLI::Range(kFormat2, kNewestFormat));
   command->footer(kUpgradeFooter);
   command->callback([=] { done(upgrade(*arguments)); });
 }

@@ -99,6 +99,7 @@ void put_body(const protocol_client::ChangeMembersRequest& body, ServiceMessage&
   out.purpose = ServiceMessage::Purpose::kAdministration;
   out.text = body.purpose == Change::kCancel          ? "cancel the change of members"
              : body.purpose == Change::kFinishUpgrade ? "finish the upgrade"
+             : body.purpose == Change::kMarkMoved     ? "mark without a quorum"
              : body.purpose == Change::kCheckMove     ? "check without a quorum"
              : body.purpose == Change::kCallMoved     ? "apply without a quorum"
                                                       : "change the members";

@@ -172,6 +172,7 @@ struct RequestVariants {
         return {"request upgrade --finish"};
       case Change::kCheckMove:
         return {"request member move --all, check"};
+      case Change::kMarkMoved:
       case Change::kCallMoved:
         return {"request member move --all, apply"};
       case Change::kChange:

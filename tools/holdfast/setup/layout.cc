@@ -227,7 +227,7 @@ class Layout {
     const std::string directory =
         is_local() && members() > 1 ? fmt::format("{}-{}", name_, i + 1) : stem_of(i);
     const std::string data = (fs::path(arguments_.data) / directory).string();
-    return cluster_text() +
+    return cluster_text() + "format = 3  # in which `holdfast init` founds the log\n" +
            fmt::format("\n[member]\nid = {}\ndata_directory = \"{}\"\n", i + 1, data) +
            tls_text(stem_of(i)) +
            (arguments_.tls ? "client_authority = \"" + name_ + "-clients.pem\"\n" : "") +
@@ -306,10 +306,8 @@ std::string steps_of(const NewClusterArguments& arguments,
       "The files of {} are in {}.\n\n{}\n", arguments.name, folder.string(), address_table(layout));
   text += layout.is_local() ? local_steps(arguments, layout, folder)
                             : remote_steps(arguments, layout, folder);
-  text += fmt::format(
-      "\nThen run `holdfast status`{}. `holdfast upgrade --finish` turns\n"
-      "on times of entries, retention and changes of the members.\n",
-      layout.is_local() ? "" : " on any of them");
+  text +=
+      fmt::format("\nThen run `holdfast status`{}.\n", layout.is_local() ? "" : " on any of them");
   text += fmt::format("{} need {}.\n",
                       arguments.clients.empty() ? "Other clients" : "Administrators elsewhere",
                       (folder / "client").string());

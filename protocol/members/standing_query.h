@@ -1,0 +1,48 @@
+#pragma once
+
+// Asks the machine at an address who it is, as a guest at its port for members.
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "protocol/fiber/event.h"
+#include "protocol/members/non_voter_channel.h"
+
+namespace holdfast {
+
+class StandingQuery {
+ public:
+  StandingQuery(Scheduler& scheduler, NonVoterChannel& channel)
+      : channel_(channel),
+        news_(scheduler) {}
+
+  // Returns nullopt if no reply has come by `deadline`.  Call only from a fiber.
+  std::optional<StandingReply> ask(const std::string& address, Instant deadline) {
+    const ConnectionId line = channel_.call(address);
+    const std::optional<StandingReply>& reply = replies_[line];
+    channel_.say(line, StandingRequest{});
+    maybe(news_.await_until(deadline, [&] { return reply.has_value(); }));
+    channel_.hang_up(line);
+    return std::move(replies_.extract(line).mapped());
+  }
+
+  void on_reply(ConnectionId line, const StandingReply& reply) {
+    if (!replies_.contains(line)) return;
+    replies_[line] = reply;
+    news_.notify_all();
+  }
+
+  // A reply is taken in the step in which it comes, so only the open questions are state.
+  void add_state(StateHash& hash) const {
+    for (const auto& [line, reply] : replies_)
+      hash.add(line);
+  }
+
+ private:
+  NonVoterChannel& channel_;
+  Event news_;
+  std::map<ConnectionId, std::optional<StandingReply>> replies_;
+};
+
+}  // namespace holdfast

@@ -1,0 +1,45 @@
+#pragma once
+
+// Works out from the events of a run which member must have heard of which other member's votes.
+// It asks no member what it remembers.
+
+#include <cstdint>
+#include <map>
+#include <utility>
+
+#include "sim/world.h"
+
+namespace holdfast::scenarios {
+
+class HeardVotes {
+ public:
+  // `life` is how often the event's node has booted, and `quorum` is the quorum of its list.
+  void on_event(const sim::TraceEvent& event, std::uint64_t life, std::size_t quorum);
+
+  // Call when the disk of `voter` is lost or replaced.
+  void forget(NodeId voter);
+
+  // The number of proposals so far.  A disk that is copied now has no vote for a later one.
+  std::uint64_t proposals() const { return proposals_; }
+
+  // True if `witness` has heard, in this `life`, of a vote of `voter` for a proposal after `since`.
+  bool has_heard(NodeId witness, std::uint64_t life, NodeId voter, std::uint64_t since) const;
+
+ private:
+  struct Proposal {
+    std::uint64_t number = 0;
+    NodeId proposer;
+    // The latest proposal for which the proposer had voted when it made this one.
+    std::uint64_t voted_before = 0;
+    sim::NodeSet voters{};
+  };
+
+  std::uint64_t proposals_ = 0;
+  // The recent proposals, by ballot and position.
+  std::map<std::pair<std::uint64_t, std::uint64_t>, Proposal> recent_;
+  std::map<NodeId, std::uint64_t> voted_;
+  // By voter and witness: the life of the witness, and the latest proposal.
+  std::map<std::pair<NodeId, NodeId>, std::pair<std::uint64_t, std::uint64_t>> heard_;
+};
+
+}  // namespace holdfast::scenarios
