@@ -306,12 +306,16 @@ WriteResult Log::Writer::append(Payload bytes, IdempotencyKey key) {
 }
 
 WriteResult Log::Writer::append_at(std::uint64_t time_ms, Payload bytes, IdempotencyKey key) {
-  if (!calls_->next_number) return coordinator_->append(term_, std::move(bytes), key, time_ms);
+  return append_timed({time_ms}, std::move(bytes), key);
+}
+
+WriteResult Log::Writer::append_timed(EntryTime time, Payload bytes, IdempotencyKey key) {
+  if (!calls_->next_number) return coordinator_->append(term_, std::move(bytes), key, time);
   Tracer& tracer = calls_->tracer;
   const std::uint64_t op = calls_->next_number();
   tracer.record(EventKind::kAppendCalled,
                 {op, Value::append(bytes, key).digest(), key.client, key.sequence});
-  WriteResult result = coordinator_->append(term_, std::move(bytes), key, time_ms);
+  WriteResult result = coordinator_->append(term_, std::move(bytes), key, time);
   tracer.record(EventKind::kAppendReturned, {op, word(result.outcome), result.position.value});
   return result;
 }

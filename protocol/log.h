@@ -188,6 +188,9 @@ class Log {
     // A membership change or `holdfast upgrade --finish` writes such a list.
     WriteResult append_at(std::uint64_t time_ms, Payload bytes, IdempotencyKey key = {});
 
+    // Like append_at(), for a time that may be unsure (Stamp::unsure_from).
+    WriteResult append_timed(EntryTime time, Payload bytes, IdempotencyKey key = {});
+
     // Removes every position below `to`.  Fails with kBadTruncate if `to` is below the start of the
     // log, or above the last acknowledged position + 1.
     WriteResult truncate(Position to);

@@ -212,6 +212,11 @@ std::optional<StoreError> refuse_to_merge(const std::vector<Survivor>& survivors
   return std::nullopt;
 }
 
+MemberList newest_list_among(const std::vector<Survivor>& survivors) {
+  const KnownLists lists(survivors);
+  return lists.latest() == nullptr ? MemberList() : lists.latest()->list;
+}
+
 Retention retention_among(const std::vector<Survivor>& survivors) {
   const KnownLists lists(survivors);
   const KnownList* const latest = lists.latest();

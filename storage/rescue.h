@@ -93,6 +93,9 @@ std::vector<NodeId> quorum_among(const std::vector<Survivor>& survivors);
 // entry that such a list would keep.
 Retention retention_among(const std::vector<Survivor>& survivors);
 
+// Returns the newest list that a survivor knows to be chosen, or an empty one.
+MemberList newest_list_among(const std::vector<Survivor>& survivors);
+
 enum class Certainty : std::uint8_t {
   kLearned,  // the value is known to be chosen
   kVoted,    // only a vote: this value, another one or none may have been chosen

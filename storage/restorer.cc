@@ -107,6 +107,7 @@ void Restorer::add_learned(const Action& action) {
     run_ = Interval{action.position, action.position};
   }
   if (action.value->key != IdempotencyKey{}) add_key(action);
+  filled_.note(action);
   restored_.last_stamp.note(action.position, action.value->stamp);
   if (const auto begin = begin_from(action)) raise_begin(action, *begin);
 }
@@ -115,6 +116,7 @@ Restored Restorer::take(Metadata metadata) {
   close_run();
   Restored result = std::move(restored_);
   restored_ = {};
+  result.filled = std::move(filled_.positions);
   result.keys = std::exchange(keys_, {});
   std::ranges::sort(result.keys, {}, &KeyedPosition::position);
   result.unlearned.insert(result.unlearned.end(), votes_.begin(), votes_.end());

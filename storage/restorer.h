@@ -39,6 +39,7 @@ class Restorer {
   void add_key(const Action& action);
 
   Restored restored_;
+  FilledPositions filled_;
   // The current run of consecutive learned positions.  Adding a whole run to the set of learned
   // positions is cheaper than adding each position.
   std::optional<Interval> run_;

@@ -13,8 +13,10 @@ using SettingValues = SettingsJudge::Values;
 
 constexpr std::string_view kMemberPrefix = "member ";
 
-SettingValues settings_of(const std::vector<ListedMember>& members, const Retention& retention) {
-  SettingValues values{SettingsJudge::age_limit(retention.age_ms),
+SettingValues settings_of(const std::vector<ListedMember>& members, const MemberList& list) {
+  const Retention& retention = list.retention;
+  SettingValues values{SettingsJudge::roles(list.access.roles),
+                       SettingsJudge::age_limit(retention.age_ms),
                        SettingsJudge::size_limit(retention.bytes)};
   for (const ListedMember& member : members)
     values.insert(SettingsJudge::member(member.id, member.address, member.client_address));
@@ -46,6 +48,13 @@ SettingValues::value_type SettingsJudge::member(NodeId id,
           address.empty() ? "" : address + " and " + client_address};
 }
 
+SettingValues::value_type SettingsJudge::roles(const RoleTable& table) {
+  std::string text;
+  for (const auto& [role, names] : table)
+    text += fmt::format("[{}: {}]", role, fmt::join(names, ", "));
+  return {"the table of roles", text};
+}
+
 SettingValues::value_type SettingsJudge::age_limit(std::uint64_t ms) {
   return {"the age limit", ms == 0 ? "" : fmt::format("{} ms", ms)};
 }
@@ -75,11 +84,11 @@ void SettingsJudge::ended(std::uint64_t op, Outcome outcome) {
   }
 }
 
-void SettingsJudge::read(std::uint64_t op, const Retention& retention) {
+void SettingsJudge::read(std::uint64_t op, const Retention& retention, const RoleTable& table) {
   // A log without a list has no limits and no holds.
   if (versions_.empty() && retention == Retention()) return;
   Values& wanted = commands_.at(op).wanted;
-  wanted = settings_of({}, retention);
+  wanted = settings_of({}, {.retention = retention, .access = {.roles = table}});
   for (const auto& [version, values] : versions_) {
     for (const auto& [name, value] : values)
       if (!name.starts_with(kMemberPrefix)) wanted.try_emplace(name);
@@ -87,7 +96,7 @@ void SettingsJudge::read(std::uint64_t op, const Retention& retention) {
 }
 
 void SettingsJudge::restored(const MemberList& list) {
-  versions_[0] = settings_of(list.members, list.retention);
+  versions_[0] = settings_of(list.members, list);
 }
 
 void SettingsJudge::check_success(std::uint64_t op) {
@@ -112,11 +121,11 @@ void SettingsJudge::check_success(std::uint64_t op) {
 // A coordinator adopts each list before it proposes the next, so new versions arrive in order.
 void SettingsJudge::adopted(NodeId node, const MemberList& list) {
   if (list.version <= latest_.version) return;
-  const Values values = settings_of(list.members, list.retention);
+  const Values values = settings_of(list.members, list);
   // The first list only writes down the founders.
   if (!versions_.empty()) explain(node, versions_.rbegin()->second, values);
   if (!list.goal.empty() && list.goal != latest_.goal)
-    explain(node, values, settings_of(list.goal, list.retention));
+    explain(node, values, settings_of(list.goal, list));
   versions_[list.version] = values;
   latest_ = list;
   std::erase_if(confirmed_, [&](const Retention::Hold& kept) {

@@ -44,6 +44,7 @@ class SettingsJudge : public Judge {
   static Values::value_type member(NodeId id,
                                    const std::string& address = "",
                                    const std::string& client_address = "");
+  static Values::value_type roles(const RoleTable& table);
   static Values::value_type age_limit(std::uint64_t ms);
   static Values::value_type size_limit(std::uint64_t bytes);
   static Values::value_type hold(const std::string& name, std::optional<Position> from);
@@ -56,7 +57,7 @@ class SettingsJudge : public Judge {
   void ended(std::uint64_t op, Outcome outcome);
 
   // Reports that the command `op` has read these limits and holds.  Call it just before ended().
-  void read(std::uint64_t op, const Retention& retention);
+  void read(std::uint64_t op, const Retention& retention, const RoleTable& table = {});
 
   // Reports that the log was restored from a backup, and must begin with the settings of `list`.
   void restored(const MemberList& list);

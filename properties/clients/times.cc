@@ -67,7 +67,8 @@ void Times::read(NodeId member, const Reading& entry, std::int64_t now_ns) {
              fmt::format(
                  "the time of position {} is {} ms {}", entry.position.value, ns / kNsPerMs, what));
   };
-  if (entry.time_ns < called->second - kErrorMaxNs)
+  if (entry.may_be_early) unsure_ns_[entry.position] = called->second;
+  if (!entry.may_be_early && entry.time_ns < called->second - kErrorMaxNs)
     object_that(called->second - entry.time_ns, "before its append");
   if (entry.time_ns > now_ns + kErrorMaxNs + lateness_ns_)
     object_that(entry.time_ns - now_ns, "in the future");
@@ -80,7 +81,11 @@ void Times::read(NodeId member, const Reading& entry, std::int64_t now_ns) {
 void Times::found(NodeId member, const Search& search) {
   for (auto at = read_ns_.lower_bound(search.begin); at != read_ns_.end(); ++at) {
     const bool is_skipped = at->first < search.position;
-    if (at->first >= search.end || is_skipped == (at->second < search.since_ns)) continue;
+    const auto unsure = unsure_ns_.find(at->first);
+    const bool is_right = unsure == unsure_ns_.end()
+                              ? is_skipped == (at->second < search.since_ns)
+                              : !is_skipped || unsure->second < search.since_ns + kErrorMaxNs;
+    if (at->first >= search.end || is_right) continue;
     return violated(member,
                     fmt::format("a search by time returns position {}, but position {} is {}",
                                 search.position.value,

@@ -31,8 +31,8 @@ inline constexpr PropertyInfo kTimes{
 // have wrong clocks.
 //
 // The leader takes an entry's timestamp from the clocks of several members.  If a fault keeps it
-// from reading enough correct clocks, it may use a clock that is ahead.  So after a fault in a run
-// with such a clock, the simulation calls allow_lateness() with that clock's error.
+// from reading enough correct clocks, it calls the time unsure; in format 2 it may use a clock
+// that is ahead.  The simulation allows either only after a fault.
 class Times : public Judge {
  public:
   // The largest error allowed in the timestamp of an entry.
@@ -62,6 +62,8 @@ class Times : public Judge {
     Position position;
     IdempotencyKey key;
     std::int64_t time_ns = 0;
+    // True if the entry says that its time is unsure, and a fault explains that.
+    bool may_be_early = false;
   };
 
   // Reports that `member` is sending `entry` to a client at time `now_ns`.
@@ -95,6 +97,8 @@ class Times : public Judge {
   std::map<Position, std::int64_t> acknowledged_ns_;
   // The timestamps of the entries that were read.
   std::map<Position, std::int64_t> read_ns_;
+  // For those that may be early: the time at which the append was called.
+  std::map<Position, std::int64_t> unsure_ns_;
 };
 
 }  // namespace holdfast::properties

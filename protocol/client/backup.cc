@@ -53,7 +53,8 @@ class BackupCall {
     if (const auto current = control_.catch_up(at); !current)
       return tl::unexpected(current.error());
     // Before the end is fixed, so that no reader has gone beyond what the backup holds.
-    const std::optional<Retention> retention = ask_retention(at);
+    BackupRange range;
+    range.retention = ask_settings(at, range);
     pin(Position{});
     const auto upto = control_.catch_up(at);
     if (!upto) return tl::unexpected(upto.error());
@@ -61,16 +62,20 @@ class BackupCall {
     const auto status = client_.status(at, control_.timeout);
     if (!status) return tl::unexpected(status.error());
     if (**upto < status->begin) return BackupEnd::kOvertaken;
-    return copy(at, {.begin = status->begin, .end = **upto, .retention = retention});
+    range.begin = status->begin;
+    range.end = **upto;
+    return copy(at, range);
   }
 
-  // A backup without limits and holds is better than none.
-  std::optional<Retention> ask_retention(const Address& at) {
+  // A backup without limits and holds is better than none.  `range` gets the other settings.
+  std::optional<Retention> ask_settings(const Address& at, BackupRange& range) {
     // Until the upgrade is finished a log has none, and its coordinator may not know the question.
     const auto list = client_.members(at, control_.timeout);
     if (list ? list->version == 0 : list.error().kind == ErrorKind::kRefused) return Retention();
     may_pin_ = true;
     const auto report = client_.retention({}, control_.timeout);
+    if (report) range.access = report->access;
+    if (list) range.format = list->format;
     if (report) return report->retention;
     control_.lacks_retention(report.error());
     return std::nullopt;

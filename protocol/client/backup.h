@@ -19,6 +19,9 @@ struct BackupRange {
   Position end;
   // The log's limits and holds, or nullopt if they could not be read.
   std::optional<Retention> retention{};
+  // The other settings, which are empty too if `retention` is, and the format of the log.
+  Access access{};
+  std::uint32_t format = kFormat2;
 };
 
 struct BackupControl {

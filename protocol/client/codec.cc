@@ -9,6 +9,7 @@
 #include "protocol/env/hash.h"
 
 #include "protocol/client/client.pb.h"
+#include "protocol/codec/access_codec.h"
 
 namespace holdfast::protocol_client {
 namespace {
@@ -219,6 +220,7 @@ void print(const RetentionRequest& in, client::Request& out) {
   if (in.bytes) retention.set_bytes(*in.bytes);
   if (in.hold != Retention::Hold{}) print_hold(in.hold, *retention.mutable_hold());
   if (in.now_ms != 0) retention.set_now_ms(in.now_ms);
+  if (!in.roles.empty()) retention.set_roles(encode_access({.roles = in.roles}));
 }
 
 bool parse(const client::FindRequest& in, Request& out) {
@@ -228,11 +230,14 @@ bool parse(const client::FindRequest& in, Request& out) {
 
 bool parse(const client::RetentionRequest& in, Request& out) {
   using Purpose = RetentionRequest::Purpose;
-  if (!whole(in) || in.purpose() > static_cast<std::uint32_t>(Purpose::kPin)) return false;
+  if (!whole(in) || in.purpose() > static_cast<std::uint32_t>(Purpose::kSetRoles)) return false;
   RetentionRequest request{.purpose = static_cast<Purpose>(in.purpose()), .now_ms = in.now_ms()};
   if (in.has_age_ms()) request.age_ms = in.age_ms();
   if (in.has_bytes()) request.bytes = in.bytes();
   if (in.has_hold() && !parse_hold(in.hold(), request.hold)) return false;
+  auto access = decode_access(in.roles());
+  if (!access) return false;
+  request.roles = std::move(access->roles);
   out.body = std::move(request);
   return true;
 }
@@ -325,6 +330,7 @@ void print(const Entries& in, client::Response& out) {
     one.set_entry(*entry.bytes);
     set_key(entry.key, one);
     if (entry.time_ms != 0) one.set_time_ms(entry.time_ms);
+    if (entry.is_time_unsure) one.set_is_time_unsure(true);
   }
   if (in.next) entries.set_next(in.next->value);
 }
@@ -347,6 +353,7 @@ void print(const MemberStatus& in, client::Response& out) {
   if (in.certificate_expires) status.set_certificate_expires(*in.certificate_expires);
   if (in.clock_ms != 0) status.set_clock_ms(in.clock_ms);
   if (in.age) status.set_age_ms(static_cast<std::uint64_t>(in.age->ns() / 1'000'000));
+  if (in.roles_digest) status.set_roles_digest(*in.roles_digest);
   if (in.out_of_touch) status.set_out_of_touch(true);
   for (const NodeId id : in.unheard)
     status.add_unheard(id.value);
@@ -394,6 +401,7 @@ void print(const Branch& in, client::Response& out) {
   client::Branch& branch = *out.mutable_branch();
   branch.set_member(in.member.value);
   branch.set_votes(in.votes);
+  if (in.roles_digest) branch.set_roles_digest(*in.roles_digest);
   if (in.format_max != kFormat2) branch.set_format_max(in.format_max);
   if (in.upstream) branch.set_upstream(*in.upstream);
   if (in.depth != 0) branch.set_depth(in.depth);
@@ -426,6 +434,7 @@ bool parse(const client::Branch& in, Response& out) {
                 .upstreams = {in.upstreams().begin(), in.upstreams().end()},
                 .places = in.places(),
                 .format_max = in.format_max()};
+  if (in.has_roles_digest()) branch.roles_digest = in.roles_digest();
   if (in.has_upstream()) branch.upstream = in.upstream();
   if (in.has_learned()) branch.learned = Position{in.learned()};
   for (const client::Fed& fed : in.listeners()) {
@@ -454,6 +463,7 @@ void print(const RetentionReport& in, client::Response& out) {
   report.set_bytes_to_go(in.bytes_to_go);
   report.set_is_due(in.is_due);
   if (!in.held_by.empty()) report.set_held_by(in.held_by);
+  if (in.access != Access()) report.set_access(encode_access(in.access));
 }
 
 bool parse(const client::RetentionReport& in, Response& out) {
@@ -468,6 +478,9 @@ bool parse(const client::RetentionReport& in, Response& out) {
                          .held_by = in.held_by()};
   for (const client::Hold& hold : in.holds())
     if (!parse_hold(hold, report.retention.holds.emplace_back())) return false;
+  auto access = decode_access(in.access());
+  if (!access) return false;
+  report.access = std::move(*access);
   out.body = std::move(report);
   return whole(in) && is_position(in.begin()) && is_position(in.keep_from()) &&
          in.age_ms() <= kRetentionAgeMaxMs;
@@ -505,7 +518,8 @@ bool parse(client::Entries& in, Response& out) {
         {position,
          std::make_shared<const std::string>(std::move(*entry.mutable_entry())),
          key_of(entry),
-         entry.time_ms()});
+         entry.time_ms(),
+         entry.is_time_unsure()});
   }
   if (in.has_next()) entries.next = Position{in.next()};
   out.body = std::move(entries);
@@ -550,6 +564,7 @@ bool parse(const client::MemberStatus& in, Response& out) {
   if (in.has_certificate_expires()) status.certificate_expires = in.certificate_expires();
   status.clock_ms = in.clock_ms();
   if (in.has_age_ms()) status.age = Duration::milliseconds(static_cast<std::int64_t>(in.age_ms()));
+  if (in.has_roles_digest()) status.roles_digest = in.roles_digest();
   status.out_of_touch = in.out_of_touch();
   for (const std::uint32_t id : in.unheard())
     status.unheard.push_back(NodeId{static_cast<std::uint8_t>(id)});
@@ -625,7 +640,27 @@ bool needs_ages_version(const Request& request) {
   if (const auto* const change = std::get_if<ChangeMembersRequest>(&request.body))
     return change->needs_no_quorum() || change->format != kFormat2 || !change->also_moved.empty();
   const auto* const retention = std::get_if<RetentionRequest>(&request.body);
-  return retention != nullptr && retention->purpose == RetentionRequest::Purpose::kPin;
+  return retention != nullptr && retention->purpose >= RetentionRequest::Purpose::kPin;
+}
+
+void leave_out_version_5(client::Response& message) {
+  if (message.has_status()) {
+    client::MemberStatus& status = *message.mutable_status();
+    status.clear_age_ms();
+    status.clear_out_of_touch();
+    status.clear_unheard();
+    status.clear_roles_digest();
+  } else if (message.has_member_list()) {
+    message.mutable_member_list()->clear_format();
+  } else if (message.has_branch()) {
+    message.mutable_branch()->clear_format_max();
+    message.mutable_branch()->clear_roles_digest();
+  } else if (message.has_retention()) {
+    message.mutable_retention()->clear_access();
+  } else if (message.has_entries()) {
+    for (client::Entry& entry : *message.mutable_entries()->mutable_entries())
+      entry.clear_is_time_unsure();
+  }
 }
 
 // A client of release 0.1.0 refuses what it does not know.
@@ -671,6 +706,7 @@ std::string encode(const Request& request, std::uint16_t version) {
   message.set_id(request.id);
   message.set_patience_ms(static_cast<std::uint32_t>(ms));
   if (request.forward && version >= kMembersVersion) message.set_forward(true);
+  if (request.client && version >= kAgesVersion) message.set_client(*request.client);
   std::visit([&](const auto& body) { print(body, message); }, request.body);
   if (version < kAgesVersion && message.has_append()) message.mutable_append()->clear_after();
   return frame_of(message);
@@ -685,14 +721,7 @@ std::string encode(const Response& response, std::uint16_t version) {
     message.mutable_status()->clear_disk();
     message.mutable_status()->clear_refuses_appends();
   }
-  if (version < kAgesVersion && message.has_status()) {
-    message.mutable_status()->clear_age_ms();
-    message.mutable_status()->clear_out_of_touch();
-    message.mutable_status()->clear_unheard();
-  }
-  if (version < kAgesVersion && message.has_member_list())
-    message.mutable_member_list()->clear_format();
-  if (version < kAgesVersion && message.has_branch()) message.mutable_branch()->clear_format_max();
+  if (version < kAgesVersion) leave_out_version_5(message);
   if (version < kMembersVersion) leave_out_news(message);
   return frame_of(message);
 }
@@ -710,6 +739,7 @@ tl::expected<Request, std::string> decode_request(std::string_view frame) {
   out.id = message.id();
   out.patience = Duration::milliseconds(message.patience_ms());
   out.forward = message.forward();
+  if (message.has_client()) out.client = message.client();
   if (!parse_body(message, out)) return refuse("request", "must have exactly one valid body");
   return out;
 }

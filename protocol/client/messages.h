@@ -200,6 +200,7 @@ inline constexpr std::uint64_t kRetentionAgeMaxMs = std::uint64_t{36'500} * 86'4
 
 // Asks the coordinator to show or change how much of the log is kept (docs/operate/retention.md).
 // A hold is a named position; retention does not delete the entries from that position on.
+// The request also carries the other settings of the log, its roles (docs/operate/access.md).
 struct RetentionRequest {
   enum class Purpose : std::uint8_t {
     kShow = 0,      // report the effect that the given limits would have; change nothing
@@ -208,6 +209,7 @@ struct RetentionRequest {
     kRelease = 3,   // remove the hold that has the name of `hold`
     kCarryOut = 4,  // apply the limits as of `now_ms`; the coordinator sends this to itself
     kPin = 5,       // like kHold, but for a while and in memory; Position::max() ends it
+    kSetRoles = 6,  // replace the roles that `roles` names; if it names none, remove all roles
   };
 
   Purpose purpose = Purpose::kShow;
@@ -218,6 +220,7 @@ struct RetentionRequest {
   Retention::Hold hold{};
   // The current Unix time.  0 means that it is unknown, and then no entry is deleted for its age.
   std::uint64_t now_ms = 0;
+  RoleTable roles{};
 };
 
 struct Request {
@@ -247,6 +250,9 @@ struct Request {
   std::shared_ptr<const Peer> peer{};
   // True for a read with which the client polls for new entries.  It is not sent either.
   bool polls = false;
+  // The name of the client that made the request; unset for a member.  The first member fills it in
+  // from `peer`, and sends it along when it forwards the request.
+  std::optional<std::string> client{};
 };
 
 struct Written {
@@ -261,6 +267,8 @@ struct ReadEntry {
   IdempotencyKey key;
   // The Unix time of the append by the coordinator's clock, or 0 if the entry has no timestamp.
   std::uint64_t time_ms = 0;
+  // True if the entry may be much younger than `time_ms`, because the clocks disagreed.
+  bool is_time_unsure = false;
 
   // Keeps structured bindings at three fields (position, bytes, key), as programs written for
   // release 0.1 expect.
@@ -345,6 +353,8 @@ struct MemberStatus {
   bool out_of_touch = false;
   // For the coordinator: the members that have not answered it for an election timeout.
   std::vector<NodeId> unheard{};
+  // A digest of [roles] in the machine's file, or 0 if the file has none.
+  std::optional<std::uint64_t> roles_digest{};
 
   bool operator==(const MemberStatus&) const = default;
 };
@@ -418,6 +428,8 @@ struct Branch {
   std::uint32_t places = 0;
   // The newest format that the machine reads.
   std::uint32_t format_max = kFormat2;
+  // Has the same meaning as MemberStatus::roles_digest.
+  std::optional<std::uint64_t> roles_digest{};
 
   bool operator==(const Branch&) const = default;
 };
@@ -447,6 +459,7 @@ struct RetentionReport {
   bool is_due = false;
   // The name of the hold that prevents more entries from being deleted, or empty if there is none.
   std::string held_by{};
+  Access access{};
 
   bool operator==(const RetentionReport&) const = default;
 };

@@ -26,23 +26,33 @@ inline constexpr std::array<std::string_view, 4> kRoleNames{
 // Returns the role that `request` requires, or nullopt if every client may make the request.
 std::optional<Role> role_for(const Request& request);
 
+// Returns true if `table` gives the client `name` that role, by itself or as part of another.
+bool has_role(const RoleTable& table, Role role, const std::string& name);
+
+// Returns an error if the roles in `list`, which may be null, deny `request` to Request::client.
+std::optional<Failed> refusal_by_list(const MemberListPtr& list, const Request& request);
+
+// The roles in a machine's configuration file.
 class Roles {
  public:
   // A wildcard name that matches every client.
   static constexpr std::string_view kAnybody = "*";
 
+  Roles();
+
   void grant(Role role, std::string name) {
-    names_[static_cast<std::size_t>(role)].insert(std::move(name));
+    table_[std::string(kRoleNames[static_cast<std::size_t>(role)])].insert(std::move(name));
   }
 
-  // Returns an error if the sender (Request::peer) lacks the role for `request`, or nullopt if the
-  // request is allowed.  Members may make every request.
+  // Returns an error if the client lacks the role for `request`, or nullopt if the request is
+  // allowed.  Members may make every request of their own.
   std::optional<Failed> refusal_of(const Request& request) const;
 
- private:
-  bool has(Role role, std::string_view name) const;
+  // Has an entry for every role.
+  const RoleTable& table() const { return table_; }
 
-  std::array<std::set<std::string, std::less<>>, kRoleNames.size()> names_;
+ private:
+  RoleTable table_;
 };
 
 }  // namespace holdfast::protocol_client

@@ -6,6 +6,7 @@
 
 #include "protocol/env/hash.h"
 
+#include "protocol/codec/access_codec.h"
 #include "protocol/codec/parse.h"
 
 namespace holdfast::codec {
@@ -52,7 +53,8 @@ bool Parser::append(log::Append& in, std::string_view where, Value& out) {
   if (!understood(in, where) || !present(in.has_bytes(), where, "append.bytes")) return false;
   out.key = {in.client(), in.sequence()};
   out.stamp = {in.time_ms(), in.total_bytes()};
-  if (!out.stamp && (in.has_time_ms() || in.has_total_bytes())) {
+  if (!position(in.unsure_from(), where, "append.unsure_from", out.stamp.unsure_from)) return false;
+  if (!out.stamp && (in.has_time_ms() || in.has_total_bytes() || in.has_unsure_from())) {
     return fail(where, "append.time_ms", "is 0 or missing in a stamp");
   }
   if (in.has_checksum()) out.checksum = in.checksum();
@@ -186,6 +188,9 @@ bool Parser::list(const log::MemberList& in, std::string_view where, MemberListP
     if (!listed(member, where, read.goal.emplace_back())) return false;
   if (in.has_retention() && !retention(in.retention(), where, read)) return false;
   if (in.has_format() && !format(in.format(), where, read.format)) return false;
+  auto access = decode_access(in.access());
+  if (!access) return fail(where, "list.access", "is not understood");
+  read.access = std::move(*access);
   out = MemberListPtr(std::move(read));
   return true;
 }

@@ -3,6 +3,8 @@
 #include <type_traits>
 #include <variant>
 
+#include "protocol/codec/access_codec.h"
+
 namespace holdfast::codec {
 
 namespace {
@@ -16,6 +18,7 @@ void print_append(const Value& value, log::Append& out) {
   if (!value.stamp) return;
   out.set_time_ms(value.stamp.time_ms);
   out.set_total_bytes(value.stamp.total_bytes);
+  if (value.stamp.is_unsure()) out.set_unsure_from(value.stamp.unsure_from.value);
 }
 
 // `Holder` is a message with a field known.
@@ -80,6 +83,7 @@ void print_list(const MemberList& list, log::MemberList& out) {
     print_member(member, *out.add_goal());
   print_known(list.known, out);
   if (list.format != kFormat2) out.set_format(list.format);
+  if (list.access != Access()) out.set_access(encode_access(list.access));
   if (list.retention_changes == 0) return;
   log::Retention& retention = *out.mutable_retention();
   retention.set_changes(list.retention_changes);

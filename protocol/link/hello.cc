@@ -97,6 +97,7 @@ std::string encode(const Welcome& welcome) {
   put_number(out, welcome.version, 2);
   if (welcome.challenge != 0 || welcome.process != 0) put_number(out, welcome.challenge, 8);
   if (welcome.process != 0) put_number(out, welcome.process, 8);
+  if (welcome.process != 0) put_number(out, welcome.clock_ms, 8);
   return out;
 }
 
@@ -112,6 +113,7 @@ std::optional<Welcome> decode_welcome(std::string_view bytes) {
   welcome.version = static_cast<std::uint16_t>(take_number(bytes, 2));
   if (bytes.size() >= 8) welcome.challenge = take_number(bytes, 8);
   if (bytes.size() >= 8) welcome.process = take_number(bytes, 8);
+  if (bytes.size() >= 8) welcome.clock_ms = take_number(bytes, 8);
   return welcome;
 }
 

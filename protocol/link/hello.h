@@ -108,6 +108,8 @@ struct Welcome {
   std::uint64_t challenge = 0;
   // Hello::process of the answering side.
   std::uint64_t process = 0;
+  // With `process`, for a guest: the wall clock of the answering side in Unix milliseconds, or 0.
+  std::uint64_t clock_ms = 0;
 
   bool operator==(const Welcome&) const = default;
 };

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "protocol/link/process_probe.h"
+#include "protocol/link/welcome_probe.h"
 
 namespace holdfast::protocol_link {
 namespace {
@@ -64,14 +64,17 @@ class Mesh::Link {
     const Instant now = mesh_.loop_.now();
     if (std::exchange(probed_for_, caller) == caller && now < next_probe_) return;
     next_probe_ = now + mesh_.options_.call_deadline;
-    probe_.emplace(
-        mesh_.dial_, to_.address, mesh_.options_.hello, [this, from](std::uint64_t found) {
-          if (!up_ || probed_for_ == process_) return;
-          if (found == process_)
-            return mesh_.note_two_processes(to_.id, connection_->remote(), from);
-          fail("it has restarted");
-          cut_pause_short();
-        });
+    probe_.emplace(mesh_.loop_,
+                   mesh_.dial_,
+                   to_.address,
+                   mesh_.options_.hello,
+                   [this, from](const Welcome& found) {
+                     if (!up_ || probed_for_ == process_) return;
+                     if (found.process == process_)
+                       return mesh_.note_two_processes(to_.id, connection_->remote(), from);
+                     fail("it has restarted");
+                     cut_pause_short();
+                   });
   }
 
   bool up() const { return up_; }
@@ -213,7 +216,7 @@ class Mesh::Link {
   bool up_ = false;
   std::uint16_t version_ = 0;
   std::uint64_t process_ = 0;
-  std::optional<ProcessProbe> probe_;
+  std::optional<WelcomeProbe> probe_;
   std::uint64_t probed_for_ = 0;
   Instant next_probe_;
   // What the other side reads.
@@ -339,7 +342,8 @@ class Mesh::Caller {
             static_cast<std::uint32_t>(mesh_.options_.limits.frame_bytes_max),
             version,
             0,
-            mesh_.options_.hello.process};
+            mesh_.options_.hello.process,
+            line_ != ConnectionId{} && mesh_.wall_ms_ ? mesh_.wall_ms_() : 0};
   }
 
   void say(const Welcome& answer) {

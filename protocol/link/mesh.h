@@ -152,6 +152,9 @@ class Mesh : public Network {
   // their next frame.
   void require_version(std::uint16_t version) { options_.hello.version_min = version; }
 
+  // Sets the source of Welcome::clock_ms.
+  void tell_time(std::function<std::uint64_t()> wall_ms) { wall_ms_ = std::move(wall_ms); }
+
   // Calls `member` at `address`, until follow() is given another address for it than the present
   // list has.  Does nothing if this machine does not call that member.
   void call_at(NodeId member, const Address& address);
@@ -199,6 +202,7 @@ class Mesh : public Network {
   const Dial dial_;
   NetworkOptions options_;
   Callbacks callbacks_;
+  std::function<std::uint64_t()> wall_ms_;
   NetworkCounters counters_;
   OncePerMinute quiet_;
   RefusalLog refusals_;

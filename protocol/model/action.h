@@ -46,15 +46,30 @@ struct Stamp {
   // The total size in bytes of this entry and of all stamped entries before it.  Only the
   // difference between two totals is meaningful.
   std::uint64_t total_bytes = 0;
+  // From format 3 on.  A time is *unsure* if no quorum of clocks agreed on it, so that the entry
+  // may be much younger.  This is then the position at which the run of such entries began; else 0.
+  Position unsure_from{};
+
+  bool is_unsure() const { return unsure_from != Position{}; }
 
   explicit operator bool() const { return time_ms != 0; }
 
   bool operator==(const Stamp&) const = default;
 
-  // Returns the stamp for the following entry, given that entry's time and size.
-  Stamp next(std::uint64_t its_time_ms, std::size_t its_bytes) const {
-    return {its_time_ms > time_ms ? its_time_ms : time_ms, total_bytes + its_bytes};
+  // Returns the stamp for the following entry, given that entry's time and size.  `unsure_at` is
+  // the entry's position if its time is unsure.
+  Stamp next(std::uint64_t its_time_ms, std::size_t its_bytes, Position unsure_at = {}) const {
+    return {its_time_ms > time_ms ? its_time_ms : time_ms,
+            total_bytes + its_bytes,
+            is_unsure() && unsure_at != Position{} ? unsure_from : unsure_at};
   }
+};
+
+// The time that a new entry should get.
+struct EntryTime {
+  // Unix time in milliseconds, or 0 if it is not known.
+  std::uint64_t ms = 0;
+  bool is_unsure = false;
 };
 
 // Remembers the stamp of the highest position among the stamped entries passed to note().

@@ -20,6 +20,20 @@ std::uint64_t mix_in(std::uint64_t digest, const std::vector<ListedMember>& memb
   return digest;
 }
 
+// Calls `visit` with every text of `access`, and a number that belongs to it.
+template <typename Visit>
+void for_each_text(const Access& access, const Visit& visit) {
+  for (const auto& [role, names] : access.roles) {
+    visit(role, names.size());
+    for (const std::string& name : names)
+      visit(name, 0);
+  }
+  for (const auto& [hold, owner] : access.owners)
+    visit(hold + " " + owner, 0);
+  for (const auto& [setting, author] : access.authors)
+    visit(setting + " " + author.name, author.time_ms);
+}
+
 }  // namespace
 
 const Retention::Hold* Retention::lowest_hold() const {
@@ -39,6 +53,9 @@ std::uint64_t MemberList::digest() const {
         std::uint64_t{member.value} << 32 | std::uint64_t{registered.value} << 16 | voted.value);
   }
   if (format != kFormat2) digest = mix(digest, format);
+  for_each_text(access, [&](const std::string& text, std::uint64_t number) {
+    digest = mix(digest, mix(hash_bytes(text), number));
+  });
   if (retention_changes == 0) return digest;
   digest = mix(mix(digest, retention_changes), mix(retention.age_ms, retention.bytes));
   for (const Retention::Hold& hold : retention.holds)
@@ -55,6 +72,9 @@ std::size_t MemberList::size() const {
   }
   for (const Retention::Hold& hold : retention.holds)
     bytes += sizeof(hold) + hold.name.size();
+  for_each_text(access, [&](const std::string& text, std::uint64_t) {
+    bytes += sizeof(std::string) + text.size();
+  });
   return bytes;
 }
 

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/model/access.h"
 #include "protocol/model/incarnations.h"
 #include "protocol/model/types.h"
 
@@ -100,6 +101,7 @@ struct MemberList {
   std::uint64_t retention_changes = 0;
   // Never falls, and rises only after every member has confirmed that it reads the new format.
   std::uint32_t format = kFormat2;
+  Access access{};
 
   // Returns the version that operators see, which does not count changes of settings.
   std::uint64_t members_version() const { return version - retention_changes; }

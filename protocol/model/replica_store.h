@@ -48,6 +48,24 @@ struct KeyedPosition {
   bool operator==(const KeyedPosition&) const = default;
 };
 
+// Collects the positions at which an election may have replaced an append by a NOP.  The stamps of
+// later entries may include the bytes of that append (protocol/service/stamp_search.h).
+struct FilledPositions {
+  IntervalSet positions;
+  // A coordinator follows each member list with a NOP under the same ballot, which replaces
+  // nothing.
+  Ballot of_last_list;
+
+  void note(const Action& learned) {
+    const Value& value = *learned.value;
+    if (value.type != ValueType::kNop || value.tombstone) return;
+    if (value.list) of_last_list = learned.performed;
+    // A restore and Mesos write ballots without a round.
+    if (learned.performed != of_last_list && learned.performed.value >> Ballot::kRoundShift != 0)
+      positions.add(learned.position, learned.position);
+  }
+};
+
 // The state that a replica recovers by scanning its data directory once when opening it.
 struct Restored {
   // `keys` covers at least this number of positions at the end of the log.
@@ -69,6 +87,7 @@ struct Restored {
   std::vector<KeyedPosition> keys;
   // The stamp (time and cumulative size) of the last learned entry that has one.
   LastStamp last_stamp{};
+  IntervalSet filled{};
 };
 
 // A set of changes that become durable atomically.

@@ -201,14 +201,16 @@ Failure Coordinator::settle(Ballot ballot, Position end) {
 WriteResult Coordinator::append(std::uint64_t term,
                                 Payload bytes,
                                 IdempotencyKey key,
-                                std::uint64_t time_ms) {
+                                EntryTime time) {
   HOLDFAST_REQUIRE(bytes != nullptr);
   if (bytes->size() > w_.options.entry_bytes_max) {
     w_.ports.tracer.reach(Point::kAppendTooLarge);
     return {.outcome = Outcome::kFailed, .failure = Failure::kTooLarge};
   }
   Value value = Value::append(std::move(bytes), key);
-  value.stamp.time_ms = time_ms;
+  value.stamp.time_ms = time.ms;
+  // stamp() puts in the right position.
+  if (time.is_unsure && w_.members.format() >= kFormat3) value.stamp.unsure_from = Position::max();
   return write(term, std::move(value));
 }
 
@@ -281,10 +283,11 @@ void Coordinator::fill_window() {
 
 // Release 0.1.0 refuses stamps, so the first one waits for a list of members, which it refuses as
 // well.  Every entry after a stamped one is stamped.
-void Coordinator::stamp(Value& value) {
+void Coordinator::stamp(Value& value, Position position) {
   if (value.type != ValueType::kAppend) return;
   if (stamp_ || (value.stamp && w_.members.list())) {
-    stamp_ = stamp_.next(value.stamp.time_ms, value.size());
+    stamp_ = stamp_.next(
+        value.stamp.time_ms, value.size(), value.stamp.is_unsure() ? position : Position{});
   }
   value.stamp = stamp_;
 }
@@ -300,7 +303,7 @@ void Coordinator::put(std::shared_ptr<Pending> pending) {
   slot.resend = w_.options.resend_min;
   slot.resend_at = now + slot.resend;
   Value& value = slot.pending->value;
-  stamp(value);
+  stamp(value, slot.position);
   w_.ports.tracer.record(
       EventKind::kProposed,
       {slot.position.value, ballot_.value, event_flags(value, false), value.digest()});

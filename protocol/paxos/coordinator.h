@@ -120,13 +120,9 @@ class Coordinator {
 
   // Appends an entry, and waits until it is chosen and all earlier entries are acknowledged.
   // Positions rise in the order of the calls.  If an entry with the same key is in the log or in
-  // flight, appends nothing and returns the position of that entry.  `time_ms` is the Unix time for
-  // the entry's Stamp (protocol/model/action.h), or 0 if the caller has no clock.  Call only from a
-  // fiber.
-  WriteResult append(std::uint64_t term,
-                     Payload bytes,
-                     IdempotencyKey key,
-                     std::uint64_t time_ms = 0);
+  // flight, appends nothing and returns the position of that entry.  `time` is for the entry's
+  // Stamp (protocol/model/action.h).  Call only from a fiber.
+  WriteResult append(std::uint64_t term, Payload bytes, IdempotencyKey key, EntryTime time = {});
 
   // Truncates the log, which removes every position below `to`.  Call only from a fiber.
   WriteResult truncate(std::uint64_t term, Position to);
@@ -249,7 +245,7 @@ class Coordinator {
   void open_request();
   void fill_window();
   void put(std::shared_ptr<Pending> pending);
-  void stamp(Value& value);
+  void stamp(Value& value, Position position);
   bool drain(std::uint64_t term);
   Failure write_list(MemberList next);
   ChangeResult confirm(const MemberList& next, const std::vector<NodeId>& required);

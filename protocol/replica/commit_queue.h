@@ -37,7 +37,7 @@ class CommitQueue {
 
   // An action that is delayed until a batch is durable.  Its inline storage is large enough to hold
   // a reply.
-  using Effect = InlineFunction<384>;
+  using Effect = InlineFunction<400>;
 
   static constexpr std::size_t kLazyPositionsMax = 256;
   static constexpr std::size_t kLazyBytesMax = 1 << 20;

@@ -15,6 +15,7 @@ void LogImage::restore(Restored restored) {
                  begin_.position);
   learned_ = std::move(restored.learned);
   last_stamp_ = restored.last_stamp;
+  filled_.positions = std::move(restored.filled);
   for (const KeyedPosition& keyed : restored.keys)
     keys_.add(keyed.position, keyed.key);
   for (Action& action : restored.unlearned) {
@@ -79,6 +80,7 @@ void LogImage::learn(const Action& action) {
   HOLDFAST_CHECK(!learned_.contains(action.position), action.position);
   set(action);
   learned_.add(action.position);
+  filled_.note(action);
   last_stamp_.note(action.position, action.value->stamp);
   if (action.value->key != IdempotencyKey{}) keys_.add(action.position, action.value->key);
 }
@@ -131,6 +133,7 @@ void LogImage::became_durable(const Action& record) {
 
 void LogImage::move_begin(const Begin& begin) {
   HOLDFAST_REQUIRE(begin.position > begin_.position, begin.position, begin_.position);
+  filled_.positions.remove({0}, begin.position.previous());
   begin_ = begin;
   if (begin.position > Position{0}) {
     learned_.remove(Position{0}, begin.position.previous());

@@ -100,6 +100,9 @@ class LogImage {
   // Returns the stamp (time and cumulative size) of the last learned entry that has one.
   const Stamp& last_stamp() const { return last_stamp_.stamp; }
 
+  // See FilledPositions (protocol/model/replica_store.h).
+  const IntervalSet& filled() const { return filled_.positions; }
+
   // Returns true if any position above `p` is learned, truncated, or promised to a ballot above
   // `ballot`.
   bool overtaken(Position p, Ballot ballot) const;
@@ -138,6 +141,7 @@ class LogImage {
   IntervalSet learned_;
   KeyTable keys_;
   LastStamp last_stamp_;
+  FilledPositions filled_;
   PositionMap<Entry> entries_;
   // The learned and durable positions that `entries_` still holds as a cache, oldest first.
   std::deque<Position> cached_;

@@ -15,6 +15,7 @@ void add_to(StateHash& hash, const Value& value) {
   hash.add(value.key.sequence);
   hash.add(value.checksum);
   if (value.stamp) hash.add(mix(value.stamp.time_ms, value.stamp.total_bytes));
+  if (value.stamp.is_unsure()) hash.add(value.stamp.unsure_from);
   hash.add(value.list ? value.list->digest() : 0);
 }
 

@@ -1,5 +1,9 @@
 #include "protocol/service/admission.h"
 
+#include "protocol/env/hash.h"
+
+#include "protocol/codec/access_codec.h"
+
 namespace holdfast::protocol_service {
 
 Admission::Admission(Loop& loop, Journal& journal, std::optional<Roles> roles, Handle next)
@@ -8,19 +12,62 @@ Admission::Admission(Loop& loop, Journal& journal, std::optional<Roles> roles, H
       roles_(std::move(roles)),
       next_(std::move(next)) {}
 
+bool Admission::log_has_roles() const {
+  const Members* const members = machine_.members;
+  return members != nullptr && members->list() && !members->list()->access.roles.empty();
+}
+
+std::optional<Failed> Admission::refusal_of(const Request& request) const {
+  if (auto refusal = roles_ ? roles_->refusal_of(request) : std::nullopt) return refusal;
+  if (machine_.members == nullptr || request.peer == nullptr || !role_for(request))
+    return std::nullopt;
+  const auto* const settings = std::get_if<RetentionRequest>(&request.body);
+  const bool sets_roles =
+      settings != nullptr && settings->purpose == RetentionRequest::Purpose::kSetRoles;
+  // As after a backup with roles was restored without TLS, where anybody can act as a member.
+  if (sets_roles && settings->roles.empty() && !machine_.has_tls) return std::nullopt;
+  if ((log_has_roles() || sets_roles) && !machine_.identifies_clients()) {
+    return Failed{
+        .kind = ErrorKind::kNotAllowed,
+        .text =
+            std::string("nothing was done: this machine cannot tell its clients apart, which roles "
+                        "in the log need; "
+                        "give it required [tls] with a client_authority that signs only clients") +
+            (machine_.has_tls || sets_roles ? "" : ", or run `holdfast roles off`")};
+  }
+  return refusal_by_list(machine_.members->list(), request);
+}
+
+// So that `status` and `doctor` can compare the files.
+Admission::Reply Admission::with_digest(Reply reply) const {
+  const std::uint64_t digest = roles_ ? hash_bytes(encode_access({.roles = roles_->table()})) : 0;
+  return [digest, reply = std::move(reply)](Response response) {
+    if (auto* const status = std::get_if<MemberStatus>(&response.body))
+      status->roles_digest = digest;
+    if (auto* const branch = std::get_if<Branch>(&response.body)) branch->roles_digest = digest;
+    reply(std::move(response));
+  };
+}
+
 // A read may wait for long, and its client may lose the role meanwhile.
 Admission::Reply Admission::checked_again(const Request& request, Reply reply) const {
   return [this, request, reply = std::move(reply)](Response response) {
-    if (auto refusal = roles_ ? roles_->refusal_of(request) : std::nullopt)
-      response.body = std::move(*refusal);
+    if (auto refusal = refusal_of(request)) response.body = std::move(*refusal);
     reply(std::move(response));
   };
 }
 
 void Admission::handle(Request request, Reply reply) {
-  auto refusal = roles_ ? roles_->refusal_of(request) : std::nullopt;
+  if (request.peer != nullptr && !request.peer->is_member) request.client = request.peer->name;
+  if (!role_for(request)) reply = with_digest(std::move(reply));
+  auto refusal = refusal_of(request);
   if (!refusal && std::holds_alternative<ReadRequest>(request.body))
     reply = checked_again(request, std::move(reply));
+  // The handler checks the log's roles again, which must not undo the exception above.
+  if (!refusal && !machine_.has_tls && log_has_roles()) {
+    request.peer = nullptr;
+    request.client.reset();
+  }
   if (!refusal) return next_(std::move(request), std::move(reply));
   if (const Instant now = loop_.now(); now >= next_warning_) {
     next_warning_ = now + OncePerMinute::kMinute;

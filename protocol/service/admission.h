@@ -1,9 +1,8 @@
 #pragma once
 
 // Refuses a request if the client lacks the role that the request needs (protocol/client/roles.h).
-// This is the first thing that a member does with a request.  It must come before forwarding,
-// because the coordinator sees a forwarded write as coming from a member, and members may do
-// everything.
+// This is the first thing that a member does with a request.  The roles in the machine's file and
+// those in the log must both allow it.  A forwarded request is checked again by the coordinator.
 
 #include <functional>
 #include <optional>
@@ -13,6 +12,7 @@
 #include "protocol/client/roles.h"
 #include "protocol/link/journal.h"
 #include "protocol/link/loop.h"
+#include "protocol/replica/members.h"
 
 namespace holdfast::protocol_service {
 
@@ -21,12 +21,26 @@ class Admission {
   using Reply = std::function<void(Response)>;
   using Handle = std::function<void(Request, Reply)>;
 
+  // What the roles in the log need.
+  struct Machine {
+    // Null: those roles are not checked.
+    const Members* members = nullptr;
+    bool has_tls = false;
+    // Returns true if the machine tells clients from members at all its ports from now on.
+    std::function<bool()> identifies_clients;
+  };
+
   // `loop` and `journal` (the log of messages for operators) must outlive this object.  `next`
   // receives the requests that are allowed.
   Admission(Loop& loop, Journal& journal, std::optional<Roles> roles, Handle next);
 
   void handle(Request request, Reply reply);
 
+  void check_log_of(Machine machine) { machine_ = std::move(machine); }
+
+  bool log_has_roles() const;
+
+  // True if the file has roles.
   bool has_roles() const { return roles_.has_value(); }
 
   // Replaces the roles, also for clients that are already connected.  Without roles, every client
@@ -34,11 +48,14 @@ class Admission {
   void set_roles(std::optional<Roles> roles) { roles_ = std::move(roles); }
 
  private:
+  std::optional<Failed> refusal_of(const Request& request) const;
+  Reply with_digest(Reply reply) const;
   Reply checked_again(const Request& request, Reply reply) const;
 
   Loop& loop_;
   Journal& journal_;
   std::optional<Roles> roles_;
+  Machine machine_;
   Handle next_;
   Instant next_warning_;
 };

@@ -150,13 +150,13 @@ void Dispatcher::set_turn() {
 void Dispatcher::end_turn() {
   turn_set_ = false;
   std::vector<PendingRequest> all = std::exchange(queued_, {});
-  const std::optional<std::uint64_t> time_ms = time_source_ ? time_source_() : wall_ms();
-  const bool waits_for_time = !time_ms && node_.coordinating() && has_times();
+  const std::optional<EntryTime> time = time_source_ ? time_source_() : EntryTime{wall_ms()};
+  const bool waits_for_time = !time && node_.coordinating() && has_times();
   if (!waits_for_time) {
     std::vector<PendingRequest> appends = batcher_.take_batch();
     std::ranges::move(appends, std::back_inserter(all));
   }
-  if (!all.empty()) begin_all(std::move(all), time_ms);
+  if (!all.empty()) begin_all(std::move(all), time);
 }
 
 bool Dispatcher::is_learned(Position p) const {
@@ -164,22 +164,23 @@ bool Dispatcher::is_learned(Position p) const {
   return p < reader_.beginning() || (learned && p <= *learned);
 }
 
-void Dispatcher::begin_all(std::vector<PendingRequest> all, std::optional<std::uint64_t> time_ms) {
+void Dispatcher::begin_all(std::vector<PendingRequest> all, std::optional<EntryTime> time) {
   std::vector<StartingRequest> starting;
-  const std::uint64_t now_ms = time_ms ? *time_ms : wall_ms();
+  const std::uint64_t now_ms = time && !time->is_unsure ? time->ms : wall_ms();
+  const EntryTime of_entry = time.value_or(EntryTime{StartingRequest::kTimeUnknown});
   for (PendingRequest& one : all) {
     const bool append = std::holds_alternative<AppendRequest>(one.request.body);
-    starting.push_back(
-        {.request = std::move(one.request),
-         .deadline = {},
-         // One that is cancelled takes the service with it.
-         .reply =
-             [this, append, reply = std::move(one.reply)](Response response) {
-               --requests_;
-               if (append) batcher_.on_answered();
-               reply(std::move(response));
-             },
-         .wall_ms = append ? time_ms.value_or(StartingRequest::kTimeUnknown) : now_ms});
+    starting.push_back({.request = std::move(one.request),
+                        .deadline = {},
+                        // One that is cancelled takes the service with it.
+                        .reply =
+                            [this, append, reply = std::move(one.reply)](Response response) {
+                              --requests_;
+                              if (append) batcher_.on_answered();
+                              reply(std::move(response));
+                            },
+                        .wall_ms = append ? of_entry.ms : now_ms,
+                        .is_time_unsure = append && of_entry.is_unsure});
   }
   const auto begin = [&] { node_.act([&] { handler_.begin(std::move(starting)); }); };
   host_.step([&] {

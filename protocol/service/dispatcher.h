@@ -103,7 +103,7 @@ class Dispatcher {
   // New entries get their timestamp from this source, or from the machine's clock if no source is
   // set.  While the source returns nothing, a coordinator keeps appends waiting.  Call on_time()
   // when the source may know the time again.
-  using TimeSource = std::function<std::optional<std::uint64_t>()>;
+  using TimeSource = std::function<std::optional<EntryTime>()>;
 
   void take_time_from(TimeSource source) { time_source_ = std::move(source); }
 
@@ -119,7 +119,7 @@ class Dispatcher {
   void enqueue(PendingRequest pending);
   void set_turn();
   void end_turn();
-  void begin_all(std::vector<PendingRequest> all, std::optional<std::uint64_t> time_ms);
+  void begin_all(std::vector<PendingRequest> all, std::optional<EntryTime> time);
   RequestHandler::Host handler_host();
   std::optional<std::uint64_t> wanted_bytes() const;
   std::string unready_for(std::uint32_t format) const;

@@ -72,10 +72,16 @@ bool QuorumClock::waits(ClockReadings::Now now) const {
   return std::ranges::any_of(node_.members().now().members, is_awaited) && !agrees(now);
 }
 
-std::optional<std::uint64_t> QuorumClock::time_for_entry() {
+std::optional<EntryTime> QuorumClock::time_for_entry() {
   if (!is_needed()) return std::nullopt;
   const ClockReadings::Now now = read_clocks();
-  if (!waits(now)) return readings_.time_for_entry(node_.members().now(), now);
+  const Configuration& members = node_.members().now();
+  if (!waits(now)) {
+    if (!has_format_3() || agrees(now)) return EntryTime{readings_.time_for_entry(members, now)};
+    // A time that is ahead would stay in all later entries.
+    return EntryTime{readings_.bounds(members, now).value_or(ClockReadings::Bounds()).earliest_ms,
+                     true};
+  }
   if (!std::exchange(is_polling_fast_, true)) timer_.set(now.steady);
   return std::nullopt;
 }
@@ -84,8 +90,11 @@ void QuorumClock::tick() {
   const ClockReadings::Now now = read_clocks();
   is_polling_fast_ = is_needed() && waits(now);
   timer_.set(now.steady + (is_polling_fast_ ? interval_ / kTicksPerInterval : interval_));
-  std::erase_if(requests_,
-                [&](const auto& each) { return now.steady - each.second.asked > kRequestTimeout; });
+  std::erase_if(requests_, [&](const auto& each) {
+    const ClockRequest& request = each.second;
+    return now.steady - request.asked > kRequestTimeout ||
+           (request.probe && request.probe->has_ended());
+  });
   if (!is_needed()) return;
   const std::vector<NodeId>& members = node_.members().now().members;
   if (is_polling_fast_ && node_.coordinator() && ++ticks_waited_ > kTicksWaitedMax)
@@ -101,24 +110,41 @@ void QuorumClock::tick() {
     if (member != node_.options().self && !requests_.contains(member)) ask(member);
 }
 
+void QuorumClock::probe(NodeId member) {
+  const auto address = mesh_().reached_at(member);
+  if (!address) return;
+  const auto found = [this, member](const Welcome& welcome) {
+    ClockRequest& request = requests_.at(member);
+    request.asked = request.probe->greeted_at().value_or(request.asked);
+    take(member, welcome.clock_ms);
+  };
+  requests_[member] = {nullptr,
+                       context_.loop.now(),
+                       std::make_unique<WelcomeProbe>(
+                           context_.loop, context_.dial, *address, mesh_().options().hello, found)};
+}
+
 void QuorumClock::ask(NodeId member) {
+  if (has_format_3() && mesh_) return probe(member);
   const auto up = [this, member] {
     ClockRequest& request = requests_.at(member);
     request.asked = context_.loop.now();
     if (!request.connection->send({.id = 1, .body = StatusRequest{}}).value_or(false))
       requests_.erase(member);
   };
-  const auto answered = [this, member](const Response& response) { take(member, response); };
+  const auto answered = [this, member](const Response& response) {
+    const auto* const status = std::get_if<MemberStatus>(&response.body);
+    take(member, status == nullptr ? 0 : status->clock_ms);
+  };
   const auto ended = [this, member](const std::string&) { requests_.erase(member); };
   requests_[member] = {std::make_unique<ClientConnection>(
                            context_, member, ClientConnection::Events{up, answered, ended}),
                        context_.loop.now()};
 }
 
-void QuorumClock::take(NodeId member, const Response& response) {
+void QuorumClock::take(NodeId member, std::uint64_t clock_ms) {
   const Instant asked = requests_.extract(member).mapped().asked;
-  const auto* const status = std::get_if<MemberStatus>(&response.body);
-  if (status == nullptr || !readings_.note(member, status->clock_ms, asked, read_clocks())) return;
+  if (!readings_.note(member, clock_ms, asked, read_clocks())) return;
   settled_.insert(member);
   dispatcher_.on_time();
 }
@@ -127,13 +153,15 @@ void QuorumClock::warn(ClockReadings::Now now) {
   if (now.steady < next_warning_) return;
   const auto known = readings_.bounds(node_.members().now(), now);
   std::string why;
-  if (!known) {
+  if (!known && has_format_3()) {
+    why = "too few members tell their time; the times of entries are unsure";
+  } else if (!known) {
     why =
         "too few members tell their time at their client addresses; entries get the latest "
         "time that this member knows";
   } else if (!agrees(now)) {
     why = "the clocks of the members that answer differ by " + seconds_text(known->width_ms()) +
-          "; entries get the later time";
+          (has_format_3() ? "; the times of entries are unsure" : "; entries get the later time");
   } else if (now.wall_ms > known->latest_ms + ClockReadings::kErrorMaxMs) {
     why = "this member's clock is " + seconds_text(now.wall_ms - known->latest_ms) +
           " ahead of a quorum's; entries get the quorum's time";

@@ -1,6 +1,6 @@
 #pragma once
 
-// Reads the wall clocks of the other members, through their client addresses, and computes the
+// Reads the wall clocks of the other members, and computes the
 // timestamps for new log entries from them (docs/operate/retention.md, Clocks).  The timestamps go
 // to the Dispatcher, which starts clients' appends.
 //
@@ -14,6 +14,8 @@
 #include <set>
 
 #include "protocol/link/journal.h"
+#include "protocol/link/mesh.h"
+#include "protocol/link/welcome_probe.h"
 #include "protocol/node.h"
 #include "protocol/service/client_connection.h"
 #include "protocol/service/clock_readings.h"
@@ -35,6 +37,10 @@ class QuorumClock {
   QuorumClock(const QuorumClock&) = delete;
   QuorumClock& operator=(const QuorumClock&) = delete;
 
+  // From format 3 on, clocks are read at the addresses for members, which members always reach.
+  // Release 0.2.0 tells its time only at its client address.
+  void read_by(std::function<Mesh&()> mesh) { mesh_ = std::move(mesh); }
+
   // Returns an interval that contains the true time, or nothing if too few clocks have been read.
   std::optional<ClockReadings::Bounds> bounds();
 
@@ -43,16 +49,22 @@ class QuorumClock {
     std::unique_ptr<ClientConnection> connection;
     // When the request was sent; until the connection is up, when the attempt to connect began.
     Instant asked;
+    // In place of `connection`.
+    std::unique_ptr<WelcomeProbe> probe{};
   };
 
   ClockReadings::Now read_clocks();
   bool is_needed() const;
   bool agrees(ClockReadings::Now now) const;
   bool waits(ClockReadings::Now now) const;
-  std::optional<std::uint64_t> time_for_entry();
+
+  bool has_format_3() const { return node_.members().format() >= kFormat3; }
+
+  std::optional<EntryTime> time_for_entry();
   void tick();
   void ask(NodeId member);
-  void take(NodeId member, const Response& response);
+  void probe(NodeId member);
+  void take(NodeId member, std::uint64_t clock_ms);
   void warn(ClockReadings::Now now);
 
   const Node& node_;
@@ -60,6 +72,7 @@ class QuorumClock {
   const ClientConnection::Context& context_;
   Journal& journal_;
   const Duration interval_;
+  std::function<Mesh&()> mesh_;
   ClockReadings readings_;
   std::map<NodeId, ClockRequest> requests_;
   // The other members whose clocks have been read, or for whose answers this member has stopped

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "protocol/client/change_progress.h"
+#include "protocol/client/roles.h"
 #include "protocol/link/address.h"
 #include "protocol/link/units.h"
 #include "protocol/service/wanted_members.h"
@@ -184,9 +185,12 @@ void RequestHandler::begin(std::vector<StartingRequest> starting) {
 // --- writes
 
 template <typename Write>
-RequestHandler::Answer RequestHandler::write(Instant deadline, const Write& write) {
+RequestHandler::Answer RequestHandler::write(const StartingRequest& starting, const Write& write) {
   while (true) {
-    if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
+    if (auto failed = leadership_.lead(starting.deadline)) return std::move(*failed);
+    // An election may have brought a newer list than the one that admitted the request.
+    if (auto failed = refusal_by_list(node_.members().list(), starting.request))
+      return std::move(*failed);
     Log::Writer writer = leadership_.writer();
     const WriteResult result = write(writer);
     switch (result.outcome) {
@@ -236,11 +240,13 @@ RequestHandler::Answer RequestHandler::answer(const AppendRequest& request,
   }
   std::optional<Failed> refusal;
   // With no wait between the look at the keys and the write.
-  Answer written = write(deadline, [&](Log::Writer& writer) {
+  Answer written = write(starting, [&](Log::Writer& writer) {
     refusal = refusal_of_after(node_, request);
     return refusal
                ? WriteResult{}
-               : writer.append_at(knows_time ? starting.wall_ms : 0, request.entry, request.key);
+               : writer.append_timed({knows_time ? starting.wall_ms : 0, starting.is_time_unsure},
+                                     request.entry,
+                                     request.key);
   });
   if (refusal) return std::move(*refusal);
   return written;
@@ -251,13 +257,15 @@ bool RequestHandler::refuses_appends(std::optional<std::uint64_t> wanted_bytes) 
   return wanted_bytes && !node_.has_successor();
 }
 
-RequestHandler::Answer RequestHandler::answer(const TruncateRequest& request, Instant deadline) {
+RequestHandler::Answer RequestHandler::answer(const TruncateRequest& request,
+                                              const StartingRequest& starting) {
+  const Instant deadline = starting.deadline;
   if (node_.coordinating() && refusal_of_truncation(request.to)) {
     if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return *failed;
   }
   std::optional<Failed> refusal;
   // With no wait between the look at the holds and the write.
-  Answer written = write(deadline, [&](Log::Writer& writer) {
+  Answer written = write(starting, [&](Log::Writer& writer) {
     refusal = refusal_of_truncation(request.to);
     return refusal ? WriteResult{.failure = Failure::kBadTruncate, .position = {}}
                    : writer.truncate(request.to);
@@ -337,7 +345,8 @@ RequestHandler::Answer RequestHandler::answer(const MembersRequest&, Instant) {
 }
 
 RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& request,
-                                              Instant deadline) {
+                                              const StartingRequest& starting) {
+  const Instant deadline = starting.deadline;
   if (request.purpose == ChangeMembersRequest::Purpose::kMarkMoved) {
     const ListedClient& moved = *request.moved;
     if (auto refusal = refusal_in(node_.mark_moved(moved.id, moved.address, deadline)))
@@ -350,6 +359,8 @@ RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& reques
     if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return *failed;
     if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
   }
+  if (auto failed = refusal_by_list(node_.members().list(), starting.request))
+    return std::move(*failed);
   const MemberList now = present_list();
   if (progress_of(request, members()) == ChangeProgress::kUnderWay) return members();
   auto goal = wanted_members(now, request, host_.founders);
@@ -450,8 +461,11 @@ RequestHandler::Answer RequestHandler::read(Position from, Position to) {
   if (!found) return failed_read(found.error(), node_.image().begin().position);
   Entries page;
   for (Entry& entry : found->entries)
-    page.entries.push_back(
-        {entry.position, std::move(entry.bytes), entry.key, entry.stamp.time_ms});
+    page.entries.push_back({entry.position,
+                            std::move(entry.bytes),
+                            entry.key,
+                            entry.stamp.time_ms,
+                            entry.stamp.is_unsure()});
   if (found->last < to) page.next = found->last.next();
   return page;
 }
@@ -503,9 +517,12 @@ LearnedLog RequestHandler::learned_log() {
   return {.begin = reader_.beginning(),
           .end = node_.image().first_missing(Position{}),
           .last = node_.image().last_stamp(),
-          .read = [this](Position from, Position to) {
-            return reader_.read_page(from, to, 1).map(&Log::Reader::Page::entries);
-          }};
+          .read =
+              [this](Position from, Position to) {
+                return reader_.read_page(from, to, 1).map(&Log::Reader::Page::entries);
+              },
+          .filled = node_.image().filled().list(),
+          .lost_bytes = &lost_bytes_};
 }
 
 RequestHandler::Answer RequestHandler::answer(const FindRequest& request, Instant) {
@@ -533,9 +550,10 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
     if (auto failed = request.now_ms == 0 ? confirm_list(reader_, timeout) : std::nullopt)
       return std::move(*failed);
   } else if (!carries_out) {
-    if (auto failed = change_retention(request, starting.deadline)) return std::move(*failed);
+    if (auto failed = change_retention(request, starting)) return std::move(*failed);
   }
   Retention kept = retention();
+  Access access = node_.members().describe().access;
   if (request.purpose == Purpose::kShow) {
     std::string why = apply(request, kept);
     if (!why.empty()) return Failed{.kind = ErrorKind::kBadRequest, .text = std::move(why)};
@@ -549,6 +567,7 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
     return Failed{.kind = ErrorKind::kUnknown,
                   .text = "the change is made, but its report failed; repeat it: " + failed.text};
   }
+  report->access = std::move(access);
   report->has_times = has_times();
   if (!carries_out || !report->is_due) return std::move(*report);
   // The plan took time, in which a limit may have been raised.
@@ -559,7 +578,7 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
     return Failed{.kind = ErrorKind::kChangeRefused, .text = "a backup has just begun"};
   // The truncation would wait for a barrier, during which the limits could change again.
   if (auto refusal = refusal_of_truncation(report->keep_from)) return std::move(*refusal);
-  Answer written = answer(TruncateRequest{report->keep_from}, starting.deadline);
+  Answer written = answer(TruncateRequest{report->keep_from}, starting);
   return std::holds_alternative<Failed>(written) ? written : std::move(*report);
 }
 
@@ -574,19 +593,26 @@ RequestHandler::Answer RequestHandler::pin(const Retention::Hold& wanted, Instan
 }
 
 std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& request,
-                                                       Instant deadline) {
+                                                       const StartingRequest& starting) {
+  const Instant deadline = starting.deadline;
   const auto refuse = [](ErrorKind kind, std::string why) {
     return Failed{.kind = kind, .text = std::move(why)};
   };
-  if (Retention wanted = retention();
-      !node_.members().list() || !apply(request, wanted).empty() || wanted == retention()) {
+  std::optional<Failed> refusal;
+  const auto edit = [&](MemberList& list) {
+    refusal = apply_settings(starting.request, starting.wall_ms, list);
+    return refusal ? refusal->text : "";
+  };
+  if (MemberList wanted = node_.members().describe();
+      !node_.members().list() || !edit(wanted).empty() || wanted == *node_.members().list()) {
     if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return failed;
   }
   if (!node_.members().list()) {
-    return refuse(ErrorKind::kChangeRefused,
-                  "the members' directories still have the format of release 0.1.0, which knows "
-                  "no retention: run `holdfast upgrade --finish` once; after that 0.1.0 cannot "
-                  "open them");
+    return refuse(
+        ErrorKind::kChangeRefused,
+        "the members' directories still have the format of release 0.1.0, which knows "
+        "no retention or roles: run `holdfast upgrade --finish` once; after that 0.1.0 cannot "
+        "open them");
   }
   const bool holds = request.purpose == RetentionRequest::Purpose::kHold;
   const auto too_late = [&](const char* rest) {
@@ -596,9 +622,8 @@ std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& r
     return failed;
   };
   if (holds && request.hold.from < reader_.beginning()) return too_late("; nothing was changed");
-  const ChangeResult changed =
-      node_.change_retention([&](Retention& kept) { return apply(request, kept); }, deadline);
-  if (changed.failure == Failure::kBadMembers) return refuse(ErrorKind::kBadRequest, changed.why);
+  const ChangeResult changed = node_.change_settings(edit, deadline);
+  if (changed.failure == Failure::kBadMembers) return refusal;
   if (!changed.ok()) {
     const std::string why =
         changed.why.empty() ? std::string(failure_text(changed.failure)) : changed.why;

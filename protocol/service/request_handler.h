@@ -35,6 +35,8 @@ struct StartingRequest {
   std::function<void(Response)> reply;
   // The time at which the request started, in Unix milliseconds; 0 if the machine provides no time.
   std::uint64_t wall_ms = 0;
+  // For an append: see EntryTime (protocol/model/action.h).
+  bool is_time_unsure = false;
 };
 
 class RequestHandler {
@@ -98,13 +100,13 @@ class RequestHandler {
   Answer answer(const AppendRequest& request, const StartingRequest& starting);
   Answer answer(const RetentionRequest& request, const StartingRequest& starting);
   Answer answer(const FindRequest& request, Instant deadline);
-  Answer answer(const TruncateRequest& request, Instant deadline);
+  Answer answer(const TruncateRequest& request, const StartingRequest& starting);
   Answer answer(const ReadRequest& request, Instant deadline);
   Answer answer(const StatusRequest& request, Instant deadline);
   Answer answer(const CatchupRequest& request, Instant deadline);
   Answer answer(const HandOverRequest& request, Instant deadline);
   Answer answer(const MembersRequest& request, Instant deadline);
-  Answer answer(const ChangeMembersRequest& request, Instant deadline);
+  Answer answer(const ChangeMembersRequest& request, const StartingRequest& starting);
   Answer answer(const ListenersRequest& request, Instant deadline);
   Answer answer(const KickListenerRequest& request, Instant deadline);
   Answer answer(const ResetUpstreamsRequest& request, Instant deadline);
@@ -114,7 +116,7 @@ class RequestHandler {
   bool refuses_appends(std::optional<std::uint64_t> wanted_bytes) const;
 
   template <typename Write>
-  Answer write(Instant deadline, const Write& write);
+  Answer write(const StartingRequest& starting, const Write& write);
   Answer read(Position from, Position to);
 
   // Returns the present member list.  Founders without an address in the list get the one from the
@@ -124,7 +126,8 @@ class RequestHandler {
   Retention retention() const;
   LearnedLog learned_log();
   Answer pin(const Retention::Hold& wanted, Instant deadline);
-  std::optional<Failed> change_retention(const RetentionRequest& request, Instant deadline);
+  std::optional<Failed> change_retention(const RetentionRequest& request,
+                                         const StartingRequest& starting);
   std::optional<Failed> refusal_of_truncation(Position to) const;
 
   Node& node_;
@@ -135,6 +138,7 @@ class RequestHandler {
   Log::Reader reader_;
   std::size_t reads_ = 0;
   BackupPins pins_;
+  LostBytes lost_bytes_;
 };
 
 }  // namespace holdfast::protocol_service

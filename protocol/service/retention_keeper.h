@@ -36,6 +36,8 @@ class RetentionKeeper {
 
   std::uint64_t removed_bytes() const { return removed_bytes_; }
 
+  QuorumClock& clock() { return clock_; }
+
  private:
   void tick();
   void ask(const RetentionRequest& request);

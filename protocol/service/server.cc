@@ -37,12 +37,17 @@ Server::Server(Node& node, Host host, Settings settings)
                 {.handle = std::bind_front(&Server::handle, this),
                  .wind_down = host_.wind_down,
                  .waiting = host_.requests_waiting}) {
-  forwarder_.set_role_check([this, has_tls = settings.has_tls] { return !has_tls || has_roles(); });
+  forwarder_.set_role_check(
+      [this, has_tls = settings.has_tls] { return !has_tls || has_roles() || log_has_roles(); });
+  admission_.check_log_of({&node.members(), settings.has_tls, host_.identifies_clients});
+  retention_.clock().read_by(host_.mesh);
   // Opening a large directory takes long even on a healthy disk.
   disk_.watch_silence([this] { return node_.is_ready() ? host_.commit_waits() : Duration(); },
                       settings.disk_silence);
   disk_.tell([this] {
     update_fitness();
+    // The port for members must refuse clients also where no client makes a request.
+    if (log_has_roles()) maybe(host_.identifies_clients());
     if (host_.disk_checked) host_.disk_checked();
   });
 }

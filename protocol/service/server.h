@@ -64,6 +64,8 @@ class Server {
     std::function<bool()> certificates_are_ending = {};
     // Called after each periodic check of the disk, when is_ready() may have changed.
     std::function<void()> disk_checked = {};
+    // See Admission::Machine.  It is called only if the log has roles, or is about to get them.
+    std::function<bool()> identifies_clients = [] { return false; };
   };
 
   struct Settings {
@@ -123,6 +125,8 @@ class Server {
   bool has_shut_down() const { return shutdown_.is_over(); }
 
   bool has_roles() const { return admission_.has_roles(); }
+
+  bool log_has_roles() const { return admission_.log_has_roles(); }
 
   // Replaces the roles, also for clients that are already connected.
   void set_roles(std::optional<Roles> roles) { admission_.set_roles(std::move(roles)); }

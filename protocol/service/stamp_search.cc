@@ -32,9 +32,11 @@ class Search {
       if (!entries) error_ = entries.error();
       if (entries && !entries->empty()) {
         const Entry& entry = entries->front();
-        const std::uint64_t total = entry.stamp.total_bytes;
+        const auto lost = lost_from_.upper_bound(entry.position);
+        const std::uint64_t total =
+            entry.stamp.total_bytes + (lost == lost_from_.end() ? 0 : lost->second);
         return Stamped{entry.position,
-                       entry.stamp,
+                       {entry.stamp.time_ms, total, entry.stamp.unsure_from},
                        total - std::min<std::uint64_t>(total, entry.bytes->size())};
       }
       from = last.next();
@@ -61,12 +63,46 @@ class Search {
     return found;
   }
 
-  // The last stamped entry that is older than `since_ms`, or begins before `bytes_from`.
+  std::optional<Stamped> last_below(Position end) {
+    return last_old([end](const Stamped& entry) { return entry.position < end; });
+  }
+
+  // The last stamped entry that is surely older than `since_ms`, or begins before `bytes_from`.
   std::optional<Stamped> last_before(std::uint64_t since_ms, std::uint64_t bytes_from) {
-    const auto found = last_old([&](const Stamped& entry) {
-      return !entry.stamp || entry.stamp.time_ms < since_ms || entry.bytes_before < bytes_from;
-    });
-    return found && found->stamp ? found : std::nullopt;
+    std::optional<Stamped> found;
+    // An unsure entry may be young, and so may the others of its run.
+    for (Position sure_end = log_.end;;
+         sure_end = std::min(found->stamp.unsure_from, found->position)) {
+      found = last_old([&](const Stamped& entry) {
+        const bool is_older = entry.stamp.time_ms < since_ms && entry.position < sure_end;
+        return !entry.stamp || is_older || entry.bytes_before < bytes_from;
+      });
+      if (!found || !found->stamp) return std::nullopt;
+      if (!found->stamp.is_unsure() || found->bytes_before < bytes_from) return found;
+    }
+  }
+
+  // From now on, the difference between two totals counts only the entries that the log has.
+  void leave_out_lost_bytes() {
+    std::map<Position, std::uint64_t> lost;
+    for (const Interval& nops : log_.filled) {
+      LostBytes& known = *log_.lost_bytes;
+      known.erase(known.begin(), known.lower_bound(log_.begin));
+      if (nops.first <= log_.begin) continue;
+      if (!known.contains(nops.last)) {
+        const auto after = first(nops.last.next(), log_.end);
+        const auto before = after && after->stamp ? last_below(nops.first) : std::nullopt;
+        if (!after || error_) break;
+        const std::uint64_t total =
+            before && before->stamp ? before->stamp.total_bytes : after->bytes_before;
+        known[nops.last] = {after->position,
+                            after->bytes_before - std::min(total, after->bytes_before)};
+      }
+      lost.insert(known.at(nops.last));
+    }
+    std::uint64_t sum = 0;
+    for (auto each = lost.rbegin(); each != lost.rend(); ++each)
+      lost_from_[each->first] = sum += each->second;
   }
 
   std::optional<Stamped> first_stamped() {
@@ -77,6 +113,8 @@ class Search {
  private:
   const LearnedLog& log_;
   std::optional<ReadError> error_;
+  // By the position of an entry: the bytes that were lost right before it, or later.
+  std::map<Position, std::uint64_t> lost_from_;
 };
 
 // What lies `limit` and `more` before `now`; 0: there is no limit, or nothing lies there.
@@ -105,12 +143,13 @@ ReadResult<RetentionReport> plan_retention(const LearnedLog& log,
     return search.last_before(back(now_ms, retention.age_ms),
                               back(log.last.total_bytes, retention.bytes));
   };
+  search.leave_out_lost_bytes();
   const auto oldest = search.first_stamped();
   auto last = oldest ? last_to_go(false) : std::nullopt;
   const Retention::Hold* const hold = retention.lowest_hold();
   if (last && hold != nullptr && hold->from <= last->position) {
     report.held_by = hold->name;
-    last = search.last_old([hold](const Stamped& entry) { return entry.position < hold->from; });
+    last = search.last_below(hold->from);
   }
   if (oldest) {
     report.oldest_ms = oldest->stamp.time_ms;

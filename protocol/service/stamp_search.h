@@ -9,12 +9,18 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <vector>
 
 #include "protocol/client/messages.h"
 #include "protocol/log.h"
 
 namespace holdfast::protocol_service {
+
+// An election may replace an append by a NOP and keep later ones, whose totals then include bytes
+// that the log never had.  By the last position of such NOPs: the position of the next entry, and
+// the number of those bytes before it.
+using LostBytes = std::map<Position, std::pair<Position, std::uint64_t>>;
 
 struct LearnedLog {
   Position begin;
@@ -25,6 +31,10 @@ struct LearnedLog {
   // Reads entries as Log::Reader::read() (protocol/log.h) does, but is allowed to stop after the
   // first entry of the range.
   std::function<ReadResult<std::vector<Entry>>(Position from, Position to)> read;
+  // The positions that may have such NOPs.  If there are any, `lost_bytes` must point to a map in
+  // which searches keep what they have found.
+  std::vector<Interval> filled{};
+  LostBytes* lost_bytes = nullptr;
 };
 
 // Returns the position after the last entry that is known to be older than the Unix time

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <string_view>
 
+#include "protocol/client/roles.h"
+#include "protocol/link/terminal_text.h"
+
 namespace holdfast::protocol_service {
 namespace {
 
@@ -34,6 +37,64 @@ std::string apply_limits(const RetentionRequest& request, Retention& retention) 
   return "";
 }
 
+// The author and owner for a request with a member's certificate.
+constexpr const char* kByMember = "(a member)";
+
+std::string apply_roles(const RoleTable& wanted, MemberList& list) {
+  if (list.format < kFormat3)
+    return "roles in the log need format 3: run `holdfast upgrade --finish` first";
+  RoleTable& roles = list.access.roles;
+  if (wanted.empty()) roles.clear();
+  for (const auto& [role, names] : wanted) {
+    if (std::ranges::count(kRoleNames, role) == 0)
+      return "the roles are read, append, truncate and administer";
+    roles[role] = names;
+  }
+  std::size_t bytes = 0;
+  for (const auto& [role, names] : roles) {
+    for (const std::string& name : names) {
+      if (name.empty() || name.size() > Access::kNameBytesMax)
+        return "the name of a client has 1 to 256 bytes";
+      bytes += name.size();
+    }
+  }
+  return bytes > Access::kTableBytesMax
+             ? "the names of all roles exceed 16 KiB; let clients share a name"
+             : "";
+}
+
+std::optional<Failed> refusal_by_owner(const Request& request, const Access& access) {
+  const auto owner = access.owners.find(std::get<RetentionRequest>(request.body).hold.name);
+  if (owner == access.owners.end() || !request.client || owner->second == request.client ||
+      has_role(access.roles, Role::kAdminister, *request.client)) {
+    return std::nullopt;
+  }
+  return Failed{
+      .kind = ErrorKind::kNotAllowed,
+      .text = "nothing was done: the hold " + owner->first + " belongs to " +
+              terminal_text(owner->second) +
+              "; use another name, or the certificate of that client or of an administrator"};
+}
+
+void note_author(const Access::Author& author, const MemberList& before, MemberList& list) {
+  Access& access = list.access;
+  const Retention& now = list.retention;
+  if (access.roles != before.access.roles) access.authors["roles"] = author;
+  if (now.age_ms != before.retention.age_ms || now.bytes != before.retention.bytes)
+    access.authors["limits"] = author;
+  for (const Retention::Hold& hold : now.holds) {
+    if (std::ranges::count(before.retention.holds, hold) != 0) continue;
+    access.authors["hold " + hold.name] = author;
+    access.owners.try_emplace(hold.name, author.name);
+  }
+  for (const Retention::Hold& hold : before.retention.holds) {
+    if (std::ranges::count(now.holds, hold.name, &Retention::Hold::name) != 0) continue;
+    access.authors.erase("hold " + hold.name);
+    access.owners.erase(hold.name);
+  }
+  if (access.roles.empty()) access.owners.clear();
+}
+
 }  // namespace
 
 Retention::Hold restored_hold() {
@@ -61,6 +122,22 @@ std::string apply(const RetentionRequest& request, Retention& retention) {
            " holds, which is the limit; release one";
   }
   return "";
+}
+
+std::optional<Failed> apply_settings(const Request& request,
+                                     std::uint64_t now_ms,
+                                     MemberList& list) {
+  const auto& body = std::get<RetentionRequest>(request.body);
+  const MemberListPtr before(list);
+  if (auto refusal = refusal_by_list(before, request)) return refusal;
+  if (auto refusal = refusal_by_owner(request, list.access)) return refusal;
+  std::string why = body.purpose == RetentionRequest::Purpose::kSetRoles
+                        ? apply_roles(body.roles, list)
+                        : apply(body, list.retention);
+  if (!why.empty()) return Failed{.kind = ErrorKind::kBadRequest, .text = std::move(why)};
+  const std::string name = request.client.value_or(kByMember).substr(0, Access::kNameBytesMax);
+  if (list.format >= kFormat3) note_author({name, now_ms}, *before, list);
+  return std::nullopt;
 }
 
 }  // namespace holdfast::protocol_service

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/codec/access_codec.h"
 #include "protocol/service/restore/restore.h"
 #include "protocol/service/wanted_retention.h"
 
@@ -16,6 +17,12 @@ namespace holdfast::real {
 namespace {
 
 constexpr std::string_view kMagic = "holdfast backup 1\n";
+// An older release would restore such a backup without its roles.
+constexpr std::string_view kMagicWithRoles = "holdfast backup 2\n";
+
+std::string_view magic_of(const BackupHead& head) {
+  return head.access.roles.empty() ? kMagic : kMagicWithRoles;
+}
 
 }  // namespace
 
@@ -36,6 +43,8 @@ backup::Record record_of(const BackupHead& head) {
   written.set_begin(head.begin.value);
   written.set_end(head.end.value);
   written.set_taken(head.taken);
+  if (head.access != Access()) written.set_access(encode_access(head.access));
+  if (head.format != kFormat2) written.set_format(head.format);
   if (!head.retention) return record;
   backup::Retention& retention = *written.mutable_retention();
   retention.set_age_ms(head.retention->age_ms);
@@ -67,14 +76,14 @@ BackupResult<Retention> retention_of(const backup::Retention& stored) {
 
 BackupResult<std::unique_ptr<BackupWriter>> BackupWriter::create(const std::string& file,
                                                                  const BackupHead& head) {
-  auto out = RecordFileWriter::create(file, kMagic, record_of(head));
+  auto out = RecordFileWriter::create(file, magic_of(head), record_of(head));
   if (!out) return tl::unexpected(out.error());
   return std::unique_ptr<BackupWriter>(new BackupWriter(std::move(*out)));
 }
 
 BackupResult<std::unique_ptr<BackupWriter>> BackupWriter::create(std::FILE* stream,
                                                                  const BackupHead& head) {
-  auto out = RecordFileWriter::create(stream, kMagic, record_of(head));
+  auto out = RecordFileWriter::create(stream, magic_of(head), record_of(head));
   if (!out) return tl::unexpected(out.error());
   return std::unique_ptr<BackupWriter>(new BackupWriter(std::move(*out)));
 }
@@ -89,6 +98,7 @@ BackupResult<void> BackupWriter::add(const ReadEntry& entry) {
     added.set_key_sequence(entry.key.sequence);
   }
   if (entry.time_ms != 0) added.set_time_ms(entry.time_ms);
+  if (entry.is_time_unsure) added.set_is_time_unsure(true);
   return out_->add(record);
 }
 
@@ -107,8 +117,8 @@ BackupReader::BackupReader(std::unique_ptr<RecordFileReader> in) : in_(std::move
 BackupReader::~BackupReader() = default;
 
 BackupResult<std::unique_ptr<BackupReader>> BackupReader::open(const std::string& file) {
-  auto in =
-      RecordFileReader::open(file, kMagic, "a backup of a log (`holdfast backup` makes them)");
+  auto in = RecordFileReader::open(
+      file, kMagic, "a backup of a log (`holdfast backup` makes them)", kMagicWithRoles);
   if (!in) return tl::unexpected(in.error());
   std::unique_ptr<BackupReader> reader(new BackupReader(std::move(*in)));
   if (const auto taken = reader->take_head(); !taken) return tl::unexpected(taken.error());
@@ -129,6 +139,10 @@ BackupResult<void> BackupReader::take_head() {
            .begin = Position{head.begin()},
            .end = Position{head.end()},
            .taken = head.taken()};
+  auto access = decode_access(head.access());
+  if (!access) return in_->damaged("the header has invalid roles");
+  head_.access = std::move(*access);
+  head_.format = std::clamp(head.format(), kFormat2, kNewestFormat);
   if (!head.has_retention()) return {};
   auto retention = retention_of(head.retention());
   if (!retention) return in_->damaged("the header has an invalid retention: " + retention.error());
@@ -151,7 +165,8 @@ BackupResult<std::optional<ReadEntry>> BackupReader::next() {
   return ReadEntry{position,
                    std::make_shared<const std::string>(std::move(*entry.mutable_entry())),
                    {.client = entry.key_client(), .sequence = entry.key_sequence()},
-                   entry.time_ms()};
+                   entry.time_ms(),
+                   entry.is_time_unsure()};
 }
 
 // --- a new cluster
@@ -193,7 +208,7 @@ StoreResult<void> fill_store(BackupReader& reader,
                              ReplicaStore& store,
                              const BackupProgress& at) {
   const BackupHead& head = reader.head();
-  BackupRestorer restorer(store, {head.begin, head.end, head.retention});
+  BackupRestorer restorer(store, {head.begin, head.end, head.retention, head.access, head.format});
   while (true) {
     const auto entry = reader.next();
     if (!entry) return failed(StoreError::Kind::kCorrupt, entry.error());

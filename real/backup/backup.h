@@ -30,6 +30,9 @@ struct BackupHead {
   // limits on age and size, and of *holds*.  A hold has a name and a position, and prevents the
   // automatic deletion of entries at or above that position.
   std::optional<Retention> retention{};
+  Access access{};
+  // The format of the log (MemberList::format).
+  std::uint32_t format = kFormat2;
 
   bool operator==(const BackupHead&) const = default;
 };

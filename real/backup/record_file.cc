@@ -121,9 +121,11 @@ RecordFileReader::RecordFileReader(std::string file, std::FILE* in)
       in_(in),
       sum_(std::make_unique<BackupSum>()) {}
 
-BackupResult<std::unique_ptr<RecordFileReader>> RecordFileReader::open(const std::string& file,
-                                                                       std::string_view magic,
-                                                                       std::string_view what) {
+BackupResult<std::unique_ptr<RecordFileReader>> RecordFileReader::open(
+    const std::string& file,
+    std::string_view magic,
+    std::string_view what,
+    std::string_view later_magic) {
   // The name cannot be opened if the input is a socket, or the pipe of another user.
   std::FILE* in = file == "/dev/stdin" && ::lseek(STDIN_FILENO, 0, SEEK_CUR) < 0
                       ? ::fdopen(::dup(STDIN_FILENO), "rb")
@@ -131,7 +133,8 @@ BackupResult<std::unique_ptr<RecordFileReader>> RecordFileReader::open(const std
   if (in == nullptr) return tl::unexpected(file + ": cannot be read: " + system_text(errno));
   std::unique_ptr<RecordFileReader> reader(new RecordFileReader(file, in));
   std::string found(magic.size(), '\0');
-  if (std::fread(found.data(), 1, found.size(), in) != found.size() || found != magic) {
+  if (std::fread(found.data(), 1, found.size(), in) != found.size() ||
+      (found != magic && found != later_magic)) {
     return reader->damaged("not " + std::string(what));
   }
   reader->sum_->add(found);

@@ -70,10 +70,11 @@ class RecordFileWriter {
 class RecordFileReader {
  public:
   // Opens `file` and checks that it begins with `magic`.  If it does not, the error says "not "
-  // followed by `what`.
+  // followed by `what`.  `later_magic`, of the same length, is accepted too.
   static BackupResult<std::unique_ptr<RecordFileReader>> open(const std::string& file,
                                                               std::string_view magic,
-                                                              std::string_view what);
+                                                              std::string_view what,
+                                                              std::string_view later_magic = {});
 
   ~RecordFileReader();
 

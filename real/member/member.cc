@@ -220,6 +220,7 @@ tl::expected<void, ExitCode> Member::boot(Callbacks callbacks) {
     journal_.say(Level::kError, "cannot_listen", {{"why", booted.error()}});
     return tl::unexpected(ExitCode::kAddress);
   }
+  machine_.network().tell_time(wall_clock_ms);
   flight_.begin(trace_head(), journal_);
   return {};
 }

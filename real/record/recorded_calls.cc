@@ -74,7 +74,12 @@ void set_restored(recording::Call& call, Codec& codec, const Restored& restored)
     key.set_client(keyed.key.client);
     key.set_sequence(keyed.key.sequence);
   }
+  for (const Interval& interval : restored.filled.list()) {
+    all.add_filled(interval.first.value);
+    all.add_filled(interval.last.value);
+  }
   if (!restored.last_stamp.stamp) return;
+  all.set_stamp_unsure_from(restored.last_stamp.stamp.unsure_from.value);
   all.set_stamp_at(restored.last_stamp.position.value);
   all.set_stamp_time_ms(restored.last_stamp.stamp.time_ms);
   all.set_stamp_total_bytes(restored.last_stamp.stamp.total_bytes);
@@ -115,7 +120,10 @@ tl::expected<Restored, std::string> restored_in(const recording::Call& call, Cod
     restored.keys.push_back({.position = Position{key.position()},
                              .key = {.client = key.client(), .sequence = key.sequence()}});
   }
-  restored.last_stamp = {Position{all.stamp_at()}, {all.stamp_time_ms(), all.stamp_total_bytes()}};
+  restored.last_stamp = {Position{all.stamp_at()},
+                         {all.stamp_time_ms(), all.stamp_total_bytes(), {all.stamp_unsure_from()}}};
+  for (int i = 0; i + 1 < all.filled_size() && all.filled(i) <= all.filled(i + 1); i += 2)
+    restored.filled.add(Position{all.filled(i)}, Position{all.filled(i + 1)});
   return restored;
 }
 

@@ -281,6 +281,7 @@ void Recording::requests(std::vector<StartingRequest>& asked,
     each.set_request(encode(one.request));
     each.set_deadline(one.deadline.ns());
     each.set_wall_ms(one.wall_ms);
+    if (one.is_time_unsure) each.set_is_time_unsure(true);
     one.reply = [impl = impl_.get(), reply = std::move(one.reply)](Response response) {
       if (impl->writer) impl->came.add_answered(digest_of_answer(response));
       reply(std::move(response));

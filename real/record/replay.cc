@@ -452,7 +452,8 @@ class Replay {
       asked.push_back({.request = std::move(*request),
                        .deadline = Instant::at(one.deadline()),
                        .reply = [this](const Response& response) { world_.answer(response); },
-                       .wall_ms = one.wall_ms()});
+                       .wall_ms = one.wall_ms(),
+                       .is_time_unsure = one.is_time_unsure()});
     }
     node_->act([&] { answers_->begin(std::move(asked)); });
   }

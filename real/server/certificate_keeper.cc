@@ -36,7 +36,14 @@ void CertificateKeeper::supply(ClientEndpoint& endpoint) {
   endpoint_->use_certificates(security_.clients);
 }
 
+bool CertificateKeeper::turn_roles_on() {
+  constexpr auto kYes = Certificates::WithRoles::kYes;
+  return security_.members->certificates()->source().roles == kYes ||
+         (!has_tried_roles_ && reload(kYes));
+}
+
 bool CertificateKeeper::reload(Certificates::WithRoles roles) {
+  has_tried_roles_ = roles == Certificates::WithRoles::kYes;
   if (security_.members == nullptr) {
     journal_.say(Level::kInfo, "certificates_read", {{"tls", "off"}});
     return true;

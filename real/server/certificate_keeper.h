@@ -34,6 +34,10 @@ class CertificateKeeper {
   // certificates are rejected, in which case the old ones stay in use.
   bool reload(Certificates::WithRoles roles);
 
+  // Reads the files again with roles, unless that was tried since the last reload().  Returns true
+  // if the certificates in use have roles.  Requires: the member uses TLS.
+  bool turn_roles_on();
+
   // Logs that the old certificates stay in use, with the reason `why`.
   void keep(const std::string& why);
 
@@ -66,6 +70,7 @@ class CertificateKeeper {
   Stamp refused_;
   bool are_ending_ = false;
   Timer timer_;
+  bool has_tried_roles_ = false;
 };
 
 }  // namespace holdfast::real

@@ -191,7 +191,8 @@ class Daemon {
             .wind_down = wind_down_endpoints,
             .requests_waiting = [this] { return requests_waiting(); },
             .certificates_are_ending = [this] { return certificates_.are_ending(); },
-            .disk_checked = tell_readiness};
+            .disk_checked = tell_readiness,
+            .identifies_clients = [this] { return identifies_clients(); }};
   }
 
   Server::Settings server_settings() const {
@@ -300,6 +301,12 @@ class Daemon {
     return client_port_.waiting() + (endpoint_ == nullptr ? 0 : endpoint_->waiting());
   }
 
+  // For the roles in the log.  Certificates that were refused are tried again at SIGHUP.
+  bool identifies_clients() {
+    if (!config_.tls || config_.tls->mode != TlsMode::kRequire) return false;
+    return certificates_.turn_roles_on();
+  }
+
   // Roles and certificates are safe only for each other, so both change or neither does.  Roles
   // apply to connections that stand as well.  [tls] stays as it was at the start.
   void reload() {
@@ -325,7 +332,8 @@ class Daemon {
     }
     const bool is_about_roles = config->roles || server_.has_roles();
     using WithRoles = Certificates::WithRoles;
-    if (!certificates_.reload(config->roles ? WithRoles::kYes : WithRoles::kNo)) {
+    if (!certificates_.reload(config->roles || server_.log_has_roles() ? WithRoles::kYes
+                                                                       : WithRoles::kNo)) {
       if (!is_about_roles) return;
       return journal_.say(
           Level::kError,

@@ -146,7 +146,8 @@ RescueCheck Rescuer::merge() const {
     const auto& [position, certainty, value] =
         merged.emplace((*next)->position, **next).first->second;
     if (value.type == ValueType::kAppend)
-      backup.entries.push_back({position, value.bytes, value.key, value.stamp.time_ms});
+      backup.entries.push_back(
+          {position, value.bytes, value.key, value.stamp.time_ms, value.stamp.is_unsure()});
   }
   const std::optional<Position> lost = first_lost(rescue, merged);
   RescueCheck check{.wrong = check_learned(rescue, merged),

@@ -160,7 +160,7 @@ bool ClientPool::append_by(SimClient& client,
 void ClientPool::append_until_revoked(NodeId first) {
   SimClient client = calls_.connect(first, Certificate::kContractor, forwards());
   append_by(client, calls_.new_entry());
-  host_.revoke();
+  if (calls_.below(3) == 0 || !operator_.revoke_in_log()) host_.revoke();
   append_without_role(client);
 }
 

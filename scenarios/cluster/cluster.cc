@@ -9,9 +9,9 @@
 #include "storage/durable_store.h"
 
 #include "scenarios/cluster/addresses.h"
+#include "scenarios/cluster/copies/running_copy.h"
 #include "scenarios/cluster/eager_disk.h"
 #include "scenarios/cluster/rollout.h"
-#include "scenarios/cluster/running_copy.h"
 #include "scenarios/cluster/sim_server.h"
 #include "scenarios/cluster/state_machines.h"
 

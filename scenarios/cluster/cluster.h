@@ -33,8 +33,8 @@
 #include "scenarios/backups/rescuer.h"
 #include "scenarios/cluster/application.h"
 #include "scenarios/cluster/cluster_clients.h"
+#include "scenarios/cluster/copies/older_copies.h"
 #include "scenarios/cluster/membership_tracker.h"
-#include "scenarios/cluster/older_copies.h"
 #include "scenarios/plan/cluster_options.h"
 #include "scenarios/plan/operations.h"
 

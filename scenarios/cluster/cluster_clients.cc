@@ -36,12 +36,18 @@ std::int64_t simulated_ns(std::uint64_t wall_ms) {
 void tell_of_answer(properties::Times& times,
                     NodeId member,
                     const protocol_client::Response& response,
-                    Instant now) {
+                    Instant now,
+                    bool may_be_unsure) {
   const auto* const page = std::get_if<protocol_client::Entries>(&response.body);
   if (page == nullptr) return;
   for (const protocol_client::ReadEntry& entry : page->entries) {
     if (entry.time_ms == 0) continue;
-    times.read(member, {entry.position, entry.key, simulated_ns(entry.time_ms)}, now.ns());
+    times.read(member,
+               {entry.position,
+                entry.key,
+                simulated_ns(entry.time_ms),
+                may_be_unsure && entry.is_time_unsure},
+               now.ns());
   }
 }
 
@@ -107,14 +113,17 @@ void ClusterClients::on_fault(const sim::FaultNote& note) {
 }
 
 void ClusterClients::on_list(NodeId node, const MemberList& list) {
+  had_format_2_ |= list.format == kFormat2;
+  if (may_be_unsure_) excuse_late_times();
   if (judge_set_.settings() != nullptr) judge_set_.settings()->adopted(node, with_addresses(list));
   check_clocks_of(host_.membership.lists_in_use().front().members);
 }
 
-// The list that a restore writes has no addresses, so the configured ones apply.
+// The list that a restore or `init` writes has no addresses, so the configured ones apply.
 MemberList ClusterClients::with_addresses(MemberList list) const {
   for (ListedMember& member : list.members) {
-    if (host_.restored == nullptr || !member.address.empty()) continue;
+    const bool began_with_list = host_.restored != nullptr || host_.options.first_format > kFormat2;
+    if (!began_with_list || !member.address.empty()) continue;
     member.address = member_address_of(member.id).text();
     member.client_address = client_address_of(member.id).text();
   }
@@ -156,10 +165,13 @@ std::uint64_t ClusterClients::wall_ms(NodeId id) const {
   return static_cast<std::uint64_t>((kWallAtZeroMs * kNsPerMs + shown.ns()) / kNsPerMs);
 }
 
-// After an injected fault a member may have two clocks to go by, and then takes the later one.
+// After an injected fault a member may have two clocks to go by.  In format 2 it takes the later
+// one.
 void ClusterClients::excuse_late_times() {
   const ClientSettings& settings = host_.options.clients;
-  if (judge_set_.times() != nullptr && settings.wrong_clocks != 0 && settings.clocks_ahead != 0)
+  may_be_unsure_ = true;
+  if (judge_set_.times() != nullptr && (had_format_2_ || host_.restored != nullptr) &&
+      settings.wrong_clocks != 0 && settings.clocks_ahead != 0)
     judge_set_.times()->allow_lateness(settings.clock_error.ns());
 }
 
@@ -294,7 +306,7 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
     if (tells) check_freshness(node, response);
     const sim::FaultTable& injected = world_.counters().injected;
     if (std::ranges::any_of(injected, [](auto count) { return count != 0; })) excuse_late_times();
-    tell_of_answer(*times, id, response, world_.now());
+    tell_of_answer(*times, id, response, world_.now(), may_be_unsure_);
     compare_with_backup(id, response);
   };
 }

@@ -120,6 +120,9 @@ class ClusterClients {
   std::map<std::pair<Ballot, std::uint64_t>, Instant> terms_;
   // True once the role of Certificate::kContractor has been taken away.
   bool is_revoked_ = false;
+  // Whether a fault may have hidden a clock, and whether entries may have been stamped in format 2.
+  bool may_be_unsure_ = false;
+  bool had_format_2_ = false;
   // Decides when the cluster must be available.  Present only in runs whose faults stay within what
   // the protocol promises to survive (sim::Profile::kDefault), and only until the faults end.
   std::optional<Conditions> conditions_;

@@ -136,6 +136,13 @@ bool Operator::finish_upgrade() {
   return format_.has_value();
 }
 
+bool Operator::revoke_in_log() {
+  const RoleTable roles = roles_of_certificates(true).table();
+  return finish_upgrade() && retention("roles import",
+                                       {.purpose = RetentionPurpose::kSetRoles, .roles = roles},
+                                       {SettingsJudge::roles(roles)});
+}
+
 bool Operator::hold(const std::string& name, Position from) {
   return retention("retention hold " + name + " --from " + std::to_string(from.value),
                    {.purpose = RetentionPurpose::kHold, .hold = {name, from}},
@@ -179,7 +186,7 @@ std::optional<protocol_client::RetentionReport> Operator::show_retention(NodeId 
   command("retention show", first, {}, [&](ClusterClient& client, std::uint64_t op) {
     auto report = client.retention({}, calls_.timeout());
     if (report) shown = *report;
-    if (report && judge() != nullptr) judge()->read(op, report->retention);
+    if (report && judge() != nullptr) judge()->read(op, report->retention, report->access.roles);
     return report;
   });
   return shown;
@@ -226,7 +233,8 @@ std::optional<Backup> Operator::back_up(const std::function<void()>& stall) {
       calls_.object(properties::kBackups, "a backup finds the log empty, but it has entries");
     if (*end != BackupEnd::kComplete)
       return tl::unexpected(protocol_client::Failed{ErrorKind::kTruncated, "nothing is left"});
-    if (backup.range.retention && judge() != nullptr) judge()->read(op, *backup.range.retention);
+    if (backup.range.retention && judge() != nullptr)
+      judge()->read(op, *backup.range.retention, backup.range.access.roles);
     return {};
   };
   if (!command("backup", calls_.any_machine(), {}, take)) return std::nullopt;
@@ -235,7 +243,8 @@ std::optional<Backup> Operator::back_up(const std::function<void()>& stall) {
 }
 
 void Operator::check(const Backup& backup, Position acknowledged) {
-  const auto& [begin, end, retention] = backup.range;
+  const Position begin = backup.range.begin;
+  const Position end = backup.range.end;
   if (end < acknowledged || begin > calls_.host().judges.facts().chosen().truncated()) {
     calls_.object(properties::kBackups,
                   "a backup of the positions " + std::to_string(begin.value) + " to " +

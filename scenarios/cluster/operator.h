@@ -45,6 +45,9 @@ class Operator {
   // Runs `holdfast upgrade --finish` unless it has succeeded before.
   bool finish_upgrade();
 
+  // Stores roles in the log that leave the contractor out.
+  bool revoke_in_log();
+
   // Adds `count` machines, from `first` on.  `replaced` is 0 if no member leaves.
   bool add(NodeId first, std::uint32_t count, NodeId replaced);
 

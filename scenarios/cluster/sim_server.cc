@@ -189,7 +189,8 @@ protocol_service::Server::Host SimServer::server_host() {
           .set_short_of_space = [this](bool is_short) { node_.set_short_of_space(is_short); },
           .observe = observe,
           .wind_down = wind_down,
-          .requests_waiting = [this] { return client_connections_.waiting() + rpc_.waiting(); }};
+          .requests_waiting = [this] { return client_connections_.waiting() + rpc_.waiting(); },
+          .identifies_clients = [] { return true; }};
 }
 
 protocol_service::Server::Settings SimServer::server_settings() const {
@@ -228,6 +229,7 @@ protocol_service::ClientConnectionsOptions SimServer::connection_options() const
 
 void SimServer::start() {
   streams_.listen(protocol_link::Mesh::kHandshakeLimits, std::bind_front(&SimServer::accept, this));
+  mesh_.tell_time(host_.wall_ms);
   mesh_.begin();
   server_.watch_disk();
 }

@@ -106,7 +106,8 @@ struct ClusterOptions : NodeOptions {
   // waiting data.
   std::int64_t judges_disks = 0;
 
-  // If 1, a second process starts on each copy that is taken of a disk (cluster/running_copy.h).
+  // If 1, a second process starts on each copy that is taken of a disk
+  // (cluster/copies/running_copy.h).
   std::int64_t copies_run = 0;
 
   // If 1, the simulator checks that members detect disagreement.  If two members consider different

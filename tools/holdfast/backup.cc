@@ -119,7 +119,7 @@ void report_backup(const real::BackupHead& head,
 void warn_of_retention(const Failed& failed) {
   std::fprintf(stderr,
                "holdfast: warning: the limits and holds of the log cannot be read, so this backup "
-               "lacks them: %s; repeat it when `holdfast retention show` works\n",
+               "lacks them, and any roles: %s; repeat it when `holdfast retention show` works\n",
                failed.text.c_str());
 }
 
@@ -138,7 +138,9 @@ class BackupOutput {
              .begin = range.begin,
              .end = range.end,
              .taken = static_cast<std::uint64_t>(std::time(nullptr)),
-             .retention = range.retention};
+             .retention = range.retention,
+             .access = range.access,
+             .format = range.format};
     out_ = arguments_.to_pipe() ? BackupWriter::create(stdout, head_)
                                 : BackupWriter::create(arguments_.output, head_);
     line_.emplace();
@@ -267,6 +269,8 @@ int check_backup(const CheckArguments& arguments) {
 }
 
 void report_retention(const real::BackupHead& head) {
+  if (!head.access.roles.empty())
+    std::puts("roles: those of the old log; see `holdfast roles show`");
   if (!head.retention) {
     std::puts(
         "retention: the backup does not say, so the log keeps every entry; if the old log had "

@@ -23,15 +23,16 @@
 #include "tools/holdfast/client.h"
 #include "tools/holdfast/directory.h"
 #include "tools/holdfast/doctor.h"
+#include "tools/holdfast/input/mistyped.h"
 #include "tools/holdfast/listeners.h"
 #include "tools/holdfast/load.h"
 #include "tools/holdfast/members.h"
-#include "tools/holdfast/mistyped.h"
 #include "tools/holdfast/new_cluster.h"
 #include "tools/holdfast/output.h"
 #include "tools/holdfast/read.h"
 #include "tools/holdfast/rescue.h"
 #include "tools/holdfast/retention.h"
+#include "tools/holdfast/roles.h"
 
 namespace {
 
@@ -88,6 +89,7 @@ int main(int argc, char** argv) {
   holdfast::tools::add_read_commands(app, output, done);
   holdfast::tools::add_catchup_command(app, done);
   holdfast::tools::add_retention_commands(app, done);
+  holdfast::tools::add_roles_commands(app, done);
   holdfast::tools::add_member_commands(app, done);
   holdfast::tools::add_listener_commands(app, done);
   holdfast::tools::add_bench_command(app, done);

@@ -73,8 +73,10 @@ struct Printer {
   bool warns_of_untimed = since_ms.has_value();
 
   void print(const real::ReadEntry& entry) {
-    // An entry without a time was appended now at the latest.
-    if (since_ms && (entry.time_ms != 0 ? entry.time_ms : wall_ms()) < *since_ms) return;
+    // An entry without a sure time was appended now at the latest.
+    if (since_ms &&
+        (entry.time_ms != 0 && !entry.is_time_unsure ? entry.time_ms : wall_ms()) < *since_ms)
+      return;
     since_ms.reset();
     if (entry.time_ms == 0 && std::exchange(warns_of_untimed, false)) {
       complain("entries from before `holdfast upgrade --finish` have no time, and are included",

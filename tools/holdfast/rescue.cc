@@ -201,7 +201,8 @@ int copy(Rescue& rescue, BackupWriter& out) {
     if (!*next) break;
     const auto& [position, certainty, value] = **next;
     if (value.type != ValueType::kAppend) continue;
-    const auto added = out.add({position, value.bytes, value.key, value.stamp.time_ms});
+    const auto added =
+        out.add({position, value.bytes, value.key, value.stamp.time_ms, value.stamp.is_unsure()});
     if (!added) return complain_of_output(added.error());
     if (line.is_due())
       line.show(fmt::format("rescue: position {} of {}", position.value, rescue.end()->value));
@@ -245,7 +246,9 @@ int merge(const MergeArguments& arguments) {
                               .begin = rescue.begin(),
                               .end = *rescue.end(),
                               .taken = taken,
-                              .retention = retention_among(survivors)};
+                              .retention = retention_among(survivors),
+                              .access = newest_list_among(survivors).access,
+                              .format = newest_list_among(survivors).format};
   const auto out = BackupWriter::create(arguments.output, head);
   if (!out) return complain_of_output(out.error());
   const int code = copy(rescue, **out);

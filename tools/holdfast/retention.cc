@@ -19,6 +19,7 @@
 #include "real/client/client.h"
 
 #include "tools/holdfast/call.h"
+#include "tools/holdfast/roles.h"
 #include "tools/holdfast/times.h"
 #include "tools/holdfast/wrapped.h"
 
@@ -32,7 +33,7 @@ using real::RetentionRequest;
 using Purpose = RetentionRequest::Purpose;
 
 constexpr const char* kRetentionFooter =
-    "These settings belong to the log, and need `holdfast upgrade --finish`.  Each command can be\n"
+    "These settings belong to the log, and need a finished upgrade.  Each command can be\n"
     "repeated.  Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no answer in time\n"
     "(in both cases nothing was changed), 8 outcome unknown: repeat it.";
 
@@ -90,9 +91,14 @@ std::string json_of(const RetentionReport& report) {
     return is_there ? ordered_json(value) : ordered_json(nullptr);
   };
   const Retention& kept = report.retention;
+  auto owners = report.access.owners;
   ordered_json holds = ordered_json::array();
   for (const Retention::Hold& hold : kept.holds)
-    holds.push_back({{"name", hold.name}, {"from", hold.from.value}});
+    holds.push_back(
+        {{"name", hold.name},
+         {"from", hold.from.value},
+         {"owner", or_null(owners[hold.name], report.access.owners.contains(hold.name))},
+         {"changed", author_json(report.access, "hold " + hold.name)}});
   const ordered_json out{{"schema", "holdfast/retention/1"},
                          {"age_ms", or_null(kept.age_ms, kept.age_ms != 0)},
                          {"size_bytes", or_null(kept.bytes, kept.bytes != 0)},
@@ -102,7 +108,8 @@ std::string json_of(const RetentionReport& report) {
                          {"oldest", or_null(time_text(report.oldest_ms), report.oldest_ms != 0)},
                          {"keep_from", report.keep_from.value},
                          {"bytes_to_go", report.bytes_to_go},
-                         {"held_by", or_null(report.held_by, !report.held_by.empty())}};
+                         {"held_by", or_null(report.held_by, !report.held_by.empty())},
+                         {"changed", author_json(report.access, "limits")}};
   return out.dump(2, ' ', false, ordered_json::error_handler_t::replace) + "\n";
 }
 

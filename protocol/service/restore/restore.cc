@@ -13,13 +13,20 @@ constexpr Ballot kRestoredBallot{1};
 constexpr std::size_t kRestoredBatchBytes = 1 << 20;
 constexpr std::size_t kRestoredBatchRecords = 4096;
 
+// The upgrade may have been finished while the backup read the settings.
+std::uint32_t format_of(const BackupRange& backup) {
+  return backup.access == Access() ? backup.format : std::max(backup.format, kFormat3);
+}
+
 // Limits and holds need a list of members.  It has no addresses, so that all members make the same
 // one whatever their files say.  Its version is that of a log whose upgrade was finished and whose
 // retention was set once.
 MemberListPtr first_list(const BackupRange& backup, const NodeOptions& member) {
   MemberList list = Members(member.membership).describe();
   list.retention = retention_after_restore(backup);
-  if (list.retention == Retention()) return {};
+  list.format = format_of(backup);
+  list.access = backup.access;
+  if (list.retention == Retention() && list.format == kFormat2) return {};
   list.version = 2;
   list.retention_changes = 1;
   return MemberListPtr(std::move(list));
@@ -44,7 +51,9 @@ Retention retention_after_restore(const BackupRange& backup) {
 StoreResult<void> BackupRestorer::add(const ReadEntry& entry) {
   if (auto filled = fill_below(entry.position); !filled) return filled;
   Value value = Value::append(entry.bytes, entry.key);
-  if (stamp_ || entry.time_ms != 0) stamp_ = stamp_.next(entry.time_ms, value.size());
+  const bool is_unsure = entry.is_time_unsure && format_of(backup_) >= kFormat3;
+  if (stamp_ || entry.time_ms != 0)
+    stamp_ = stamp_.next(entry.time_ms, value.size(), is_unsure ? entry.position : Position{});
   value.stamp = stamp_;
   return put(entry.position, std::move(value));
 }

@@ -105,7 +105,8 @@ void RpcReadCall::take_page(const Response& response, Position to) {
   next_ = page.next.value_or(to.next());
   // If `since_ms` lies in the future, entries appended after the search can still be too early.
   const auto is_early = [this](const ReadEntry& entry) {
-    return entry.time_ms != 0 && entry.time_ms < reading_.since_ms.value_or(0);
+    return entry.time_ms != 0 && !entry.is_time_unsure &&
+           entry.time_ms < reading_.since_ms.value_or(0);
   };
   if (std::erase_if(page.entries, is_early) > 0 && page.entries.empty()) return written();
   page.next = next_;

@@ -148,6 +148,8 @@ std::string retention_text(const protocol_client::RetentionRequest& body) {
     case Change::kPin:
       if (body.hold.from == Position::max()) return "end the pin of a backup";
       return fmt::format("pin the positions from {} for a backup", body.hold.from.value);
+    case Change::kSetRoles:
+      return "set the roles";
     case Change::kCarryOut:
       return "apply the retention";
   }

@@ -77,6 +77,7 @@ constexpr GatedCall kGatedCalls[] = {
     {"request retention hold"},
     {"request retention pin"},
     {"request retention release"},
+    {"request roles set"},
     {"request retention carry out"},
     // The run records the following calls in words that begin with these names.
     {"holdfast backup"},
@@ -213,6 +214,8 @@ struct RequestVariants {
         return {"request retention release"};
       case Change::kPin:
         return {"request retention pin"};
+      case Change::kSetRoles:
+        return {"request roles set"};
       case Change::kCarryOut:
         return {"request retention carry out"};
     }

@@ -1,4 +1,4 @@
-#include "scenarios/cluster/heard_votes.h"
+#include "scenarios/cluster/copies/heard_votes.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "scenarios/cluster/running_copy.h"
+#include "scenarios/cluster/copies/running_copy.h"
 
 #include <deque>
 

@@ -1,4 +1,4 @@
-#include "scenarios/cluster/older_copies.h"
+#include "scenarios/cluster/copies/older_copies.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "tools/holdfast/mistyped.h"
+#include "tools/holdfast/input/mistyped.h"
 
 #include <algorithm>
 #include <numeric>

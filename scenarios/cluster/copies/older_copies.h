@@ -14,7 +14,7 @@
 
 #include "storage/memory_store.h"
 
-#include "scenarios/cluster/heard_votes.h"
+#include "scenarios/cluster/copies/heard_votes.h"
 
 namespace holdfast::scenarios {
 

@@ -1,0 +1,136 @@
+#include "tools/holdfast/roles.h"
+
+#include <memory>
+#include <vector>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "protocol/client/roles.h"
+#include "protocol/link/terminal_text.h"
+
+#include "real/client/client.h"
+
+#include "tools/holdfast/times.h"
+
+namespace holdfast::tools {
+namespace {
+
+constexpr const char* kRolesFooter =
+    "A request needs the consent of these roles and of [roles] in the file of the machine that it\n"
+    "reaches.  A member's certificate may do everything.  Each command can be repeated.\n"
+    "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no answer in time (in both\n"
+    "cases nothing was changed), 8 outcome unknown: repeat it.";
+
+struct RolesArguments : CommonArguments {
+  std::string role;
+  std::vector<std::string> clients;
+  bool nobody = false;
+};
+
+void print_roles(const Access& access, bool as_json) {
+  nlohmann::ordered_json roles;
+  std::string text = access.roles.empty() ? "The log has no roles.\n" : "";
+  for (RoleTable table = access.roles; const std::string_view role : real::kRoleNames) {
+    if (access.roles.empty()) break;
+    const auto& names = table[std::string(role)];
+    roles[std::string(role)] = names;
+    const std::string all = names.empty() ? "(nobody)" : fmt::format("{}", fmt::join(names, ", "));
+    text += fmt::format("{:<12}{}\n", role, real::terminal_text(all));
+  }
+  if (access.authors.contains("roles")) {
+    const Access::Author& author = access.authors.at("roles");
+    text += fmt::format(
+        "Last changed at {} by {}.\n", time_text(author.time_ms), real::terminal_text(author.name));
+  }
+  const nlohmann::ordered_json json{
+      {"schema", "holdfast/roles/1"}, {"roles", roles}, {"changed", author_json(access, "roles")}};
+  fmt::print(
+      "{}",
+      as_json ? json.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n" : text);
+}
+
+int show_roles(const RolesArguments& arguments, const Call& call) {
+  const auto report = real::Client(call.client).retention({}, call.patience);
+  if (!report) return complain(report.error());
+  print_roles(report->access, arguments.json);
+  return 0;
+}
+
+int store_roles(const RolesArguments& arguments, const Call& call, RoleTable roles) {
+  const auto report = real::Client(call.client)
+                          .retention({.purpose = real::RetentionRequest::Purpose::kSetRoles,
+                                      .roles = std::move(roles)},
+                                     call.patience);
+  if (!report) return complain(report.error());
+  print_roles(report->access, arguments.json);
+  return 0;
+}
+
+int set_role(const RolesArguments& arguments, const Call& call) {
+  if (arguments.clients.empty() != arguments.nobody)
+    return complain("roles set: name the clients, or say --nobody", real::ExitCode::kUsage);
+  for (const std::string& name : arguments.clients) {
+    if (name != "*" && name.find_first_of(",=*") != std::string::npos)
+      warn("\"" + name + "\" matches only a certificate whose common name is exactly that text");
+  }
+  const auto before = real::Client(call.client).retention({}, call.patience);
+  if (!before) return complain(before.error());
+  // The first change must not take all other roles away, and with them the caller's.
+  if (before->access.roles.empty() && arguments.role != "administer") {
+    return complain(
+        "the log has no roles yet, so this would shut all other clients out; begin with `holdfast "
+        "roles import`, "
+        "or with `holdfast roles set administer '*'`",
+        real::ExitCode::kRefused);
+  }
+  return store_roles(
+      arguments,
+      call,
+      {{arguments.role, std::set(arguments.clients.begin(), arguments.clients.end())}});
+}
+
+int import_roles(const RolesArguments& arguments, const Call& call) {
+  if (call.config.roles) return store_roles(arguments, call, call.config.roles->table());
+  return complain(call.config.file + " has no [roles]; give a member's file with --config",
+                  real::ExitCode::kUsage);
+}
+
+}  // namespace
+
+nlohmann::ordered_json author_json(const Access& access, const std::string& setting) {
+  if (!access.authors.contains(setting)) return nullptr;
+  const Access::Author& author = access.authors.at(setting);
+  return {{"by", author.name}, {"at", time_text(author.time_ms)}};
+}
+
+void add_roles_commands(CLI::App& app, const std::function<void(int)>& done) {
+  CLI::App* const group =
+      app.add_subcommand("roles", "Show or set what clients may do, on all machines at once");
+  group->require_subcommand(1);
+  const auto arguments = std::make_shared<RolesArguments>();
+  const auto add = [&](const char* name,
+                       const char* what,
+                       int (*run)(const RolesArguments&, const Call&)) {
+    CLI::App* const command = add_command(*group, name, what, *arguments);
+    command->add_flag("--json", arguments->json, "Print one JSON object (docs/operate/access.md)");
+    command->footer(kRolesFooter);
+    command->callback([=] {
+      const auto call = prepare(*arguments);
+      done(call ? run(*arguments, *call) : static_cast<int>(real::ExitCode::kUsage));
+    });
+    return command;
+  };
+  add("show", "Show the roles in the log, and who changed them last", show_roles);
+  CLI::App* const setting = add("set", "Give a role to exactly these clients", set_role);
+  setting->add_option("ROLE", arguments->role, "read, append, truncate or administer")->required();
+  setting->add_option(
+      "CLIENT", arguments->clients, "The common names of their certificates, or '*'");
+  setting->add_flag("--nobody", arguments->nobody, "Take the role from all clients");
+  add("import", "Replace the roles in the log by [roles] of the configuration file", import_roles);
+  add("off",
+      "Remove the roles from the log, so that only the files decide",
+      [](const RolesArguments& given, const Call& call) { return store_roles(given, call, {}); });
+}
+
+}  // namespace holdfast::tools

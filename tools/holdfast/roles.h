@@ -1,0 +1,22 @@
+#pragma once
+
+// `holdfast roles`: shows and changes the roles that are stored in the log.
+
+#include <functional>
+#include <string>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "protocol/model/access.h"
+
+#include "tools/holdfast/call.h"
+
+namespace holdfast::tools {
+
+// `done` gets the exit code of the command that has run.
+void add_roles_commands(CLI::App& app, const std::function<void(int)>& done);
+
+// Returns who has last changed `setting` (Access::authors), or null if that is not known.
+nlohmann::ordered_json author_json(const Access& access, const std::string& setting);
+
+}  // namespace holdfast::tools
