@@ -133,5 +133,94 @@ TEST(Watermarks, AreKeptOnDiskOnceThereIsAList) {
   EXPECT_EQ(cluster.trace.count(NodeId{2}, EventKind::kOlderCopy), 1);
 }
 
+class Marks : public testing::Test {
+ protected:
+  void SetUp() override {
+    cluster.run_for(kDeadline);
+    ASSERT_TRUE(cluster.elect(1).ok());
+    ASSERT_TRUE(cluster.append(1, "old").ok());
+    cluster.run_for(Duration::seconds(2));
+  }
+
+  void put_back(std::uint8_t id, const test::ToyImage& copy) {
+    cluster.crash(id);
+    cluster.member(id).image = copy;
+    cluster.boot(id);
+  }
+
+  int noticed(std::uint8_t id) const {
+    return cluster.trace.count(NodeId{id}, EventKind::kOlderCopy);
+  }
+
+  // A reply has room for one vote only.
+  Cluster cluster{{.empty = {}, .change = [](NodeOptions& o) {
+                     o.witness_deadline = kDeadline;
+                     o.first_format = kFormat3;
+                     o.fetch_bytes_max = 1;
+                   }}};
+};
+
+TEST_F(Marks, ACoordinatorGetsBackItsOwnLastVotes) {
+  const test::ToyImage copy = cluster.member(1).image;
+  cluster.rule = test::drop([](const test::SentMessage& m) {
+    return m.from == NodeId{1} && (m.to == NodeId{3} || m.as<WriteRequest>() == nullptr);
+  });
+  const auto first = cluster.start_append(1, "a");
+  const auto second = cluster.start_append(1, "b");
+  ASSERT_TRUE(cluster.wait(first).ok() && cluster.wait(second).ok());
+  cluster.rule = {};
+  put_back(1, copy);
+  cluster.run_for(kDeadline);
+  EXPECT_EQ(noticed(1), 0);
+  cluster.crash(2);
+  ASSERT_TRUE(cluster.elect(3).ok());
+  EXPECT_EQ(cluster.texts(3, 1, 3), (std::vector<std::string>{"old", "a", "b"}));
+}
+
+TEST_F(Marks, ACopyIsNoticedAfterTheDeadlineAndAfterRestarts) {
+  const test::ToyImage copy = cluster.member(2).image;
+  ASSERT_TRUE(cluster.append(1, "new").ok());
+  cluster.run_for(kDeadline);
+  cluster.rule = Cluster::isolate(2);
+  put_back(2, copy);
+  for (int restart = 0; restart < 10; ++restart)
+    cluster.restart(2);
+  cluster.restart(1);
+  cluster.restart(3);
+  cluster.run_for(kDeadline * 3);
+  ASSERT_TRUE(cluster.node(2).is_ready());
+  const int promises = cluster.trace.count(NodeId{2}, EventKind::kPromised);
+  cluster.rule = {};
+  cluster.start_elect(1);
+  ASSERT_TRUE(cluster.run_until([&] { return noticed(2) == 1; }));
+  EXPECT_EQ(cluster.trace.count(NodeId{2}, EventKind::kPromised), promises);
+  EXPECT_TRUE(
+      cluster.run_until([&] { return cluster.image(2).metadata().status == Status::kVoting; }));
+  EXPECT_NE(cluster.image(2).metadata().incarnation, Incarnation{});
+}
+
+TEST_F(Marks, AGoodDirectoryPassesAfterAnyNumberOfUnseenRestarts) {
+  for (std::size_t restarts = Lineage::kBootsMax - 1; restarts <= Lineage::kBootsMax + 1;
+       ++restarts) {
+    cluster.rule = Cluster::isolate(2);
+    for (std::size_t i = 0; i < restarts; ++i)
+      cluster.restart(2);
+    cluster.rule = Cluster::isolate(3);
+    EXPECT_TRUE(cluster.append(1, "new").ok());
+  }
+  EXPECT_EQ(noticed(2), 0);
+}
+
+TEST_F(Marks, ARecoveredMemberHasMarksOfMembersThatItHasNotMet) {
+  Cluster five(
+      {.members = 5, .empty = {}, .change = [](NodeOptions& o) { o.first_format = kFormat3; }});
+  ASSERT_TRUE(five.elect(1).ok());
+  five.run_for(kDeadline);
+  five.crash(5);
+  five.wipe(2);
+  ASSERT_TRUE(five.run_until([&] { return five.image(2).metadata().status == Status::kVoting; }));
+  EXPECT_TRUE(five.image(2).metadata().marks.contains(NodeId{5}));
+}
+
 }  // namespace
 }  // namespace holdfast

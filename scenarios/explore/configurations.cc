@@ -131,6 +131,11 @@ void add_older_copy(std::vector<Configuration>& all) {
                  .node_factory = {.older_copies = true},
                  .script = std::move(script),
                  .bounds = second});
+  Configuration marked = all.back();
+  marked.name = "marked-copy";
+  marked.text = "as 'older-copy', in format 3, where members check each other's boots";
+  marked.node_factory.format = kFormat3;
+  all.push_back(std::move(marked));
 }
 
 // The gaps of Mesos, each with its repair out, and the same with it in.

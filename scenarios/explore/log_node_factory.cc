@@ -312,6 +312,7 @@ NodeOptions LogNodeFactory::options_of(explore::Node node, std::uint32_t life) c
   if (options_.impatient) options.write_deadline = Duration::milliseconds(300);
   // More than all alarms of a search: the others can be reached.
   if (options_.older_copies) options.witness_deadline = Duration::seconds(3600);
+  options.first_format = options_.format;
   options.mesos_compat = options_.compat;
   options.auto_initialise = options_.blank ? AutoInitialise::kOn : AutoInitialise::kOff;
   // No two lives may make one ballot.

@@ -59,6 +59,8 @@ struct LogNodeFactoryOptions {
   // detect such a copy, each member that starts asks the others for the latest state of its disk
   // that they know of.
   bool older_copies = false;
+  // The format in which the log is initialised.
+  std::uint32_t format = kFormat2;
   // If not null, the changes that the stores make are recorded here.  Must outlive the node
   // factory.
   StoreTrace* stores = nullptr;

@@ -240,9 +240,9 @@ TEST_F(ClientScenarios, AnOlderCopyRecoversWhileOthersRememberMore) {
   EXPECT_EQ(tally.events[EventKind::kRegistered], 1);
 }
 
-// An expected failure.  Member 2 misses a write, votes for the next one, and is then copied.  The
+// Member 2 misses a write, votes for the next one, and is then copied.  The
 // vote that it casts later lies below the end of the copy, so its watermark does not show the loss.
-TEST(KnownFault, AnOlderCopyThatLacksAVoteBelowItsEndLosesAnEntry) {
+TEST(OlderCopy, AMissingVoteBelowTheEndIsNoticedFromFormat3On) {
   using sim::FaultKind;
   RunPlan plan;
   plan.world.nodes = 3;
@@ -262,13 +262,17 @@ TEST(KnownFault, AnOlderCopyThatLacksAVoteBelowItsEndLosesAnEntry) {
   for (const std::int64_t at : {100, 1010, 1100})
     plan.operations.push_back({.at = ms(at), .node = NodeId{1}});
   plan.operations.push_back({.at = ms(4000), .node = NodeId{3}});
-  const auto check = [](Cluster& cluster) {
+  const auto check = [&](Cluster& cluster) {
     const properties::ChosenLog& chosen = cluster.judge_set().facts().chosen();
     EXPECT_EQ(chosen.find(Position{2})->value.type(), ValueType::kAppend);
-    EXPECT_TRUE(chosen.chosen(Position{2}, Value::nop().digest())) << "the fault is cured";
+    EXPECT_EQ(chosen.chosen(Position{2}, Value::nop().digest()),
+              plan.cluster.first_format == kFormat2);
   };
   StackPool stacks;
-  maybe(run(plan, stacks, {.at_end = check}).exit_code == 0);
+  for (const std::uint32_t format : {kFormat2, kFormat3}) {
+    plan.cluster.first_format = format;
+    maybe(run(plan, stacks, {.at_end = check}).exit_code == 0);
+  }
 }
 
 TEST_F(ClientScenarios, AnOlderCopyThatNobodyCouldTellEndsInAReportedConflict) {

@@ -188,5 +188,41 @@ TEST(WantedRetention, holds_are_sorted_moved_released_and_limited) {
   EXPECT_EQ(hold("a", 10), "");
 }
 
+RC_GTEST_PROP(StampSearch, AppendsThatAnElectionReplacedCountForNoBytes, ()) {
+  ToyLog with_losses;
+  ToyLog without;
+  IntervalSet filled;
+  for (std::uint64_t i = up_to(30) + 1; i > 0; --i) {
+    const std::uint64_t bytes = up_to(9);
+    if (i > 1 && up_to(2) == 0) {
+      filled.add(without.end, without.end);
+      with_losses.last = with_losses.last.next(1000, bytes);
+      with_losses.end = without.end = without.end + (1 + up_to(1));
+    } else {
+      with_losses.add(1000, bytes);
+      without.add(1000, bytes);
+    }
+  }
+  LostBytes known;
+  LearnedLog view = with_losses.view();
+  view.filled = filled.list();
+  view.lost_bytes = &known;
+  for (int search = 0; search < 2; ++search) {
+    const Retention limit{.bytes = up_to(100)};
+    RC_ASSERT(*plan_retention(view, limit, 0) == *plan_retention(without.view(), limit, 0));
+  }
+}
+
+TEST(StampSearch, UnsureEntriesGoOnlyWithALaterSureOne) {
+  ToyLog log;
+  for (const std::uint64_t time_ms : {1000, 1000, 1000, 9000})
+    log.add(time_ms, 1);
+  log.entries[1].stamp.unsure_from = log.entries[2].stamp.unsure_from = Position{1};
+  EXPECT_EQ(*find_since(log.view(), 5000), Position{1});
+  EXPECT_EQ(plan_retention(log.view(), {.age_ms = 1000}, 9500)->keep_from, Position{1});
+  EXPECT_EQ(plan_retention(log.view(), {.age_ms = 1000}, 20'000)->keep_from, Position{4});
+  EXPECT_EQ(plan_retention(log.view(), {.age_ms = 1000, .bytes = 2}, 9500)->keep_from, Position{2});
+}
+
 }  // namespace
 }  // namespace holdfast::protocol_service

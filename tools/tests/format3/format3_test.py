@@ -1,0 +1,145 @@
+#!/usr/bin/env python3
+"""What format 3 brings, as an operator types: format3_test.py BIN CASE"""
+
+import json
+import re
+import sys
+
+from files_test import WAIT, Site
+from page_testing import check, new_shell
+
+
+def finish(site):
+    site.write()
+    site.must("sed -i '/^format/d' t/*/*.toml")
+    site.found()
+    site.must(f"holdfast upgrade --finish --format 2 {WAIT}")
+    site.must("holdfast upgrade --check", "...a downgrade to 0.2.0 is possible")
+    site.down(3)
+    site.fails(f"holdfast upgrade --finish {WAIT}", 6, "member 3 is not connected")
+    site.must("head -qn 1 t-?/identity | uniq", "holdfast 2")
+    site.up(3)
+    site.works(1, 2, 3)
+    site.until(f"holdfast upgrade --finish {WAIT}")
+    site.replace(3, 4)
+    site.lose_disk(1)
+    site.works(1, 2, 4)
+    site.must("head -qn 1 t-?/identity | uniq", "holdfast 3")
+
+
+def roles(site):
+    site.write("--tls --client shop:append --client audit:read --client billing:read")
+    site.found()
+    site.works(1, 2, 3)
+    site.must("holdfast new-listener t 127.0.0.1")
+    site.must(r"sed -i '/^\[roles/,/^administer/d' t/listener1/*.toml")
+    site.must("holdfastd --config t/listener1 2>>4.log & pid[4]=$!")
+    listener = f"--at {site.address(104)}"
+    shop, audit, billing = (f"--config t/client-{name} {WAIT}"
+                            for name in ("shop", "audit", "billing"))
+    site.until("holdfast status | grep -q 'different .roles.'")
+    site.fails("holdfast roles set read audit", 6, "`holdfast roles import`")
+    site.fails("holdfast roles import", 2, "has no [roles]")
+    site.must(f"holdfast roles import --config t/member1 {WAIT}", "read audit, billing...")
+    site.must(f"holdfast read {listener} {audit}", "...entry1")
+    site.fails(f"holdfast read {listener} {shop}", 6, "lacks the role read")
+    site.fails(f"holdfast roles off {audit}", 6, "lacks the role administer")
+    site.fails("holdfast roles set raed audit", 6, "the roles are read")
+    site.must(f"holdfast append x {listener} {shop}")
+
+    site.must(f"holdfast retention hold mine --from 1 {billing}")
+    site.fails(f"holdfast retention release mine {audit}", 6, "belongs to billing")
+    site.must(f"holdfast retention hold mine --from 2 {WAIT}")
+    site.must(f"holdfast roles set append --nobody {WAIT}")
+    site.must(f"holdfast roles set read billing {WAIT}")
+    for machine in (1, 2, 3, 4):
+        at = f"--at {site.address(100 + machine)}"
+        site.fails(f"holdfast append y {at} {shop}", 6, "lacks the role append")
+        site.fails(f"holdfast read {at} {audit}", 6, "lacks the role read")
+
+    before = site.must("holdfast roles show --json")
+    site.must(f"holdfast backup --output b {billing} >/dev/null; head -n 1 b", "holdfast backup 2")
+    site.follow("holdfast prepare-restore t --input b --output u")
+    site.must("export HOLDFAST_CONFIG=u/client")
+    check(site.must(f"holdfast roles show --json {WAIT}") == before, "a restore keeps the roles")
+    hold, = json.loads(site.must("holdfast retention show --json"))["holds"]
+    check(hold["owner"] == "billing" != hold["changed"]["by"], f"and the owner: {hold}")
+    site.must(f"holdfast roles off {WAIT}", "The log has no roles...")
+    site.must(f"holdfast append z --config u/client-shop {WAIT}")
+
+
+def roles_without_tls(site):
+    site.begin("--tls --client shop:append")
+    site.must(f"holdfast roles set administer '*' {WAIT}")
+    site.down(1, 2, 3)
+    site.must(r"sed -i '/^\[\(roles\|tls\)/,/^$/d' t/*/*.toml")
+    site.up(1, 2, 3)
+    site.must("holdfast status", "Appends work...")
+    advice = site.fails(f"holdfast append x {WAIT}", 6, "cannot tell its clients apart")
+    site.must(f"{re.search('`(.*?)`', advice)[1]} {WAIT}")
+    site.fails("holdfast roles set administer '*'", 6, "cannot tell its clients apart")
+    site.works(1, 2, 3)
+
+
+def give_ports(site, files, of):
+    """In these files, each machine in `of` gets the ports of the machine that it maps to."""
+    ports = {site.address(100 * kind + old): site.address(100 * kind + new)
+             for old, new in of.items() for kind in range(3)}
+    for file in site.folder.glob(files):
+        file.write_text(re.sub(r"127\.0\.0\.1:\d+", lambda at: ports.get(at[0], at[0]),
+                               file.read_text()))
+
+
+def move(site, of):
+    give_ports(site, "t/*/*.toml", of)
+    site.up(1, 2, 3)
+    for machine in of.values():
+        site.until(f"holdfast listeners --at {site.address(100 + machine)}")
+
+
+def swapped(site):
+    site.begin()
+    site.works(1, 2, 3)
+    site.down(1, 2, 3)
+    move(site, {1: 2, 2: 3, 3: 1})
+    site.must(f"holdfast member move --all {WAIT}", f"...member 3 is now at {site.address(1)}")
+    site.works(1, 2, 3)
+
+
+def copy_member_2(site):
+    site.begin()
+    site.works(1, 2, 3)
+    site.down(2)
+    site.must("cp -r t-2 copy")
+    site.up(2)
+    site.works(1, 2, 3)
+
+
+def running_copy(site):
+    copy_member_2(site)
+    site.must(f"""sed 's|/t-2"|/copy"|' {site.file(2)} >copy.toml""")
+    give_ports(site, "copy.toml", {2: 5})
+    site.must("holdfastd --config copy.toml 2>>5.log & pid[5]=$!")
+    site.until("grep -q member_runs_twice 1.log")
+    site.down(3, 2)
+    site.up(2)
+    site.must(f"seq 200 | holdfast append --lines - --in-flight 1 {WAIT}")
+    site.must("! grep older_copy 2.log")
+
+
+def older_copy_moved(site):
+    copy_member_2(site)
+    site.down(1, 2, 3)
+    site.must("mv t-2 latest && mv copy t-2")
+    move(site, {1: 4, 2: 5, 3: 6})
+    site.fails(f"holdfast member move --all {WAIT}", 8, "start it with the latest directory")
+    site.down(2)
+    site.must("rm -r t-2 && mv latest t-2")
+    site.up(2)
+    site.until(f"holdfast member move --all {WAIT}")
+    site.works(1, 2, 3)
+
+
+if __name__ == "__main__":
+    with new_shell(sys.argv[1]) as bash:
+        globals()[sys.argv[2]](Site(bash))
