@@ -98,7 +98,7 @@ std::optional<std::string> AppendQueue::next_frame(Instant now) {
         encode({.id = at->first,
                 .patience = std::max(pending.deadline - now, Duration::milliseconds(1)),
                 .body = AppendRequest{pending.entry, pending.key, pending.after},
-                .forward = route_.options().forward},
+                .forward = route_.forwards()},
                version_);
     if (frame.size() > *frame_bytes_max_) {
       fail(at->first,

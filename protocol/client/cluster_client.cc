@@ -322,7 +322,7 @@ ClientResult<Response> ClusterClient::ask(const Address& at,
   const auto open = channel(at, deadline);
   if (!open) return tl::unexpected(open.error());
   request.id = ++last_id_;
-  request.forward = options().forward;
+  request.forward = route_.forwards();
   auto response = exchange(**open, std::move(request), dialer_->now() + grace, deadline);
   if (!response && response.error().kind == ErrorKind::kBroken) channels_.erase(at.text());
   // The channel may lead to a machine that the list has left behind.

@@ -104,6 +104,7 @@ bool Route::follow(const std::vector<ListedClient>& list) {
   const NodeId before = target().id;
   if (options_.forward || !follow_list(options_, list)) return false;
   target_ = place_of(options_, before);
+  lacks_coordinator_ = false;
   return true;
 }
 
@@ -114,6 +115,10 @@ Duration Route::move_on(const Failed& why, std::size_t refusals, Random& random)
   const bool is_silent = why.kind == ErrorKind::kUnreachable || why.kind == ErrorKind::kRefused;
   if (silent_.erase(before) == 0 && is_silent) silent_.insert(before);
   maybe(follow(why.members));
+  // Until the upgrade is finished, refusals carry no list.
+  if (why.coordinator && why.members.empty())
+    lacks_coordinator_ =
+        options_.members[place_of(options_, *why.coordinator)].id != why.coordinator;
   target_ = next_target(options_, target_, why);
   const bool pauses = target().id == before || refusals % options_.members.size() == 0;
   return pauses ? drawn_pause(random, options_.pause) : Duration();

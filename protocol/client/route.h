@@ -59,12 +59,17 @@ class Route {
   // in a row.  Chooses the next target, and returns how long to wait before asking it.
   Duration move_on(const Failed& why, std::size_t refusals, Random& random);
 
+  // Returns true if the target is to pass writes on: with ClientOptions::forward, and after a
+  // member has named a coordinator whose address the client does not know.
+  bool forwards() const { return options_.forward || lacks_coordinator_; }
+
  private:
   ClientOptions options_;
   // The index of the target in `options_.members`.
   std::size_t target_ = 0;
   // The members that did not answer at their addresses from the cluster's member list.
   std::set<NodeId> silent_;
+  bool lacks_coordinator_ = false;
 };
 
 }  // namespace holdfast::protocol_client

@@ -28,7 +28,7 @@ ClientResult<Instant> WriteCall::on_failure(Failed failed, Instant now, Random& 
   // A change of the retention that is still on its way could undo a later one.  It is not if the
   // coordinator itself has answered.
   const bool is_repeatable =
-      keyed_ || (is_retention_ && failed.kind == ErrorKind::kUnknown && !route_.options().forward);
+      keyed_ || (is_retention_ && failed.kind == ErrorKind::kUnknown && !route_.forwards());
   if (failed.kind == ErrorKind::kBroken) failed.kind = ErrorKind::kUnknown;
   if (failed.kind == ErrorKind::kUnknown) unknown_ = failed;
   const bool again =
