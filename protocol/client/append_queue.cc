@@ -6,6 +6,7 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/client/causes.h"
 #include "protocol/client/codec.h"
 
 namespace holdfast::protocol_client {
@@ -186,7 +187,7 @@ void AppendQueue::fail(std::uint64_t id, Failed failed) {
           "outcome unknown: the entry may already be in the log, or may still be added; last "
           "error: " +
           failed.text;
-    failed.kind = ErrorKind::kUnknown;
+    make_unknown(failed);
   }
   finish(id, tl::unexpected(std::move(failed)));
 }

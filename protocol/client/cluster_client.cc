@@ -5,6 +5,7 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/client/causes.h"
 #include "protocol/client/change_progress.h"
 #include "protocol/client/write_call.h"
 
@@ -61,7 +62,7 @@ ClientResult<Position> ClusterClient::append_again(std::string entry,
   if (written) chosen_.note(written->position, dialer_->now());
   if (!written && after && written.error().kind != ErrorKind::kUnknown) {
     Failed& failed = written.error();
-    failed.kind = ErrorKind::kUnknown;
+    make_unknown(failed);
     failed.text =
         "outcome unknown: an earlier attempt may be in the log; last error: " + failed.text;
   }

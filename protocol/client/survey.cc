@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "protocol/client/causes.h"
 #include "protocol/client/health.h"
 #include "protocol/client/member_change.h"
 
@@ -83,6 +84,43 @@ bool is_renumbered(ClusterClient& client, const Survey& found) {
          std::ranges::any_of(found.rows, has_moved);
 }
 
+// Returns the status of the machine at `at`, whatever its id is.
+std::optional<MemberStatus> status_of_any(ClusterClient& client, const Address& at) {
+  Dialer& dialer = client.dialer();
+  const Instant deadline = dialer.now() + client.options().connect_deadline;
+  const auto channel = dialer.open(at, hello_of(client.options(), NodeId{}), deadline);
+  if (!channel) return std::nullopt;
+  const auto reply =
+      exchange(**channel, {.id = 1, .body = StatusRequest{}}, dialer.now(), deadline);
+  const auto* const status = reply ? std::get_if<MemberStatus>(&reply->body) : nullptr;
+  return status != nullptr ? std::optional(*status) : std::nullopt;
+}
+
+// A member that has joined loses its id with its disk, and gets it back from a machine in its file.
+void explain_lost_ids(ClusterClient& client, const ListOfMembers& list, Survey& found) {
+  for (Survey::Row& row : found.rows) {
+    if (row.status || row.status.error().kind != ErrorKind::kRefused) continue;
+    const auto machine = status_of_any(client, row.member.address);
+    if (!machine || machine->member != NodeId{} || machine->status != Status::kEmpty) continue;
+    const std::string at = row.member.address.text();
+    row.status.error().text = at + ": the machine has an empty directory, and has found no member";
+    if (found.health_summary.level != HealthSummary::Level::kAtRisk) continue;
+    std::string command = "holdfast listeners reset " + at;
+    for (const ListedClient& other : list.members)
+      if (other.id != row.member.id) command += " " + other.address;
+    found.health_summary.next_step = "Member " + std::to_string(int{row.member.id.value}) +
+                                     " has lost its disk. If its file lists only members that have "
+                                     "left, tell it the present ones: `" +
+                                     command + "`.";
+  }
+}
+
+bool finds_only_another_cluster(const Survey& found) {
+  return std::ranges::none_of(found.rows, [](const auto& row) { return !!row.status; }) &&
+         std::ranges::any_of(found.rows,
+                             [](const auto& row) { return is_other_cluster(row.status.error()); });
+}
+
 // Finds the listeners, from the members down.
 class Descent {
  public:
@@ -135,7 +173,8 @@ class Descent {
 
 Survey survey(ClusterClient& client, Duration patience) {
   Survey found;
-  if (const auto list = client.members(patience)) found.change = change_text(*list);
+  const auto newest = client.members(patience);
+  if (newest) found.change = change_text(*newest);
   for (const auto& member : std::vector(client.options().members)) {
     // A listener's file also names the listener, without an id.
     if (member.id == NodeId{}) continue;
@@ -163,6 +202,11 @@ Survey survey(ClusterClient& client, Duration patience) {
                     .is_starting = !row.status && row.status.error().kind == ErrorKind::kNotReady});
   }
   found.health_summary = health_summary_of(seen);
+  if (newest) explain_lost_ids(client, *newest, found);
+  if (finds_only_another_cluster(found) || (!newest && is_other_cluster(newest.error()))) {
+    found.health_summary.next_step =
+        "A cluster with another id answers. " + std::string(kClusterHasChanged);
+  }
   if (is_renumbered(client, found)) {
     found.health_summary.next_step =
         "Members answer at the addresses in this file, but call each other at older ones. Switch "

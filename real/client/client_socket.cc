@@ -241,7 +241,12 @@ tl::expected<std::unique_ptr<ClientSocket>, Failed> ClientSocket::open(const Add
                                                                        Instant deadline,
                                                                        const TlsPtr& tls) {
   const auto fail = [&to](ErrorKind kind, const std::string& why) {
-    return tl::unexpected(Failed{.kind = kind, .text = to.text() + ": " + why});
+    // The port for members refuses a client's certificate before it can say "wrong port".
+    const char* const advice = why.find("unknown ca") != std::string::npos
+                                   ? "; check that this is a client_address, and that "
+                                     "tls.client_authority there signed this certificate"
+                                   : "";
+    return tl::unexpected(Failed{.kind = kind, .text = to.text() + ": " + why + advice});
   };
   std::unique_ptr<ClientSocket> socket(new ClientSocket());
   if (const auto wrong = socket->connect(to, deadline); !wrong.empty()) {

@@ -6,6 +6,7 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/client/causes.h"
 #include "protocol/link/terminal_text.h"
 #include "protocol/link/units.h"
 
@@ -71,8 +72,13 @@ ExitCode exit_code_for(ErrorKind kind) {
 }  // namespace
 
 int complain(const Failed& failed) {
-  return complain(std::string(real::error_name(failed.kind)) + ": " + failed.text,
-                  exit_code_for(failed.kind));
+  const int code = complain(std::string(real::error_name(failed.kind)) + ": " + failed.text,
+                            exit_code_for(failed.kind));
+  // A coordinator says the same of a newcomer from another cluster.
+  if (real::is_other_cluster(failed) && failed.kind != ErrorKind::kChangeRefused &&
+      failed.kind != ErrorKind::kNewcomerWaits)
+    complain(std::string(real::kClusterHasChanged), ExitCode::kDone);
+  return code;
 }
 
 std::optional<Duration> patience_or_complain(const CommonArguments& common) {

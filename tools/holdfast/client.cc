@@ -13,6 +13,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "protocol/client/causes.h"
 #include "protocol/client/health.h"
 #include "protocol/client/successor.h"
 #include "protocol/link/units.h"
@@ -108,7 +109,8 @@ class Appender {
       const int code = complain(failed);
       if (failed.kind == ErrorKind::kUnknown && !failed.is_too_old) {
         std::fprintf(stderr,
-                     "holdfast: to retry without a duplicate, append the same entry with %s\n",
+                     "holdfast: to retry without a duplicate, append the %s entry with %s\n",
+                     real::is_too_large(failed) ? "shortened" : "same",
                      keys_.flags_from(line_, failed.after).c_str());
       }
       return static_cast<ExitCode>(code);

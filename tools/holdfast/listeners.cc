@@ -236,7 +236,12 @@ int reset(Client& client, const ListenerArguments& arguments, Duration patience)
   const auto at = listener != nullptr && listener->clients ? *listener->clients
                                                            : Address::parse(arguments.listener);
   if (!at) return complain(arguments.listener + ": " + at.error(), ExitCode::kUsage);
-  auto branch = client.reset_upstreams(*at, arguments.upstreams, patience);
+  // A member that has lost its disk does not answer under its listed id.
+  real::ClientOptions any_id = client.options();
+  any_id.members = {{NodeId{}, *at}};
+  any_id.configured.clear();
+  Client direct(any_id);
+  auto branch = direct.reset_upstreams(*at, arguments.upstreams, patience);
   if (!branch) return complain(branch.error());
   for (const Machine& root : roots) {
     if (root.coordinates && std::ranges::count(arguments.upstreams, root.address) != 0)
@@ -244,12 +249,19 @@ int reset(Client& client, const ListenerArguments& arguments, Duration patience)
            " coordinates, so the listener uses it only if no other upstream accepts");
   }
   const Instant deadline = real::monotonic_now() + patience;
-  while (branch && !branch->upstream && real::monotonic_now() < deadline) {
+  const NodeId id = branch->member;
+  // Such a member starts again when it gets its id back.
+  while ((!branch || (!branch->upstream && branch->member == id)) &&
+         real::monotonic_now() < deadline) {
     real::sleep_until(real::monotonic_now() + kBranchLook);
-    branch = client.listeners(*at, kBranchAnswer);
+    branch = direct.listeners(*at, kBranchAnswer);
   }
   const std::string set = "the upstreams are set, but ";
   if (!branch) return complain({.kind = branch.error().kind, .text = set + branch.error().text});
+  if (branch->member != id) {
+    fmt::print("{} has become member {}\n", at->text(), branch->member.value);
+    return static_cast<int>(ExitCode::kDone);
+  }
   if (!branch->upstream) {
     return complain(set + arguments.listener +
                         " has found no upstream yet, and keeps looking: " + branch->waits_for,

@@ -8,6 +8,8 @@
 
 #include <fmt/format.h>
 
+#include "protocol/client/causes.h"
+
 #include "real/client/append_stream.h"
 
 namespace holdfast::tools {
@@ -65,7 +67,8 @@ class Feeder {
         open_.size() - 1);
     if (open_.front().result->error().is_too_old) return code;
     fmt::print(stderr,
-               "holdfast: to go on without duplicates, append the lines from {} on with {}\n",
+               "holdfast: to go on without duplicates, {}append the lines from {} on with {}\n",
+               real::is_too_large(open_.front().result->error()) ? "shorten that line, and " : "",
                printed_ + 1,
                lines_.keys.flags_from(printed_, below_open_lines()));
     return code;

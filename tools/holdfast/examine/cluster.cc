@@ -7,6 +7,7 @@
 #include <netdb.h>
 #include <netinet/in.h>
 
+#include "protocol/client/causes.h"
 #include "protocol/client/health.h"
 #include "protocol/client/notices.h"
 #include "protocol/client/survey.h"
@@ -71,6 +72,10 @@ void examine_member(const Survey::Row& row, std::size_t answering, Findings& fin
   };
   if (!row.status && row.status.error().kind == real::ErrorKind::kNotReady)
     return add(kWarning, row.status.error().text, "Check again in a minute.");
+  if (!row.status && real::is_other_cluster(row.status.error()))
+    return add(kProblem, row.status.error().text, "Use the file of the cluster that runs there.");
+  if (!row.status && row.status.error().kind == real::ErrorKind::kRefused)
+    return add(kProblem, row.status.error().text, "Read the log of the machine at that address.");
   if (!row.status) return add(kProblem, row.status.error().text, "Read its log, and start it.");
   const real::MemberStatus& status = *row.status;
   if (!status.waits_for.empty()) add(kWarning, status.waits_for, "Check again in a minute.");
