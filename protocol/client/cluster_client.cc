@@ -298,6 +298,10 @@ ClientResult<RetentionReport> ClusterClient::retention(const RetentionRequest& r
   return ask_coordinator<RetentionReport>({.body = request}, patience);
 }
 
+ClientResult<RetentionReport> ClusterClient::show_retention(const Address& at, Duration patience) {
+  return answer_of<RetentionReport>(ask(at, {.body = RetentionRequest{}}, patience));
+}
+
 ClientResult<Branch> ClusterClient::listeners(const Address& at, Duration patience) {
   return answer_of<Branch>(ask(at, {.body = ListenersRequest{}}, patience));
 }

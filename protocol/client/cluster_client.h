@@ -95,6 +95,9 @@ class ClusterClient {
   // kUnknown, repeating the call is harmless.
   ClientResult<RetentionReport> retention(const RetentionRequest& request, Duration patience);
 
+  // Asks only the machine at `at`, which has to be the coordinator, for the retention settings.
+  ClientResult<RetentionReport> show_retention(const Address& at, Duration patience);
+
   // Asks the machine at `at` for its upstream (the machine from which it receives the log) and its
   // listeners (the non-voting machines that receive the log from it).
   ClientResult<Branch> listeners(const Address& at, Duration patience);

@@ -69,7 +69,7 @@ std::string disks_are_full(const Ids& ids) {
 }
 
 constexpr const char* kMakeSpace =
-    "Free space there, or delete old entries for good with `holdfast truncate`.";
+    "Free space there, or delete old entries for good with `holdfast truncate --to POSITION`.";
 
 // For the members that cast no votes.  Requires: there are some.
 std::string step_for_absent(const Groups& groups, bool has_quorum) {

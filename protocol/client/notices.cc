@@ -25,6 +25,24 @@ std::string behind_text(const Survey& found, std::uint64_t lag) {
          " behind (it has " + std::to_string(percent_learned(found, lag)) + "% of the log)";
 }
 
+void note_hold(const Survey& found, Notices& notices) {
+  const auto* const hold = found.retention ? found.retention->retention.lowest_hold() : nullptr;
+  if (hold == nullptr) return;
+  const bool exceeds_limit = !found.retention->held_by.empty();
+  const bool lacks_space = std::ranges::any_of(found.rows, [](const Survey::Row& row) {
+    return row.status && row.status->disk && row.status->disk->wanted_bytes;
+  });
+  if (!exceeds_limit && !lacks_space) return;
+  notices.push_back({"retention",
+                     "The hold " + hold->name + " keeps the positions from " +
+                         std::to_string(hold->from.value) + " on, " +
+                         (exceeds_limit ? "and so keeps the log above its limit."
+                                        : "so they cannot be truncated."),
+                     "If no reader needs them, run `holdfast retention release " +
+                         std::string(hold->name.starts_with('-') ? "-- " : "") + hold->name +
+                         "`."});
+}
+
 void note_lags(const Survey& found, Notices& notices) {
   for (const Survey::Row& row : found.rows) {
     if (!row.status) continue;
@@ -109,6 +127,7 @@ Notices notices_of(const Survey& found) {
                        "It goes on once it can. To give it up, stop the command that waits for it "
                        "and run `holdfast member cancel`."});
   }
+  note_hold(found, notices);
   note_lags(found, notices);
   note_certificates(found, notices);
   note_listeners(found, notices);

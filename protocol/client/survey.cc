@@ -216,6 +216,19 @@ Survey survey(ClusterClient& client, Duration patience) {
   return found;
 }
 
+Survey survey_with_holds(ClusterClient& client, Duration patience) {
+  Survey found = survey(client, patience);
+  if (found.health_summary.level == HealthSummary::Level::kStopped) return found;
+  for (const Survey::Row& row : found.rows) {
+    // Release 0.1.0 does not know the question.
+    if (!row.status || row.status->role != MemberRole::kCoordinator || !row.status->disk) continue;
+    if (auto report =
+            client.show_retention(row.member.address, std::min(patience, client.options().silence)))
+      found.retention = std::move(*report);
+  }
+  return found;
+}
+
 std::uint64_t percent_learned(const Survey& found, std::uint64_t lag) {
   const std::uint64_t all = found.next.value - found.begin.value;
   if (lag == 0) return 100;

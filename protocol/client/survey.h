@@ -62,11 +62,16 @@ struct Survey {
   // A sentence about the membership change that is under way, or empty if there is none.
   std::string change;
   HealthSummary health_summary;
+  // Set by survey_with_holds(), if the coordinator shows the retention to this client.
+  std::optional<RetentionReport> retention{};
 };
 
 // Surveys the cluster.  `patience` is the timeout for each member.  The search for listeners as a
 // whole is limited to `patience` or two seconds, whichever is shorter.
 Survey survey(ClusterClient& client, Duration patience);
+
+// Like survey(), but also asks the coordinator for the holds, which takes the role `read`.
+Survey survey_with_holds(ClusterClient& client, Duration patience);
 
 // Returns the percentage of the log, from 0 to 100, that a machine with this `lag` has learned.
 std::uint64_t percent_learned(const Survey& found, std::uint64_t lag);

@@ -79,7 +79,7 @@ void Surveyor::work() {
       if (options) client = std::make_unique<Client>(*options);
       if (!options) found = tl::unexpected(options.error());
     }
-    if (client) found = survey(*client, kPatience);
+    if (client) found = survey_with_holds(*client, kPatience);
     lock.lock();
     latest_ = std::move(found);
     made_ = monotonic_now();

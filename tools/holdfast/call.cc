@@ -74,6 +74,8 @@ ExitCode exit_code_for(ErrorKind kind) {
 int complain(const Failed& failed) {
   const int code = complain(std::string(real::error_name(failed.kind)) + ": " + failed.text,
                             exit_code_for(failed.kind));
+  if (failed.kind == ErrorKind::kDiskLow)
+    complain("if a hold prevents a truncation, `holdfast status` names it", ExitCode::kDone);
   // A coordinator says the same of a newcomer from another cluster.
   if (real::is_other_cluster(failed) && failed.kind != ErrorKind::kChangeRefused &&
       failed.kind != ErrorKind::kNewcomerWaits)

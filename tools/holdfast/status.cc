@@ -190,7 +190,7 @@ std::string text_of(const Survey& found, const std::string& cluster, const LastS
 
 int show_status(const Call& call, bool json, Output& output) {
   real::Client client(call.client);
-  const Survey found = survey(client, call.patience);
+  const Survey found = survey_with_holds(client, call.patience);
   const std::string& cluster = call.config.cluster_name;
   output.print_unescaped(
       json ? json_for(output, real::json_text(real::survey_json(found, cluster), 2))
@@ -206,7 +206,7 @@ int watch_status(const Call& call, bool json, Output& output) {
   const char* const fresh = output.is_terminal() ? "\033[H\033[2J" : "";
   LastSeen seen;
   while (true) {
-    const Survey found = survey(client, call.patience);
+    const Survey found = survey_with_holds(client, call.patience);
     for (const Row& row : found.rows)
       if (row.status) seen[row.member.id] = std::time(nullptr);
     // With the time, so that a screen that stands still does not pass for a healthy cluster.

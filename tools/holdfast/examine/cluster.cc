@@ -232,7 +232,7 @@ Findings examine_cluster(const real::Config& config,
   // The certificate's finding says why.
   if (!options) return findings;
   real::Client client(*options);
-  const Survey found = survey(client, patience);
+  const Survey found = survey_with_holds(client, patience);
   examine_answers(config, found, findings);
   const auto is_self = [&](const Survey::Row& row) { return row.member.id == machine.self->id; };
   if (machine.self && std::ranges::none_of(found.rows, is_self))
