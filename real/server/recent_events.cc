@@ -66,13 +66,13 @@ void RecentEvents::note_self(const MemberStatus& before) {
   const MemberStatus& status = now_->status;
   const std::string self = name_of(status.member);
   if (status.status != before.status && status.status == Status::kVoting) add(self + " votes");
-  if (status.status != before.status && status.status == Status::kRecovering)
+  if (status.status != before.status && status.status == Status::kRecovering && !now_->listens)
     add(self + " began to recover");
   if (is_low(status) != is_low(before))
     add("the disk of " + self + (is_low(status) ? " is nearly full" : " has space again"));
   if (hangs(status) != hangs(before))
     add("the disk of " + self + (hangs(status) ? " stopped answering" : " answers again"));
-  if (status.coordinator != before.coordinator) {
+  if (status.coordinator != before.coordinator && !now_->listens) {
     add(status.coordinator ? name_of(*status.coordinator) + " became the coordinator"
                            : "no coordinator is known");
   }

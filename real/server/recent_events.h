@@ -28,6 +28,8 @@ class RecentEvents {
     // The addresses of the listeners (machines that copy the log but do not vote) that get the log
     // from this member.
     std::set<std::string> listeners{};
+    // True for a listener, which neither recovers a vote nor hears of elections.
+    bool listens = false;
   };
 
   struct Event {

@@ -48,6 +48,7 @@ void StatusPoller::look() {
     if (link.up) moment.connected.insert(id);
   for (Feeds::Fed& fed : node.feeds().fed())
     moment.listeners.insert(std::move(fed.address));
+  moment.listens = node.listener().listens();
   recent_events_.note(std::move(moment));
 
   const RecoveryReport& recovery = node.recovery();
