@@ -62,6 +62,13 @@ bool AppendQueue::is_due_to_connect(Instant now) const {
   return !is_connected() && !pending_.empty() && now >= connect_at_;
 }
 
+void AppendQueue::search_if_due(Dialer& dialer) {
+  const ClientOptions& options = route_.options();
+  if (refusals_ == 0 || !route_.begin_search(dialer.now())) return;
+  const auto list = search_.run(dialer, options, dialer.now() + options.connect_deadline);
+  if (list) route_.add(list->members);
+}
+
 Instant AppendQueue::wake_at(Instant now) const {
   if (pending_.empty()) return Instant::never();
   Instant wake = pending_.begin()->second.deadline;
@@ -135,6 +142,7 @@ void AppendQueue::take(const Response& response, Instant now) {
   }
   if (const auto* written = std::get_if<Written>(&response.body)) {
     refusals_ = 0;
+    route_.note_success();
     chosen_.note(written->position, now);
     if (now >= resume_at_) overload_pause_ = route_.options().pause;
     finish(response.id, written->position);
@@ -204,7 +212,7 @@ void AppendQueue::expire(Instant now) {
     const auto& [id, pending] = *pending_.begin();
     fail(id,
          pending.sent ? Failed{.kind = ErrorKind::kDeadline, .text = "no answer in time"}
-                      : pending.refusal);
+                      : search_.explain(pending.refusal));
   }
 }
 

@@ -17,6 +17,7 @@
 
 #include "protocol/client/chosen_position.h"
 #include "protocol/client/route.h"
+#include "protocol/client/seed_search.h"
 
 namespace holdfast::protocol_client {
 
@@ -77,6 +78,10 @@ class AppendQueue {
   // Returns the time at which the queue next has work to do even if no frame arrives.
   Instant wake_at(Instant now) const;
 
+  // Call before connecting.  After many failures this asks the seeds for the members, which blocks
+  // for at most ClientOptions::connect_deadline.
+  void search_if_due(Dialer& dialer);
+
  private:
   struct Pending {
     Payload entry;
@@ -104,6 +109,7 @@ class AppendQueue {
   void finish(std::uint64_t id, const ClientResult<Position>& result);
 
   Route route_;
+  SeedSearch search_;
   ChosenPosition chosen_;
   // True while appends wait for the status that renews `chosen_`.
   bool awaits_status_ = false;

@@ -111,7 +111,9 @@ ClientResult<NodeId> ClusterClient::hand_over(NodeId to, Duration patience) {
 }
 
 ClientResult<ListOfMembers> ClusterClient::members(Duration patience) {
-  const Instant deadline = dialer_->now() + patience;
+  const Instant end = dialer_->now() + patience;
+  // Machines that are gone must leave time for the seeds.
+  Instant deadline = options().seeds.empty() ? end : dialer_->now() + patience / 2;
   ClientResult<ListOfMembers> list =
       tl::unexpected(Failed{.kind = ErrorKind::kUnreachable, .text = "no member answers"});
   const std::vector<ClientOptions::Member> known = options().members;
@@ -123,11 +125,17 @@ ClientResult<ListOfMembers> ClusterClient::members(Duration patience) {
     if (coordinator || left() <= Duration()) break;
     auto its = members(member.id, left());
     if (const auto known_to_it = its ? status(member.id, left()) : tl::unexpected(its.error()))
-      coordinator = known_to_it->coordinator;
+      coordinator = known_to_it->out_of_touch ? std::nullopt : known_to_it->coordinator;
     is_from_coordinator = coordinator == member.id;
     if (!list || (its && its->version > list->version)) list = std::move(its);
   }
-  if (list) adopt(*list);
+  deadline = end;
+  if (!coordinator) {
+    auto found = search_.run(*dialer_, options(), dialer_->now() + left());
+    if (found && (!list || found->version > list->version)) list = std::move(*found);
+  }
+  if (!list) return tl::unexpected(search_.explain(std::move(list.error())));
+  adopt(*list);
   // The coordinator takes the steps of a change, and others hear of them a little later.  Only it
   // knows what a change waits for.
   if (!coordinator || is_from_coordinator ||
@@ -196,6 +204,7 @@ template <typename Answer, typename Attempt>
 ClientResult<Answer> ClusterClient::retry(WriteCall call, const Attempt& attempt) {
   while (true) {
     auto answer = answer_of<Answer>(attempt(call));
+    if (answer) route_.note_success();
     if (answer) return answer;
     if (answer.error().kind != ErrorKind::kOverloaded) chosen_.distrust();
     const std::vector<ClientOptions::Member> before = options().members;
@@ -203,7 +212,13 @@ ClientResult<Answer> ClusterClient::retry(WriteCall call, const Attempt& attempt
     if (!next) return tl::unexpected(next.error());
     hang_up_on_leavers(before);
     dialer_->sleep_until(*next);
-    if (auto failed = call.expired(dialer_->now())) return tl::unexpected(std::move(*failed));
+    if (const Instant now = dialer_->now(); !call.expired(now) && route_.begin_search(now)) {
+      if (const auto list = search_.run(
+              *dialer_, options(), now + std::min(call.patience(now), options().silence) / 2))
+        route_.add(list->members);
+    }
+    if (auto failed = call.expired(dialer_->now()))
+      return tl::unexpected(search_.explain(std::move(*failed)));
   }
 }
 

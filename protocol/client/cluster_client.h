@@ -14,6 +14,7 @@
 #include "protocol/client/chosen_position.h"
 #include "protocol/client/dialer.h"
 #include "protocol/client/route.h"
+#include "protocol/client/seed_search.h"
 
 namespace holdfast::protocol_client {
 
@@ -110,8 +111,9 @@ class ClusterClient {
                                        Duration patience);
 
   // Returns the newest member list that it finds.  It asks the members until one knows a
-  // coordinator, and then that coordinator.  The client also adopts the list, so from then on it
-  // can reach members that are missing from its own configuration.
+  // coordinator, and then that coordinator; if none does, it also asks the seeds.  The client also
+  // adopts the list, so from then on it can reach members that are missing from its own
+  // configuration.
   ClientResult<ListOfMembers> members(Duration patience);
 
   // Asks only the machine at `at`, and adopts its list unless the client has seen a newer one.
@@ -165,6 +167,7 @@ class ClusterClient {
   void hang_up_on_leavers(const std::vector<ClientOptions::Member>& before);
 
   Route route_;
+  SeedSearch search_;
   ChosenPosition chosen_;
   const std::unique_ptr<Dialer> dialer_;
   // The open connections, keyed by the text of their address.

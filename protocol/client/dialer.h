@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "protocol/env/network.h"
 #include "protocol/env/random.h"
@@ -50,6 +51,9 @@ class Dialer {
   virtual ClientResult<std::unique_ptr<Channel>> open(const Address& to,
                                                       const Hello& hello,
                                                       Instant deadline) = 0;
+
+  // Returns the addresses that `name` stands for now; none if that is not known by the deadline.
+  virtual std::vector<Address> resolve(const Address& name, Instant /*deadline*/) { return {name}; }
 };
 
 // Returns the hello (the first frame of a connection) that a client with these options sends to the

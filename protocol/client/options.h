@@ -53,6 +53,11 @@ struct ClientOptions {
   // member list from the cluster.  The client falls back to a member's original address if the
   // address from the list does not answer.
   std::vector<Member> configured{};
+
+  // Further client addresses, usually one DNS name for all machines.  If the members do not help,
+  // the client asks every address behind these names for the present members.  Not used with
+  // `forward`.
+  std::vector<Address> seeds{};
 };
 
 template <typename T>

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/client/causes.h"
+
 namespace holdfast::protocol_client {
 namespace {
 
@@ -91,7 +93,11 @@ ClientResult<NodeId> choose_voter(ClusterClient& client, Duration timeout) {
   ClientResult<NodeId> any_voter = tl::unexpected(last);
   // All configured members may have been removed; then ask them for the present list.
   for (const bool again : {false, true}) {
-    if (again && !client.members(timeout)) break;
+    if (again) {
+      const auto list = client.members(timeout);
+      if (!list && is_other_cluster(list.error())) last = list.error();
+      if (!list) break;
+    }
     any_voter = tl::unexpected(last);
     const std::vector<ClientOptions::Member> members = client.options().members;
     for (const ClientOptions::Member& member : members) {

@@ -108,12 +108,27 @@ bool Route::follow(const std::vector<ListedClient>& list) {
   return true;
 }
 
+void Route::add(std::vector<ListedClient> list) {
+  const std::vector<ClientOptions::Member> known = options_.members;
+  for (const ClientOptions::Member& member : known)
+    if (std::ranges::count(list, member.id, &ListedClient::id) == 0)
+      list.push_back({.id = member.id});
+  if (!follow(list)) return;
+  const auto fresh = std::ranges::find_if(options_.members, [&](const auto& member) {
+    return std::ranges::count(known, member.address, &ClientOptions::Member::address) == 0;
+  });
+  if (fresh == options_.members.end()) return;
+  target_ = place_of(options_, fresh->id);
+  silent_.erase(fresh->id);
+}
+
 // A pause is due after every member was asked, and when the same one is asked again.
 Duration Route::move_on(const Failed& why, std::size_t refusals, Random& random) {
   const NodeId before = target().id;
   // Any refusal ends a fallback: the machine there may be one that the list has left behind.
   const bool is_silent = why.kind == ErrorKind::kUnreachable || why.kind == ErrorKind::kRefused;
   if (silent_.erase(before) == 0 && is_silent) silent_.insert(before);
+  unanswered_ = is_silent ? unanswered_ + 1 : 0;
   maybe(follow(why.members));
   // Until the upgrade is finished, refusals carry no list.
   if (why.coordinator && why.members.empty())
@@ -122,6 +137,23 @@ Duration Route::move_on(const Failed& why, std::size_t refusals, Random& random)
   target_ = next_target(options_, target_, why);
   const bool pauses = target().id == before || refusals % options_.members.size() == 0;
   return pauses ? drawn_pause(random, options_.pause) : Duration();
+}
+
+void Route::note_success() {
+  unanswered_ = 0;
+  failing_since_.reset();
+  has_searched_ = false;
+}
+
+bool Route::begin_search(Instant now) {
+  if (!failing_since_) failing_since_ = now;
+  const Duration pause = has_searched_ ? options_.connect_deadline : Duration();
+  if (now < *failing_since_ + (unanswered_ >= options_.members.size() ? pause : options_.silence))
+    return false;
+  unanswered_ = 0;
+  failing_since_ = now;
+  has_searched_ = true;
+  return true;
 }
 
 }  // namespace holdfast::protocol_client

@@ -3,6 +3,7 @@
 // The client's retry policy for writes: which member to try next, and how long to wait first.
 
 #include <cstddef>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -55,6 +56,10 @@ class Route {
   // ClientOptions::forward is set, it does nothing and returns false.
   bool follow(const std::vector<ListedClient>& list);
 
+  // Like follow(), for a list that may be older than the known one: the members that it lacks stay,
+  // until a member sends its list.  A member at a new address becomes the target.
+  void add(std::vector<ListedClient> list);
+
   // Reports that the target refused or did not answer, and that this is failure number `refusals`
   // in a row.  Chooses the next target, and returns how long to wait before asking it.
   Duration move_on(const Failed& why, std::size_t refusals, Random& random);
@@ -63,6 +68,14 @@ class Route {
   // member has named a coordinator whose address the client does not know.
   bool forwards() const { return options_.forward || lacks_coordinator_; }
 
+  // Call before each attempt that follows a failure.  Returns true if the client should now look
+  // for other members (seed_search.h): after no member has answered, or writes have failed for
+  // ClientOptions::silence.
+  bool begin_search(Instant now);
+
+  // Ends a run of failures, which may span several calls.
+  void note_success();
+
  private:
   ClientOptions options_;
   // The index of the target in `options_.members`.
@@ -70,6 +83,11 @@ class Route {
   // The members that did not answer at their addresses from the cluster's member list.
   std::set<NodeId> silent_;
   bool lacks_coordinator_ = false;
+  // Attempts in a row at which no member answered.
+  std::size_t unanswered_ = 0;
+  // When the present run of failures began, or its last search.
+  std::optional<Instant> failing_since_;
+  bool has_searched_ = false;
 };
 
 }  // namespace holdfast::protocol_client

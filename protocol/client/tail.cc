@@ -1,5 +1,6 @@
 #include "protocol/client/tail.h"
 
+#include "protocol/client/causes.h"
 #include "protocol/client/health.h"
 #include "protocol/client/readers.h"
 
@@ -13,10 +14,11 @@ ClientResult<Address> TailSource::choose() {
     maybe(client_.members(*at_, timeout_).has_value());
     return *at_;
   }
-  maybe(client_.members(timeout_).has_value());
+  const auto list = client_.members(timeout_);
   auto chosen = choose_reader(client_, timeout_);
   // A listener may be the only machine that answers.
   if (!chosen && at_) chosen = *at_;
+  if (!chosen && !list && is_other_cluster(list.error())) return tl::unexpected(list.error());
   if (!chosen) return chosen;
   // The coordinator should not keep idle connections.
   client_.keep_only(*chosen);

@@ -5,6 +5,7 @@
 
 #include <poll.h>
 
+#include "real/client/client.h"
 #include "real/client/retry.h"
 #include "real/wire/framing.h"
 #include "real/wire/monotonic.h"
@@ -71,6 +72,7 @@ void AppendStream::progress() {
 
 void AppendStream::connect() {
   const ClientOptions& options = queue_.route().options();
+  queue_.search_if_due(Client(options).dialer());
   const ClientOptions::Member& member = queue_.route().target();
   auto opened = ClientSocket::open(member.address,
                                    hello_of(options, member.id),

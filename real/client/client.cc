@@ -1,9 +1,14 @@
 #include "real/client/client.h"
 
+#include <array>
 #include <utility>
+#include <vector>
+
+#include <netdb.h>
 
 #include "real/client/retry.h"
 #include "real/wire/monotonic.h"
+#include "real/wire/name_lookup.h"
 #include "real/wire/os_random.h"
 
 namespace holdfast::real {
@@ -23,6 +28,18 @@ class SocketDialer final : public Dialer {
                                               const Hello& hello,
                                               Instant deadline) override {
     return ClientSocket::open(to, hello, deadline, tls_);
+  }
+
+  std::vector<Address> resolve(const Address& name, Instant deadline) override {
+    std::vector<Address> all;
+    for (const SocketAddress& found : look_up(name, deadline).all) {
+      std::array<char, NI_MAXHOST> host{};
+      const auto* const address = reinterpret_cast<const sockaddr*>(&found.bytes);
+      if (::getnameinfo(
+              address, found.size, host.data(), host.size(), nullptr, 0, NI_NUMERICHOST) == 0)
+        all.push_back({host.data(), name.port});
+    }
+    return all;
   }
 
  private:

@@ -41,6 +41,8 @@ tl::expected<ClientOptions, std::string> ClusterConfig::client_options() const {
   }
   for (const Member& member : members)
     options.members.push_back({member.id, member.client_address});
+  for (const Seed& seed : seeds)
+    options.seeds.push_back(seed.client_address);
   return options;
 }
 

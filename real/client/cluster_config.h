@@ -48,6 +48,12 @@ struct ClusterConfig {
     std::optional<Address> grpc_address = std::nullopt;
   };
 
+  // An entry of cluster.seeds.  Each host may stand for several machines.
+  struct Seed {
+    Address address;
+    Address client_address;
+  };
+
   // The [tls] table.  All paths are absolute.
   struct Security {
     // The certificate and key of this member or client, and the certificate authority that signs
@@ -65,6 +71,7 @@ struct ClusterConfig {
   std::vector<Member> members;
   // Unset if connections use plain text.
   std::optional<Security> tls;
+  std::vector<Seed> seeds = {};
 
   // Returns the options for a client of this cluster.  The error names the file of [tls] that could
   // not be loaded.

@@ -147,7 +147,7 @@ void ConfigReader::read_cluster() {
   const auto* const cluster = table("cluster", Need::kRequired);
   if (cluster == nullptr) return;
   enter("cluster");
-  known(*cluster, {"id", "name", "log", "initialise", "format", "preference", "founders"});
+  known(*cluster, {"id", "name", "log", "initialise", "format", "preference", "founders", "seeds"});
   constexpr std::uint64_t kMax = INT64_MAX;
   cluster_.cluster = number(*cluster, "id", kMax, Need::kRequired).value_or(0);
   cluster_.log = number(*cluster, "log", kMax, Need::kOptional).value_or(1);
@@ -156,6 +156,27 @@ void ConfigReader::read_cluster() {
   if (cluster_.name.size() > kNameBytesMax) {
     fail(*cluster->get("name"), "cluster.name", "must be a string of at most 64 bytes");
   }
+  read_seeds(*cluster);
+}
+
+void ConfigReader::read_seeds(const toml::table& cluster) {
+  const std::string type = R"(a list like [{ address = "db:7001", client_address = "db:7101" }])";
+  const auto* const all = array(cluster, "seeds", type, Need::kOptional);
+  for (std::size_t i = 0; all != nullptr && i < all->size(); ++i) {
+    const auto* const seed = all->get(i)->as_table();
+    if (seed == nullptr) {
+      fail(*all->get(i), "cluster.seeds", "must be " + type);
+      continue;
+    }
+    enter("cluster.seeds[" + std::to_string(i + 1) + "]");
+    known(*seed, {"address", "client_address"});
+    const auto address = read_address(*seed, "address", Need::kRequired);
+    const auto client_address = read_address(*seed, "client_address", Need::kRequired);
+    if (address && client_address) cluster_.seeds.push_back({*address, *client_address});
+  }
+  // A seed may also be a member.
+  addresses_.clear();
+  enter("cluster");
 }
 
 void ConfigReader::read_members() {

@@ -104,6 +104,7 @@ class ConfigReader {
                          const std::string& key,
                          std::string_view type,
                          Need need);
+  void read_seeds(const toml::table& cluster);
   void read_member(const toml::table& member);
 
   const toml::table& root_;

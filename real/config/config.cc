@@ -360,6 +360,7 @@ class Loader : public ConfigReader {
     config_.log = cluster().log;
     config_.members = cluster().members;
     config_.tls = cluster().tls;
+    config_.seeds = cluster().seeds;
     NodeOptions& node = config_.node;
     std::vector<NodeId> ids;
     for (const Config::Member& member : config_.members)
@@ -388,6 +389,9 @@ class Loader : public ConfigReader {
       // Also under the id of a founder, if that one has left.
       node.newcomer = !node.membership.founders().contains(config_.self->id);
     }
+    // A machine that is among its own contacts takes its id from the file.
+    for (const ClusterConfig::Seed& seed : config_.seeds)
+      if (seed.address.text() != node.address) node.contacts.push_back(seed.address.text());
     for (const NodeId id : node.preference) {
       if (std::ranges::find(config_.members, id, &Config::Member::id) != config_.members.end()) {
         continue;
@@ -477,8 +481,12 @@ std::size_t Config::client_frame_bytes_max() const {
 }
 
 tl::expected<ClientOptions, std::string> Config::client_options() const {
-  const ClusterConfig as_client{
-      .name = cluster_name, .cluster = cluster, .log = log, .members = members, .tls = tls};
+  const ClusterConfig as_client{.name = cluster_name,
+                                .cluster = cluster,
+                                .log = log,
+                                .members = members,
+                                .tls = tls,
+                                .seeds = seeds};
   auto options = as_client.client_options();
   if (!options || !self || self->reached.client_address.port == 0) return options;
   const Address& own = self->reached.client_address;

@@ -82,6 +82,8 @@ struct Config {
   // Settings that are valid but probably mistakes.
   ConfigErrors warnings = {};
 
+  std::vector<ClusterConfig::Seed> seeds = {};
+
   // Returns the member with this id.  Requires: `id` is in `members`.
   const Member& member(NodeId id) const;
 

@@ -11,6 +11,7 @@ namespace {
 
 constexpr Duration kRound = Duration::seconds(1);
 constexpr std::uint64_t kRoundsBeforeWarning = 5;
+constexpr std::uint64_t kRoundsPerSeedCall = 2;
 
 }  // namespace
 
@@ -31,7 +32,7 @@ FoundersInquiry::FoundersInquiry(Host host, Differs differs)
                  [this](ConnectionId line, const std::string&) {
                    std::ranges::replace(lines_, line, ConnectionId{});
                  }}),
-      lines_(host_.config.members.size()),
+      lines_(host_.config.members.size() + host_.config.seeds.size()),
       round_(host_.loop, [this] { ask(); }) {
   round_.set(host_.loop.now() + kRound);
 }
@@ -42,14 +43,19 @@ void FoundersInquiry::ask() {
   const Config& config = host_.config;
   const auto links = host_.mesh.links();
   for (std::size_t i = 0; i < lines_.size(); ++i) {
-    const Config::Member& member = config.members[i];
+    const bool is_seed = i >= config.members.size();
+    const Address& address =
+        is_seed ? config.seeds[i - config.members.size()].address : config.members[i].address;
     // A member that accepts this one has the same founders.
-    const bool is_up = links.contains(member.id) && links.at(member.id).up;
+    const auto link = is_seed ? links.end() : links.find(config.members[i].id);
+    const bool is_up = link != links.end() && link->second.up;
     is_answered_ |= is_up;
-    if (is_up || member.address == config.self->reached.address) continue;
+    if (is_up || address == config.self->reached.address) continue;
+    // Another machine behind the name may know more.
+    if (is_seed && rounds_ % kRoundsPerSeedCall == 0) port_.hang_up(std::exchange(lines_[i], {}));
     if (lines_[i] == ConnectionId{}) {
       lines_[i] = ConnectionId{2 * calls_++ + 1};
-      port_.call(lines_[i], member.address.text());
+      port_.call(lines_[i], address.text());
     }
     // Without founders, so that the question is accepted, and teaches nobody a guess.
     const LineMessage question{
@@ -70,7 +76,9 @@ void FoundersInquiry::on_answer(const Frame& frame) {
   const auto answer = codec_.decode_line(*frame);
   const auto* const standing = answer ? std::get_if<StandingReply>(&answer->body) : nullptr;
   if (standing == nullptr || is_settled_) return;
-  is_answered_ = true;
+  // A seed may lead to this machine itself.
+  is_answered_ |=
+      host_.config.seeds.empty() || standing->status != Status::kEmpty || answer->version > 0;
   const Membership listed = host_.config.listed_ids();
   // Another empty directory has only a guess of its own.
   const bool confirms_file =

@@ -54,7 +54,7 @@ class FoundersInquiry {
   const NetworkOptions network_;
   Codec codec_;
   NonVoterPort port_;
-  // For each member of the file: the connection on which it is asked, or none.
+  // For each member of the file, then each seed: the connection on which it is asked, or none.
   std::vector<ConnectionId> lines_;
   std::uint64_t calls_ = 0;
   std::uint64_t rounds_ = 0;

@@ -221,6 +221,8 @@ tl::expected<void, ExitCode> Member::boot(Callbacks callbacks) {
     return tl::unexpected(ExitCode::kAddress);
   }
   machine_.network().tell_time(wall_clock_ms);
+  for (const ClusterConfig::Seed& seed : config_.seeds)
+    machine_.network().add_seed(seed.address);
   flight_.begin(trace_head(), journal_);
   return {};
 }
@@ -286,7 +288,7 @@ void Member::on_ready() {
   }
   if (knows_nothing(node_)) {
     const auto call = [this](const Address& to, const auto& limits, Connection::Events events) {
-      return dial(loop_, to, limits, std::move(events), security_.members);
+      return dial_any(loop_, to, limits, std::move(events), security_.members);
     };
     inquiry_ = std::make_unique<FoundersInquiry>(
         FoundersInquiry::Host{config_, node_, machine_.network(), loop_, journal_, call},

@@ -24,6 +24,14 @@ ConnectionPtr dial(EventLoop& loop,
                    Connection::Events events,
                    const TlsPtr& tls = nullptr);
 
+// Like dial(), but begins with a random one of the addresses behind the name, so that repeated
+// calls reach every machine that it stands for.
+ConnectionPtr dial_any(EventLoop& loop,
+                       const Address& to,
+                       const Connection::Limits& limits,
+                       Connection::Events events,
+                       const TlsPtr& tls);
+
 // A listening socket that accepts incoming connections.
 class TcpListener {
  public:

@@ -49,7 +49,8 @@ MemberNetwork::MemberNetwork(
             .journal = journal,
             .dial =
                 [this](const Address& to, const auto& limits, Connection::Events events) {
-                  return dial(event_loop_, to, limits, std::move(events), this->options().tls);
+                  const auto call = std::ranges::count(seeds_, to) != 0 ? dial_any : dial;
+                  return call(event_loop_, to, limits, std::move(events), this->options().tls);
                 }},
            std::move(options),
            std::move(callbacks)),

@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "protocol/link/mesh.h"
 
@@ -28,7 +29,11 @@ class MemberNetwork final : public Mesh {
   // Stops listening and closes all connections.
   void close();
 
+  // Declares that `name` stands for several machines, any of which may be called.
+  void add_seed(const Address& name) { seeds_.push_back(name); }
+
  private:
+  std::vector<Address> seeds_;
   EventLoop& event_loop_;
   Journal& warnings_;
   std::unique_ptr<TcpListener> listener_;

@@ -24,6 +24,7 @@
 #include "real/ports/tls_session.h"
 #include "real/wire/framing.h"
 #include "real/wire/name_lookup.h"
+#include "real/wire/os_random.h"
 
 namespace holdfast::real {
 namespace {
@@ -89,10 +90,14 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
     tune(socket_);
   }
 
-  void dial(const Address& to, Events events) {
+  // `turn` selects the address behind the name that is tried first.
+  void dial(const Address& to, Events events, std::uint64_t turn = 0) {
     events_ = std::make_shared<Events>(std::move(events));
     const std::weak_ptr<TcpConnection> weak = weak_from_this();
-    lookup_ = std::make_unique<NameLookup>(to, [this, weak](FoundAddresses found) {
+    lookup_ = std::make_unique<NameLookup>(to, [this, weak, turn](FoundAddresses found) {
+      if (auto& all = found.all; !all.empty())
+        std::rotate(
+            all.begin(), all.begin() + static_cast<std::ptrdiff_t>(turn % all.size()), all.end());
       // While the look-up is there, so is the loop.
       loop_.post([weak, found = std::move(found)] {
         const auto self = weak.lock();
@@ -506,6 +511,16 @@ ConnectionPtr dial(EventLoop& loop,
                    const TlsPtr& tls) {
   auto connection = std::make_shared<TcpConnection>(loop, limits, tls);
   connection->dial(to, std::move(events));
+  return connection;
+}
+
+ConnectionPtr dial_any(EventLoop& loop,
+                       const Address& to,
+                       const Connection::Limits& limits,
+                       Connection::Events events,
+                       const TlsPtr& tls) {
+  auto connection = std::make_shared<TcpConnection>(loop, limits, tls);
+  connection->dial(to, std::move(events), OsRandom().draw(RandomStream::kPeerChoice));
   return connection;
 }
 

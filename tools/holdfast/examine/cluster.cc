@@ -36,6 +36,8 @@ void examine_names(const real::Config& config, Findings& findings) {
   std::set<std::string> hosts;
   for (const real::Config::Member& member : config.members)
     hosts.insert({member.address.host, member.client_address.host});
+  for (const auto& seed : config.seeds)
+    hosts.insert({seed.address.host, seed.client_address.host});
   const std::size_t before = findings.size();
   std::vector<std::string> on_loopback;
   bool some_are_elsewhere = false;

@@ -1,0 +1,84 @@
+#include "protocol/client/seed_search.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "protocol/client/causes.h"
+
+namespace holdfast::protocol_client {
+namespace {
+
+template <typename Answer>
+std::optional<Answer> ask_seed(Channel& channel, Request request, Instant now, Instant deadline) {
+  auto response = exchange(channel, std::move(request), now, deadline);
+  auto* const answer = response ? std::get_if<Answer>(&response->body) : nullptr;
+  return answer != nullptr ? std::optional(std::move(*answer)) : std::nullopt;
+}
+
+struct SeedPlace {
+  Address address;
+  bool is_seed = false;
+};
+
+// The last place is asked first, and gets the most time.  The order of the seeds is drawn, so that
+// silent addresses do not use up the time of every search.
+std::vector<SeedPlace> places_to_ask(Dialer& dialer,
+                                     const ClientOptions& options,
+                                     Instant deadline) {
+  std::vector<SeedPlace> places;
+  for (const ClientOptions::Member& old : options.configured) {
+    if (std::ranges::count(options.members, old.address, &ClientOptions::Member::address) == 0)
+      places.push_back({.address = old.address});
+  }
+  const std::size_t first = places.size();
+  for (const Address& seed : options.seeds) {
+    for (Address& address : dialer.resolve(seed, dialer.now() + (deadline - dialer.now()) / 2)) {
+      places.push_back({.address = std::move(address), .is_seed = true});
+      std::swap(
+          places.back(),
+          places[first + dialer.random().below(RandomStream::kBackoff, places.size() - first)]);
+    }
+  }
+  return places;
+}
+
+}  // namespace
+
+std::optional<ListOfMembers> SeedSearch::run(Dialer& dialer,
+                                             const ClientOptions& options,
+                                             Instant deadline) {
+  if (options.forward || dialer.now() >= deadline) return std::nullopt;
+  std::vector<SeedPlace> places = places_to_ask(dialer, options, deadline);
+  std::optional<ListOfMembers> newest;
+  refusal_.reset();
+  while (!places.empty() && dialer.now() < deadline) {
+    const SeedPlace place = std::move(places.back());
+    places.pop_back();
+    // A silent address must leave time for the others.
+    const Duration share = (deadline - dialer.now()) / (places.empty() ? 1 : 2);
+    const Instant until = dialer.now() + std::min(share, options.connect_deadline);
+    const auto channel = dialer.open(place.address, hello_of(options, NodeId{}), until);
+    if (!channel && place.is_seed && is_other_cluster(channel.error())) refusal_ = channel.error();
+    if (!channel) continue;
+    const auto status =
+        ask_seed<MemberStatus>(**channel, {.id = 1, .body = StatusRequest{}}, dialer.now(), until);
+    if (!status) continue;
+    auto list = ask_seed<ListOfMembers>(
+        **channel, {.id = 2, .body = MembersRequest{}}, dialer.now(), until);
+    const bool votes = status->status == Status::kVoting;
+    // Until a list is stored, a listener reports what its own file says.
+    if (!list || (list->version == 0 && !votes)) continue;
+    if (!newest || list->version > newest->version) newest = std::move(list);
+    if (votes && status->coordinator && !status->out_of_touch) break;
+  }
+  if (newest) refusal_.reset();
+  return newest;
+}
+
+Failed SeedSearch::explain(Failed failed) const {
+  if (failed.kind == ErrorKind::kUnreachable && refusal_) return *refusal_;
+  return failed;
+}
+
+}  // namespace holdfast::protocol_client

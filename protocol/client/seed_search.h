@@ -1,0 +1,26 @@
+#pragma once
+
+// Finds the members for a client whose list is outdated.  It asks at every address behind
+// ClientOptions::seeds, and at the addresses of the client's file that the list no longer has.
+
+#include <optional>
+
+#include "protocol/client/dialer.h"
+
+namespace holdfast::protocol_client {
+
+class SeedSearch {
+ public:
+  // Returns the newest list that a machine reports by `deadline`.  It stops at a member that is in
+  // touch with a coordinator.
+  std::optional<ListOfMembers> run(Dialer& dialer, const ClientOptions& options, Instant deadline);
+
+  // Returns `failed`.  But if that says that nobody answers, and the last search found only another
+  // cluster behind the seeds, returns that cluster's refusal.
+  Failed explain(Failed failed) const;
+
+ private:
+  std::optional<Failed> refusal_;
+};
+
+}  // namespace holdfast::protocol_client
