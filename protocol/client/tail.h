@@ -30,6 +30,8 @@ class TailSource {
   // Call after a request to the chosen machine has failed.
   void leave() { at_.reset(); }
 
+  void set_timeout(Duration timeout) { timeout_ = timeout; }
+
   // Not empty while the best machine that was found is out of touch, so that it may lack
   // acknowledged entries.
   const std::string& warning() const { return warning_; }
@@ -39,7 +41,7 @@ class TailSource {
 
   ClusterClient& client_;
   const std::optional<Address> fixed_;
-  const Duration timeout_;
+  Duration timeout_;
   std::optional<Address> at_;
   Instant check_at_;
   std::string warning_;

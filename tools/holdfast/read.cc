@@ -1,11 +1,13 @@
 #include "tools/holdfast/read.h"
 
+#include <algorithm>
 #include <cinttypes>
 #include <cstdio>
 #include <memory>
 #include <string>
 #include <utility>
 
+#include "protocol/client/causes.h"
 #include "protocol/client/readers.h"
 #include "protocol/client/tail.h"
 #include "protocol/link/terminal_text.h"
@@ -208,6 +210,9 @@ int run_read(const ReadArguments& arguments, const CLI::App& command, Output& ou
 
 // --- tail
 
+// For one request, however long --deadline is.  It grows while requests time out.
+constexpr Duration kTailTimeout = Duration::seconds(5);
+
 // Prints what comes, from a position on.
 class Tail {
  public:
@@ -222,7 +227,8 @@ class Tail {
       : call_(call),
         options_(std::move(options)),
         // A machine that hangs must leave time to find another.
-        timeout_(options_.at ? call.patience : call.patience / 2),
+        timeout_max_(options_.at ? call.patience : call.patience / 2),
+        timeout_(std::min(kTailTimeout, timeout_max_)),
         client_(call.client),
         source_(client_, options_.at, timeout_),
         printer_(printer) {}
@@ -232,19 +238,27 @@ class Tail {
     since_ms_ = since_ms;
     Instant answered = real::monotonic_now();
     while (interrupt_signal() == 0) {
+      const Instant asked = real::monotonic_now();
       const auto worked = follow(from);
+      const Instant now = real::monotonic_now();
       // Standard output may be closed while nothing is new.
       if (!printer_.output.flush()) return 0;
-      report_staleness();
+      if (!source_.warning().empty()) warn_of_delay(source_.warning());
       if (worked) {
+        if (source_.warning().empty()) end_warning();
         answered = real::monotonic_now();
         if (*worked) continue;
       } else if (worked.error().kind == ErrorKind::kTruncated) {
-        const auto at = source_.choose();
-        return at ? complain_of(client_, *at, call_, worked.error()) : complain(worked.error());
-      } else if (worked.error().kind == ErrorKind::kNotAllowed ||
-                 real::monotonic_now() >= answered + call_.patience) {
-        return complain(worked.error());
+        if (!printer_.since_ms) return complain_of_truncation(worked.error());
+        // Nothing is printed yet, and the search warns of the truncation.
+        if (const auto first = find_first()) from = *first;
+      } else {
+        if (awaits_quorum_ && !options_.has_deadline) answered = now;
+        if (worked.error().kind == ErrorKind::kNotAllowed || now >= answered + call_.patience)
+          return complain(worked.error());
+        if (awaits_quorum_ || now >= answered + client_.options().silence) warn_of(worked.error());
+        if (worked.error().kind == ErrorKind::kBroken && now >= asked + timeout_)
+          set_timeout(timeout_ * 2);
       }
       real::sleep_until(real::monotonic_now() + options_.poll);
     }
@@ -252,21 +266,52 @@ class Tail {
   }
 
  private:
-  void report_staleness() {
-    const bool is_stale = !source_.warning().empty();
-    if (std::exchange(has_warned_, is_stale) == is_stale) return;
-    if (!is_stale) return void(complain("in touch again; no entry was skipped", ExitCode::kDone));
-    warn(source_.warning() + "; new entries may be late: " +
-         (options_.at ? "name no machine, and `tail` chooses one" : "see `holdfast status`"));
+  void set_timeout(Duration wanted) {
+    timeout_ = std::min(wanted, timeout_max_);
+    source_.set_timeout(timeout_);
+  }
+
+  int complain_of_truncation(const Failed& failed) {
+    const auto at = source_.choose();
+    return at ? complain_of(client_, *at, call_, failed) : complain(failed);
+  }
+
+  void warn_of(const Failed& failed) {
+    warn_of_delay(failed.text);
+    if (real::is_other_cluster(failed) && !std::exchange(has_met_other_cluster_, true))
+      warn("a cluster with another id answers. " + std::string(real::kClusterHasChanged));
+  }
+
+  void warn_of_delay(const std::string& cause) {
+    if (std::exchange(has_warned_, true)) return;
+    warn(cause + "; new entries may be late: " +
+         (options_.at && !awaits_quorum_ ? "name no machine, and `tail` chooses one"
+                                         : "see `holdfast status`"));
+  }
+
+  void end_warning() {
+    has_met_other_cluster_ = false;
+    if (std::exchange(has_warned_, false))
+      complain("in touch again; no entry was skipped", ExitCode::kDone);
   }
 
   real::ClientResult<Position> find_first() {
+    awaits_quorum_ = false;
     const auto at = source_.choose();
     if (!at) return tl::unexpected(at.error());
+    const auto before = client_.status(*at, timeout_);
+    if (!before) return tl::unexpected(before.error());
     const auto upto = client_.catchup(*at, timeout_);
-    if (!upto) return tl::unexpected(upto.error());
+    if (!upto) {
+      const ErrorKind kind = upto.error().kind;
+      awaits_quorum_ = kind == ErrorKind::kNoQuorum || kind == ErrorKind::kNotCaughtUp;
+      // Writers may notice the quorum's return first, and their entries must not be skipped.
+      if (kind == ErrorKind::kNoQuorum && !first_unseen_)
+        first_unseen_ = before->learned ? before->learned->next() : before->begin;
+      return tl::unexpected(upto.error());
+    }
     if (since_ms_) return find_start(client_, *at, *since_ms_, timeout_);
-    return *upto ? (*upto)->next() : Position{};
+    return first_unseen_.value_or(*upto ? (*upto)->next() : Position{});
   }
 
   // Whether there may be more at once.
@@ -286,6 +331,7 @@ class Tail {
       from = entry.position.next();
     }
     if (page->next) from = *page->next;
+    if (page->entries.empty()) set_timeout(kTailTimeout);
     if (options_.has_deadline && page->entries.empty() && !source_.warning().empty())
       return tl::unexpected(Failed{.kind = ErrorKind::kNotReady, .text = source_.warning()});
     return page->next.has_value();
@@ -293,12 +339,18 @@ class Tail {
 
   const Call& call_;
   const Options options_;
-  const Duration timeout_;
+  const Duration timeout_max_;
+  Duration timeout_;
   Client client_;
   real::TailSource source_;
   std::optional<std::uint64_t> since_ms_;
   Printer printer_;
+  // The first position that the source lacked when no quorum answered at the start.
+  std::optional<Position> first_unseen_;
+  // The last attempt reached a machine, which could not tell where the log ends.
+  bool awaits_quorum_ = false;
   bool has_warned_ = false;
+  bool has_met_other_cluster_ = false;
 };
 
 int tail(const TailArguments& arguments, const CLI::App& command, Output& output) {
