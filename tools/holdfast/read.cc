@@ -7,6 +7,8 @@
 #include <string>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "protocol/client/causes.h"
 #include "protocol/client/readers.h"
 #include "protocol/client/tail.h"
@@ -162,18 +164,87 @@ int complain_of(Client& client, const Address& at, const Call& call, const Faile
   return code;
 }
 
-// Prints page after page, until the end of the range or until standard output is closed.
-int read_all(
-    Client& client, const Address& at, real::ReadRequest range, const Call& call, Printer printer) {
-  while (true) {
-    const auto page = client.read(at, range, call.patience);
-    if (!page) return complain_of(client, at, call, page.error());
-    for (const real::ReadEntry& entry : page->entries)
-      printer.print(entry);
-    if (!page->next || !printer.output.flush()) return 0;
-    range.from = page->next;
+// Keeps retention from deleting what a read has yet to print.  A read may succeed without a pin, so
+// a failure only postpones the next attempt.
+class ReadPin {
+ public:
+  explicit ReadPin(const real::ClientOptions& options)
+      : client_(options),
+        name_("read-" + std::to_string(client_.dialer().random().draw(RandomStream::kWorkload))) {}
+
+  ~ReadPin() {
+    if (is_set_) maybe(ask(Position::max()).has_value());
   }
-}
+
+  ReadPin(const ReadPin&) = delete;
+  ReadPin& operator=(const ReadPin&) = delete;
+
+  // Returns false if the coordinator says that `from` is truncated already.
+  bool keep(Position from) {
+    if (real::monotonic_now() < renew_at_) return true;
+    const auto report = ask(from);
+    is_set_ |= report.has_value();
+    renew_at_ = real::monotonic_now() + Duration::seconds(report ? 1 : 20);
+    return !report || report->begin <= from;
+  }
+
+ private:
+  real::ClientResult<real::RetentionReport> ask(Position from) {
+    return client_.retention(
+        {.purpose = real::RetentionRequest::Purpose::kPin, .hold = {name_, from}},
+        Duration::seconds(2));
+  }
+
+  Client client_;
+  const std::string name_;
+  Instant renew_at_;
+  bool is_set_ = false;
+};
+
+// Prints page after page, until the end of the range or until standard output is closed.
+struct PagedRead {
+  Client& client;
+  const Address& at;
+  const Call& call;
+  Printer printer;
+  // The end of the log when the read began.  Unset with --local, which sets no pin either.
+  std::optional<Position> end;
+
+  int run(const real::ReadRequest& range) {
+    ReadPin pin(client.options());
+    const Instant deadline = real::monotonic_now() + call.patience;
+    auto page = first_page(range);
+    const auto is_overtaken = [&] {
+      return page ? end && page->next && !pin.keep(*page->next)
+                  : page.error().kind == ErrorKind::kTruncated;
+    };
+    // Nothing is printed yet, so a read from the beginning can start at the new one.
+    while (is_overtaken() && !range.from && !range.to && real::monotonic_now() < deadline) {
+      if (end) end = client.catchup(at, call.patience).value_or(end);
+      page = first_page(range);
+    }
+    // A reader that is slower than the writers would otherwise hold its pin for ever.
+    const std::optional<Position> to = range.to ? range.to : end;
+    while (page) {
+      for (const real::ReadEntry& entry : page->entries)
+        printer.print(entry);
+      if (!page->next || (to && *to < *page->next) || !printer.output.flush()) return 0;
+      if (end) maybe(pin.keep(*page->next));
+      page = client.read(at, {.from = page->next, .to = to}, call.patience);
+    }
+    return complain_of(client, at, call, page.error());
+  }
+
+  real::ClientResult<real::Entries> first_page(real::ReadRequest range) const {
+    if (printer.since_ms) {
+      const auto found = find_start(client, at, *printer.since_ms, call.patience);
+      if (!found) return tl::unexpected(found.error());
+      if (range.to && *range.to < *found) return real::Entries{};
+      range.from = *found;
+    }
+    return client.read(at, range, call.patience);
+  }
+};
 
 int run_read(const ReadArguments& arguments, const CLI::App& command, Output& output) {
   auto call = prepare(arguments);
@@ -194,18 +265,14 @@ int run_read(const ReadArguments& arguments, const CLI::App& command, Output& ou
     if (!chosen) return complain(chosen.error());
     at = address_of(client.options(), *chosen);
   }
+  std::optional<Position> end;
   if (!arguments.local) {
     const auto upto = client.catchup(*at, call->patience);
     if (!upto) return complain(upto.error());
+    end = *upto;
   }
-  if (since_ms) {
-    const auto found = find_start(client, *at, *since_ms, call->patience);
-    if (!found) return complain(found.error());
-    if (range.to && *range.to < *found) return 0;
-    range.from = *found;
-  }
-  return read_all(
-      client, *at, range, *call, {output, arguments.json, arguments.time.shown, since_ms});
+  const Printer printer{output, arguments.json, arguments.time.shown, since_ms};
+  return PagedRead{client, *at, *call, printer, end}.run(range);
 }
 
 // --- tail
