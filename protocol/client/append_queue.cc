@@ -62,11 +62,13 @@ bool AppendQueue::is_due_to_connect(Instant now) const {
   return !is_connected() && !pending_.empty() && now >= connect_at_;
 }
 
-void AppendQueue::search_if_due(Dialer& dialer) {
+bool AppendQueue::search_if_due(Dialer& dialer) {
   const ClientOptions& options = route_.options();
-  if (refusals_ == 0 || !route_.begin_search(dialer.now())) return;
+  if (!std::exchange(has_failed_since_search_, false) || !route_.begin_search(dialer.now()))
+    return false;
   const auto list = search_.run(dialer, options, dialer.now() + options.connect_deadline);
   if (list) route_.add(list->members);
+  return true;
 }
 
 Instant AppendQueue::wake_at(Instant now) const {
@@ -83,6 +85,7 @@ void AppendQueue::disconnect(const Failed& why, Instant now) {
   awaits_status_ = false;
   chosen_.distrust();
   resume_at_ = {};
+  has_failed_since_search_ = true;
   next_to_send_ = pending_.empty() ? last_id_ + 1 : pending_.begin()->first;
   for (auto& [id, pending] : pending_) {
     pending.refusal = why;

@@ -79,8 +79,8 @@ class AppendQueue {
   Instant wake_at(Instant now) const;
 
   // Call before connecting.  After many failures this asks the seeds for the members, which blocks
-  // for at most ClientOptions::connect_deadline.
-  void search_if_due(Dialer& dialer);
+  // for at most ClientOptions::connect_deadline.  Returns true if it has asked.
+  bool search_if_due(Dialer& dialer);
 
  private:
   struct Pending {
@@ -110,6 +110,7 @@ class AppendQueue {
 
   Route route_;
   SeedSearch search_;
+  bool has_failed_since_search_ = false;
   ChosenPosition chosen_;
   // True while appends wait for the status that renews `chosen_`.
   bool awaits_status_ = false;

@@ -72,7 +72,8 @@ void AppendStream::progress() {
 
 void AppendStream::connect() {
   const ClientOptions& options = queue_.route().options();
-  queue_.search_if_due(Client(options).dialer());
+  // The next call connects, so that none blocks for two deadlines.
+  if (queue_.search_if_due(Client(options).dialer())) return;
   const ClientOptions::Member& member = queue_.route().target();
   auto opened = ClientSocket::open(member.address,
                                    hello_of(options, member.id),
