@@ -16,9 +16,11 @@ ClientResult<Address> TailSource::choose() {
   }
   const auto list = client_.members(timeout_);
   auto chosen = choose_reader(client_, timeout_);
+  // Also at a listener that has outlived its cluster; it serves the calls until the next check.
+  if (!chosen && !list && is_other_cluster(list.error())) return tl::unexpected(list.error());
+  if (!chosen && is_other_cluster(chosen.error())) return chosen;
   // A listener may be the only machine that answers.
   if (!chosen && at_) chosen = *at_;
-  if (!chosen && !list && is_other_cluster(list.error())) return tl::unexpected(list.error());
   if (!chosen) return chosen;
   // The coordinator should not keep idle connections.
   client_.keep_only(*chosen);
@@ -49,6 +51,7 @@ ClientResult<Entries> TailSource::read(Position from) {
     if (choose() && !warning_.empty()) return Entries{};
     return page;
   }
+  if (page.error().kind == ErrorKind::kBroken) page.error().text.insert(0, at->text() + ": ");
   leave();
   return page;
 }

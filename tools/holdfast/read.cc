@@ -323,7 +323,9 @@ class Tail {
         if (awaits_quorum_ && !options_.has_deadline) answered = now;
         if (worked.error().kind == ErrorKind::kNotAllowed || now >= answered + call_.patience)
           return complain(worked.error());
-        if (awaits_quorum_ || now >= answered + client_.options().silence) warn_of(worked.error());
+        if (awaits_quorum_ || real::is_other_cluster(worked.error()) ||
+            now >= answered + client_.options().silence)
+          warn_of(worked.error());
         if (worked.error().kind == ErrorKind::kBroken && now >= asked + timeout_)
           set_timeout(timeout_ * 2);
       }
