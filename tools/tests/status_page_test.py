@@ -314,6 +314,22 @@ def change_under_way(cluster, operator):
     operator.photographs("6-change-under-way")
 
 
+def removed(cluster, operator):
+    """The change is completed, and the page is that of a machine that has left."""
+    down, leaver = (member for member in ALL if member != operator.member)
+    cluster.start(down)
+    operator.open(leaver)
+    operator.reads("notices", "This machine was removed from the members.")
+    operator.reads("time", "seen from this listener")
+    for member in set(ALL) - {leaver}:
+        operator.until(
+            lambda member=member: cluster.call("hand-over", "--to", member).returncode == DONE,
+            "the coordinator changes",
+        )
+        operator.reads("p99", f"member {member}, which coordinates")
+    check("began to recover" not in operator.text("events"), "it does not recover", cluster)
+
+
 def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("FAILED: told to stop"))
     pictures = pathlib.Path(sys.argv[2]) if len(sys.argv) > 2 else None
@@ -329,6 +345,7 @@ def main():
             operator = Operator(cluster, driver, pictures)
             for state in (all_well, members_down, disks_full, listener_behind, change_under_way):
                 state(cluster, operator)
+            removed(cluster, operator)
         finally:
             driver.quit()
             cluster.kill_all()

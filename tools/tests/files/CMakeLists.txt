@@ -1,6 +1,19 @@
-foreach(case pasted unusual_founders edited_list all_replaced stale_founders grown renewed restored refusals scheduled)
-  add_test(NAME files_${case}
-    COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/files_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${case})
-  set_tests_properties(files_${case} PROPERTIES LABELS real TIMEOUT 600
-    ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests:${PROJECT_SOURCE_DIR}/tools/tests/manual)
+set(files_cases pasted unusual_founders edited_list all_replaced stale_founders grown renewed restored refusals scheduled)
+set(advice_cases forgotten_hold lost_id oversized_repeat short_file tail_without_quorum slow_read members_port)
+set(seeds_cases outlived file_kept mistakes)
+set(lifetime_cases story)
+foreach(topic files advice seeds lifetime)
+  foreach(case IN LISTS ${topic}_cases)
+    add_test(NAME ${topic}_${case}
+      COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${case})
+    set_tests_properties(${topic}_${case} PROPERTIES LABELS real TIMEOUT 600
+      ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests:${PROJECT_SOURCE_DIR}/tools/tests/manual)
+  endforeach()
 endforeach()
+set_tests_properties(lifetime_story PROPERTIES LABELS long)
+
+add_library(seed_name MODULE seed_name.cc)
+target_link_libraries(seed_name PRIVATE holdfast_warnings ${CMAKE_DL_LIBS})
+target_compile_options(seed_name PRIVATE -fno-sanitize=all)
+target_link_options(seed_name PRIVATE -fno-sanitize=all)
+set_target_properties(seed_name PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)

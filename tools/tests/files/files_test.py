@@ -22,7 +22,7 @@ class Site:
 
     def write(self, flags=""):
         self.must(f"holdfast new-cluster --name t --port {self.port} --data $PWD {flags} "
-                  + 3 * "127.0.0.1 ")
+                  + " ".join(map(self.host, (1, 2, 3))))
 
     def found(self):
         self.must("for m in t/member?; do holdfast init --config $m; done")
@@ -36,6 +36,9 @@ class Site:
 
     def file(self, n):
         return self.folder / f"t/member{n}/t-{n}.toml"
+
+    def host(self, n):
+        return "127.0.0.1"
 
     def address(self, n):
         return f"127.0.0.1:{self.port + n - 1}"
@@ -51,7 +54,7 @@ class Site:
 
     def new(self, *machines):
         for n in machines:
-            self.must("holdfast new-member t 127.0.0.1", f"...t/member{n}...")
+            self.must(f"holdfast new-member t {self.host(n)}", f"...t/member{n}...")
             self.up(n)
 
     def replace(self, member, n):
@@ -96,6 +99,11 @@ class Site:
         for step in re.findall(r"^  (\S.*(?:\n    .*)*)", said, re.M):
             self.must(step + (f" {WAIT}" if "member add" in step else ""))
         return said
+
+    def advice(self, command, begin):
+        """The command `holdfast BEGIN...`, once `command` names it."""
+        self.until(f"{command} 2>&1 | grep -o '`holdfast {begin}[^`]*`' >advice")
+        return (self.folder / "advice").read_text().split("`")[1]
 
     def contents(self, pattern):
         return {file: file.read_bytes() for file in self.folder.glob(pattern) if file.is_file()}
