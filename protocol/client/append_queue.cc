@@ -6,6 +6,7 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/client/causes.h"
 #include "protocol/client/codec.h"
 
 namespace holdfast::protocol_client {
@@ -61,6 +62,15 @@ bool AppendQueue::is_due_to_connect(Instant now) const {
   return !is_connected() && !pending_.empty() && now >= connect_at_;
 }
 
+bool AppendQueue::search_if_due(Dialer& dialer) {
+  const ClientOptions& options = route_.options();
+  if (!std::exchange(has_failed_since_search_, false) || !route_.begin_search(dialer.now()))
+    return false;
+  const auto list = search_.run(dialer, options, dialer.now() + options.connect_deadline);
+  if (list) route_.add(list->members);
+  return true;
+}
+
 Instant AppendQueue::wake_at(Instant now) const {
   if (pending_.empty()) return Instant::never();
   Instant wake = pending_.begin()->second.deadline;
@@ -75,6 +85,7 @@ void AppendQueue::disconnect(const Failed& why, Instant now) {
   awaits_status_ = false;
   chosen_.distrust();
   resume_at_ = {};
+  has_failed_since_search_ = true;
   next_to_send_ = pending_.empty() ? last_id_ + 1 : pending_.begin()->first;
   for (auto& [id, pending] : pending_) {
     pending.refusal = why;
@@ -98,7 +109,7 @@ std::optional<std::string> AppendQueue::next_frame(Instant now) {
         encode({.id = at->first,
                 .patience = std::max(pending.deadline - now, Duration::milliseconds(1)),
                 .body = AppendRequest{pending.entry, pending.key, pending.after},
-                .forward = route_.options().forward},
+                .forward = route_.forwards()},
                version_);
     if (frame.size() > *frame_bytes_max_) {
       fail(at->first,
@@ -134,6 +145,7 @@ void AppendQueue::take(const Response& response, Instant now) {
   }
   if (const auto* written = std::get_if<Written>(&response.body)) {
     refusals_ = 0;
+    route_.note_success();
     chosen_.note(written->position, now);
     if (now >= resume_at_) overload_pause_ = route_.options().pause;
     finish(response.id, written->position);
@@ -186,7 +198,7 @@ void AppendQueue::fail(std::uint64_t id, Failed failed) {
           "outcome unknown: the entry may already be in the log, or may still be added; last "
           "error: " +
           failed.text;
-    failed.kind = ErrorKind::kUnknown;
+    make_unknown(failed);
   }
   finish(id, tl::unexpected(std::move(failed)));
 }
@@ -203,7 +215,7 @@ void AppendQueue::expire(Instant now) {
     const auto& [id, pending] = *pending_.begin();
     fail(id,
          pending.sent ? Failed{.kind = ErrorKind::kDeadline, .text = "no answer in time"}
-                      : pending.refusal);
+                      : search_.explain(pending.refusal));
   }
 }
 

@@ -14,6 +14,7 @@
 #include "protocol/client/chosen_position.h"
 #include "protocol/client/dialer.h"
 #include "protocol/client/route.h"
+#include "protocol/client/seed_search.h"
 
 namespace holdfast::protocol_client {
 
@@ -95,6 +96,9 @@ class ClusterClient {
   // kUnknown, repeating the call is harmless.
   ClientResult<RetentionReport> retention(const RetentionRequest& request, Duration patience);
 
+  // Asks only the machine at `at`, which has to be the coordinator, for the retention settings.
+  ClientResult<RetentionReport> show_retention(const Address& at, Duration patience);
+
   // Asks the machine at `at` for its upstream (the machine from which it receives the log) and its
   // listeners (the non-voting machines that receive the log from it).
   ClientResult<Branch> listeners(const Address& at, Duration patience);
@@ -107,8 +111,9 @@ class ClusterClient {
                                        Duration patience);
 
   // Returns the newest member list that it finds.  It asks the members until one knows a
-  // coordinator, and then that coordinator.  The client also adopts the list, so from then on it
-  // can reach members that are missing from its own configuration.
+  // coordinator, and then that coordinator; if none does, it also asks the seeds.  The client also
+  // adopts the list, so from then on it can reach members that are missing from its own
+  // configuration.
   ClientResult<ListOfMembers> members(Duration patience);
 
   // Asks only the machine at `at`, and adopts its list unless the client has seen a newer one.
@@ -162,6 +167,7 @@ class ClusterClient {
   void hang_up_on_leavers(const std::vector<ClientOptions::Member>& before);
 
   Route route_;
+  SeedSearch search_;
   ChosenPosition chosen_;
   const std::unique_ptr<Dialer> dialer_;
   // The open connections, keyed by the text of their address.

@@ -1,5 +1,6 @@
 #include "protocol/client/tail.h"
 
+#include "protocol/client/causes.h"
 #include "protocol/client/health.h"
 #include "protocol/client/readers.h"
 
@@ -13,8 +14,11 @@ ClientResult<Address> TailSource::choose() {
     maybe(client_.members(*at_, timeout_).has_value());
     return *at_;
   }
-  maybe(client_.members(timeout_).has_value());
+  const auto list = client_.members(timeout_);
   auto chosen = choose_reader(client_, timeout_);
+  // Also at a listener that has outlived its cluster; it serves the calls until the next check.
+  if (!chosen && !list && is_other_cluster(list.error())) return tl::unexpected(list.error());
+  if (!chosen && is_other_cluster(chosen.error())) return chosen;
   // A listener may be the only machine that answers.
   if (!chosen && at_) chosen = *at_;
   if (!chosen) return chosen;
@@ -47,6 +51,7 @@ ClientResult<Entries> TailSource::read(Position from) {
     if (choose() && !warning_.empty()) return Entries{};
     return page;
   }
+  if (page.error().kind == ErrorKind::kBroken) page.error().text.insert(0, at->text() + ": ");
   leave();
   return page;
 }

@@ -1,11 +1,15 @@
 #include "tools/holdfast/read.h"
 
+#include <algorithm>
 #include <cinttypes>
 #include <cstdio>
 #include <memory>
 #include <string>
 #include <utility>
 
+#include "protocol/env/check.h"
+
+#include "protocol/client/causes.h"
 #include "protocol/client/readers.h"
 #include "protocol/client/tail.h"
 #include "protocol/link/terminal_text.h"
@@ -160,18 +164,87 @@ int complain_of(Client& client, const Address& at, const Call& call, const Faile
   return code;
 }
 
-// Prints page after page, until the end of the range or until standard output is closed.
-int read_all(
-    Client& client, const Address& at, real::ReadRequest range, const Call& call, Printer printer) {
-  while (true) {
-    const auto page = client.read(at, range, call.patience);
-    if (!page) return complain_of(client, at, call, page.error());
-    for (const real::ReadEntry& entry : page->entries)
-      printer.print(entry);
-    if (!page->next || !printer.output.flush()) return 0;
-    range.from = page->next;
+// Keeps retention from deleting what a read has yet to print.  A read may succeed without a pin, so
+// a failure only postpones the next attempt.
+class ReadPin {
+ public:
+  explicit ReadPin(const real::ClientOptions& options)
+      : client_(options),
+        name_("read-" + std::to_string(client_.dialer().random().draw(RandomStream::kWorkload))) {}
+
+  ~ReadPin() {
+    if (is_set_) maybe(ask(Position::max()).has_value());
   }
-}
+
+  ReadPin(const ReadPin&) = delete;
+  ReadPin& operator=(const ReadPin&) = delete;
+
+  // Returns false if the coordinator says that `from` is truncated already.
+  bool keep(Position from) {
+    if (real::monotonic_now() < renew_at_) return true;
+    const auto report = ask(from);
+    is_set_ |= report.has_value();
+    renew_at_ = real::monotonic_now() + Duration::seconds(report ? 1 : 20);
+    return !report || report->begin <= from;
+  }
+
+ private:
+  real::ClientResult<real::RetentionReport> ask(Position from) {
+    return client_.retention(
+        {.purpose = real::RetentionRequest::Purpose::kPin, .hold = {name_, from}},
+        Duration::seconds(2));
+  }
+
+  Client client_;
+  const std::string name_;
+  Instant renew_at_;
+  bool is_set_ = false;
+};
+
+// Prints page after page, until the end of the range or until standard output is closed.
+struct PagedRead {
+  Client& client;
+  const Address& at;
+  const Call& call;
+  Printer printer;
+  // The end of the log when the read began.  Unset with --local, which sets no pin either.
+  std::optional<Position> end;
+
+  int run(const real::ReadRequest& range) {
+    ReadPin pin(client.options());
+    const Instant deadline = real::monotonic_now() + call.patience;
+    auto page = first_page(range);
+    const auto is_overtaken = [&] {
+      return page ? end && page->next && !pin.keep(*page->next)
+                  : page.error().kind == ErrorKind::kTruncated;
+    };
+    // Nothing is printed yet, so a read from the beginning can start at the new one.
+    while (is_overtaken() && !range.from && !range.to && real::monotonic_now() < deadline) {
+      if (end) end = client.catchup(at, call.patience).value_or(end);
+      page = first_page(range);
+    }
+    // A reader that is slower than the writers would otherwise hold its pin for ever.
+    const std::optional<Position> to = range.to ? range.to : end;
+    while (page) {
+      for (const real::ReadEntry& entry : page->entries)
+        printer.print(entry);
+      if (!page->next || (to && *to < *page->next) || !printer.output.flush()) return 0;
+      if (end) maybe(pin.keep(*page->next));
+      page = client.read(at, {.from = page->next, .to = to}, call.patience);
+    }
+    return complain_of(client, at, call, page.error());
+  }
+
+  real::ClientResult<real::Entries> first_page(real::ReadRequest range) const {
+    if (printer.since_ms) {
+      const auto found = find_start(client, at, *printer.since_ms, call.patience);
+      if (!found) return tl::unexpected(found.error());
+      if (range.to && *range.to < *found) return real::Entries{};
+      range.from = *found;
+    }
+    return client.read(at, range, call.patience);
+  }
+};
 
 int run_read(const ReadArguments& arguments, const CLI::App& command, Output& output) {
   auto call = prepare(arguments);
@@ -192,21 +265,20 @@ int run_read(const ReadArguments& arguments, const CLI::App& command, Output& ou
     if (!chosen) return complain(chosen.error());
     at = address_of(client.options(), *chosen);
   }
+  std::optional<Position> end;
   if (!arguments.local) {
     const auto upto = client.catchup(*at, call->patience);
     if (!upto) return complain(upto.error());
+    end = *upto;
   }
-  if (since_ms) {
-    const auto found = find_start(client, *at, *since_ms, call->patience);
-    if (!found) return complain(found.error());
-    if (range.to && *range.to < *found) return 0;
-    range.from = *found;
-  }
-  return read_all(
-      client, *at, range, *call, {output, arguments.json, arguments.time.shown, since_ms});
+  const Printer printer{output, arguments.json, arguments.time.shown, since_ms};
+  return PagedRead{client, *at, *call, printer, end}.run(range);
 }
 
 // --- tail
+
+// For one request, however long --deadline is.  It grows while requests time out.
+constexpr Duration kTailTimeout = Duration::seconds(5);
 
 // Prints what comes, from a position on.
 class Tail {
@@ -222,7 +294,8 @@ class Tail {
       : call_(call),
         options_(std::move(options)),
         // A machine that hangs must leave time to find another.
-        timeout_(options_.at ? call.patience : call.patience / 2),
+        timeout_max_(options_.at ? call.patience : call.patience / 2),
+        timeout_(std::min(kTailTimeout, timeout_max_)),
         client_(call.client),
         source_(client_, options_.at, timeout_),
         printer_(printer) {}
@@ -232,19 +305,29 @@ class Tail {
     since_ms_ = since_ms;
     Instant answered = real::monotonic_now();
     while (interrupt_signal() == 0) {
+      const Instant asked = real::monotonic_now();
       const auto worked = follow(from);
+      const Instant now = real::monotonic_now();
       // Standard output may be closed while nothing is new.
       if (!printer_.output.flush()) return 0;
-      report_staleness();
+      if (!source_.warning().empty()) warn_of_delay(source_.warning());
       if (worked) {
+        if (source_.warning().empty()) end_warning();
         answered = real::monotonic_now();
         if (*worked) continue;
       } else if (worked.error().kind == ErrorKind::kTruncated) {
-        const auto at = source_.choose();
-        return at ? complain_of(client_, *at, call_, worked.error()) : complain(worked.error());
-      } else if (worked.error().kind == ErrorKind::kNotAllowed ||
-                 real::monotonic_now() >= answered + call_.patience) {
-        return complain(worked.error());
+        if (!printer_.since_ms) return complain_of_truncation(worked.error());
+        // Nothing is printed yet, and the search warns of the truncation.
+        if (const auto first = find_first()) from = *first;
+      } else {
+        if (awaits_quorum_ && !options_.has_deadline) answered = now;
+        if (worked.error().kind == ErrorKind::kNotAllowed || now >= answered + call_.patience)
+          return complain(worked.error());
+        if (awaits_quorum_ || real::is_other_cluster(worked.error()) ||
+            now >= answered + client_.options().silence)
+          warn_of(worked.error());
+        if (worked.error().kind == ErrorKind::kBroken && now >= asked + timeout_)
+          set_timeout(timeout_ * 2);
       }
       real::sleep_until(real::monotonic_now() + options_.poll);
     }
@@ -252,21 +335,52 @@ class Tail {
   }
 
  private:
-  void report_staleness() {
-    const bool is_stale = !source_.warning().empty();
-    if (std::exchange(has_warned_, is_stale) == is_stale) return;
-    if (!is_stale) return void(complain("in touch again; no entry was skipped", ExitCode::kDone));
-    warn(source_.warning() + "; new entries may be late: " +
-         (options_.at ? "name no machine, and `tail` chooses one" : "see `holdfast status`"));
+  void set_timeout(Duration wanted) {
+    timeout_ = std::min(wanted, timeout_max_);
+    source_.set_timeout(timeout_);
+  }
+
+  int complain_of_truncation(const Failed& failed) {
+    const auto at = source_.choose();
+    return at ? complain_of(client_, *at, call_, failed) : complain(failed);
+  }
+
+  void warn_of(const Failed& failed) {
+    warn_of_delay(failed.text);
+    if (real::is_other_cluster(failed) && !std::exchange(has_met_other_cluster_, true))
+      warn("a cluster with another id answers. " + std::string(real::kClusterHasChanged));
+  }
+
+  void warn_of_delay(const std::string& cause) {
+    if (std::exchange(has_warned_, true)) return;
+    warn(cause + "; new entries may be late: " +
+         (options_.at && !awaits_quorum_ ? "name no machine, and `tail` chooses one"
+                                         : "see `holdfast status`"));
+  }
+
+  void end_warning() {
+    has_met_other_cluster_ = false;
+    if (std::exchange(has_warned_, false))
+      complain("in touch again; no entry was skipped", ExitCode::kDone);
   }
 
   real::ClientResult<Position> find_first() {
+    awaits_quorum_ = false;
     const auto at = source_.choose();
     if (!at) return tl::unexpected(at.error());
+    const auto before = client_.status(*at, timeout_);
+    if (!before) return tl::unexpected(before.error());
     const auto upto = client_.catchup(*at, timeout_);
-    if (!upto) return tl::unexpected(upto.error());
+    if (!upto) {
+      const ErrorKind kind = upto.error().kind;
+      awaits_quorum_ = kind == ErrorKind::kNoQuorum || kind == ErrorKind::kNotCaughtUp;
+      // Writers may notice the quorum's return first, and their entries must not be skipped.
+      if (kind == ErrorKind::kNoQuorum && !first_unseen_)
+        first_unseen_ = before->learned ? before->learned->next() : before->begin;
+      return tl::unexpected(upto.error());
+    }
     if (since_ms_) return find_start(client_, *at, *since_ms_, timeout_);
-    return *upto ? (*upto)->next() : Position{};
+    return first_unseen_.value_or(*upto ? (*upto)->next() : Position{});
   }
 
   // Whether there may be more at once.
@@ -286,6 +400,7 @@ class Tail {
       from = entry.position.next();
     }
     if (page->next) from = *page->next;
+    if (page->entries.empty()) set_timeout(kTailTimeout);
     if (options_.has_deadline && page->entries.empty() && !source_.warning().empty())
       return tl::unexpected(Failed{.kind = ErrorKind::kNotReady, .text = source_.warning()});
     return page->next.has_value();
@@ -293,12 +408,18 @@ class Tail {
 
   const Call& call_;
   const Options options_;
-  const Duration timeout_;
+  const Duration timeout_max_;
+  Duration timeout_;
   Client client_;
   real::TailSource source_;
   std::optional<std::uint64_t> since_ms_;
   Printer printer_;
+  // The first position that the source lacked when no quorum answered at the start.
+  std::optional<Position> first_unseen_;
+  // The last attempt reached a machine, which could not tell where the log ends.
+  bool awaits_quorum_ = false;
   bool has_warned_ = false;
+  bool has_met_other_cluster_ = false;
 };
 
 int tail(const TailArguments& arguments, const CLI::App& command, Output& output) {

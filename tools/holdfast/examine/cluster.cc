@@ -7,6 +7,7 @@
 #include <netdb.h>
 #include <netinet/in.h>
 
+#include "protocol/client/causes.h"
 #include "protocol/client/health.h"
 #include "protocol/client/notices.h"
 #include "protocol/client/survey.h"
@@ -35,6 +36,8 @@ void examine_names(const real::Config& config, Findings& findings) {
   std::set<std::string> hosts;
   for (const real::Config::Member& member : config.members)
     hosts.insert({member.address.host, member.client_address.host});
+  for (const auto& seed : config.seeds)
+    hosts.insert({seed.address.host, seed.client_address.host});
   const std::size_t before = findings.size();
   std::vector<std::string> on_loopback;
   bool some_are_elsewhere = false;
@@ -71,6 +74,10 @@ void examine_member(const Survey::Row& row, std::size_t answering, Findings& fin
   };
   if (!row.status && row.status.error().kind == real::ErrorKind::kNotReady)
     return add(kWarning, row.status.error().text, "Check again in a minute.");
+  if (!row.status && real::is_other_cluster(row.status.error()))
+    return add(kProblem, row.status.error().text, "Use the file of the cluster that runs there.");
+  if (!row.status && row.status.error().kind == real::ErrorKind::kRefused)
+    return add(kProblem, row.status.error().text, "Read the log of the machine at that address.");
   if (!row.status) return add(kProblem, row.status.error().text, "Read its log, and start it.");
   const real::MemberStatus& status = *row.status;
   if (!status.waits_for.empty()) add(kWarning, status.waits_for, "Check again in a minute.");
@@ -227,7 +234,7 @@ Findings examine_cluster(const real::Config& config,
   // The certificate's finding says why.
   if (!options) return findings;
   real::Client client(*options);
-  const Survey found = survey(client, patience);
+  const Survey found = survey_with_holds(client, patience);
   examine_answers(config, found, findings);
   const auto is_self = [&](const Survey::Row& row) { return row.member.id == machine.self->id; };
   if (machine.self && std::ranges::none_of(found.rows, is_self))
