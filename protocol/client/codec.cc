@@ -9,7 +9,7 @@
 #include "protocol/env/hash.h"
 
 #include "protocol/client/client.pb.h"
-#include "protocol/codec/access_codec.h"
+#include "protocol/model/access_codec.h"
 
 namespace holdfast::protocol_client {
 namespace {

@@ -104,6 +104,25 @@ void note_versions(const Survey& found, Notices& notices) {
                      "Upgrade the rest, one at a time."});
 }
 
+void note_roles(const Survey& found, Notices& notices) {
+  // One machine for each table.
+  std::map<std::uint64_t, std::string> tables;
+  for (const Survey::Row& row : found.rows) {
+    if (row.status && row.status->roles_digest)
+      tables.try_emplace(*row.status->roles_digest, "member " + id_of(row));
+  }
+  for (const Survey::Listener& each : found.listeners) {
+    if (each.branch && each.branch->roles_digest)
+      tables.try_emplace(*each.branch->roles_digest, "listener " + each.address);
+  }
+  if (tables.size() < 2) return;
+  notices.push_back({"roles",
+                     "There are different [roles] in the files of " + tables.begin()->second +
+                         " and " + tables.rbegin()->second + ".",
+                     "Give all machines the same table, and send them SIGHUP; or keep it in the "
+                     "log only: see `holdfast roles --help`."});
+}
+
 void note_clocks(const Survey& found, Notices& notices) {
   const Survey::Row* const middle = middle_clock(found);
   for (const Survey::Row& row : found.rows) {
@@ -131,6 +150,7 @@ Notices notices_of(const Survey& found) {
   note_lags(found, notices);
   note_certificates(found, notices);
   note_listeners(found, notices);
+  note_roles(found, notices);
   note_clocks(found, notices);
   note_versions(found, notices);
   return notices;

@@ -13,7 +13,8 @@
 namespace holdfast::protocol_client {
 
 struct Notice {
-  // One of "change", "retention", "members", "listeners", "certificate", "versions" and "clock".
+  // One of "change", "retention", "members", "listeners", "certificate", "roles", "versions" and
+  // "clock".
   std::string topic;
   // The problem and the recommended action, each in whole sentences.
   std::string text;

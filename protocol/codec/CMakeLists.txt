@@ -20,8 +20,8 @@ list(FILTER mesos_schema INCLUDE REGEX /mesos_log)
 list(FILTER generated_sources EXCLUDE REGEX /mesos_log)
 
 holdfast_layer(codec
-  HEADERS access_codec.h codec.h
-  SOURCES access_codec.cc codec.cc parse.cc parse.h parse_line.cc parse_record.cc print.cc print.h ${generated_sources}
+  HEADERS codec.h
+  SOURCES codec.cc parse.cc parse.h parse_line.cc parse_record.cc print.cc print.h ${generated_sources}
   DEPS model
   LIBS protobuf::libprotobuf-lite)
 target_include_directories(holdfast_codec SYSTEM PRIVATE ${generated})

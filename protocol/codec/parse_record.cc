@@ -6,8 +6,8 @@
 
 #include "protocol/env/hash.h"
 
-#include "protocol/codec/access_codec.h"
 #include "protocol/codec/parse.h"
+#include "protocol/model/access_codec.h"
 
 namespace holdfast::codec {
 

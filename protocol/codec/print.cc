@@ -3,7 +3,7 @@
 #include <type_traits>
 #include <variant>
 
-#include "protocol/codec/access_codec.h"
+#include "protocol/model/access_codec.h"
 
 namespace holdfast::codec {
 

@@ -1,5 +1,5 @@
 holdfast_layer(fiber
-  HEADERS channel.h context.h coroutine.h engine.h event.h fiber.h gather.h sanitizer.h scheduler.h scope.h stack_pool.h
+  HEADERS channel.h context.h coroutine.h engine.h event.h fiber.h gather.h manual_clock.h sanitizer.h scheduler.h scope.h stack_pool.h
     stack_note.h state_watch.h timer_queue.h
   SOURCES engine.cc scope.cc stack_pool.cc state_watch.cc
   DEPS env

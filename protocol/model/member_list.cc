@@ -4,6 +4,8 @@
 
 #include "protocol/env/hash.h"
 
+#include "protocol/model/access_codec.h"
+
 namespace holdfast {
 namespace {
 
@@ -18,20 +20,6 @@ std::uint64_t mix_in(std::uint64_t digest, const std::vector<ListedMember>& memb
     digest = mix(digest, hash_bytes(member.grpc_address));
   }
   return digest;
-}
-
-// Calls `visit` with every text of `access`, and a number that belongs to it.
-template <typename Visit>
-void for_each_text(const Access& access, const Visit& visit) {
-  for (const auto& [role, names] : access.roles) {
-    visit(role, names.size());
-    for (const std::string& name : names)
-      visit(name, 0);
-  }
-  for (const auto& [hold, owner] : access.owners)
-    visit(hold + " " + owner, 0);
-  for (const auto& [setting, author] : access.authors)
-    visit(setting + " " + author.name, author.time_ms);
 }
 
 }  // namespace
@@ -53,9 +41,7 @@ std::uint64_t MemberList::digest() const {
         std::uint64_t{member.value} << 32 | std::uint64_t{registered.value} << 16 | voted.value);
   }
   if (format != kFormat2) digest = mix(digest, format);
-  for_each_text(access, [&](const std::string& text, std::uint64_t number) {
-    digest = mix(digest, mix(hash_bytes(text), number));
-  });
+  if (access != Access()) digest = mix(digest, hash_bytes(encode_access(access)));
   if (retention_changes == 0) return digest;
   digest = mix(mix(digest, retention_changes), mix(retention.age_ms, retention.bytes));
   for (const Retention::Hold& hold : retention.holds)
@@ -72,10 +58,7 @@ std::size_t MemberList::size() const {
   }
   for (const Retention::Hold& hold : retention.holds)
     bytes += sizeof(hold) + hold.name.size();
-  for_each_text(access, [&](const std::string& text, std::uint64_t) {
-    bytes += sizeof(std::string) + text.size();
-  });
-  return bytes;
+  return bytes + encode_access(access).size();
 }
 
 }  // namespace holdfast

@@ -154,30 +154,6 @@ void Replica::record_restored() {
   if (gaps > unlearned.size()) tracer.reach(Point::kRestoredHoles);
 }
 
-std::optional<std::uint64_t> Replica::count() const {
-  if (members_.format() < kFormat3 || image_.metadata().status != Status::kVoting)
-    return std::nullopt;
-  return count_;
-}
-
-std::optional<Lineage> Replica::durable_lineage() const {
-  if (count() > 0) return lineage();
-  return std::nullopt;
-}
-
-bool Replica::has_this_boot(const Metadata& metadata) const {
-  return !metadata.boots.empty() && metadata.boots.back().nonce == peers_.boot();
-}
-
-// In the same batch as the status or the list that makes this directory count.
-void Replica::stage_boot() {
-  Metadata& metadata = image_.metadata();
-  if (!count() || has_this_boot(metadata)) return;
-  if (metadata.boots.size() == Lineage::kBootsMax) metadata.boots.erase(metadata.boots.begin());
-  metadata.boots.push_back({peers_.boot(), metadata.count});
-  commits_.stage(metadata);
-}
-
 void Replica::begin_commit() {
   stage_boot();
   commits_.begin([this](const WriteBatch& batch) {

@@ -2,7 +2,7 @@
 
 #include "protocol/env/hash.h"
 
-#include "protocol/codec/access_codec.h"
+#include "protocol/model/access_codec.h"
 
 namespace holdfast::protocol_service {
 

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/codec/access_codec.h"
+#include "protocol/model/access_codec.h"
 #include "protocol/service/restore/restore.h"
 #include "protocol/service/wanted_retention.h"
 

@@ -170,7 +170,8 @@ bool RpcClient::read(const std::string& method,
   std::optional<Position> next = reading.from;
   for (const protocol_client::Entries& page : exchange->pages) {
     for (const protocol_client::ReadEntry& entry : page.entries) {
-      if (entry.time_ms != 0 && entry.time_ms < reading.since_ms) wrong("returns an older entry");
+      if (entry.time_ms != 0 && !entry.is_time_unsure && entry.time_ms < reading.since_ms)
+        wrong("returns an older entry");
       if (reading.to && entry.position > reading.to) wrong("returns an entry after its end");
       if (calls_.below(8) == 0) seen_ = entry;
     }

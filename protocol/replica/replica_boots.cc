@@ -1,0 +1,31 @@
+// The count and the boots of a replica's directory (protocol/model/lineage.h).
+
+#include "protocol/replica/replica.h"
+
+namespace holdfast {
+
+std::optional<std::uint64_t> Replica::count() const {
+  if (members_.format() < kFormat3 || image_.metadata().status != Status::kVoting)
+    return std::nullopt;
+  return count_;
+}
+
+std::optional<Lineage> Replica::durable_lineage() const {
+  if (count() > 0) return lineage();
+  return std::nullopt;
+}
+
+bool Replica::has_this_boot(const Metadata& metadata) const {
+  return !metadata.boots.empty() && metadata.boots.back().nonce == peers_.boot();
+}
+
+// In the same batch as the status or the list that makes this directory count.
+void Replica::stage_boot() {
+  Metadata& metadata = image_.metadata();
+  if (!count() || has_this_boot(metadata)) return;
+  if (metadata.boots.size() == Lineage::kBootsMax) metadata.boots.erase(metadata.boots.begin());
+  metadata.boots.push_back({peers_.boot(), metadata.count});
+  commits_.stage(metadata);
+}
+
+}  // namespace holdfast
