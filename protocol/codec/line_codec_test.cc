@@ -27,6 +27,14 @@ MemberListPtr pick_list() {
     list.retention_changes = list.version - 1;
     list.retention = {pick_number(), pick_number(), {{"a", pick_position()}, {"b", {}}}};
   }
+  if (pick_bool()) {
+    const std::string name = *rc::gen::arbitrary<std::string>();
+    list.format = kFormat3;
+    list.access.roles["append"] = {};
+    list.access.roles["read"] = {name, "*"};
+    list.access.owners["a"] = name;
+    list.access.authors["roles"] = {name, pick_number()};
+  }
   return MemberListPtr(std::move(list));
 }
 

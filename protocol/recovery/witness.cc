@@ -83,8 +83,10 @@ bool Witness::hear(const Envelope& envelope) {
   }
   if (const auto* notice = std::get_if<WatermarkNotice>(&envelope.body)) {
     if (!is_checked(envelope)) recall(envelope.sender, RequestId{});
-    // The watermark of a running copy would make its original look old.
-    if (w_.members.format() >= kFormat3 && !is_marked(envelope)) return true;
+    // The watermark of a running copy would make its original look old, also to a member that
+    // has lost its disk, and with it the list.
+    const bool has_marks = envelope.count || w_.members.format() >= kFormat3;
+    if (has_marks && !is_marked(envelope)) return true;
     remember(envelope.sender, notice->watermark);
     w_.replica.keep_witnessed(remembered_, marks_);
     return true;

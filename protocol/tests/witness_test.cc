@@ -222,5 +222,22 @@ TEST_F(Marks, ARecoveredMemberHasMarksOfMembersThatItHasNotMet) {
   EXPECT_TRUE(five.image(2).metadata().marks.contains(NodeId{5}));
 }
 
+TEST_F(Marks, AMemberWithoutAListTakesNoWatermarkFromARunningCopy) {
+  cluster.rule = Cluster::isolate(3);
+  cluster.wipe(3);
+  cluster.run_for(kDeadline);
+  const Envelope of_copy{.cluster = cluster.node(2).options().cluster,
+                         .log = cluster.node(2).options().log,
+                         .config = cluster.node(2).members().founders(),
+                         .sender = NodeId{2},
+                         .boot = {7},
+                         .version = 1,
+                         .body = WatermarkNotice{{.end = Position{99}}},
+                         .count = 99};
+  cluster.node(3).on_frame(Codec().encode(of_copy));
+  EXPECT_FALSE(cluster.reached(Point::kFrameForeign));
+  EXPECT_TRUE(cluster.node(3).watermarks().empty());
+}
+
 }  // namespace
 }  // namespace holdfast
