@@ -173,7 +173,13 @@ ClientResult<ListOfMembers> ClusterClient::tell_of_move(const Address& at,
                                                         const ChangeMembersRequest& request,
                                                         Duration patience) {
   HOLDFAST_REQUIRE(request.needs_no_quorum() && request.moved);
-  return answer_of<ListOfMembers>(ask(at, {.body = request}, patience, options().silence));
+  // The list may have this address for another member.
+  const Duration grace = options().silence;
+  const Instant deadline = dialer_->now() + patience + grace;
+  const auto open = dialer_->open(at, hello_of(options(), NodeId{}), deadline);
+  if (!open) return tl::unexpected(open.error());
+  return answer_of<ListOfMembers>(
+      exchange(**open, {.id = 1, .body = request}, dialer_->now() + grace, deadline));
 }
 
 void ClusterClient::adopt(const ListOfMembers& list) {
@@ -186,7 +192,9 @@ void ClusterClient::adopt(const ListOfMembers& list) {
 void ClusterClient::hang_up_on_leavers(const std::vector<ClientOptions::Member>& before) {
   for (const ClientOptions::Member& old : before) {
     const bool stays =
-        std::ranges::count(options().members, old.address, &ClientOptions::Member::address) != 0;
+        std::ranges::any_of(options().members, [&](const ClientOptions::Member& now) {
+          return now.id == old.id && now.address == old.address;
+        });
     if (!stays) channels_.erase(old.address.text());
   }
 }
@@ -371,8 +379,9 @@ ClientResult<Channel*> ClusterClient::channel(const Address& at, Instant deadlin
                          hello_of(options(), member),
                          std::min(until, dialer_->now() + options().connect_deadline));
   };
-  const ClientOptions::Member* const fallback = fallback_of(options(), member);
-  const bool has_two = fallback != nullptr && fallback->address != at;
+  // The file's address may be listed for another member; the hello finds out who is there.
+  const auto fallback = std::ranges::find(options().configured, member, &ClientOptions::Member::id);
+  const bool has_two = fallback != options().configured.end() && fallback->address != at;
   auto opened = call(at, has_two ? dialer_->now() + (deadline - dialer_->now()) / 2 : deadline);
   if (!opened && has_two) {
     if (auto second = call(fallback->address, deadline)) opened = std::move(second);

@@ -147,7 +147,7 @@ void ConfigReader::read_cluster() {
   const auto* const cluster = table("cluster", Need::kRequired);
   if (cluster == nullptr) return;
   enter("cluster");
-  known(*cluster, {"id", "name", "log", "initialise", "format", "preference", "founders", "seeds"});
+  known(*cluster, {"id", "name", "log", "initialise", "preference", "founders", "seeds"});
   constexpr std::uint64_t kMax = INT64_MAX;
   cluster_.cluster = number(*cluster, "id", kMax, Need::kRequired).value_or(0);
   cluster_.log = number(*cluster, "log", kMax, Need::kOptional).value_or(1);

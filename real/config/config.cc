@@ -87,11 +87,6 @@ class Loader : public ConfigReader {
     } else if (initialise && *initialise != "manual") {
       fail(*cluster.get("initialise"), "cluster.initialise", "must be " + type);
     }
-    if (const toml::node* const format = cluster.get("format")) {
-      config_.node.first_format = format->value_or(std::uint32_t{0});
-      if (config_.node.first_format < kFormat2 || config_.node.first_format > kNewestFormat)
-        fail(*format, "cluster.format", "must be 2 or 3");
-    }
     load_preference(cluster);
   }
 
@@ -145,12 +140,18 @@ class Loader : public ConfigReader {
     known(member,
           {"id",
            "data_directory",
+           "format",
            "address",
            "client_address",
            "http_address",
            "grpc_address",
            "upstreams"});
     load_upstreams(member);
+    if (const toml::node* const format = member.get("format")) {
+      config_.node.first_format = format->value_or(std::uint32_t{0});
+      if (config_.node.first_format < kFormat2 || config_.node.first_format > kNewestFormat)
+        fail(*format, "member.format", "must be 2 or 3");
+    }
     const bool has_id = member.contains("id");
     if (!has_id && !member.contains("address")) {
       fail(member,

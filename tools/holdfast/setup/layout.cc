@@ -227,9 +227,9 @@ class Layout {
     const std::string directory =
         is_local() && members() > 1 ? fmt::format("{}-{}", name_, i + 1) : stem_of(i);
     const std::string data = (fs::path(arguments_.data) / directory).string();
-    return cluster_text() + "format = 3  # in which `holdfast init` founds the log\n" +
+    return cluster_text() +
            fmt::format("\n[member]\nid = {}\ndata_directory = \"{}\"\n", i + 1, data) +
-           tls_text(stem_of(i)) +
+           "format = 3  # in which `holdfast init` founds the log\n" + tls_text(stem_of(i)) +
            (arguments_.tls ? "client_authority = \"" + name_ + "-clients.pem\"\n" : "") +
            roles_text() + members_text();
   }

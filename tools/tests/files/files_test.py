@@ -163,6 +163,7 @@ def unusual_founders(site):
 def edited_list(site):
     """While the files define the members, no edit makes one of three a quorum."""
     site.write()
+    site.must("sed -i '/^format/d' t/*/*.toml")
     site.found()
     site.works(1, 2, 3)
     site.down(1, 2, 3)
