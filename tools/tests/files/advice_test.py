@@ -61,6 +61,7 @@ def oversized_repeat(site):
 def short_file(site):
     """The upgrade is not finished, and the client knows only a follower."""
     site.write()
+    site.must("sed -i '/^format = /d' t/*/*.toml")
     site.found()
     site.works(1, 2, 3)
     site.must(f"holdfast hand-over --to 3 {WAIT}")
@@ -99,6 +100,19 @@ def slow_read(site):
     site.must(f"holdfast append later {WAIT}")
     site.must("wc -l <&7 && wait $reader", "399")
     site.until("holdfast retention show --json | grep '\"begin\": 3[0-9][0-9]'")
+
+
+def listener_outage(site):
+    site.begin()
+    site.new(4)
+    site.until(f"holdfast listeners | grep 'depth 1.*clients at {site.address(104)}'")
+    site.until("holdfast listeners | grep 'member ., coordinates'")
+    site.down(1, 2, 3)
+    ready = f"curl -s --noproxy '*' http://{site.address(204)}/readyz"
+    site.until(f"{ready} | grep 'without an upstream.*refused'")
+    site.until("grep event=out_of_touch 4.log")
+    site.up(1, 2, 3)
+    site.until(f"{ready} | grep -x ready")
 
 
 def members_port(site):

@@ -116,8 +116,9 @@ def pasted(site):
     site.paste(1, 2, 4)
     site.must("holdfastd --check --config t/member1", "...member 1 of...")
     site.down(1, 2, 3, 4)
-    site.must("sed '6s/1/2/' t/member1/t-1.toml >wrong.toml")
-    site.must(f"""sed '6c address = "{site.address(2)}"' t/member1/t-1.toml >elsewhere.toml""")
+    site.must("sed '0,/^id = 1$/s//id = 2/' t/member1/t-1.toml >wrong.toml")
+    site.must(f"""sed '0,/^id = 1$/s//address = "{site.address(2)}"/' t/member1/t-1.toml """
+              ">elsewhere.toml")
     for flags in ("--config", "--check --config"):
         for file in ("wrong.toml", "elsewhere.toml"):
             site.fails(f"holdfastd {flags} {file}", 4, "belongs to another member")
