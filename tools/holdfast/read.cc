@@ -182,6 +182,10 @@ class ReadPin {
   // Returns false if the coordinator says that `from` is truncated already.
   bool keep(Position from) {
     if (real::monotonic_now() < renew_at_) return true;
+    if (!is_set_ && is_retention_far_behind()) {
+      renew_at_ = Instant::never();
+      return true;
+    }
     const auto report = ask(from);
     is_set_ |= report.has_value();
     renew_at_ = real::monotonic_now() + Duration::seconds(report ? 1 : 20);
@@ -189,6 +193,12 @@ class ReadPin {
   }
 
  private:
+  // Reads that follow each other would otherwise let the log grow until the disks are full.
+  bool is_retention_far_behind() {
+    const auto report = client_.retention({}, Duration::seconds(1));
+    return report && report->bytes_to_go > report->bytes / 2;
+  }
+
   real::ClientResult<real::RetentionReport> ask(Position from) {
     return client_.retention(
         {.purpose = real::RetentionRequest::Purpose::kPin, .hold = {name_, from}},

@@ -90,7 +90,10 @@ def tail_without_quorum(site):
 
 
 def slow_read(site):
-    site.begin()
+    site.write()
+    # So that no pin expires while the test waits.
+    site.must(r"""sed -i '$a [tunables]\nelection_timeout = "2s"' t/member?/*.toml""")
+    site.found()
     fill(site)
     site.must(f"mkfifo pipe; holdfast read {WAIT} >pipe 2>read.log & reader=$!")
     site.must("exec 7<pipe; read -u 7")
@@ -98,6 +101,8 @@ def slow_read(site):
     # Retention takes the page that the reader has.
     site.until("grep retention_truncated ?.log")
     site.must(f"holdfast append later {WAIT}")
+    # The log is far above its limit now, so a further reader does not delay retention.
+    site.must(f"exec 8< <(holdfast read {WAIT}); read -u 8")
     site.must("wc -l <&7 && wait $reader", "399")
     site.until("holdfast retention show --json | grep '\"begin\": 3[0-9][0-9]'")
 
