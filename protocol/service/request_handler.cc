@@ -226,12 +226,17 @@ RequestHandler::Answer RequestHandler::answer(const AppendRequest& request,
   // Only the coordinator's disk counts; any other member says who that is.
   if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
   if (refuses_appends(wanted)) {
-    return Failed{.kind = ErrorKind::kDiskLow,
-                  .text = "nothing written: member " +
-                          std::to_string(int{node_.options().self.value}) +
-                          " coordinates, but less than " + size_text(*wanted) +
-                          " is free on its disk, and no other member can take over; free space "
-                          "there, or truncate the log"};
+    const Retention kept = retention();
+    const Retention::Hold* const hold = kept.lowest_hold();
+    return Failed{
+        .kind = ErrorKind::kDiskLow,
+        .text = "nothing written: member " + std::to_string(int{node_.options().self.value}) +
+                " coordinates, but less than " + size_text(*wanted) +
+                " is free on its disk, and no other member can take over; free space "
+                "there, or truncate the log" +
+                (hold == nullptr ? ""
+                                 : ", which the hold " + hold->name + " keeps from position " +
+                                       std::to_string(hold->from.value) + " on")};
   }
   const bool knows_time = starting.wall_ms != StartingRequest::kTimeUnknown;
   if (!knows_time && has_times()) {

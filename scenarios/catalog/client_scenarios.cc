@@ -288,6 +288,15 @@ KeyedRandom clients_key(std::uint64_t seed) {
 
 std::vector<sim::Fault> draw_client_faults(const RunPlan& plan) {
   std::vector<sim::Fault> faults = sim::draw_faults(plan.world);
+  // A right clock is missing from the start, so that the others cannot tell which one is wrong.
+  if (plan.cluster.clients.wrong_clocks != 0 &&
+      sim::chance(clients_key(plan.world.seed).at("unread").draw(), 150'000)) {
+    faults.insert(faults.begin(),
+                  {.kind = sim::FaultKind::kCrashLost,
+                   .at = {},
+                   .duration = plan.world.length / 2,
+                   .target = NodeId{3}});
+  }
   add_poor_disks(faults, plan, clients_key(plan.world.seed).at("poor_disks"));
   if (const auto at = draw_deposition(plan, clients_key(plan.world.seed).at("deposition")))
     add_deposition(faults, plan, *at);

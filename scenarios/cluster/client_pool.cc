@@ -161,6 +161,13 @@ void ClientPool::append_until_revoked(NodeId first) {
   SimClient client = calls_.connect(first, Certificate::kContractor, forwards());
   append_by(client, calls_.new_entry());
   if (calls_.below(3) == 0 || !operator_.revoke_in_log()) host_.revoke();
+  // Some machines may have an old list.
+  for (int i = 0; i < calls_.host().machines; ++i) {
+    spawn(1, [this, i] {
+      SimClient other = calls_.connect(sim::node_at(i), Certificate::kContractor, true);
+      append_without_role(other);
+    });
+  }
   append_without_role(client);
 }
 

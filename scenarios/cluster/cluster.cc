@@ -8,6 +8,7 @@
 #include "sim/network/sim_non_voter_network.h"
 #include "storage/durable_store.h"
 
+#include "properties/safety/voting.h"
 #include "scenarios/cluster/addresses.h"
 #include "scenarios/cluster/copies/running_copy.h"
 #include "scenarios/cluster/eager_disk.h"
@@ -509,6 +510,14 @@ void Cluster::watch_copies(const sim::TraceEvent& event) {
     if (proposes ||
         (standing_of(node(id), nullptr).votes && copies_.is_excused(id, open_members())))
       beyond_promise_ = kUnnoticedCopy;
+  }
+  const bool votes = event.kind == EventKind::kPromised || event.kind == EventKind::kAccepted;
+  if (votes && copies_.is_suspect(event.node) && beyond_promise_.empty()) {
+    copies_.clear(event.node);
+    judge_set_.object(
+        properties::kVoting,
+        event.node,
+        "this member votes with an older copy of its disk, although a witness could tell it");
   }
 }
 

@@ -28,12 +28,21 @@ void HeardVotes::on_event(const sim::TraceEvent& event, std::uint64_t life, std:
   if (event.kind == kAccepted) {
     // A member that has learned the value repeats a vote without writing it.
     if (std::cmp_less(proposal.voters.size(), quorum))
-      voted_[event.node] = std::max(voted_[event.node], proposal.number);
+      voted_[event.node] = std::max(voted_[event.node], proposal.number_for(event.node));
     proposal.voters = proposal.voters | sim::NodeSet::of(event.node);
     hear(proposal.proposer, proposal.voted_before);
   } else if (std::cmp_equal(proposal.voters.size(), quorum)) {
-    for_each_node(proposal.voters, [&](NodeId voter) { hear(voter, proposal.number); });
+    for_each_node(proposal.voters, [&](NodeId voter) { hear(voter, proposal.number_for(voter)); });
   }
+}
+
+std::uint64_t HeardVotes::on_copy(NodeId voter, const LogImage& log) {
+  for (auto& [key, proposal] : recent_) {
+    const Position position{key.second};
+    if (!proposal.voters.contains(voter) && log.missing(position) && log.find(position) == nullptr)
+      proposal.later[voter] = proposals_ + 1;
+  }
+  return proposals_++;
 }
 
 void HeardVotes::forget(NodeId voter) {

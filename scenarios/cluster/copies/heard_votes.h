@@ -7,6 +7,8 @@
 #include <map>
 #include <utility>
 
+#include "protocol/replica/log_image.h"
+
 #include "sim/world.h"
 
 namespace holdfast::scenarios {
@@ -19,8 +21,9 @@ class HeardVotes {
   // Call when the disk of `voter` is lost or replaced.
   void forget(NodeId voter);
 
-  // The number of proposals so far.  A disk that is copied now has no vote for a later one.
-  std::uint64_t proposals() const { return proposals_; }
+  // Call when the disk of `voter` is copied; `log` has at least the records of that disk.  Returns
+  // a number above which the copy has a vote for no proposal.
+  std::uint64_t on_copy(NodeId voter, const LogImage& log);
 
   // True if `witness` has heard, in this `life`, of a vote of `voter` for a proposal after `since`.
   bool has_heard(NodeId witness, std::uint64_t life, NodeId voter, std::uint64_t since) const;
@@ -32,6 +35,12 @@ class HeardVotes {
     // The latest proposal for which the proposer had voted when it made this one.
     std::uint64_t voted_before = 0;
     sim::NodeSet voters{};
+    // Later numbers, for the members whose disks were copied before they voted.
+    std::map<NodeId, std::uint64_t> later{};
+
+    std::uint64_t number_for(NodeId voter) const {
+      return later.contains(voter) ? later.at(voter) : number;
+    }
   };
 
   std::uint64_t proposals_ = 0;

@@ -13,7 +13,7 @@ void OlderCopies::take(std::uint64_t copy, const Node* node, const storage::Memo
   if (metadata.status != Status::kVoting) return;
   taken.watermark = {metadata.incarnation, metadata.promised, node->image().voting_end()};
   taken.members = node->members().now().members;
-  taken.proposals = heard_.proposals();
+  taken.proposals = heard_.on_copy(node->options().self, node->image());
   if (node->members().format() >= kFormat3) taken.version = node->members().version();
 }
 
