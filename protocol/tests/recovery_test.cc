@@ -290,6 +290,22 @@ TEST(Recovery, AMemberThatIsOutnumberedBeforeItIsConfirmedTakesAnotherNumber) {
   ASSERT_TRUE(cluster.run_until([&] { return stored(cluster, 5, 3) == numbers(3, 8, 8); }));
 }
 
+// A second directory of the member has recovered, and voted, while this one ran.
+TEST(Recovery, AMemberThatRecoveredInThisBootAsksAgainWhetherItIsCurrent) {
+  Cluster cluster;
+  cluster.wipe(3);
+  ASSERT_TRUE(comes_to_vote(cluster, 3));
+  cluster.run_for(Duration::seconds(1));
+  for (const std::uint8_t id : {1, 2}) {
+    cluster.crash(id);
+    cluster.member(id).image.metadata->known.raise_voted({3}, {2});
+    cluster.boot(id);
+  }
+  cluster.run_for(Duration::seconds(1));
+  ASSERT_TRUE(cluster.elect(1).ok());
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.reached(Point::kStaleDirectory); }));
+}
+
 // --- a voter that some know under the number of a lost life
 
 // Five members.  Lives of `victim` register at n5 only and are lost, as numbers 1 and 2; the one
@@ -372,7 +388,7 @@ TEST_F(Outnumbered, AVoterThatWasStartedAnewIsVouchedForByThoseThatKnowOfLostLiv
   EXPECT_GE(metadata(cluster_, kVictim).incarnation, Incarnation{3});
 }
 
-TEST_F(Outnumbered, AVoterThatWentOnRunningNeedNotAsk) {
+TEST_F(Outnumbered, AVoterThatWentOnRunningIsVouchedFor) {
   lose_two_lives_and_vote(kVictim);
   all_meet();
   lose_disks_of({2, 3});

@@ -58,6 +58,11 @@ class AddressBook {
   // The machine answers under both names again, unless the renumbering was finished.
   void undo_renumbering();
 
+  // True once the operator has said `--old-machine-is-off`.
+  bool old_machines_are_off() const { return old_machines_are_off_; }
+
+  void switch_old_machines_off() { old_machines_are_off_ = true; }
+
  private:
   enum class Stage : std::uint8_t { kBothNames, kMoving, kMoved };
 
@@ -68,6 +73,7 @@ class AddressBook {
   }
 
   NodeId renumbered_;
+  bool old_machines_are_off_ = false;
   Stage stage_ = Stage::kBothNames;
 };
 

@@ -341,7 +341,8 @@ void ClientPool::find(NodeId at, std::uint32_t back) {
   const auto page = client.read(at, {.from = calls_.first_of_last(back), .to = {}}, timeout);
   if (!page || page->entries.empty()) return;
   const std::uint64_t pick = ports_.random.below(RandomStream::kWorkload, page->entries.size());
-  const std::uint64_t time_ms = page->entries[pick].time_ms;
+  const std::uint64_t time_ms =
+      page->entries[pick].time_ms + (page->entries[pick].is_time_unsure ? 1 : 0);
   if (time_ms != 0)
     maybe(client.find(machine_.addresses.client_address(at), time_ms, timeout).has_value());
 }

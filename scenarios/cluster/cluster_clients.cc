@@ -297,6 +297,13 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
                        {since_ns, node.image().begin().position, end, found->position});
         };
   }
+  if (const auto* const change =
+          std::get_if<protocol_client::ChangeMembersRequest>(&request.body)) {
+    return [this, &node, change = *change](const protocol_client::Response& response) {
+      check_encoding(node.options().self, response);
+      if (!std::holds_alternative<protocol_client::Failed>(response.body)) check_move(node, change);
+    };
+  }
   // These requests must tell if the machine is out of touch.
   const bool tells = std::holds_alternative<protocol_client::ReadRequest>(request.body) ||
                      std::holds_alternative<protocol_client::StatusRequest>(request.body);
@@ -309,6 +316,24 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
     tell_of_answer(*times, id, response, world_.now(), may_be_unsure_);
     compare_with_backup(id, response);
   };
+}
+
+// No original runs here, so this checks the order that docs/internals/proofs.md, 13, relies on.
+void ClusterClients::check_move(const Node& node,
+                                const protocol_client::ChangeMembersRequest& done) {
+  using Purpose = protocol_client::ChangeMembersRequest::Purpose;
+  if (!done.moved || addresses_.old_machines_are_off()) return;
+  const NodeId self = node.options().self;
+  sim::NodeSet& marked = marked_by_[done.moved->id];
+  if (done.purpose == Purpose::kMarkMoved) marked = marked | sim::NodeSet::of(self);
+  for (const NodeId other : node.members().now().members) {
+    if (done.purpose != Purpose::kCallMoved || other == done.moved->id || marked.contains(other))
+      continue;
+    judge_set_.object(properties::kSettings,
+                      self,
+                      "this member calls a moved member while member " +
+                          std::to_string(int{other.value}) + " may still work with its original");
+  }
 }
 
 void ClusterClients::check_encoding(NodeId member, const protocol_client::Response& response) {

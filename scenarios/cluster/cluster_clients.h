@@ -104,6 +104,7 @@ class ClusterClients {
   MemberList with_addresses(MemberList list) const;
   bool start_rpc(NodeId at, std::shared_ptr<RpcExchange> exchange);
   void compare_with_backup(NodeId member, const protocol_client::Response& response);
+  void check_move(const Node& node, const protocol_client::ChangeMembersRequest& done);
   void check_encoding(NodeId member, const protocol_client::Response& response);
   void check_freshness(const Node& node, const protocol_client::Response& response);
   void watch();
@@ -119,6 +120,8 @@ class ClusterClients {
   // When a status first showed a coordinator with this ballot and this version of the list.
   std::map<std::pair<Ballot, std::uint64_t>, Instant> terms_;
   // True once the role of Certificate::kContractor has been taken away.
+  // For each moved member, the members that have given up its original.
+  std::map<NodeId, sim::NodeSet> marked_by_;
   bool is_revoked_ = false;
   // Whether a fault may have hidden a clock, and whether entries may have been stamped in format 2.
   bool may_be_unsure_ = false;

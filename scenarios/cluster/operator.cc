@@ -314,6 +314,7 @@ bool Operator::move_all() {
     wanted.insert(member_at(id, HostName::kSecond));
   });
   const OldMachines old = calls_.below(2) == 0 ? OldMachines::kAreOff : OldMachines::kMayRun;
+  if (old == OldMachines::kAreOff) calls_.machine().addresses.switch_old_machines_off();
   return command(
       old == OldMachines::kAreOff ? "member move --all --old-machine-is-off" : "member move --all",
       calls_.any_machine(),
