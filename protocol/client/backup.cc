@@ -54,7 +54,7 @@ class BackupCall {
       return tl::unexpected(current.error());
     // Before the end is fixed, so that no reader has gone beyond what the backup holds.
     BackupRange range;
-    range.retention = ask_settings(at, range);
+    if (auto failed = ask_settings(at, range)) return tl::unexpected(std::move(*failed));
     pin(Position{});
     const auto upto = control_.catch_up(at);
     if (!upto) return tl::unexpected(upto.error());
@@ -67,17 +67,32 @@ class BackupCall {
     return copy(at, range);
   }
 
-  // A backup without limits and holds is better than none.  `range` gets the other settings.
-  std::optional<Retention> ask_settings(const Address& at, BackupRange& range) {
+  // A backup without limits and holds is better than none.  One without its roles would let every
+  // client into the restored cluster.
+  std::optional<Failed> ask_settings(const Address& at, BackupRange& range) {
     // Until the upgrade is finished a log has none, and its coordinator may not know the question.
     const auto list = client_.members(at, control_.timeout);
-    if (list ? list->version == 0 : list.error().kind == ErrorKind::kRefused) return Retention();
+    if (list ? list->version == 0 : list.error().kind == ErrorKind::kRefused) {
+      range.retention = Retention();
+      return std::nullopt;
+    }
+    if (!list) return list.error();
+    range.format = list->format;
     may_pin_ = true;
     const auto report = client_.retention({}, control_.timeout);
-    if (report) range.access = report->access;
-    if (list) range.format = list->format;
-    if (report) return report->retention;
-    control_.lacks_retention(report.error());
+    if (report) {
+      range.retention = report->retention;
+      range.access = report->access;
+    } else if (range.format >= kFormat3) {
+      return Failed{.kind = report.error().kind == ErrorKind::kUnknown ? ErrorKind::kDeadline
+                                                                       : report.error().kind,
+                    .text =
+                        "the settings of the log cannot be read; repeat it when `holdfast "
+                        "retention show` works: " +
+                        report.error().text};
+    } else {
+      control_.lacks_retention(report.error());
+    }
     return std::nullopt;
   }
 

@@ -124,6 +124,7 @@ class MoveAll {
     request.version = list_.version;
     request.purpose = purpose;
     request.instead = true;
+    request.format = list_.format;
     has_begun_ |= purpose != Purpose::kCheckMove;
     for (const Found& other : found_) {
       const Instant deadline = dialer.now() + control_.timeout;
@@ -149,7 +150,8 @@ class MoveAll {
       failed.kind = ErrorKind::kUnknown;
       failed.text =
           "some members may have moved; repeat the command or, to keep the listed addresses, "
-          "restart all members; its last step failed: " +
+          "restart all members there with the directories that they use now, never with others; "
+          "its last step failed: " +
           failed.text;
     }
     return tl::unexpected(std::move(failed));

@@ -11,7 +11,8 @@ std::optional<std::uint64_t> Replica::count() const {
 }
 
 std::optional<Lineage> Replica::durable_lineage() const {
-  if (count() > 0) return lineage();
+  // The metadata in memory is ahead of the disk while the member takes a new number.
+  if (count() > 0) return Lineage{peers_.incarnation(), count_, image_.metadata().boots};
   return std::nullopt;
 }
 

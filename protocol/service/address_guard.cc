@@ -102,7 +102,7 @@ class AddressGuard::Check {
   void begin_without_quorum() {
     list_ = node_.members().describe();
     // A member that lags finds the newer list by itself.
-    if (list_.members_version() < change().version)
+    if (list_.members_version() < change().version || list_.format < change().format)
       return try_again("this member has an older list");
     const auto goal = wanted_members(list_, change(), {});
     if (!goal) return refuse(goal.error());
@@ -184,6 +184,13 @@ class AddressGuard::Check {
                                                    .body = StandingRequest{}}));
   }
 
+  // Found out before any member marks it, because that mark would disown the latest directory.
+  bool is_older_copy(const StandingReply& standing) const {
+    const VoterMarks& marks = node_.image().metadata().marks;
+    return marks.contains(standing.id) &&
+           !standing.lineage.value_or(Lineage()).descends_from(marks.at(standing.id));
+  }
+
   void on_standing(const Frame& frame) {
     const auto message = codec_.decode_line(*frame);
     const auto* const standing = message ? std::get_if<StandingReply>(&message->body) : nullptr;
@@ -194,6 +201,9 @@ class AddressGuard::Check {
       if (change().needs_no_quorum() && standing->status != Status::kVoting)
         return refuse(called_ +
                       " leads to a directory that does not vote, which only a quorum can move");
+      if (change().needs_no_quorum() && is_older_copy(*standing))
+        return refuse(called_ + " has an older copy of the directory of " +
+                      machine_text(standing->id) + "; start it with the latest directory");
       return call_as_client(standing->id, standing->client_address);
     }
     const ListedMember* const listed = list_.find(standing->id);

@@ -16,6 +16,8 @@ namespace {
 
 // A backup that stalls for this many election timeouts loses its pin.
 constexpr std::int64_t kPinTimeouts = 60;
+// A member list of this size fits into a frame, whatever the tunables are.
+constexpr std::size_t kListBytesAlways = 60 << 10;
 
 ErrorKind kind_of(ReadError::Kind kind) {
   switch (kind) {
@@ -605,7 +607,12 @@ std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& r
   };
   std::optional<Failed> refusal;
   const auto edit = [&](MemberList& list) {
+    const std::size_t bytes_max =
+        std::max({list.size(), node_.options().entry_bytes_max, kListBytesAlways});
     refusal = apply_settings(starting.request, starting.wall_ms, list);
+    if (!refusal && list.format >= kFormat3 && list.size() > bytes_max)
+      refusal = refuse(ErrorKind::kBadRequest,
+                       "the settings would exceed entry_bytes_max; remove holds or names");
     return refusal ? refusal->text : "";
   };
   if (MemberList wanted = node_.members().describe();

@@ -46,8 +46,6 @@ Server::Server(Node& node, Host host, Settings settings)
                       settings.disk_silence);
   disk_.tell([this] {
     update_fitness();
-    // The port for members must refuse clients also where no client makes a request.
-    if (log_has_roles()) maybe(host_.identifies_clients());
     if (host_.disk_checked) host_.disk_checked();
   });
 }
@@ -71,8 +69,10 @@ void Server::handle(Request request, Reply reply) {
 void Server::update_fitness() {
   if (!node_.is_ready()) return;
   const bool is_short_of_space = disk_.wanted_bytes().has_value();
-  const bool is_unfit =
-      is_short_of_space || (host_.certificates_are_ending && host_.certificates_are_ending());
+  // This also makes the port for members refuse clients where no client makes a request.
+  const bool refuses_clients = log_has_roles() && !host_.identifies_clients();
+  const bool is_unfit = is_short_of_space || refuses_clients ||
+                        (host_.certificates_are_ending && host_.certificates_are_ending());
   if (std::exchange(is_unfit_, is_unfit) != is_unfit) host_.set_short_of_space(is_unfit);
 }
 

@@ -106,7 +106,7 @@ std::string check_restore(const Backup& backup, const NodeOptions& member) {
   const MemberListPtr& list = found.metadata.list;
   if ((list ? list->retention : Retention()) != promised_retention(backup.range))
     return wrong("its limits and holds are not those of the backup");
-  if ((list ? list->access : Access()) != backup.range.access)
+  if ((list ? list->access.roles : RoleTable()) != backup.range.access.roles)
     return wrong("its roles are not those of the backup");
   const std::string difference = difference_in_records(
       backup,

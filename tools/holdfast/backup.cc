@@ -119,7 +119,7 @@ void report_backup(const real::BackupHead& head,
 void warn_of_retention(const Failed& failed) {
   std::fprintf(stderr,
                "holdfast: warning: the limits and holds of the log cannot be read, so this backup "
-               "lacks them, and any roles: %s; repeat it when `holdfast retention show` works\n",
+               "lacks them: %s; repeat it when `holdfast retention show` works\n",
                failed.text.c_str());
 }
 

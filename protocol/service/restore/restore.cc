@@ -26,6 +26,9 @@ MemberListPtr first_list(const BackupRange& backup, const NodeOptions& member) {
   list.retention = retention_after_restore(backup);
   list.format = format_of(backup);
   list.access = backup.access;
+  // No reader may end the hold that keeps the age limit from emptying the log.
+  if (!list.access.roles.empty() && std::ranges::count(list.retention.holds, restored_hold()) != 0)
+    list.access.owners.try_emplace(restored_hold().name, "(the restore)");
   if (list.retention == Retention() && list.format == kFormat2) return {};
   list.version = 2;
   list.retention_changes = 1;

@@ -132,7 +132,7 @@ def older_copy_moved(site):
     site.down(1, 2, 3)
     site.must("mv t-2 latest && mv copy t-2")
     move(site, {1: 4, 2: 5, 3: 6})
-    site.fails(f"holdfast member move --all {WAIT}", 8, "start it with the latest directory")
+    site.fails(f"holdfast member move --all {WAIT}", 6, "start it with the latest directory")
     site.down(2)
     site.must("rm -r t-2 && mv latest t-2")
     site.up(2)
