@@ -70,14 +70,20 @@ class Mesh::Link {
                    mesh_.options_.hello,
                    [this, from](const Welcome& found) {
                      if (!up_ || probed_for_ == process_) return;
-                     if (found.process == process_)
-                       return mesh_.note_two_processes(to_.id, connection_->remote(), from);
+                     if (found.process == process_) {
+                       copy_ = probed_for_;
+                       mesh_.note_two_processes(to_.id, connection_->remote(), from);
+                       return drop_impostors();
+                     }
                      fail("it has restarted");
                      cut_pause_short();
                    });
   }
 
   bool up() const { return up_; }
+
+  // True if `caller` is known to run beside the connected process.
+  bool is_copy(std::uint64_t caller) const { return up_ && caller == copy_; }
 
   // Requires: up().
   std::uint64_t process() const { return process_; }
@@ -104,6 +110,8 @@ class Mesh::Link {
   }
 
  private:
+  void drop_impostors();
+
   bool is_understood(const Frame& frame) const {
     const auto& version_of = mesh_.options_.version_of;
     return version_ == kWireVersion || !version_of || version_of(mesh_.kind_of(frame)) <= version_;
@@ -143,6 +151,8 @@ class Mesh::Link {
     up_ = true;
     version_ = welcome->version;
     process_ = welcome->process;
+    copy_.reset();
+    drop_impostors();
     late_.cancel();
     frame_bytes_max_ = welcome->frame_bytes_max;
     pause_ = mesh_.options_.reconnect_min;
@@ -218,6 +228,7 @@ class Mesh::Link {
   std::uint64_t process_ = 0;
   std::optional<WelcomeProbe> probe_;
   std::uint64_t probed_for_ = 0;
+  std::optional<std::uint64_t> copy_;
   Instant next_probe_;
   // What the other side reads.
   std::size_t frame_bytes_max_ = 0;
@@ -400,6 +411,13 @@ class Mesh::Caller {
   Timer deadline_;
 };
 
+// Their processes have ended, or call again.
+void Mesh::Link::drop_impostors() {
+  std::erase_if(mesh_.callers_, [this](const auto& entry) {
+    return entry.second->member() == to_.id && entry.second->is_impostor();
+  });
+}
+
 Mesh::Mesh(Host host, NetworkOptions options, Callbacks callbacks)
     : loop_(host.loop),
       random_(host.random),
@@ -561,6 +579,8 @@ void Mesh::let_in(Caller& caller, NodeId member) {
   });
   strangers_.erase(caller.number());
   caller.let_in(member);
+  if (caller.is_impostor())
+    links_.at(member)->verify(caller.process(), caller.connection()->remote());
   if (const auto link = links_.find(member); link != links_.end()) link->second->cut_pause_short();
 }
 
@@ -586,6 +606,8 @@ Verdict Mesh::judge_hello(const Hello& hello) const {
   const Verdict verdict = judge(hello, options_.hello);
   if (verdict != Verdict::kWelcome) return verdict;
   if (hello.party == Party::kNonVoter) return verdict;
+  const auto link = links_.find(hello.sender);
+  if (link != links_.end() && link->second->is_copy(hello.process)) return Verdict::kNoMember;
   return members_.contains(hello.sender) ? verdict : Verdict::kNoMember;
 }
 
