@@ -126,7 +126,7 @@ TEST(Config, ErrorsNameFileLineKeyAndWhatToDo) {
       errors_of(replaced(sound(), "name =", "nmae =")),
       "/etc/holdfast/m.toml:1: cluster.name: is missing; it must be a string of at most 64 bytes\n"
       "/etc/holdfast/m.toml:3: cluster.nmae: unknown key; expected one of id, name, "
-      "log, initialise, preference, founders\n");
+      "log, initialise, preference, founders, seeds\n");
 }
 
 TEST(Config, FilesThatCannotBeReadAreNamed) {

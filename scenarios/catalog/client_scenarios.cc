@@ -249,7 +249,7 @@ constexpr Share kShares[] = {
     {OperationKind::kRpcRead, 60, 10, 100},       {OperationKind::kRpcTail, 40, 3, 100},
     {OperationKind::kRpcTruncate, 25, 4, 50},     {OperationKind::kBackup, 50, 4, 1},
     {OperationKind::kShowRetention, 30, 4, 1},    {OperationKind::kBadRequest, 60, 12, 1000},
-    {OperationKind::kRescue, 60, 4, 1000}};
+    {OperationKind::kRescue, 60, 4, 1000},        {OperationKind::kMemberCancel, 15, 2, 1}};
 
 // The newcomers join, others leave, and some of these changes are cancelled soon after their start.
 void add_member_commands(std::vector<Operation>& operations,

@@ -107,7 +107,7 @@ bool Operator::change(const std::string& text, Request request, Values wanted) {
 
 void Operator::cancel() {
   const Request request{.purpose = Request::Purpose::kCancel};
-  if (calls_.below(3) != 0) return maybe(change("member cancel", request, {}));
+  if (calls_.below(2) != 0) return maybe(change("member cancel", request, {}));
   const NodeId at = calls_.any_machine();
   using protocol_client::ListOfMembers;
   maybe(rpc_.ask<ListOfMembers>("ChangeMembers", at, Certificate::kOperator, request).has_value());

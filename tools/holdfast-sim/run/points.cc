@@ -56,7 +56,7 @@ constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
     {"no_holes", "reader catch-up learner"},
     {"refusals", "reader"},
     {"truncation", "learner writer replica catch-up"},
-    {"monotonic", "replica acceptor storage recovery start"},
+    {"monotonic", "replica acceptor storage recovery start marks"},
     {"no_abort", "storage replica node"},
     {"history", "reader writer coordinator elect"},
     {"progress", "elect elector coordinator catch-up fill recovery"},

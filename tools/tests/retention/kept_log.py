@@ -13,13 +13,14 @@ class KeptLog(Growing):
     def __init__(self, programs: str, folder: pathlib.Path, case: str = "") -> None:
         super().__init__(programs, folder, spare=(4,))
 
-    def begin(self) -> None:
+    def begin(self, *flags: str) -> None:
         self.start_all()
         wait_until(lambda: votes(self), "all vote", self)
-        self.finish()
+        self.finish(*flags)
 
-    def finish(self) -> None:
-        wait_until(lambda: self.call("upgrade", "--finish").returncode == DONE, "it finishes", self)
+    def finish(self, *flags: str) -> None:
+        wait_until(lambda: self.call("upgrade", "--finish", *flags).returncode == DONE,
+                   "it finishes", self)
 
     def offline(self, *arguments: object, code: int = DONE, stdin: str = "") -> str:
         """Runs a command without a configuration; what it printed."""
