@@ -61,9 +61,8 @@ class Mesh::Link {
   // Another process than the connected one calls from `from`.  Either the connection is dead, and
   // this end has not noticed, or the caller is a copy.
   void verify(std::uint64_t caller, const std::string& from) {
-    const Instant now = mesh_.loop_.now();
-    if (std::exchange(probed_for_, caller) == caller && now < next_probe_) return;
-    next_probe_ = now + mesh_.options_.call_deadline;
+    probed_for_ = caller;
+    probe_late_.set(mesh_.loop_.now() + mesh_.options_.call_deadline);
     probe_.emplace(mesh_.loop_,
                    mesh_.dial_,
                    to_.address,
@@ -229,7 +228,8 @@ class Mesh::Link {
   std::optional<WelcomeProbe> probe_;
   std::uint64_t probed_for_ = 0;
   std::optional<std::uint64_t> copy_;
-  Instant next_probe_;
+  // If the probe gets no answer, the caller has to call again, which starts another.
+  Timer probe_late_{mesh_.loop_, [this] { drop_impostors(); }};
   // What the other side reads.
   std::size_t frame_bytes_max_ = 0;
   std::string complained_;
@@ -365,7 +365,7 @@ class Mesh::Caller {
     if (!stranger() && version_ < mesh_.options_.hello.version_min)
       return gone(std::string(verdict_text(Verdict::kVersion)));
     if (line_ != ConnectionId{}) return mesh_.lines_.heard(line_, frame);
-    if (is_impostor()) return mesh_.links_.at(member_)->verify(process_, connection_->remote());
+    if (is_impostor()) return;
     if (!stranger()) {
       mesh_.count(mesh_.kind_of(frame), &FrameCounts::received);
       mesh_.callbacks_.deliver(frame);

@@ -139,7 +139,7 @@ std::optional<ConnectionId> NonVoterPort::take(ConnectionPtr connection) {
 }
 
 void NonVoterPort::lost(ConnectionId line, const std::string& why) {
-  if (callers_.erase(line) != 0) callbacks_.ended(line, why);
+  if (callers_.erase(line) != 0 && callbacks_.ended) callbacks_.ended(line, why);
 }
 
 void NonVoterPort::close() {
