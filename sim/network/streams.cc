@@ -39,6 +39,8 @@ struct Streams::Head {
   std::uint32_t life = 0;
   // kAck: of the first segment that is missing.  Else: of this one.
   std::uint32_t number = 0;
+  // As in TCP, data acknowledges too: a request never overtakes the news that a reply was read.
+  std::uint64_t received = 0;
 };
 
 class Streams::End final : public protocol_link::Connection,
@@ -121,6 +123,9 @@ class Streams::End final : public protocol_link::Connection,
     if (is_over_ || life_ == 0 || (head.kind != SegmentKind::kOpen && head.life != life_)) return;
     heard_ = streams_.loop_.now();
     if (head.kind == SegmentKind::kAck) return acknowledged(head.number);
+    if (head.kind == SegmentKind::kData && head.received > first_)
+      acknowledged(static_cast<std::uint32_t>(head.received));
+    if (is_over_) return;
     const bool is_segment = head.kind == SegmentKind::kData || head.kind == SegmentKind::kFinish;
     if (is_segment && head.number >= received_ && head.number < handed_over_ + kWindow) {
       in_[head.number] =
@@ -149,7 +154,9 @@ class Streams::End final : public protocol_link::Connection,
 
   void say(SegmentKind kind, std::uint32_t number, std::string_view payload = {}) {
     streams_.transmit(
-        other_, {.kind = kind, .stream = stream_, .life = life_, .number = number}, payload);
+        other_,
+        {.kind = kind, .stream = stream_, .life = life_, .number = number, .received = received_},
+        payload);
   }
 
   // Null: the end of the stream.
