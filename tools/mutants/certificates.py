@@ -119,6 +119,7 @@ EXPLORATIONS = [
     ("wiped-in-change", "elect=1,alarm=2", *CONNECTIONS),
     ("replace", "change=1", *CONNECTIONS),
     ("older-copy", "elect=1,append=1", *CONNECTIONS),
+    ("marked-copy", "elect=1,append=0", *CONNECTIONS),
     # Members 2 and 3 are alike while 1 coordinates: pairs with as many states.
     *(("elected", "elect=1,append=1,wipe=1", "--where", f"elect={elected},wipe={lost}", *CONNECTIONS, *DEPTH)
       for elected, lost in ((2, 1), (3, 1), (2, 2), (3, 3), (2, 3), (3, 2))),
