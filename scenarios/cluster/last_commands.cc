@@ -309,9 +309,12 @@ LastFailure LastCommands::limit_age() {
 }
 
 LastFailure LastCommands::renumber_all() {
-  if (choice_ != 1 || !(has_renumbered_ || operator_.renumber_all())) return {};
+  if (choice_ != 1) return {};
+  // An append that arrives late would pass the age limit while the members move.
+  if (!has_renumbered_ && !operator_.set_age(0)) return failed_command();
+  if (!has_renumbered_ && !operator_.renumber_all()) return {};
   has_renumbered_ = true;
-  if (!operator_.move_all() || !operator_.set_age(0)) return failed_command();
+  if (!operator_.move_all()) return failed_command();
   return write_natively();
 }
 
