@@ -174,6 +174,12 @@ def reload(cluster):
     cluster.config(1).write_text(good + 'truncate = ["shop", "a, b"]\n')
     cluster.reload(1, "(?s)configuration_warning.*certificates_read.*roles=on")
     check(cluster.shows(port, renewed), "the new certificate is in use", cluster)
+    # The coordinator's file has to allow a write too.
+    for member in (2, 3):
+        file = cluster.config(member)
+        file.write_text(file.read_text() + 'truncate = ["shop"]\n')
+        cluster.reload(member, "roles=on")
+        file.write_text(file.read_text().removesuffix('truncate = ["shop"]\n'))
     check(cluster.ask(shop, *truncate).returncode == DONE, "and the new roles", cluster)
 
     # The mode that counts is the one in use, and not the one in the file.
