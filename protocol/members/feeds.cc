@@ -55,7 +55,7 @@ std::vector<DirectoryId> Feeds::path() const {
 }
 
 Duration Feeds::age() const {
-  if (coordinator_.claims()) return {};
+  if (coordinator_.elected()) return {};
   // Clocks jump.
   return std::clamp(w_.scheduler.now() - freshness_.complete_at(), Duration(), kAgeTold);
 }
