@@ -106,8 +106,11 @@ std::string check_restore(const Backup& backup, const NodeOptions& member) {
   const MemberListPtr& list = found.metadata.list;
   if ((list ? list->retention : Retention()) != promised_retention(backup.range))
     return wrong("its limits and holds are not those of the backup");
-  if ((list ? list->access.roles : RoleTable()) != backup.range.access.roles)
-    return wrong("its roles are not those of the backup");
+  Access access = list ? list->access : Access();
+  // A restore may add this hold, with an owner.
+  if (!backup.range.access.owners.contains("restored")) access.owners.erase("restored");
+  if (access != backup.range.access)
+    return wrong("its roles, owners and authors are not those of the backup");
   const std::string difference = difference_in_records(
       backup,
       *store.read(backup.range.begin, backup.range.end, std::numeric_limits<std::size_t>::max()));

@@ -233,7 +233,7 @@ struct PagedRead {
       if (end) end = client.catchup(at, call.patience).value_or(end);
       page = first_page(range);
     }
-    // A reader that is slower than the writers would otherwise hold its pin for ever.
+    // Stop at a fixed position, or a reader slower than the writers would block retention forever.
     const std::optional<Position> to = range.to ? range.to : end;
     while (page) {
       for (const real::ReadEntry& entry : page->entries)

@@ -77,7 +77,8 @@ def numbers(folder):
             found = [entry["position"] for entry in entries("--from", first, "--to", last)]
             check(found == list(range(100, 110)), f"{first} to {last}: {found}")
         run("retention", "hold", "x", "--from", "0110")
-        check([hold["from"] for hold in report()["holds"]] == [110], "a hold is decimal")
+        holds = [(hold["name"], hold["from"]) for hold in report()["holds"]]
+        check(holds == [("x", 110)], "a hold is decimal")
         run("read", "--member", "010", code=USAGE, says="no member 10;")
         run("hand-over", "--to", "010", code=USAGE, says="no member 10;")
         check(re.search(r"\b10\b", on_terminal("member", "remove", "010")[1]), "a positional too")
