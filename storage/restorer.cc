@@ -44,18 +44,6 @@ void Restorer::close_run() {
   run_.reset();
 }
 
-void Restorer::add_key(const Action& action) {
-  const auto is_old = [this](Position p) {
-    return p.value + Restored::kKeyPositionsMax <= restored_.end->value;
-  };
-  if (is_old(action.position)) return;
-  // As long again as it may be: cleaned now and then instead of with every record.
-  if (keys_.size() == 2 * Restored::kKeyPositionsMax) {
-    std::erase_if(keys_, [&](const KeyedPosition& keyed) { return is_old(keyed.position); });
-  }
-  keys_.push_back({action.position, action.value->key});
-}
-
 void Restorer::add(const Action& action, const RecordMark& mark) {
   HOLDFAST_REQUIRE(!restored_.end || *restored_.end < action.position, action.position);
   HOLDFAST_REQUIRE(action.value.has_value() || !action.learned, action.position);
@@ -106,7 +94,7 @@ void Restorer::add_learned(const Action& action) {
     close_run();
     run_ = Interval{action.position, action.position};
   }
-  if (action.value->key != IdempotencyKey{}) add_key(action);
+  if (action.value->key != IdempotencyKey{}) keys_.add(action.position, action.value->key);
   filled_.note(action);
   restored_.last_stamp.note(action.position, action.value->stamp);
   if (const auto begin = begin_from(action)) raise_begin(action, *begin);
@@ -117,15 +105,11 @@ Restored Restorer::take(Metadata metadata) {
   Restored result = std::move(restored_);
   restored_ = {};
   result.filled = std::move(filled_.positions);
-  result.keys = std::exchange(keys_, {});
-  std::ranges::sort(result.keys, {}, &KeyedPosition::position);
+  result.keys = keys_.spans(result.begin.position);
+  result.keys_from = keys_.complete_from();
   result.unlearned.insert(result.unlearned.end(), votes_.begin(), votes_.end());
   std::ranges::sort(result.unlearned, {}, &Action::position);
   const Position begin = result.begin.position;
-  const std::uint64_t end = result.end.value_or(Position{0}).value;
-  std::erase_if(result.keys, [&](const KeyedPosition& keyed) {
-    return keyed.position < begin || keyed.position.value + Restored::kKeyPositionsMax <= end;
-  });
   if (begin > Position{0}) {
     result.learned.remove({0}, begin.previous());
     const auto kept = std::find_if(result.unlearned.begin(),

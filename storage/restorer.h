@@ -36,16 +36,13 @@ class Restorer {
   void close_run();
   void add_learned(const Action& action);
   void learn_votes();
-  void add_key(const Action& action);
 
   Restored restored_;
   FilledPositions filled_;
   // The current run of consecutive learned positions.  Adding a whole run to the set of learned
   // positions is cheaper than adding each position.
   std::optional<Interval> run_;
-  // The idempotency keys of the learned entries in the last Restored::kKeyPositionsMax positions,
-  // plus some older keys that have not been removed yet.
-  std::vector<KeyedPosition> keys_;
+  KeyTable keys_{Restored::kKeyPositionsMax};
   Position learned_below_;
   // The highest RecordMark::count so far.
   std::uint64_t count_ = 0;

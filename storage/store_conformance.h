@@ -190,7 +190,7 @@ TYPED_TEST_P(StoreConformance, KeysOfLearnedEntriesComeBack) {
   EXPECT_EQ(this->restored_.keys, (std::vector<KeyedPosition>{{{3}, {7, 3}}, {{5}, {7, 5}}}));
 }
 
-TYPED_TEST_P(StoreConformance, OnlyTheKeysOfTheHighestPositionsMustComeBack) {
+TYPED_TEST_P(StoreConformance, TheKeysOfAStreamComeBackAsOneSpan) {
   this->boot();
   const std::uint64_t far = 5 + Restored::kKeyPositionsMax;
   const auto keyed = [](std::uint64_t p) {
@@ -198,7 +198,9 @@ TYPED_TEST_P(StoreConformance, OnlyTheKeysOfTheHighestPositionsMustComeBack) {
   };
   this->write({keyed(4), keyed(5), keyed(6), keyed(far)});
   this->crash_and_boot();
-  EXPECT_EQ(this->restored_.keys, (std::vector<KeyedPosition>{{{6}, {7, 6}}, {{far}, {7, far}}}));
+  EXPECT_EQ(this->restored_.keys,
+            (std::vector<KeyedPosition>{{{4}, {7, 4}, 3}, {{far}, {7, far}}}));
+  EXPECT_EQ(this->restored_.keys_from, Position{0});
 }
 
 TYPED_TEST_P(StoreConformance, ErasesFromTheLowEndInSlices) {
@@ -281,7 +283,7 @@ REGISTER_TYPED_TEST_SUITE_P(StoreConformance,
                             ATombstoneMovesBeginPastItself,
                             ATombstoneOfMesosSaysNotWhatMadeIt,
                             KeysOfLearnedEntriesComeBack,
-                            OnlyTheKeysOfTheHighestPositionsMustComeBack,
+                            TheKeysOfAStreamComeBackAsOneSpan,
                             ErasesFromTheLowEndInSlices,
                             ARecordWrittenBelowAfterErasingIsErasedToo,
                             ErasingIsDurableWithTheNextWrite,

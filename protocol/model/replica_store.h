@@ -13,6 +13,7 @@
 
 #include "protocol/model/action.h"
 #include "protocol/model/interval_set.h"
+#include "protocol/model/key_table.h"
 #include "protocol/model/messages.h"
 #include "protocol/model/metadata.h"
 
@@ -39,14 +40,6 @@ struct StoreError {
 
 template <typename T>
 using StoreResult = tl::expected<T, StoreError>;
-
-// The position and the idempotency key of a learned entry.
-struct KeyedPosition {
-  Position position;
-  IdempotencyKey key;
-
-  bool operator==(const KeyedPosition&) const = default;
-};
 
 // Collects the positions at which an election may have replaced an append by a NOP.  The stamps of
 // later entries may include the bytes of that append (protocol/service/stamp_search.h).
@@ -88,6 +81,8 @@ struct Restored {
   // The stamp (time and cumulative size) of the last learned entry that has one.
   LastStamp last_stamp{};
   IntervalSet filled{};
+  // If set, `keys` leaves out no key at this position or above.
+  std::optional<Position> keys_from{};
 };
 
 // A set of changes that become durable atomically.

@@ -1,8 +1,8 @@
 # The acceptor and the learner of one member, and what they keep on disk.
 holdfast_layer(replica
-  HEADERS acceptor.h commit_queue.h inline_function.h key_table.h learner.h log_image.h member_lists.h members.h
+  HEADERS acceptor.h commit_queue.h inline_function.h learner.h log_image.h member_lists.h members.h
     mesos_compat.h options.h peers.h replica.h state_names.h durable_watermark.h record_eraser.h replica_members.h
-  SOURCES acceptor.cc commit_queue.cc key_table.cc learner.cc log_image.cc member_lists.cc options.cc peers.cc
+  SOURCES acceptor.cc commit_queue.cc learner.cc log_image.cc member_lists.cc options.cc peers.cc
     durable_watermark.cc record_eraser.cc replica.cc replica_boots.cc replica_members.cc state_names.cc
   DEPS env fiber model codec)
 
@@ -10,7 +10,6 @@ holdfast_rest_is_for_developers()
 
 holdfast_test(acceptor_test SOURCES acceptor_test.cc DEPS replica LIBS rapidcheck rapidcheck_gtest)
 holdfast_test(learner_test SOURCES learner_test.cc DEPS replica)
-holdfast_test(key_table_test SOURCES key_table_test.cc DEPS replica LIBS rapidcheck rapidcheck_gtest)
 holdfast_test(log_image_test SOURCES log_image_test.cc DEPS replica LIBS rapidcheck rapidcheck_gtest)
 holdfast_test(commit_queue_test SOURCES commit_queue_test.cc test_store.h DEPS replica)
 holdfast_test(member_lists_test SOURCES member_lists_test.cc DEPS replica)

@@ -16,8 +16,9 @@ void LogImage::restore(Restored restored) {
   learned_ = std::move(restored.learned);
   last_stamp_ = restored.last_stamp;
   filled_.positions = std::move(restored.filled);
-  for (const KeyedPosition& keyed : restored.keys)
-    keys_.add(keyed.position, keyed.key);
+  const std::uint64_t end = voting_end().value;
+  const Position least{end - std::min(end, Restored::kKeyPositionsMax - 1)};
+  keys_.restore(restored.keys, restored.keys_from.value_or(least));
   for (Action& action : restored.unlearned) {
     HOLDFAST_CHECK(!action.learned && action.position >= begin_.position, action.position);
     const Position position = action.position;
@@ -86,7 +87,7 @@ void LogImage::learn(const Action& action) {
 }
 
 std::optional<Position> LogImage::find_key(IdempotencyKey key) const {
-  const auto position = keys_.find(key);
+  const auto position = keys_.find_recent(key);
   return position && *position >= begin_.position ? position : std::nullopt;
 }
 

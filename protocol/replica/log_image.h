@@ -16,11 +16,11 @@
 #include "protocol/env/state_hash.h"
 
 #include "protocol/model/interval_set.h"
+#include "protocol/model/key_table.h"
 #include "protocol/model/metadata.h"
 #include "protocol/model/position_map.h"
 #include "protocol/model/replica_store.h"
 #include "protocol/replica/acceptor.h"
-#include "protocol/replica/key_table.h"
 
 namespace holdfast {
 
@@ -93,9 +93,12 @@ class LogImage {
   // truncated prefix, which will lie below `begin` once it is durable.
   void raise_end(Position p);
 
-  // Returns the position of the learned entry with this key, if the key is still remembered and the
-  // entry is not truncated.
+  // Returns the position of the learned entry with this key, if it is among the last
+  // `key_positions` positions and not truncated.
   std::optional<Position> find_key(IdempotencyKey key) const;
+
+  // Has the keys of older and of truncated entries too.
+  const KeyTable& keys() const { return keys_; }
 
   // Returns the stamp (time and cumulative size) of the last learned entry that has one.
   const Stamp& last_stamp() const { return last_stamp_.stamp; }

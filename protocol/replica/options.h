@@ -69,7 +69,7 @@ struct NodeOptions {
   std::size_t entry_bytes_max = 1 << 20;
 
   // An append is recognised as a duplicate if its idempotency key occurs within this number of
-  // positions at the end of the log.  The range is 1 to 65536, and each position costs 40 to 56
+  // positions at the end of the log.  The range is 1 to 65536, and each position costs up to 130
   // bytes of memory.  All members must use the same value.
   std::size_t key_positions = 16384;
 

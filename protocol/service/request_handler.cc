@@ -99,14 +99,7 @@ std::optional<Failed> refusal_of_after(const Node& node, const AppendRequest& re
                           ", which is beyond the end of the log; use a position that this cluster "
                           "has reported"};
   }
-  const auto back = [](Position from, std::uint64_t count) {
-    return Position{from.value - std::min(from.value, count)};
-  };
-  // A start restores the keys near the last record, which may be a vote above the frontier.
-  const Position floor =
-      std::max({image.begin().position,
-                back(image.first_missing(Position{}), node.options().key_positions),
-                back(image.voting_end(), Restored::kKeyPositionsMax - 1)});
+  const Position floor = std::max(image.begin().position, image.keys().complete_from());
   if (request.after->value + 1 >= floor.value || image.find_key(request.key)) return std::nullopt;
   return Failed{.kind = ErrorKind::kUnknown,
                 .text =
@@ -248,12 +241,14 @@ RequestHandler::Answer RequestHandler::answer(const AppendRequest& request,
   std::optional<Failed> refusal;
   // With no wait between the look at the keys and the write.
   Answer written = write(starting, [&](Log::Writer& writer) {
+    // The writer looks only at the last `key_positions` positions.
+    const auto earlier = request.after ? node_.image().keys().find(request.key) : std::nullopt;
+    if (earlier > request.after && earlier >= node_.image().begin().position)
+      return WriteResult{Outcome::kOk, Failure::kNone, *earlier};
     refusal = refusal_of_after(node_, request);
-    return refusal
-               ? WriteResult{}
-               : writer.append_timed({knows_time ? starting.wall_ms : 0, starting.is_time_unsure},
-                                     request.entry,
-                                     request.key);
+    if (refusal) return WriteResult{};
+    return writer.append_timed(
+        {knows_time ? starting.wall_ms : 0, starting.is_time_unsure}, request.entry, request.key);
   });
   if (refusal) return std::move(*refusal);
   return written;

@@ -73,7 +73,9 @@ void set_restored(recording::Call& call, Codec& codec, const Restored& restored)
     key.set_position(keyed.position.value);
     key.set_client(keyed.key.client);
     key.set_sequence(keyed.key.sequence);
+    key.set_count(keyed.count);
   }
+  if (restored.keys_from) all.set_keys_from(restored.keys_from->value);
   for (const Interval& interval : restored.filled.list()) {
     all.add_filled(interval.first.value);
     all.add_filled(interval.last.value);
@@ -118,8 +120,10 @@ tl::expected<Restored, std::string> restored_in(const recording::Call& call, Cod
   }
   for (const recording::Key& key : all.keys()) {
     restored.keys.push_back({.position = Position{key.position()},
-                             .key = {.client = key.client(), .sequence = key.sequence()}});
+                             .key = {.client = key.client(), .sequence = key.sequence()},
+                             .count = key.count()});
   }
+  if (all.has_keys_from()) restored.keys_from = Position{all.keys_from()};
   restored.last_stamp = {Position{all.stamp_at()},
                          {all.stamp_time_ms(), all.stamp_total_bytes(), {all.stamp_unsure_from()}}};
   for (int i = 0; i + 1 < all.filled_size() && all.filled(i) <= all.filled(i + 1); i += 2)

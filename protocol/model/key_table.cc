@@ -1,0 +1,84 @@
+#include "protocol/model/key_table.h"
+
+#include <algorithm>
+#include <iterator>
+
+namespace holdfast {
+
+void KeyTable::add(Position p, IdempotencyKey key) {
+  HOLDFAST_REQUIRE(key != IdempotencyKey{}, p);
+  const std::optional<Position> known = find(key);
+  if (known >= p) return;
+  // The key was appended again, long after: the older entry is not found any more.
+  if (known) remove(key);
+  insert({p, key});
+}
+
+void KeyTable::restore(const std::vector<KeyedPosition>& spans, Position complete_from) {
+  complete_from_ = complete_from;
+  // A store that lists single keys may list a key twice.
+  for (const KeyedPosition& span : spans)
+    span.count == 1 ? add(span.position, span.key) : insert(span);
+}
+
+void KeyTable::insert(const KeyedPosition& span) {
+  const auto continues = [](const auto& before, IdempotencyKey key, Position p) {
+    const auto& [first_key, place] = before;
+    return first_key.client == key.client && key.sequence - first_key.sequence == place.count &&
+           place.first + place.count == p;
+  };
+  highest_ = std::max(highest_, span.position + (span.count - 1));
+  const auto next = by_key_.lower_bound(span.key);
+  if (next == by_key_.begin() || !continues(*std::prev(next), span.key, span.position)) {
+    by_key_.emplace_hint(next, span.key, Place{span.position});
+    by_position_.emplace_hint(by_position_.end(), span.position, span.key);
+  }
+  auto& own = *std::prev(next);
+  own.second.count += span.count;
+  if (next != by_key_.end() && continues(own, next->first, next->second.first)) {
+    own.second.count += next->second.count;
+    by_position_.erase(next->second.first);
+    by_key_.erase(next);
+  }
+  if (by_key_.size() <= spans_max_) return;
+  const Place lowest = by_key_.extract(by_position_.begin()->second).mapped();
+  by_position_.erase(by_position_.begin());
+  complete_from_ = std::max(complete_from_, lowest.first + lowest.count);
+}
+
+void KeyTable::remove(IdempotencyKey key) {
+  const auto span = by_key_.extract(std::prev(by_key_.upper_bound(key)));
+  const auto [first, count] = span.mapped();
+  by_position_.erase(first);
+  const std::uint64_t before = key.sequence - span.key().sequence;
+  if (before > 0) insert({first, span.key(), before});
+  if (before + 1 < count)
+    insert({first + (before + 1), {key.client, key.sequence + 1}, count - before - 1});
+}
+
+std::optional<Position> KeyTable::find(IdempotencyKey key) const {
+  const auto next = by_key_.upper_bound(key);
+  if (next == by_key_.begin()) return std::nullopt;
+  const auto& [first_key, place] = *std::prev(next);
+  const std::uint64_t offset = key.sequence - first_key.sequence;
+  if (first_key.client != key.client || offset >= place.count) return std::nullopt;
+  return place.first + offset;
+}
+
+std::optional<Position> KeyTable::find_recent(IdempotencyKey key) const {
+  const std::optional<Position> found = find(key);
+  return found && highest_.value - found->value < spans_max_ ? found : std::nullopt;
+}
+
+std::vector<KeyedPosition> KeyTable::spans(Position from) const {
+  std::vector<KeyedPosition> all;
+  for (const auto& [first, key] : by_position_) {
+    const std::uint64_t count = by_key_.at(key).count;
+    const std::uint64_t skipped = std::max(from, first).value - first.value;
+    if (skipped < count)
+      all.push_back({first + skipped, {key.client, key.sequence + skipped}, count - skipped});
+  }
+  return all;
+}
+
+}  // namespace holdfast

@@ -1,0 +1,73 @@
+#pragma once
+
+// KeyTable maps the idempotency keys of recent log entries to their positions.  The coordinator
+// uses it to recognise a retried append, so that the entry is not appended twice.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "protocol/model/action.h"
+
+namespace holdfast {
+
+// A *span* of learned entries: `count` consecutive positions whose keys have the same client and
+// consecutive sequence numbers.  `position` and `key` are those of the first entry.
+struct KeyedPosition {
+  Position position;
+  IdempotencyKey key;
+  std::uint64_t count = 1;
+
+  bool operator==(const KeyedPosition&) const = default;
+};
+
+// Keeps the `spans_max` highest spans, in about 130 bytes each.  So it knows at least the keys of
+// that many positions, counted back from the highest one added, and far more if clients append in
+// streams.  Keys may be added in any order.
+class KeyTable {
+ public:
+  // Requires: spans_max >= 1.
+  explicit KeyTable(std::size_t spans_max) : spans_max_(spans_max) {
+    HOLDFAST_REQUIRE(spans_max >= 1, spans_max);
+  }
+
+  // Records that an entry with `key` was learned at position `p`.  Requires: `key` is not {0, 0},
+  // which means no key.
+  void add(Position p, IdempotencyKey key);
+
+  // Takes over what spans() and complete_from() of another table have returned.  Requires: nothing
+  // was added before.
+  void restore(const std::vector<KeyedPosition>& spans, Position complete_from);
+
+  // Returns the highest remembered position that has this key, if there is one.
+  std::optional<Position> find(IdempotencyKey key) const;
+
+  // Like find(), but only among the `spans_max` positions that end with the highest one added.
+  std::optional<Position> find_recent(IdempotencyKey key) const;
+
+  // No key that was added at this position or above is forgotten.
+  Position complete_from() const { return complete_from_; }
+
+  // Returns the remembered keys of the positions from `from` on, sorted by position.
+  std::vector<KeyedPosition> spans(Position from) const;
+
+ private:
+  struct Place {
+    Position first;
+    std::uint64_t count = 0;
+  };
+
+  void insert(const KeyedPosition& span);
+  void remove(IdempotencyKey key);
+
+  std::size_t spans_max_;
+  Position complete_from_;
+  // The spans by their first keys, and those keys by position.  No two spans share a key.
+  std::map<IdempotencyKey, Place> by_key_;
+  std::map<Position, IdempotencyKey> by_position_;
+  Position highest_;
+};
+
+}  // namespace holdfast
