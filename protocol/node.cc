@@ -239,7 +239,9 @@ void Node::dispatch(Envelope& envelope, const Frame& frame) {
   if (envelope.list && envelope.list->founders == members_.founders()) {
     replica_.take_over(envelope.list);
   }
-  if (is_by_coordinator(envelope)) feeds_.heard_coordinator();
+  // Under a newer list the coordinator may have an address that only a search for that list finds.
+  if (is_by_coordinator(envelope) && envelope.version <= members_.version())
+    feeds_.heard_coordinator();
   if (is_fenced(envelope) || !witness_.admits(envelope, frame)) return;
   const Asker asker{envelope.sender, envelope.boot, envelope.request};
   const bool must_drop = is_too_much(envelope.body);
