@@ -94,6 +94,8 @@ void Ballots::add_state(StateHash& hash) const {
 }
 
 void CatchUp::add_state(StateHash& hash) const {
+  for (const NodeId id : silent_)
+    hash.add(id);
   hash.add(answer_time_);
   hash.add(answer_bytes_);
   hash.add(turns_);

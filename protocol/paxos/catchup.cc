@@ -121,6 +121,7 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
     // Whoever has no time for a question has none for many ballots either.
     fill_round(to, patience, fetched == Fetched::kSilence ? 1 : w_.options.fills_in_flight);
   }
+  silent_.clear();
   w_.ports.tracer.record(EventKind::kCaughtUp, {from.value, to.value});
   return true;
 }
@@ -169,7 +170,7 @@ CatchUp::Fetched CatchUp::fetch_range(Interval range, Means means) {
   bool progressed = false;
   bool enough = false;
   std::size_t answers = 0;
-  const Instant asked = w_.scheduler.now();
+  Instant asked = w_.scheduler.now();
   Instant answered = asked;
   const auto add_frame = [&](StateHash& hash) {
     hash.add(range.first);
@@ -191,17 +192,9 @@ CatchUp::Fetched CatchUp::fetch_range(Interval range, Means means) {
   // What is much to send is asked of one member first: everybody's answer would be the same bytes.
   const bool is_long = range.last.value - range.first.value > 2 * w_.options.window;
   const bool is_heavy = answer_bytes_ > w_.options.fetch_bytes_max / kHeavyShare;
-  if (is_long || is_heavy) {
-    std::uint64_t pick = w_.ports.random.below(RandomStream::kPeerChoice, others);
-    NodeId chosen;
-    for (const NodeId id : configuration.members) {
-      if (id == w_.options.self) continue;
-      if (pick-- == 0) {
-        chosen = id;
-        break;
-      }
-    }
-    HOLDFAST_CHECK(chosen != NodeId{}, others);
+  const bool is_much = is_long || is_heavy;
+  if (is_much) {
+    const NodeId chosen = choose_source();
     const StackNote note(w_.scheduler, "one", [&](StateHash& hash) {
       add_frame(hash);
       hash.add(chosen);
@@ -209,19 +202,25 @@ CatchUp::Fetched CatchUp::fetch_range(Interval range, Means means) {
     proposer_.fetch(
         request, asked + answer_time_, [chosen](NodeId id) { return id == chosen; }, sink);
     if (progressed) return Fetched::kLearned;
+    if (answers == 0) silent_.insert(chosen);
     answers = 0;
+    asked = answered = w_.scheduler.now();
   }
-  const StackNote note(w_.scheduler, "all", add_frame);
+  const StackNote note(w_.scheduler, "all", [&](StateHash& hash) {
+    add_frame(hash);
+    if (is_much) hash.add(std::uint64_t{1});
+  });
   proposer_.fetch(
       request,
-      w_.scheduler.now() + answer_time_,
+      asked + answer_time_,
       [](NodeId) { return true; },
       [&](FetchReply& reply) {
         const bool complete = sink(reply);
         // What a quorum does not know is cheaper decided than waited for; a long range is not.
         // Who may not decide waits for everybody: the one that knows may be the slowest, always.
         const bool decide = means == Means::kFetchFill && !is_long;
-        enough = complete || (decide && configuration.quorum().reached(answers + 1));
+        enough = complete || (is_much && progressed) ||
+                 (decide && configuration.quorum().reached(answers + 1));
         return enough;
       });
   // Who has nothing answers at once, and tells nothing of how long others take that have something.
@@ -230,6 +229,16 @@ CatchUp::Fetched CatchUp::fetch_range(Interval range, Means means) {
   // What came in by another way meanwhile is no reason for a ballot.
   if (progressed || !w_.replica.image().missing(range.first)) return Fetched::kLearned;
   return silence ? Fetched::kSilence : Fetched::kNothing;
+}
+
+// Each request to a member that is down would hold up a whole round until its timeout.
+NodeId CatchUp::choose_source() {
+  std::vector<NodeId> sources = w_.members.now().members;
+  std::erase(sources, w_.options.self);
+  const auto is_silent = [this](NodeId id) { return silent_.contains(id); };
+  if (std::ranges::all_of(sources, is_silent)) silent_.clear();
+  std::erase_if(sources, is_silent);
+  return sources[w_.ports.random.below(RandomStream::kPeerChoice, sources.size())];
 }
 
 // A fetch that is closed before its answer can arrive is useless, and so is the next one: if the

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 
 #include "protocol/paxos/proposer.h"
 
@@ -62,6 +63,7 @@ class CatchUp {
   // Sends one round of parallel fetch requests for `gaps`, and waits for the results.
   Fetched fetch_round(const std::vector<Interval>& gaps, Means means);
   Fetched fetch_range(Interval range, Means means);
+  NodeId choose_source();
   void note_answer_time(std::optional<Duration> last_answer);
   void fill_round(Position to, const RetryLimit& patience, std::size_t fills_max);
   void fill_lowest(Position position, const RetryLimit& patience);
@@ -72,6 +74,8 @@ class CatchUp {
   Duration answer_time_;
   // The size in bytes of the last reply that contained entries.
   std::size_t answer_bytes_ = 0;
+  // The members that have not answered in this catch-up when they were asked alone.
+  std::set<NodeId> silent_;
   // The number of calls of complete() in progress.
   std::size_t turns_ = 0;
   // Notified when more positions are known to be chosen, and when the last call of complete() ends.

@@ -78,6 +78,23 @@ TEST_F(CatchUpTest, ALongOnePausesOnlyWhileClientsAppend) {
   }
 }
 
+TEST_F(CatchUpTest, ALongOneDoesNotKeepAskingAMemberThatIsDown) {
+  Cluster cluster({.change = [](NodeOptions& options) {
+    options.window = 2;
+    options.fetch_positions_max = 8;
+    options.fetches_in_flight = 1;
+  }});
+  write_without_three(cluster, 400);
+  int wasted = 0;
+  cluster.rule = [&](const SentMessage& m) {
+    wasted += m.as<FetchRequest>() != nullptr && m.to.value == 2;
+    return m.to.value == 2 ? Fate::kDrop : Fate::kDeliver;
+  };
+  cluster.boot(3);
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.image(3).learned({400}); }));
+  EXPECT_LE(wasted, 4) << "in 50 rounds";
+}
+
 TEST_F(CatchUpTest, AVotingMemberWritesWhatItFetchesInPieces) {
   Cluster cluster({.change = [](NodeOptions& options) {
     options.fetch_positions_max = 4;
