@@ -13,6 +13,7 @@ namespace {
 // intervals: members that cannot reach each other's client addresses must still take appends.
 constexpr int kTicksPerInterval = 4;
 constexpr int kTicksWaitedMax = 3 * kTicksPerInterval;
+constexpr int kTicksWaitedLong = 60 * kTicksPerInterval;
 // Intervals between two readings of clocks that agree.
 constexpr int kIntervalsAtRest = 10;
 // For a call and its answer.
@@ -72,6 +73,17 @@ bool QuorumClock::waits(ClockReadings::Now now) const {
   return std::ranges::any_of(node_.members().now().members, is_awaited) && !agrees(now);
 }
 
+// Format 2 cannot flag a time that may be early.  So it waits longer for a quorum of readings if
+// only slow answers, and no closed ports, can be the cause.
+int QuorumClock::ticks_to_wait(ClockReadings::Now now) const {
+  const Configuration& members = node_.members().now();
+  const auto reached =
+      std::ranges::count_if(members.members, [this](NodeId id) { return reached_.contains(id); });
+  const bool is_worth_it = !has_format_3() && !readings_.bounds(members, now) &&
+                           members.quorum().reached(static_cast<std::size_t>(reached) + 1);
+  return is_worth_it ? kTicksWaitedLong : kTicksWaitedMax;
+}
+
 std::optional<EntryTime> QuorumClock::time_for_entry() {
   if (!is_needed()) return std::nullopt;
   const ClockReadings::Now now = read_clocks();
@@ -97,7 +109,7 @@ void QuorumClock::tick() {
   });
   if (!is_needed()) return;
   const std::vector<NodeId>& members = node_.members().now().members;
-  if (is_polling_fast_ && node_.coordinator() && ++ticks_waited_ > kTicksWaitedMax)
+  if (is_polling_fast_ && node_.coordinator() && ++ticks_waited_ > ticks_to_wait(now))
     settled_.insert(members.begin(), members.end());
   if (!waits(now)) {
     ticks_waited_ = 0;
@@ -129,6 +141,7 @@ void QuorumClock::ask(NodeId member) {
   const auto up = [this, member] {
     ClockRequest& request = requests_.at(member);
     request.asked = context_.loop.now();
+    reached_.insert(member);
     if (!request.connection->send({.id = 1, .body = StatusRequest{}}).value_or(false))
       requests_.erase(member);
   };

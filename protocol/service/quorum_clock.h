@@ -57,6 +57,7 @@ class QuorumClock {
   bool is_needed() const;
   bool agrees(ClockReadings::Now now) const;
   bool waits(ClockReadings::Now now) const;
+  int ticks_to_wait(ClockReadings::Now now) const;
 
   bool has_format_3() const { return node_.members().format() >= kFormat3; }
 
@@ -79,6 +80,8 @@ class QuorumClock {
   // waiting.  Unless the clocks of a quorum agree, appends wait until all other members are in this
   // set.
   std::set<NodeId> settled_;
+  // The other members that this one has ever reached at their client addresses.
+  std::set<NodeId> reached_;
   // The number of timer ticks for which appends have waited.  A tick counts only while a
   // coordinator is known, because only then is a quorum known to be running and able to answer.
   int ticks_waited_ = 0;
