@@ -1,8 +1,6 @@
 #include "protocol/client/backup.h"
 
-#include <algorithm>
-#include <string>
-
+#include "protocol/client/pin.h"
 #include "protocol/client/readers.h"
 
 namespace holdfast::protocol_client {
@@ -23,7 +21,7 @@ class BackupCall {
       const bool may_repeat =
           attempt < kBackupAttempts && (control_.can_begin_again || !has_begun_);
       if (end == BackupEnd::kOvertaken && may_repeat) continue;
-      pin(Position::max());
+      pin_.release();
       return end;
     }
   }
@@ -36,15 +34,6 @@ class BackupCall {
     });
   }
 
-  // Without a pin the backup may still succeed, so a failure only postpones the next attempt.
-  void pin(Position from) {
-    if (!may_pin_) return;
-    const Duration timeout = std::min(control_.timeout, client_.options().silence);
-    const auto pinned = client_.retention(
-        {.purpose = RetentionRequest::Purpose::kPin, .hold = {name_, from}}, timeout);
-    pin_at_ = client_.dialer().now() + (pinned ? timeout / 3 : timeout * 3);
-  }
-
   ClientResult<BackupEnd> try_once() {
     const auto source = choose_source();
     if (!source) return tl::unexpected(source.error());
@@ -55,7 +44,7 @@ class BackupCall {
     // Before the end is fixed, so that no reader has gone beyond what the backup holds.
     BackupRange range;
     if (auto failed = ask_settings(at, range)) return tl::unexpected(std::move(*failed));
-    pin(Position{});
+    if (may_pin_) pin_.set(Position{});
     const auto upto = control_.catch_up(at);
     if (!upto) return tl::unexpected(upto.error());
     if (!*upto) return BackupEnd::kEmpty;
@@ -100,7 +89,7 @@ class BackupCall {
     has_begun_ = true;
     if (!control_.begin(range)) return BackupEnd::kStopped;
     for (std::optional<Position> next = range.begin; next && *next <= range.end;) {
-      if (client_.dialer().now() >= pin_at_) pin(*next);
+      if (may_pin_) pin_.advance(*next);
       const auto page = client_.read(at, {.from = next, .to = range.end}, control_.timeout);
       if (!page && page.error().kind == ErrorKind::kTruncated) return BackupEnd::kOvertaken;
       if (!page) return tl::unexpected(page.error());
@@ -113,10 +102,9 @@ class BackupCall {
   ClusterClient& client_;
   const BackupControl& control_;
   bool has_begun_ = false;
-  // The name of the pin, whether the log can have limits, and when the pin is moved on.
-  const std::string name_ = std::to_string(client_.dialer().random().draw(RandomStream::kBackoff));
+  // True if the log can have limits.
   bool may_pin_ = false;
-  Instant pin_at_;
+  Pin pin_{client_, "", control_.timeout};
 };
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cinttypes>
 #include <cstdio>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "protocol/env/check.h"
 
 #include "protocol/client/causes.h"
+#include "protocol/client/pin.h"
 #include "protocol/client/readers.h"
 #include "protocol/client/tail.h"
 #include "protocol/link/terminal_text.h"
@@ -164,52 +166,12 @@ int complain_of(Client& client, const Address& at, const Call& call, const Faile
   return code;
 }
 
-// Keeps retention from deleting what a read has yet to print.  A read may succeed without a pin, so
-// a failure only postpones the next attempt.
-class ReadPin {
- public:
-  explicit ReadPin(const real::ClientOptions& options)
-      : client_(options),
-        name_("read-" + std::to_string(client_.dialer().random().draw(RandomStream::kWorkload))) {}
-
-  ~ReadPin() {
-    if (is_set_) maybe(ask(Position::max()).has_value());
-  }
-
-  ReadPin(const ReadPin&) = delete;
-  ReadPin& operator=(const ReadPin&) = delete;
-
-  // Returns false if the coordinator says that `from` is truncated already.
-  bool keep(Position from) {
-    if (real::monotonic_now() < renew_at_) return true;
-    if (!is_set_ && is_retention_far_behind()) {
-      renew_at_ = Instant::never();
-      return true;
-    }
-    const auto report = ask(from);
-    is_set_ |= report.has_value();
-    renew_at_ = real::monotonic_now() + Duration::seconds(report ? 1 : 20);
-    return !report || report->begin <= from;
-  }
-
- private:
-  // Reads that follow each other would otherwise let the log grow until the disks are full.
-  bool is_retention_far_behind() {
-    const auto report = client_.retention({}, Duration::seconds(1));
-    return report && report->bytes_to_go > report->bytes / 2;
-  }
-
-  real::ClientResult<real::RetentionReport> ask(Position from) {
-    return client_.retention(
-        {.purpose = real::RetentionRequest::Purpose::kPin, .hold = {name_, from}},
-        Duration::seconds(2));
-  }
-
-  Client client_;
-  const std::string name_;
-  Instant renew_at_;
-  bool is_set_ = false;
-};
+// A read sets no pin then: reads that follow each other would let the log grow until the disks are
+// full.
+bool is_retention_far_behind(Client& client) {
+  const auto report = client.retention({}, Duration::seconds(1));
+  return report && report->bytes_to_go > report->bytes / 2;
+}
 
 // Prints page after page, until the end of the range or until standard output is closed.
 struct PagedRead {
@@ -221,12 +183,23 @@ struct PagedRead {
   std::optional<Position> end;
 
   int run(const real::ReadRequest& range) {
-    ReadPin pin(client.options());
+    Client of_pin(client.options());
+    protocol_client::Pin pin(of_pin, "read-", Duration::seconds(2));
+    std::optional<bool> may_pin;
+    const int code = print(range, [&](Position from) {
+      if (!may_pin) may_pin = end && !is_retention_far_behind(of_pin);
+      return !*may_pin || pin.advance(from);
+    });
+    pin.release();
+    return code;
+  }
+
+  // `keep` returns false if its position is truncated already.
+  int print(const real::ReadRequest& range, const std::function<bool(Position)>& keep) {
     const Instant deadline = real::monotonic_now() + call.patience;
     auto page = first_page(range);
     const auto is_overtaken = [&] {
-      return page ? end && page->next && !pin.keep(*page->next)
-                  : page.error().kind == ErrorKind::kTruncated;
+      return page ? page->next && !keep(*page->next) : page.error().kind == ErrorKind::kTruncated;
     };
     // Nothing is printed yet, so a read from the beginning can start at the new one.
     while (is_overtaken() && !range.from && !range.to && real::monotonic_now() < deadline) {
@@ -239,7 +212,7 @@ struct PagedRead {
       for (const real::ReadEntry& entry : page->entries)
         printer.print(entry);
       if (!page->next || (to && *to < *page->next) || !printer.output.flush()) return 0;
-      if (end) maybe(pin.keep(*page->next));
+      maybe(keep(*page->next));
       page = client.read(at, {.from = page->next, .to = to}, call.patience);
     }
     return complain_of(client, at, call, page.error());
