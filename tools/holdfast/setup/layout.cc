@@ -84,6 +84,12 @@ std::string problem_of(const NewClusterArguments& arguments) {
   return problem_of_clients(arguments.clients);
 }
 
+bool lies_in(const fs::path& path, const fs::path& folder) {
+  std::error_code error;
+  const fs::path way = fs::relative(fs::absolute(path, error), folder, error);
+  return !way.empty() && *way.begin() != "..";
+}
+
 struct MemberAddresses {
   std::string address;
   std::string client;
@@ -337,17 +343,23 @@ SetupResult<std::string> write_new_cluster(const NewClusterArguments& arguments)
     return bad_usage(problem);
   const Layout layout(arguments);
   std::vector<File> files = layout.configurations();
+  const fs::path folder = arguments.output.empty() ? arguments.name : arguments.output;
   for (const File& file : files) {
     const auto config = real::parse_config(file.text, file.path.string());
     if (!config)
       return bad_usage("these hosts do not form a valid cluster: " + config.error().front().text);
+    if (layout.is_local() && config->self && lies_in(folder, config->self->data_directory)) {
+      return bad_usage(
+          fmt::format("the files would be in the data directory {}, which must be empty; choose "
+                      "another --data or --output",
+                      config->self->data_directory));
+    }
   }
   if (arguments.tls) {
     const auto certificates = layout.certificates();
     if (!certificates) return bad_usage(certificates.error());
     files.insert(files.end(), certificates->begin(), certificates->end());
   }
-  const fs::path folder = arguments.output.empty() ? arguments.name : arguments.output;
   if (const auto made = create_folder(folder, files); !made) return tl::unexpected(made.error());
   return steps_of(arguments, layout, folder);
 }

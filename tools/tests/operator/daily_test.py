@@ -162,6 +162,7 @@ def refusals(folder):
         (("--grpc-port", "7101", "db1"), "--grpc-port (7101) overlaps --client-port (7101)"),
         (("--client-port", "7000", "db1", "db1"), "(7000 to 7001) overlaps --port (7001 to 7002)"),
         (("--http-port", "65535", "db1", "db1"), "--http-port (65535 to 65536) goes past"),
+        (("--name", "new", "--data", folder, "localhost"), "in the data directory"),
         (("--grpc-port", "0", "db1"), "--grpc-port"),
     ):
         refused = holdfast("new-cluster", "--output", folder / "new", *arguments, code=USAGE)
