@@ -278,6 +278,8 @@ def untested(folder):
     expect_exit(many, 14)
     check("20 of 20 seeds are undecided" in many.stdout, "it says how many are undecided", many)
     expect_exit(call(*idle, 1, cwd=folder), 0)
+    named = call(*idle, 2, "--verbose", cwd=folder)
+    check("seed 2 is undecided: no entry" in named.stdout, "--verbose names each seed", named)
     for seeds, code in ((20, 14), (3, 0)):
         sweep = ("sweep", "--shard", "0/1", "--out", f"of{seeds}", "--scenario", *idle[1:], seeds)
         expect_exit(call(*sweep, cwd=folder), 0)

@@ -246,6 +246,11 @@ class Loop {
     } else if (record.figures.outcome == scenarios::RunOutcome::kUndecided) {
       ++account_.undecided;
       add(account_.undecided_reasons, {{record.note, 1}});
+      // The result of a single seed is printed anyway.
+      if (campaign_.names_undecided && campaign_.seeds.count > 1) {
+        line_.emplace();
+        print_text("seed {} is undecided: {}\n", record.seed, record.note);
+      }
     } else {
       ++account_.passed;
     }

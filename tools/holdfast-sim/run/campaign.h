@@ -50,6 +50,8 @@ struct Campaign {
   std::function<std::string(const SeedRecord&)> excuse;
   // Optional.  Returns the text to print for a failed seed, instead of failure_text() in report.h.
   std::function<std::string(const FailedSeed&)> describe_failure;
+  // If true, a line is printed for each undecided seed.
+  bool names_undecided = false;
   OnInterrupt on_interrupt = OnInterrupt::kDropRuns;
   // Optional.  Called at intervals of `keep_every` with the result so far, so that the caller can
   // save it.  If it returns false, no further seed is started.

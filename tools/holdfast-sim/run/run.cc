@@ -225,6 +225,7 @@ class Session {
     if (command.gate_faults) campaign_.strikes = &strikes_;
     if (command.gate_features) campaign_.features = &features_;
     campaign_.describe_failure = [this](const FailedSeed& failed) { return failures_.add(failed); };
+    campaign_.names_undecided = command_.detail == Detail::kWhole;
     campaign_.excuse = [this](const SeedRecord& record) {
       return quarantine_.excuse({.scenario = campaign_.choice.scenario->name,
                                  .capsule = plan_file_name(campaign_.choice, record.seed),
