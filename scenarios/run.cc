@@ -87,6 +87,7 @@ class Run {
     feed_listeners();
     if (!read_everything()) return;
     check_witnesses();
+    check_original();
     is_load_over_ = true;
     check_depths();
     check_idle_frames();
@@ -139,6 +140,24 @@ class Run {
         missing->first,
         "this member never hears that member " + std::to_string(int{missing->second.value}) +
             " has position " + std::to_string(end.value) + " on its disk");
+  }
+
+  // After another machine has stood in for member 1, its votes must come to count again.
+  void check_original() {
+    if (plan_.cluster.stand_in_at == Duration() || rollout_) return;
+    const NodeId id{1};
+    const auto counts_it = [&](NodeId other) {
+      return is_ready(id) && is_ready(other) &&
+             cluster_.node(other)->image().metadata().known.voted(id) <=
+                 cluster_.node(id)->image().metadata().incarnation;
+    };
+    const auto is_back = [&] {
+      return cluster_.voting().contains(id) && std::ranges::all_of(everybody(), counts_it);
+    };
+    if (run_until(is_back, plan_.liveness_events_max) || is_cut_short()) return;
+    cluster_.judge_set().progress()->object(
+        id,
+        "this member keeps a directory that another one has replaced, so its votes never count");
   }
 
   void run_last_commands() {

@@ -67,8 +67,13 @@ void Times::read(NodeId member, const Reading& entry, std::int64_t now_ns) {
              fmt::format(
                  "the time of position {} is {} ms {}", entry.position.value, ns / kNsPerMs, what));
   };
-  if (entry.may_be_early) unsure_ns_[entry.position] = called->second;
-  if (!entry.may_be_early && entry.time_ns < called->second - kErrorMaxNs)
+  if (entry.is_unsure && !doubtful_.contains(entry.position)) {
+    violated(member,
+             fmt::format("the time of position {} is unsure, but no fault has hidden a clock",
+                         entry.position.value));
+  }
+  if (entry.is_unsure) unsure_ns_[entry.position] = called->second;
+  if (!entry.is_unsure && entry.time_ns < called->second - kErrorMaxNs)
     object_that(called->second - entry.time_ns, "before its append");
   if (entry.time_ns > now_ns + kErrorMaxNs + lateness_ns_)
     object_that(entry.time_ns - now_ns, "in the future");

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "properties/facts/judge.h"
 
@@ -32,7 +33,7 @@ inline constexpr PropertyInfo kTimes{
 //
 // The leader takes an entry's timestamp from the clocks of several members.  If a fault keeps it
 // from reading enough correct clocks, it calls the time unsure; in format 2 it may use a clock
-// that is ahead.  The simulation allows either only after a fault.
+// that is ahead.  The simulation allows either only just after such a fault.
 class Times : public Judge {
  public:
   // The largest error allowed in the timestamp of an entry.
@@ -52,6 +53,9 @@ class Times : public Judge {
   // From now on, timestamps may be too late by `ns` in addition to kErrorMaxNs.
   void allow_lateness(std::int64_t ns) { lateness_ns_ = ns; }
 
+  // The time of the entry at `p` may be unsure.
+  void allow_doubt(Position p) { doubtful_.insert(p); }
+
   // These two tell the judge that a member has received a client's request to limit the age of
   // entries, or to truncate the log.
   void asked_for_age(std::int64_t age_ns);
@@ -62,8 +66,8 @@ class Times : public Judge {
     Position position;
     IdempotencyKey key;
     std::int64_t time_ns = 0;
-    // True if the entry says that its time is unsure, and a fault explains that.
-    bool may_be_early = false;
+    // True if the entry says that its time is unsure.
+    bool is_unsure = false;
   };
 
   // Reports that `member` is sending `entry` to a client at time `now_ns`.
@@ -97,8 +101,9 @@ class Times : public Judge {
   std::map<Position, std::int64_t> acknowledged_ns_;
   // The timestamps of the entries that were read.
   std::map<Position, std::int64_t> read_ns_;
-  // For those that may be early: the time at which the append was called.
+  // For those that are unsure: the time at which the append was called.
   std::map<Position, std::int64_t> unsure_ns_;
+  std::set<Position> doubtful_;
 };
 
 }  // namespace holdfast::properties

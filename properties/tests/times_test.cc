@@ -34,6 +34,14 @@ class TimesTest : public testing::Test {
   Times& judge = *run.judge_set().times();
 };
 
+TEST_F(TimesTest, ATimeMayBeUnsureOnlyWhereAFaultExplainsIt) {
+  judge.allow_doubt(Position{1});
+  judge.read(NodeId{1}, {Position{1}, {9, 1}, -5 * kSecond, true}, 0);
+  EXPECT_EQ(run.count("times"), 0u);
+  judge.read(NodeId{1}, {Position{2}, {9, 2}, 0, true}, 0);
+  EXPECT_THAT(run.describe(), testing::HasSubstr("position 2 is unsure, but no fault"));
+}
+
 TEST_F(TimesTest, AnEntryMayGoOnlyWhenItIsAsOldAsTheLimit) {
   run.wait(9 * kSecond);
   begin_at(2);

@@ -343,10 +343,14 @@ constexpr Share kSwarmShares[] = {{OperationKind::kAppendKeyless, 30, 8, 1},
 void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
   const Duration length = plan.world.length;
   plan.cluster.steady_load = std::max(ms(2), length / sim::uniform(key.draw(1), 100, 500));
-  // A listener gets one answer per round trip, which must have room for more than the load.
+  // A listener gets one answer per round trip, which includes a read and a write of a disk.  That
+  // answer must have room for more than the load.
   if (ClusterOptions& cluster = plan.cluster; cluster.newcomers != 0) {
+    const sim::NetworkOptions& network = plan.world.network;
+    const auto& disk = plan.world.disk;
     const Duration round_trip =
-        (plan.world.network.delay_base + plan.world.network.delay_spread) * 2;
+        (network.delay_base + network.delay_spread + network.link_bias_max) * 2 + disk.bulk.base +
+        disk.bulk.spread + disk.commit.base + disk.commit.spread;
     const auto entries = static_cast<std::size_t>(2 * round_trip.ns() / cluster.steady_load.ns());
     cluster.fetch_positions_max = std::max(cluster.fetch_positions_max, entries + 1);
     cluster.fetch_bytes_max = std::max(cluster.fetch_bytes_max, entries * cluster.entry_bytes_max);
@@ -363,6 +367,8 @@ void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
 RunPlan draw_swarm_without_clients(std::uint64_t seed, sim::Profile profile) {
   if (profile == sim::Profile::kDefault && sim::chance(key_of(seed, "recent").draw(), 10'000))
     return draw_recent_copy(seed, profile);
+  if (profile == sim::Profile::kDefault && sim::chance(key_of(seed, "stand_in").draw(), 5'000))
+    return draw_stand_in(seed, profile);
   const bool loses_disks = sim::chance(key_of(seed, "wipes").draw(), 150'000);
   RunPlan plan = loses_disks ? draw_wipes(seed, profile) : draw_members_only(seed, profile);
   if (const auto key = key_of(seed, "format"); sim::chance(key.draw(0), 500'000)) {
@@ -390,7 +396,7 @@ constexpr std::array kOfChanges{Point::kListLearned,
 constexpr std::array kOfOldCopies{Point::kStaleDirectory};
 constexpr std::array kOfTruncation{Point::kStepDownTruncated};
 
-constexpr std::array<Scenario, 46> kScenarios{{
+constexpr std::array<Scenario, 47> kScenarios{{
     {"swarm", "all settings, faults and operations are drawn from the seed", draw_swarm},
     {"wipes",
      "short runs with many lost disks and recoveries, cheap enough for a million seeds",
@@ -448,6 +454,9 @@ constexpr std::array<Scenario, 46> kScenarios{{
      "that member later reports the conflict",
      draw_older_copy_unseen},
     {"recent_copy", "a disk is replaced by a copy that lacks only a few votes", draw_recent_copy},
+    {"stand_in",
+     "an empty machine recovers in the place of a member that still runs",
+     draw_stand_in},
     {"elector_steady",
      "slow disks, drifting and jumping clocks, short pauses and lost messages must not cause a "
      "second election",

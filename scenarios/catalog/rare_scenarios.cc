@@ -147,4 +147,17 @@ RunPlan draw_recent_copy(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
+RunPlan draw_stand_in(std::uint64_t seed, sim::Profile profile) {
+  RunPlan plan = rare_plan("stand_in", seed, profile, 3);
+  const sim::KeyedRandom key = sim::KeyedRandom(seed).at(plan.scenario);
+  plan.world.length = Duration::seconds(9);
+  plan.cluster.stand_in_at = ms(3000);
+  if (sim::chance(key.draw(0), 300'000)) plan.cluster.first_format = kFormat3;
+  // The original may have recovered in the same boot.
+  if (sim::chance(key.draw(1), 700'000)) suffer(plan, ms(600), ms(700), FaultKind::kWipe, 1);
+  for (const int at : {300, 2000, 5000, 6000})
+    add_rare_operation(plan, ms(at), 2, OperationKind::kAppend, 3);
+  return plan;
+}
+
 }  // namespace holdfast::scenarios

@@ -30,4 +30,8 @@ RunPlan draw_older_copy_unseen(std::uint64_t seed, sim::Profile profile);
 // at its start, and restart several times.
 RunPlan draw_recent_copy(std::uint64_t seed, sim::Profile profile);
 
+// An empty machine recovers in the place of a member that still runs, and is switched off.  The
+// original must find out that its directory is outdated, and recover too.
+RunPlan draw_stand_in(std::uint64_t seed, sim::Profile profile);
+
 }  // namespace holdfast::scenarios

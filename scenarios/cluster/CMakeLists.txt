@@ -1,10 +1,10 @@
 # Members, listeners and clients in a simulated world.
 holdfast_layer(cluster
   HEADERS addresses.h application.h bad_requests.h certificates.h client_calls.h client_events.h client_pool.h cluster.h
-    cluster_clients.h conditions.h eager_disk.h foreign_frames.h copies/heard_votes.h last_commands.h member_dial.h membership_tracker.h
+    cluster_clients.h conditions.h eager_disk.h fault_history.h foreign_frames.h copies/heard_votes.h last_commands.h member_dial.h membership_tracker.h
     copies/older_copies.h operator.h rollout.h rpc_client.h rpc_port.h copies/running_copy.h sim_server.h state_machines.h stream_dialer.h
     wanted_members.h
   SOURCES addresses.cc application.cc bad_requests.cc client_calls.cc client_pool.cc cluster.cc cluster_clients.cc
-    conditions.cc foreign_frames.cc copies/heard_votes.cc last_commands.cc member_dial.cc membership_tracker.cc copies/older_copies.cc operator.cc
+    conditions.cc fault_history.cc foreign_frames.cc copies/cluster_copies.cc copies/heard_votes.cc last_commands.cc member_dial.cc membership_tracker.cc copies/older_copies.cc operator.cc
     rollout.cc rpc_client.cc rpc_port.cc copies/running_copy.cc sim_server.cc stream_dialer.cc
   DEPS catalog rpc sim_backups storage properties)

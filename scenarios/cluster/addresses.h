@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "protocol/env/node_id.h"
 
@@ -33,14 +34,15 @@ inline constexpr NodeId kNoSuchMachine{99};
 class AddressBook {
  public:
   protocol_link::Address member_address(NodeId machine) const {
-    return member_address_of(machine, name_of(machine));
+    return member_address_of(partner_of(machine), name_of(machine));
   }
 
   protocol_link::Address client_address(NodeId machine) const {
-    return client_address_of(machine, name_of(machine));
+    return client_address_of(partner_of(machine), name_of(machine));
   }
 
-  // Returns `address`, or one of kNoSuchMachine if no machine answers there any more.
+  // Returns an address for which machine_at() names the machine that answers at `address`, or
+  // kNoSuchMachine.
   protocol_link::Address resolve(const protocol_link::Address& address) const;
 
   bool has_renumbered() const { return renumbered_ != NodeId{}; }
@@ -58,6 +60,10 @@ class AddressBook {
   // The machine answers under both names again, unless the renumbering was finished.
   void undo_renumbering();
 
+  // The two machines answer under each other's names from now on, and all files say so.  Requires:
+  // no machine is or was renumbered.
+  void exchange(NodeId a, NodeId b) { exchanged_ = {a, b}; }
+
   // True once the operator has said `--old-machine-is-off`.
   bool old_machines_are_off() const { return old_machines_are_off_; }
 
@@ -72,6 +78,12 @@ class AddressBook {
     return is_renumbered(machine) && has_files ? HostName::kSecond : HostName::kConfigured;
   }
 
+  NodeId partner_of(NodeId machine) const {
+    if (machine == exchanged_.first) return exchanged_.second;
+    return machine == exchanged_.second ? exchanged_.first : machine;
+  }
+
+  std::pair<NodeId, NodeId> exchanged_;
   NodeId renumbered_;
   bool old_machines_are_off_ = false;
   Stage stage_ = Stage::kBothNames;

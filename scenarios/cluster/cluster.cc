@@ -20,8 +20,7 @@ namespace holdfast::scenarios {
 namespace {
 
 constexpr const char* kDirectory = EarlierRelease::kLogDirectory;
-constexpr const char* kUnnoticedCopy =
-    "a member restarted from an old disk copy, and no reachable member could detect it";
+constexpr Duration kStandInTick = Duration::milliseconds(1);
 
 int founders_quorum(const sim::WorldOptions& options, const ClusterOptions& cluster) {
   const std::int64_t founders = members_in(options, cluster) - cluster.newcomers;
@@ -132,6 +131,7 @@ class Cluster::Member final : public Process {
   }
 
   void on_frame(const Frame& frame) override {
+    if (stand_in_) return stand_in_->hear(frame);
     if (sim::SimNonVoterNetwork::carries(frame)) {
       if (const auto heard = non_voter_network_.hear(frame))
         node_.on_line(heard->line, heard->frame);
@@ -159,6 +159,18 @@ class Cluster::Member final : public Process {
     for (const auto& [to, frame] : frames)
       network.send(to, frame);
     end_step();
+  }
+
+  // Returns false once the second process has ended.
+  bool step_stand_in(bool begins) {
+    if (begins) {
+      stand_in_ = std::make_unique<SecondProcess>(
+          cluster_.options_of(id_), storage::MemoryImage(), cluster_.seed_, cluster_.stacks_);
+    }
+    if (!stand_in_) return false;
+    send_as_copy(stand_in_->run_for(kStandInTick));
+    if (stand_in_->votes()) stand_in_ = nullptr;
+    return stand_in_ != nullptr;
   }
 
   Node& node() { return node_; }
@@ -252,6 +264,7 @@ class Cluster::Member final : public Process {
   Application application_;
   const std::unique_ptr<SimServer> server_;
   const std::unique_ptr<Host> host_;
+  std::unique_ptr<SecondProcess> stand_in_;
   // Since its disk last had nothing to do.
   bool coordinated_ = false;
   // Said once in a life.
@@ -279,7 +292,8 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
                  world_options.profile == sim::Profile::kBeyond ? properties::Profile::kBeyond
                                                                 : properties::Profile::kBudget),
       machines_(static_cast<std::size_t>(world_options.nodes)),
-      membership_(founders_list(world_options, options)) {
+      membership_(founders_list(world_options, options)),
+      faults_(static_cast<int>(world_options.nodes)) {
   HOLDFAST_REQUIRE(validate(options).empty(), validate(options));
   if (auto* steady = judge_set_.steady()) {
     steady->allow({.elections_max = static_cast<std::uint64_t>(options.elections_max),
@@ -312,11 +326,14 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
         .stacks = stacks_,
         .members = nodes_,
         .membership = membership_,
+        .faults = faults_,
         .restored = restored_ ? &*restored_ : nullptr,
         .node = [this](NodeId id) { return node(id); },
         .server = [this](NodeId id) { return machine(id).server; },
         .coordinators = [this] { return with_role(sim::Role::kCoordinator); }});
   }
+  if (options_.stand_in_at != Duration() && !clients_)
+    world_->at(Instant() + options_.stand_in_at, [this] { run_stand_in(NodeId{1}, true); });
   world_->boot_all();
 }
 
@@ -377,6 +394,8 @@ void Cluster::initialise(NodeId id) {
 std::unique_ptr<Process> Cluster::boot(NodeId id, const Ports& ports, Files& files) {
   machine(id).catching_up = false;
   ++machine(id).life;
+  machine(id).booted_at = world_->now();
+  machine(id).frames_harmed_at_boot = frames_harmed();
   if (clients_ && id == clients_->machine()) return clients_->boot(ports, life(id));
   if (rollout_ != nullptr && rollout_->has_earlier(id)) return boot_earlier(id, ports, files);
   return std::make_unique<Member>(*this, id, ports, files);
@@ -457,68 +476,20 @@ void Cluster::copied(NodeId id, std::uint64_t copy) {
     const auto& stored = machine(id).image.metadata();
     const bool sends = stored && stored->status == Status::kVoting && stored->count != 0;
     const SentFrames frames =
-        sends ? run_copy(options_of(id), machine(id).image, mix(seed_, copy), stacks_)
+        sends ? SecondProcess(options_of(id), machine(id).image, mix(seed_, copy), stacks_)
+                    .run_alone()
               : SentFrames();
     world_->step(id, [&] { machine(id).member->send_as_copy(frames); });
   });
 }
 
-bool Cluster::may_put_back(NodeId id, std::uint64_t copy) {
-  if (rollout_ != nullptr && rollout_->has_earlier(id)) return false;
-  return options_.witness_deadline != Duration() && may_wipe(id) &&
-         copies_.would_be_noticed(id, copy, open_members(id));
-}
-
-// To the judges it is a lost disk.
-void Cluster::put_back(NodeId id, std::uint64_t copy) {
-  copies_.put_back(id, copy, open_members(id), machine(id).image);
-  judge_set_.on_wipe(id);
-  if (world_->options().profile != sim::Profile::kDefault) return copies_.clear(id);
-  lose_disk(id);
-}
-
-std::vector<OlderCopies::Other> Cluster::open_members(std::optional<NodeId> linked_to) {
-  std::vector<OlderCopies::Other> found;
-  for (const NodeId id : ids_of(sim::NodeSet::first(nodes_))) {
-    const Node* const member = node(id);
-    if (member == nullptr || !member->is_open() || id == linked_to) continue;
-    if (linked_to && (world_->paused(id) || !world_->linked(id, *linked_to))) continue;
-    found.push_back({member, life(id)});
-  }
-  return found;
-}
-
-void Cluster::on_ready(NodeId id) {
-  if (!copies_.is_suspect(id)) return;
-  if (node(id)->image().metadata().status != Status::kVoting) return copies_.clear(id);
-  if (copies_.is_excused(id, open_members())) beyond_promise_ = kUnnoticedCopy;
-}
-
-void Cluster::watch_copies(const sim::TraceEvent& event) {
-  if (const Node* const member = node(event.node);
-      member != nullptr && member->members().format() >= kFormat3)
-    copies_.heard_votes().on_event(event, life(event.node), member->members().count() / 2 + 1);
-  if (event.kind == EventKind::kStatus &&
-      static_cast<Status>(*event.words.begin()) != Status::kVoting)
-    copies_.clear(event.node);
-  for (const NodeId id : copies_.impatient()) {
-    // Nobody can stop a copy from running ballots by itself, which the judges take for votes.
-    const bool proposes =
-        event.node == id &&
-        (event.kind == EventKind::kElecting ||
-         (event.kind == EventKind::kPromised && (event.words.begin()[1] & 0xff) == id.value));
-    if (proposes ||
-        (standing_of(node(id), nullptr).votes && copies_.is_excused(id, open_members())))
-      beyond_promise_ = kUnnoticedCopy;
-  }
-  const bool votes = event.kind == EventKind::kPromised || event.kind == EventKind::kAccepted;
-  if (votes && copies_.is_suspect(event.node) && beyond_promise_.empty()) {
-    copies_.clear(event.node);
-    judge_set_.object(
-        properties::kVoting,
-        event.node,
-        "this member votes with an older copy of its disk, although a witness could tell it");
-  }
+// Until the second process has recovered, it gets the member's frames.
+void Cluster::run_stand_in(NodeId id, bool begins) {
+  Member* const member = machine(id).member;
+  if (member == nullptr || !world_->up(id) || world_->paused(id)) return;
+  bool goes_on = false;
+  world_->step(id, [&] { goes_on = member->step_stand_in(begins); });
+  if (goes_on) world_->at(world_->now() + kStandInTick, [this, id] { run_stand_in(id, false); });
 }
 
 bool Cluster::is_newcomer(NodeId id) {
@@ -621,6 +592,7 @@ void Cluster::on_event(const sim::TraceEvent& event) {
   if (event.kind == EventKind::kCatchingUp) machine(event.node).catching_up = true;
   if (event.kind == EventKind::kCaughtUp) machine(event.node).catching_up = false;
   if (event.kind == EventKind::kStopped) note_disk_faults(event.node);
+  if (event.kind == EventKind::kStatus) check_loss_of_vote(event);
   if (event.kind == EventKind::kStatus || event.kind == EventKind::kRestored) {
     note_status(event.node, *event.words.begin());
   }
@@ -649,8 +621,7 @@ void Cluster::on_event(const sim::TraceEvent& event) {
   const Node* const member = node(event.node);
   if (member != nullptr && member->watermark() && judge_set_.watermark() != nullptr)
     judge_set_.watermark()->compare(judged, *member->watermark());
-  if (clients_ && member != nullptr && event.kind == EventKind::kMembersChanged)
-    clients_->on_list(event.node, member->members().describe());
+  if (clients_ && member != nullptr) clients_->on_event(*member, event);
   // State machines judge their own stops.
   if (event.kind == EventKind::kStopped && state_machines_ == nullptr &&
       judge_set_.verdict().clean() && world_->options().profile == sim::Profile::kDefault &&
@@ -683,7 +654,7 @@ void Cluster::note_disk_faults(NodeId id) {
 
 void Cluster::on_point(NodeId id, Point point) {
   ++points_[static_cast<std::size_t>(point)];
-  if (point == Point::kWitnessMissing) copies_.gave_up_waiting(id);
+  if (point == Point::kWitnessMissing) on_witness_missing(id);
   if (watcher_ != nullptr) watcher_->on_point(id, point);
 }
 
@@ -691,6 +662,7 @@ void Cluster::on_life(const sim::LifeNote& note) {
   if (watcher_ != nullptr) watcher_->on_life(note);
   if (state_machines_ != nullptr) state_machines_->on_life(note);
   if (clients_) clients_->on_life(note);
+  faults_.on_life(note);
   switch (note.moment) {
     case sim::LifeMoment::kBooted:
       judge_set_.on_boot(note.node);
@@ -713,6 +685,7 @@ void Cluster::on_fault(const sim::FaultNote& note) {
   if (watcher_ != nullptr) watcher_->on_fault(note);
   if (state_machines_ != nullptr) state_machines_->on_fault(note);
   if (clients_) clients_->on_fault(note);
+  faults_.on_fault(note);
   if (note.fault.kind == sim::FaultKind::kDiskFull && options_.clients.on == 0) tell_of_space(note);
   if (note.fault.kind != sim::FaultKind::kPhase || note.moment != sim::FaultMoment::kBegan) return;
   // A phase is a set of held links and one operation.
@@ -737,6 +710,8 @@ void Cluster::tell_of_space(const sim::FaultNote& note) {
 void Cluster::on_heal(Instant at, sim::NodeSet core) {
   if (watcher_ != nullptr) watcher_->on_heal(at, core);
   if (state_machines_ != nullptr) state_machines_->on_heal(at, core);
+  if (clients_) clients_->on_heal(core);
+  faults_.on_heal(at, core);
   judge_set_.on_heal(ids_of(core));
 }
 

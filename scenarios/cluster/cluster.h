@@ -137,6 +137,10 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
     bool catching_up = false;
     std::uint64_t life = 0;
     std::uint16_t disks_lost = 0;
+    // True once its disk was replaced by an older copy.
+    bool had_copy = false;
+    Instant booted_at;
+    std::uint64_t frames_harmed_at_boot = 0;
   };
 
   std::unique_ptr<Process> boot(NodeId id, const Ports& ports, Files& files) override;
@@ -168,6 +172,11 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   std::vector<OlderCopies::Other> open_members(std::optional<NodeId> linked_to = std::nullopt);
   void on_ready(NodeId id);
   void watch_copies(const sim::TraceEvent& event);
+  // Returns how many frames the network has lost, damaged or delayed by chance.
+  std::uint64_t frames_harmed() const;
+  void on_witness_missing(NodeId id);
+  void check_loss_of_vote(const sim::TraceEvent& status);
+  void run_stand_in(NodeId id, bool begins);
   NodeId redirect(const Operation& operation);
   bool is_newcomer(NodeId id);
   void tell_of_space(const sim::FaultNote& note);
@@ -190,6 +199,7 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   PointCounts points_{};
   std::vector<Machine> machines_;
   MembershipTracker membership_;
+  FaultHistory faults_;
   std::uint64_t power_failures_ = 0;
   OlderCopies copies_;
   std::string beyond_promise_;

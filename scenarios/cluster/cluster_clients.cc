@@ -36,17 +36,13 @@ std::int64_t simulated_ns(std::uint64_t wall_ms) {
 void tell_of_answer(properties::Times& times,
                     NodeId member,
                     const protocol_client::Response& response,
-                    Instant now,
-                    bool may_be_unsure) {
+                    Instant now) {
   const auto* const page = std::get_if<protocol_client::Entries>(&response.body);
   if (page == nullptr) return;
   for (const protocol_client::ReadEntry& entry : page->entries) {
     if (entry.time_ms == 0) continue;
     times.read(member,
-               {entry.position,
-                entry.key,
-                simulated_ns(entry.time_ms),
-                may_be_unsure && entry.is_time_unsure},
+               {entry.position, entry.key, simulated_ns(entry.time_ms), entry.is_time_unsure},
                now.ns());
   }
 }
@@ -98,9 +94,18 @@ ClusterClients::ClusterClients(Host host)
     MemberList list{.retention = promised_retention(host_.restored->range)};
     for_each_node(host_.membership.founders(),
                   [&](NodeId id) { list.members.push_back({.id = id}); });
+    if (judge_set_.times() != nullptr && list.retention.age_ms != 0)
+      judge_set_.times()->asked_for_age(static_cast<std::int64_t>(list.retention.age_ms) *
+                                        kNsPerMs);
     judge_set_.settings()->restored(with_addresses(std::move(list)));
   }
   check_clocks_of(host_.membership.founders());
+  // The step of a wall clock makes its machine drop all readings.
+  const ClientSettings& settings = host_.options.clients;
+  for_each_node(sim::NodeSet::first(static_cast<int>(settings.wrong_clocks)), [&](NodeId id) {
+    world_.at(Instant() + settings.clocks_wrong_from,
+              [this, id] { host_.faults.add(id, world_.now()); });
+  });
   world_.at(Instant(), [this] { watch(); });
 }
 
@@ -112,10 +117,28 @@ void ClusterClients::on_fault(const sim::FaultNote& note) {
   if (conditions_) conditions_->on_fault(note);
 }
 
-void ClusterClients::on_list(NodeId node, const MemberList& list) {
-  had_format_2_ |= list.format == kFormat2;
-  if (may_be_unsure_) excuse_late_times();
-  if (judge_set_.settings() != nullptr) judge_set_.settings()->adopted(node, with_addresses(list));
+void ClusterClients::on_heal(sim::NodeSet healed) const {
+  for_each_node(healed & sim::NodeSet::first(host_.members), [&](NodeId id) {
+    world_.at(world_.now(), id, [this, id] { host_.server(id)->switch_copy_off(); });
+  });
+}
+
+void ClusterClients::on_event(const Node& node, const sim::TraceEvent& event) {
+  properties::Times* const times = judge_set_.times();
+  if (event.kind == EventKind::kProposed && times != nullptr && may_lack_right_clocks(node)) {
+    times->allow_doubt(Position{*event.words.begin()});
+    // In format 2 an entry then gets the later of two times.
+    const ClientSettings& settings = host_.options.clients;
+    if (node.members().format() == kFormat2 && settings.clocks_ahead != 0)
+      times->allow_lateness(settings.clock_error.ns());
+  }
+  if (event.kind != EventKind::kMembersChanged) return;
+  const MemberList list = with_addresses(node.members().describe());
+  if (list.version > version_) {
+    version_ = list.version;
+    if (std::exchange(listed_, list.members) != list.members) listed_at_ = event.at;
+  }
+  if (judge_set_.settings() != nullptr) judge_set_.settings()->adopted(event.node, list);
   check_clocks_of(host_.membership.lists_in_use().front().members);
 }
 
@@ -145,7 +168,9 @@ void ClusterClients::revoke() {
   });
 }
 
+// Their listed addresses lead nowhere from now on.
 void ClusterClients::restart_all() {
+  host_.faults.add(NodeId{}, Instant::never());
   world_.at(world_.now(), [this] {
     for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
       perform({.at = {}, .node = id, .kind = OperationKind::kStop});
@@ -165,14 +190,37 @@ std::uint64_t ClusterClients::wall_ms(NodeId id) const {
   return static_cast<std::uint64_t>((kWallAtZeroMs * kNsPerMs + shown.ns()) / kNsPerMs);
 }
 
-// After an injected fault a member may have two clocks to go by.  In format 2 it takes the later
-// one.
-void ClusterClients::excuse_late_times() {
+// True if an injected fault may have kept `coordinator` from reading a quorum of right clocks.
+bool ClusterClients::may_lack_right_clocks(const Node& coordinator) const {
   const ClientSettings& settings = host_.options.clients;
-  may_be_unsure_ = true;
-  if (judge_set_.times() != nullptr && (had_format_2_ || host_.restored != nullptr) &&
-      settings.wrong_clocks != 0 && settings.clocks_ahead != 0)
-    judge_set_.times()->allow_lateness(settings.clock_error.ns());
+  const auto is_hidden = [&](NodeId id) {
+    return host_.faults.had_fault_or_crash(id, world_.now(), settings.bound);
+  };
+  // A lost frame can delay the first reading of a member's clock.
+  const bool may_be_delayed =
+      world_.options().network.loss_ppm != 0 && world_.now() < listed_at_ + settings.bound;
+  const Configuration& members = coordinator.members().now();
+  const auto right = std::ranges::count_if(members.members, [&](NodeId id) {
+    return id.value > settings.wrong_clocks && !is_hidden(id);
+  });
+  return may_be_delayed || is_hidden(coordinator.options().self) ||
+         !members.quorum().reached(static_cast<std::size_t>(right));
+}
+
+// A member that calls another one at any other address could work with a running copy.
+void ClusterClients::check_links(const Node& node) {
+  const NodeId self = node.options().self;
+  if (!node.is_ready() || !node.members().list()) return;
+  for (const ListedMember& other : node.members().list()->members) {
+    const auto used = host_.server(self)->reached_at(other.id);
+    if (!used || other.address.empty() || used->text() == other.address ||
+        told_addresses_.contains({other.id, used->text()}))
+      continue;
+    judge_set_.object(properties::kSettings,
+                      self,
+                      "this member calls member " + std::to_string(int{other.id.value}) + " at " +
+                          used->text() + ", which neither its list nor an operator has named");
+  }
 }
 
 // Until the faults end.
@@ -186,6 +234,9 @@ void ClusterClients::watch() {
   if (conditions_) {
     conditions_->note_acknowledged(world_.now(), host_.notebook.last_acknowledged());
     conditions_->look(world_);
+    for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
+      if (const Node* const node = host_.node(id)) check_links(*node);
+    });
   }
   world_.at(std::min(world_.now() + host_.options.clients.bound / kLookParts,
                      Instant() + world_.options().length),
@@ -299,6 +350,8 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
   }
   if (const auto* const change =
           std::get_if<protocol_client::ChangeMembersRequest>(&request.body)) {
+    if (change->purpose == protocol_client::ChangeMembersRequest::Purpose::kCallMoved)
+      told_addresses_.emplace(change->moved->id, change->moved->address);
     return [this, &node, change = *change](const protocol_client::Response& response) {
       check_encoding(node.options().self, response);
       if (!std::holds_alternative<protocol_client::Failed>(response.body)) check_move(node, change);
@@ -311,9 +364,7 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
     const NodeId id = node.options().self;
     check_encoding(id, response);
     if (tells) check_freshness(node, response);
-    const sim::FaultTable& injected = world_.counters().injected;
-    if (std::ranges::any_of(injected, [](auto count) { return count != 0; })) excuse_late_times();
-    tell_of_answer(*times, id, response, world_.now(), may_be_unsure_);
+    tell_of_answer(*times, id, response, world_.now());
     compare_with_backup(id, response);
   };
 }
@@ -390,16 +441,19 @@ void ClusterClients::compare_with_backup(NodeId member, const protocol_client::R
 void ClusterClients::run_last_commands(std::function<void(LastFailure)> done) {
   NodeId newcomer;
   for_each_node(sim::NodeSet::first(host_.members) - host_.membership.ever_listed(),
-                [&](NodeId id) { newcomer = id; });
+                [&](NodeId id) { newcomer = newcomer == NodeId{} ? id : newcomer; });
+  // This is the lowest id that was never used, so the coordinator must choose it by itself.
+  if (newcomer != NodeId{} && host_.server(newcomer) != nullptr) host_.server(newcomer)->hide_id();
   world_.step(machine(), [&] { client_pool_->run_last_commands(newcomer, std::move(done)); });
 }
 
 void ClusterClients::perform(const Operation& operation) {
   const bool at_member =
       operation.kind == OperationKind::kStop || operation.kind == OperationKind::kBlockLog;
-  if (operation.kind == OperationKind::kStop || operation.kind == OperationKind::kBlockName ||
-      operation.kind == OperationKind::kRenumber)
-    excuse_late_times();
+  if (operation.kind == OperationKind::kBlockName)
+    host_.faults.add(operation.node, world_.now() + Duration::milliseconds(operation.arg));
+  if (operation.kind == OperationKind::kRenumber)
+    host_.faults.add(operation.node, Instant::never());
   const NodeId id = at_member ? operation.node : machine();
   if (!world_.up(id) || world_.paused(id)) return;
   world_.step(id, [&] {

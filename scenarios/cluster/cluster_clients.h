@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@
 #include "scenarios/cluster/addresses.h"
 #include "scenarios/cluster/application.h"
 #include "scenarios/cluster/conditions.h"
+#include "scenarios/cluster/fault_history.h"
 #include "scenarios/cluster/membership_tracker.h"
 #include "scenarios/plan/cluster_options.h"
 #include "scenarios/plan/operations.h"
@@ -51,6 +53,7 @@ class ClusterClients {
     // machine.
     int members = 0;
     const MembershipTracker& membership;
+    FaultHistory& faults;
     // The backup from which the log was restored, or null.
     const Backup* restored = nullptr;
     // These two return the node and the server of a member, or null while that member is down.
@@ -91,13 +94,17 @@ class ClusterClients {
   void on_life(const sim::LifeNote& note);
   void on_fault(const sim::FaultNote& note);
 
-  // The cluster calls this when the machine `node` has adopted `list`.
-  void on_list(NodeId node, const MemberList& list);
+  // Switches off the copies that run beside the `healed` machines.
+  void on_heal(sim::NodeSet healed) const;
+
+  // The cluster calls this with each event of a member or listener.
+  void on_event(const Node& node, const sim::TraceEvent& event);
 
  private:
   bool faults_have_ended() const;
   std::uint64_t wall_ms(NodeId id) const;
-  void excuse_late_times();
+  bool may_lack_right_clocks(const Node& coordinator) const;
+  void check_links(const Node& node);
   void check_clocks_of(sim::NodeSet members);
   void revoke();
   void restart_all();
@@ -119,13 +126,16 @@ class ClusterClients {
   AddressBook addresses_;
   // When a status first showed a coordinator with this ballot and this version of the list.
   std::map<std::pair<Ballot, std::uint64_t>, Instant> terms_;
-  // True once the role of Certificate::kContractor has been taken away.
   // For each moved member, the members that have given up its original.
   std::map<NodeId, sim::NodeSet> marked_by_;
+  // The addresses at which the operator has told members to call a moved member.
+  std::set<std::pair<NodeId, std::string>> told_addresses_;
+  // True once the role of Certificate::kContractor has been taken away.
   bool is_revoked_ = false;
-  // Whether a fault may have hidden a clock, and whether entries may have been stamped in format 2.
-  bool may_be_unsure_ = false;
-  bool had_format_2_ = false;
+  // The ids and addresses of the newest list, its version, and when they have last changed.
+  std::vector<ListedMember> listed_;
+  std::uint64_t version_ = 0;
+  Instant listed_at_;
   // Decides when the cluster must be available.  Present only in runs whose faults stay within what
   // the protocol promises to survive (sim::Profile::kDefault), and only until the faults end.
   std::optional<Conditions> conditions_;

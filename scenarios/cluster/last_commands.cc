@@ -19,6 +19,7 @@ using protocol_client::Survey;
 constexpr std::uint64_t kMebibyte = 1 << 20;
 // With smaller entries, filling the lowest size limit takes too many events.
 constexpr std::size_t kLargeEntryBytes = 700;
+constexpr std::size_t kStreamEntriesMax = 32;
 // The status reports a clock that is wrong by so much.
 constexpr Duration kNoticedClockError = Duration::seconds(3);
 
@@ -57,17 +58,21 @@ std::string wrong_in_row(const Survey::Row& row,
 LastFailure LastCommands::run(NodeId newcomer) {
   constexpr std::array kSteps{&LastCommands::change_settings,
                               &LastCommands::write_natively,
+                              &LastCommands::write_by_seed,
+                              &LastCommands::repeat_old_append,
                               &LastCommands::use_rpc,
                               &LastCommands::send_bad_request,
                               &LastCommands::hand_over,
                               &LastCommands::ask_without_retries,
                               &LastCommands::compare_status,
                               &LastCommands::compare_retention,
+                              &LastCommands::contest_hold,
                               &LastCommands::release_holds,
                               &LastCommands::limit_size,
                               &LastCommands::back_up_slowly,
                               &LastCommands::limit_age,
-                              &LastCommands::renumber_all};
+                              &LastCommands::renumber_all,
+                              &LastCommands::exchange_addresses};
   newcomer_ = newcomer;
   if (!choice_) choice_ = calls_.below(8);
   operator_.be_careful();
@@ -115,6 +120,39 @@ LastFailure LastCommands::write_natively() {
     calls_.returned(append, result);
     if (!result)
       return {"an append at " + node_text(at) + " fails with " + error_text(result.error())};
+  }
+  return {};
+}
+
+// All members in the client's file are gone.
+LastFailure LastCommands::write_by_seed() {
+  if (choice_ != 2) return {};
+  protocol_client::ClientOptions options = calls_.options_for(any_of(current_machines()));
+  options.seeds = {options.members.front().address};
+  options.members = {{NodeId{1}, client_address_of(kNoSuchMachine)}};
+  SimClient client(calls_.machine(), std::move(options), Certificate::kWriter);
+  const ClientCalls::Append append = calls_.called(calls_.new_entry());
+  const auto result = client.append(*append.bytes, calls_.timeout() * 3, append.key);
+  calls_.returned(append, result);
+  return {result ? "" : "an append by a seed fails with " + error_text(result.error())};
+}
+
+// The first append of a stream that is longer than `key_positions` is repeated with its `after`.
+LastFailure LastCommands::repeat_old_append() {
+  const ClusterOptions& options = calls_.host().options;
+  if (options.clients.forgets_keys == 0 || options.key_positions > kStreamEntriesMax) return {};
+  std::vector<Notebook::Attempt> entries(options.key_positions + 1);
+  std::ranges::generate(entries, [&] { return calls_.new_entry(); });
+  entries.push_back(entries.front());
+  SimClient client = calls_.connect(any_of(calls_.host().listed()), Certificate::kWriter);
+  const Position after = calls_.acknowledged();
+  for (const Notebook::Attempt& entry : entries) {
+    const ClientCalls::Append append = calls_.called(entry);
+    const auto result = client.append_again(*entry.bytes, calls_.timeout(), entry.key, after);
+    calls_.returned(append, result);
+    if (!result)
+      return {"an append of a stream fails with " + error_text(result.error()),
+              &properties::kOncePerKey};
   }
   return {};
 }
@@ -259,6 +297,21 @@ LastFailure LastCommands::compare_retention() {
                       std::to_string(oldest_ms));
 }
 
+// With roles in the log, a hold belongs to its maker and to administrators.
+LastFailure LastCommands::contest_hold() {
+  if (choice_ != 3) return {};
+  using enum Certificate;
+  const Position end = calls_.host().judges.facts().chosen().frontier();
+  if (!operator_.revoke_in_log() || !operator_.hold_as(kOperator, "audit", end) ||
+      !operator_.hold_as(kReader, "own", end) ||
+      !operator_.hold_as(calls_.below(2) == 0 ? kReader : kOperator, "own", std::nullopt))
+    return failed_command();
+  const auto moved = calls_.below(2) == 0 ? std::optional(end.next()) : std::nullopt;
+  if (operator_.hold_as(kReader, "audit", moved))
+    calls_.object(properties::kAccess, "a reader changes the hold of another client");
+  return {};
+}
+
 LastFailure LastCommands::release_holds() {
   calls_.allow_retention(calls_.host().judges.facts().chosen().frontier());
   if (!operator_.set_age(0)) return failed_command();
@@ -314,8 +367,24 @@ LastFailure LastCommands::renumber_all() {
   if (!has_renumbered_ && !operator_.set_age(0)) return failed_command();
   if (!has_renumbered_ && !operator_.renumber_all()) return {};
   has_renumbered_ = true;
-  if (!operator_.move_all()) return failed_command();
+  if (!operator_.move_all(calls_.host().listed())) return failed_command();
   return write_natively();
+}
+
+LastFailure LastCommands::exchange_addresses() {
+  AddressBook& addresses = calls_.machine().addresses;
+  const sim::NodeSet members = calls_.host().listed();
+  if (choice_ != 4 || addresses.has_renumbered() || members.size() == 1) return {};
+  if (exchanged_.empty()) {
+    if (!operator_.set_age(0)) return failed_command();
+    const NodeId one = any_of(members);
+    const NodeId other = any_of(members - sim::NodeSet::of(one));
+    exchanged_ = sim::NodeSet::of(one) | sim::NodeSet::of(other);
+    addresses.exchange(one, other);
+    calls_.host().restart_all();
+    calls_.machine().scheduler.sleep_for(calls_.timeout());
+  }
+  return operator_.move_all(exchanged_) ? write_natively() : failed_command();
 }
 
 // Appends that began earlier may still arrive meanwhile.

@@ -46,6 +46,10 @@ class LastCommands {
   LastFailure back_up_slowly();
   LastFailure limit_age();
   LastFailure renumber_all();
+  LastFailure exchange_addresses();
+  LastFailure write_by_seed();
+  LastFailure repeat_old_append();
+  LastFailure contest_hold();
   void let_retention_work(Duration time);
   LastFailure await_truncation(std::uint64_t bytes_min, std::uint64_t bytes_max);
 
@@ -63,6 +67,7 @@ class LastCommands {
   // Decides which of the longer steps this run takes.
   std::optional<std::uint64_t> choice_;
   bool has_renumbered_ = false;
+  sim::NodeSet exchanged_;
   // The request of send_bad_request(), which is the same in each attempt.
   std::optional<std::uint32_t> bad_request_;
   // The bytes that limit_size() has appended.

@@ -66,10 +66,11 @@ void Operator::perform(const Operation& operation) {
 }
 
 template <typename Call>
-bool Operator::command(const std::string& text, NodeId first, Values wanted, const Call& call) {
+bool Operator::command(
+    const std::string& text, NodeId first, Values wanted, const Call& call, Certificate who) {
   const std::uint64_t op = calls_.asked("holdfast " + text);
   if (judge() != nullptr) judge()->began(op, std::move(wanted));
-  SimClient client = calls_.connect(first, Certificate::kOperator);
+  SimClient client = calls_.connect(first, who);
   const auto result = call(client, op);
   const std::string said = result ? "done" : error_text(result.error());
   if (!result) last_failure_ = "`holdfast " + text + "` fails with " + said;
@@ -153,6 +154,20 @@ bool Operator::release(const std::string& name) {
   return retention("retention release " + name,
                    {.purpose = RetentionPurpose::kRelease, .hold = {name, {}}},
                    {SettingsJudge::hold(name, std::nullopt)});
+}
+
+bool Operator::hold_as(Certificate who, const std::string& name, std::optional<Position> from) {
+  const protocol_client::RetentionRequest request{
+      .purpose = from ? RetentionPurpose::kHold : RetentionPurpose::kRelease,
+      .hold = {name, from.value_or(Position{})}};
+  return command(
+      (from ? "retention hold " : "retention release ") + name + " as " + peer_of(who).name,
+      calls_.any_machine(),
+      {SettingsJudge::hold(name, from)},
+      [&](ClusterClient& client, std::uint64_t) {
+        return client.retention(request, calls_.timeout());
+      },
+      who);
 }
 
 void Operator::set_limits() {
@@ -292,7 +307,7 @@ void Operator::renumber(NodeId member) {
   AddressBook& addresses = calls_.machine().addresses;
   const bool is_all = member == AddressBook::kAll;
   if (is_closed_() || !(is_all ? renumber_all() : addresses.begin_renumbering(member))) return;
-  const bool is_moved = is_all ? move_all() : move(member, HostName::kSecond);
+  const bool is_moved = is_all ? move_all(calls_.host().listed()) : move(member, HostName::kSecond);
   is_moved ? addresses.finish_renumbering() : addresses.undo_renumbering();
 }
 
@@ -303,15 +318,14 @@ bool Operator::renumber_all() {
   return true;
 }
 
-bool Operator::move_all() {
+bool Operator::move_all(sim::NodeSet moved) {
   using protocol_client::OldMachines;
   std::vector<protocol_client::ListedClient> file;
   Values wanted;
-  for_each_node(calls_.host().listed(), [&](NodeId id) {
-    file.push_back({id,
-                    member_address_of(id, HostName::kSecond).text(),
-                    client_address_of(id, HostName::kSecond).text()});
-    wanted.insert(member_at(id, HostName::kSecond));
+  const AddressBook& addresses = calls_.machine().addresses;
+  for_each_node(moved, [&](NodeId id) {
+    file.push_back({id, addresses.member_address(id).text(), addresses.client_address(id).text()});
+    wanted.insert(SettingsJudge::member(id, file.back().address, file.back().client_address));
   });
   const OldMachines old = calls_.below(2) == 0 ? OldMachines::kAreOff : OldMachines::kMayRun;
   if (old == OldMachines::kAreOff) calls_.machine().addresses.switch_old_machines_off();
@@ -322,7 +336,11 @@ bool Operator::move_all() {
       [&](ClusterClient& client, std::uint64_t) {
         auto list = protocol_client::move_all(client, file, old, change_control());
         // The command leaves out the members that do not answer, and says so.
-        if (list && list->members != file)
+        const auto is_listed = [&](const auto& one) {
+          return std::ranges::count(list->members, one) != 0;
+        };
+        const bool has_others = list && addresses.has_renumbered() && list->members != file;
+        if (has_others || (list && !std::ranges::all_of(file, is_listed)))
           list = tl::unexpected(protocol_client::Failed{ErrorKind::kUnknown, "not all have moved"});
         return list;
       });

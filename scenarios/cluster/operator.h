@@ -53,13 +53,16 @@ class Operator {
 
   // Takes the old addresses from all machines, unless one was renumbered before, and restarts them.
   bool renumber_all();
-  // Runs `holdfast member move --all`.  Succeeds only if all members then have their new addresses.
-  bool move_all();
+  // Runs `holdfast member move --all`.  Succeeds only if the `moved` members then have the
+  // addresses of the files.
+  bool move_all(sim::NodeSet moved);
 
   void cancel();
 
   bool hold(const std::string& name, Position from);
   bool release(const std::string& name);
+  // Sets the hold with the certificate `who`, or releases it if `from` is absent.
+  bool hold_as(Certificate who, const std::string& name, std::optional<Position> from);
 
   // Sets a random age limit or size limit, or removes one.
   void set_limits();
@@ -84,7 +87,11 @@ class Operator {
 
   // `call` gets a client that contacts `first` first, and the number of the command.
   template <typename Call>
-  bool command(const std::string& text, NodeId first, Values wanted, const Call& call);
+  bool command(const std::string& text,
+               NodeId first,
+               Values wanted,
+               const Call& call,
+               Certificate who = Certificate::kOperator);
   bool change(const std::string& text, Request request, Values wanted);
   protocol_client::ChangeControl change_control();
   bool retention(const std::string& text,

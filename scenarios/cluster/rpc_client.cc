@@ -169,7 +169,10 @@ bool RpcClient::read(const std::string& method,
   };
   std::optional<Position> next = reading.from;
   for (const protocol_client::Entries& page : exchange->pages) {
+    // A member that lags begins before the time, and leaves out the entries that are too early.
+    if (reading.since_ms && !next && page.entries.empty()) continue;
     for (const protocol_client::ReadEntry& entry : page.entries) {
+      // The judge `times` has checked that a fault explains each unsure time.
       if (entry.time_ms != 0 && !entry.is_time_unsure && entry.time_ms < reading.since_ms)
         wrong("returns an older entry");
       if (reading.to && entry.position > reading.to) wrong("returns an entry after its end");

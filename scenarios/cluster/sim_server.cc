@@ -69,6 +69,12 @@ void SimServerPorts::call(ConnectionId connection, const std::string& address) {
 }
 
 void SimServerPorts::send(ConnectionId connection, Frame frame) {
+  if (hides_id_) {
+    Codec codec;
+    LineMessage message = codec.decode_line(*frame).value();
+    if (auto* const reply = std::get_if<StandingReply>(&message.body)) reply->id = {};
+    frame = codec.encode(message);
+  }
   if (mesh_ != nullptr) mesh_->lines().send(connection, std::move(frame));
 }
 
@@ -107,7 +113,7 @@ SimServer::SimServer(SimServerPorts& ports, Node& node, const ClientSettings& se
             network_options(),
             {.deliver = [this](const Frame& frame) { node_.on_frame(frame); },
              .disconnected = [this](NodeId member) { node_.on_disconnect(member); },
-             .lines = {.deliver = std::bind_front(&Node::on_line, &node_),
+             .lines = {.deliver = std::bind_front(&SimServer::on_line, this),
                        .ended = std::bind_front(&Node::on_line_end, &node_)}}),
       ballast_(host_.files,
                std::bind_front(allocate, std::ref(host_.files)),
@@ -254,6 +260,20 @@ Network& SimServer::network_of_copy() {
     mesh_of_copy_->begin();
   }
   return *mesh_of_copy_;
+}
+
+void SimServer::switch_copy_off() {
+  if (mesh_of_copy_) mesh_of_copy_->end();
+  end_step();
+}
+
+void SimServer::on_line(ConnectionId line, const Frame& frame) {
+  if (ports_.hides_id()) {
+    const auto message = Codec().decode_line(*frame);
+    const auto* const request = message ? std::get_if<StandingRequest>(&message->body) : nullptr;
+    if (request != nullptr && request->id == node_.options().self) ports_.hide_id(false);
+  }
+  node_.on_line(line, frame);
 }
 
 bool SimServer::on_frame(const Frame& frame) {

@@ -61,6 +61,11 @@ class SimServerPorts final : private Network,
   // dropped.
   void send_by(protocol_link::Mesh* mesh) { mesh_ = mesh; }
 
+  // While this is on, the node's answers to a StandingRequest have the id 0.
+  void hide_id(bool is_on) { hides_id_ = is_on; }
+
+  bool hides_id() const { return hides_id_; }
+
  private:
   void send(NodeId to, Frame frame) override;
   void call(ConnectionId connection, const std::string& address) override;
@@ -79,6 +84,7 @@ class SimServerPorts final : private Network,
   // The submission times of the unfinished commits, oldest first.
   std::deque<Instant> commits_;
   std::function<void()> learned_;
+  bool hides_id_ = false;
 };
 
 class SimServer final : private protocol_link::Journal,
@@ -132,6 +138,15 @@ class SimServer final : private protocol_link::Journal,
   // The connections of a second process with this member's id, which nobody calls.  It goes on
   // calling the other members for as long as this process runs.
   Network& network_of_copy();
+  void switch_copy_off();
+
+  // Makes this newcomer answer like one whose file names no id, until it is offered its own.
+  void hide_id() { ports_.hide_id(true); }
+
+  // Returns the address at which this member is connected to `member`.
+  std::optional<protocol_link::Address> reached_at(NodeId member) const {
+    return mesh_.reached_at(member);
+  }
 
   // Starts an orderly shutdown, as SIGTERM does in holdfastd.
   void stop();
@@ -159,6 +174,7 @@ class SimServer final : private protocol_link::Journal,
   // The world has no link from a machine to itself, so this function delivers such frames.
   void send(NodeId to, Frame frame) override;
   protocol_link::Dial dial();
+  void on_line(ConnectionId line, const Frame& frame);
   void accept(protocol_link::ConnectionPtr connection);
   protocol_link::NetworkOptions network_options() const;
   protocol_service::ClientConnectionsOptions connection_options() const;

@@ -146,6 +146,8 @@ void visit_options(Options& o, Visit&& visit) {
         o.first_format);
   visit(count("copies.run", 0, 1, "1: a copy of a disk also runs beside its original"),
         o.copies_run);
+  visit(time("copies.stand_in_at", 0, "when an empty machine stands in for member 1; 0: never"),
+        o.stand_in_at);
   visit_members(o, visit);
   visit(count("log.preferred", 0, 7, "the member that should coordinate; 0: any"), o.preferred);
   visit(

@@ -110,6 +110,10 @@ struct ClusterOptions : NodeOptions {
   // (cluster/copies/running_copy.h).
   std::int64_t copies_run = 0;
 
+  // If not 0, an empty machine takes the address of member 1 at this time, recovers in its place,
+  // and is switched off.  The original keeps running.  Runs with clients ignore this setting.
+  Duration stand_in_at;
+
   // If 1, the simulator checks that members detect disagreement.  If two members consider different
   // values chosen for one position, some member must have noticed that by the end of the run.
   std::int64_t judges_conflicts = 0;

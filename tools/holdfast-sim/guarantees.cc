@@ -101,6 +101,10 @@ constexpr Guarantee kGuarantees[] = {
      .page = "docs/program/cpp.md#keys",
      .judge = "once_per_key",
      .mutant = "floor_ignores_begin"},
+    {.statement = "With `after`, the keys of a stream are recognised far beyond that window.",
+     .page = "docs/program/cpp.md#keys",
+     .judge = "once_per_key",
+     .mutant = "keys_form_no_spans"},
 
     // Reads
     {.statement = "A read returns only chosen entries.",
@@ -179,6 +183,10 @@ constexpr Guarantee kGuarantees[] = {
      .page = "docs/operate/retention.md#limits",
      .judge = "reports",
      .mutant = "size_limit_removes_too_much"},
+    {.statement = "A time is unsure only if no quorum of clocks agrees.",
+     .page = "docs/operate/retention.md#clocks",
+     .judge = "times",
+     .mutant = "every_time_is_unsure"},
 
     // Holds and other settings
     {.statement = "Retention does not remove a position that a hold keeps.",
@@ -237,6 +245,10 @@ constexpr Guarantee kGuarantees[] = {
      .page = "docs/operate/access.md#writing-at-any-member",
      .test = "grpc_listener_roles",
      .why_no_seed = kNoTls},
+    {.statement = "With roles in the log, only its maker or an administrator changes a hold.",
+     .page = "docs/operate/access.md#roles-in-the-log",
+     .judge = "access",
+     .mutant = "holds_have_no_owners"},
 
     // Changes of the members
     {.statement = "A change of the members puts no acknowledged entry at risk.",
@@ -270,6 +282,26 @@ constexpr Guarantee kGuarantees[] = {
      .mutant = "change_done_too_early",
      .test = "members_test Members.once_a_change_is_done_the_others_survive_without_who_left",
      .why_no_seed = "seeds hardly ever lose that machine at that moment"},
+    {.statement = "A newcomer gets an id that no member has had, while there is one.",
+     .page = "docs/operate/maintenance.md#members-change",
+     .judge = "progress",
+     .mutant = "lowest_free_id_is_given"},
+    {.statement = "A refused connection does not take the vote from a member.",
+     .page = "docs/operate/maintenance.md#members-change",
+     .judge = "voting",
+     .mutant = "refusal_retires"},
+    {.statement = "Members call each other only at addresses that the list or an operator names.",
+     .page = "docs/operate/maintenance.md#most-addresses-change",
+     .judge = "settings",
+     .mutant = "callers_address_is_used"},
+    {.statement = "Members that have exchanged their addresses can be moved.",
+     .page = "docs/operate/maintenance.md#most-addresses-change",
+     .judge = "progress",
+     .mutant = "exchanged_members_move_alone"},
+    {.statement = "A client whose members are all gone finds the cluster by its seeds.",
+     .page = "docs/reference/configuration.md#seeds",
+     .judge = "progress",
+     .mutant = "seeds_are_not_asked"},
 
     // Listeners
     {.statement = "A listener learns only chosen entries.",
@@ -379,6 +411,14 @@ constexpr Guarantee kGuarantees[] = {
      .page = "docs/operate/deploy.md#the-data-directory",
      .test = "outcomes_disk_error_no_quorum",
      .why_no_seed = "seeds inject such errors, but no judge requires the stop"},
+    {.statement = "A starting member waits for the others to say whether its directory is current.",
+     .page = "docs/operate/maintenance.md#a-disk-is-lost",
+     .judge = "voting",
+     .mutant = "copy_does_not_wait"},
+    {.statement = "A running member recovers if another machine has recovered in its place.",
+     .page = "docs/operate/maintenance.md#a-disk-is-lost",
+     .judge = "progress",
+     .mutant = "vouching_remembered"},
 
     // Backups, restores and rescues
     {.statement = "A backup has every entry that was acknowledged before it began.",

@@ -51,7 +51,7 @@ void OlderCopies::put_back(NodeId id,
 }
 
 void OlderCopies::gave_up_waiting(NodeId id) {
-  if (is_suspect(id)) suspects_.at(id).gave_up_waiting = true;
+  suspects_.at(id).gave_up_waiting = true;
 }
 
 // A member that restarts may forget.  In format 3 a copy that has stopped waiting still works with

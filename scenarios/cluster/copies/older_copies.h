@@ -48,8 +48,11 @@ class OlderCopies {
   void clear(NodeId id) { suspects_.erase(id); }
 
   // A member that starts asks the others what they remember of its disk.  This function reports
-  // that member `id` stopped waiting before all of them had answered.
+  // that a fault has kept the witnesses from answering the suspect member `id` in time.
   void gave_up_waiting(NodeId id);
+
+  // Requires: is_suspect(id).
+  const auto& witnesses_of(NodeId id) const { return suspects_.at(id).witnesses; }
 
   // True if a vote by the suspect member `id` must not be reported as a bug, because no witness
   // could tell that member that its disk is an older copy.  `up` lists all members that are up.

@@ -1,65 +1,66 @@
 #include "scenarios/cluster/copies/running_copy.h"
 
-#include <deque>
-
 #include "protocol/env/hash.h"
 
-#include "protocol/fiber/manual_clock.h"
-
 namespace holdfast::scenarios {
-namespace {
 
-// Enough for the questions of a start, and for an attempt at an election.
-constexpr int kCopySteps = 40;
+SecondProcess::SecondProcess(const NodeOptions& options,
+                             const storage::MemoryImage& disk,
+                             std::uint64_t seed,
+                             StackPool& stacks)
+    : seed_(seed),
+      node_(options,
+            {clock_, *this, *this, *this, *this},
+            std::make_shared<storage::MemoryStore>(disk_),
+            {.ready = [this] { on_ready(); }, .stopped = {}},
+            &stacks) {
+  disk_.copy_from(disk);
+  node_.start();
+}
 
-struct CopyPorts final : Network, Disk, Random, Tracer {
-  void send(NodeId to, Frame frame) override { sent.emplace_back(to, std::move(frame)); }
+void SecondProcess::on_ready() {
+  if (votes()) node_.scheduler().spawn([this] { maybe(node_.log().writer().start().ok()); });
+}
 
-  void submit(Lane, Job job, Done done) override {
-    job();
-    finished.push_back(std::move(done));
+bool SecondProcess::votes() const {
+  return node_.is_ready() && node_.image().metadata().status == Status::kVoting;
+}
+
+SentFrames SecondProcess::run_alone() {
+  // Enough for the questions of a start, and for an attempt at an election.
+  constexpr int kSteps = 40;
+  for (int step = 0; step < kSteps; ++step) {
+    if (finish_job() || clock_.alarm() == Instant::never()) continue;
+    clock_.advance(clock_.alarm() - clock_.now());
+    node_.on_alarm();
   }
+  return std::exchange(sent_, {});
+}
 
-  std::uint64_t draw(RandomStream) override { return seed = mix(seed, 1); }
+void SecondProcess::hear(const Frame& frame) {
+  if (!votes()) node_.on_frame(frame);
+}
 
-  void record(EventKind, std::initializer_list<std::uint64_t>, std::string_view) override {}
+SentFrames SecondProcess::run_for(Duration time) {
+  clock_.advance(time);
+  if (!finish_job() && clock_.alarm() <= clock_.now()) node_.on_alarm();
+  return std::exchange(sent_, {});
+}
 
-  void reach(Point) override {}
+void SecondProcess::submit(Lane, Job job, Done done) {
+  job();
+  finished_.push_back(std::move(done));
+}
 
-  ManualClock clock;
-  std::uint64_t seed = 0;
-  SentFrames sent;
-  std::deque<Done> finished;
-};
+bool SecondProcess::finish_job() {
+  if (finished_.empty()) return false;
+  finished_.front()();
+  finished_.pop_front();
+  return true;
+}
 
-}  // namespace
-
-SentFrames run_copy(const NodeOptions& options,
-                    const storage::MemoryImage& disk,
-                    std::uint64_t seed,
-                    StackPool& stacks) {
-  storage::MemoryImage copy;
-  copy.copy_from(disk);
-  CopyPorts ports;
-  ports.seed = seed;
-  Node node(
-      options,
-      {ports.clock, ports, ports, ports, ports},
-      std::make_shared<storage::MemoryStore>(copy),
-      {.ready = [&] { node.scheduler().spawn([&] { maybe(node.log().writer().start().ok()); }); },
-       .stopped = {}},
-      &stacks);
-  node.start();
-  for (int step = 0; step < kCopySteps; ++step) {
-    if (!ports.finished.empty()) {
-      ports.finished.front()();
-      ports.finished.pop_front();
-    } else if (ports.clock.alarm() != Instant::never()) {
-      ports.clock.advance(ports.clock.alarm() - ports.clock.now());
-      node.on_alarm();
-    }
-  }
-  return std::move(ports.sent);
+std::uint64_t SecondProcess::draw(RandomStream) {
+  return seed_ = mix(seed_, 1);
 }
 
 }  // namespace holdfast::scenarios

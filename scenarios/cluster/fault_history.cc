@@ -1,0 +1,58 @@
+#include "scenarios/cluster/fault_history.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace holdfast::scenarios {
+namespace {
+
+bool reaches_into(std::optional<Instant> until, Instant now, Duration span) {
+  return until && (*until >= now || now - *until <= span);
+}
+
+}  // namespace
+
+void FaultHistory::on_fault(const sim::FaultNote& note) {
+  using enum sim::FaultClass;
+  const sim::FaultKind kind = note.fault.kind;
+  const sim::FaultClass group = info(kind).fault_class;
+  // on_life() hears when these faults take effect.
+  const bool is_crash = group == kCrashes || group == kWipes || group == kBeyond ||
+                        kind == sim::FaultKind::kStaleCopy;
+  if (note.moment != sim::FaultMoment::kBegan || is_crash) return;
+  // A bridge cuts the links between the other machines.
+  add(kind == sim::FaultKind::kBridge ? NodeId{} : note.node, note.at + note.fault.duration);
+}
+
+void FaultHistory::on_life(const sim::LifeNote& note) {
+  using enum sim::LifeMoment;
+  if (note.moment == kBooted && note.life == 1) return;
+  const bool runs = note.moment == kBooted || note.moment == kResumed;
+  machines_[sim::index_of(note.node)].down_until = runs ? note.at : Instant::never();
+}
+
+// After a partial healing no fault ends by itself, and links to the other machines stay cut.
+void FaultHistory::on_heal(Instant at, sim::NodeSet healed) {
+  const bool are_all_healed = std::cmp_equal(healed.size(), machines_.size());
+  for (Machine& machine : machines_)
+    if (machine.fault_until >= at) machine.fault_until = are_all_healed ? at : Instant::never();
+}
+
+void FaultHistory::add(NodeId machine, Instant until) {
+  for (unsigned i = 0; i < machines_.size(); ++i) {
+    std::optional<Instant>& known = machines_[i].fault_until;
+    if (machine == NodeId{} || machine == sim::node_at(i))
+      known = std::max(known, std::optional(until));
+  }
+}
+
+bool FaultHistory::had_fault(NodeId machine, Instant now, Duration span) const {
+  return reaches_into(machines_[sim::index_of(machine)].fault_until, now, span);
+}
+
+bool FaultHistory::had_fault_or_crash(NodeId machine, Instant now, Duration span) const {
+  return had_fault(machine, now, span) ||
+         reaches_into(machines_[sim::index_of(machine)].down_until, now, span);
+}
+
+}  // namespace holdfast::scenarios
