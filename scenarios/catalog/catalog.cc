@@ -343,18 +343,20 @@ constexpr Share kSwarmShares[] = {{OperationKind::kAppendKeyless, 30, 8, 1},
 void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
   const Duration length = plan.world.length;
   plan.cluster.steady_load = std::max(ms(2), length / sim::uniform(key.draw(1), 100, 500));
-  // A listener gets one answer per round trip, which includes a read and a write of a disk.  That
-  // answer must have room for more than the load.
-  if (ClusterOptions& cluster = plan.cluster; cluster.newcomers != 0) {
-    const sim::NetworkOptions& network = plan.world.network;
-    const auto& disk = plan.world.disk;
-    const Duration round_trip =
-        (network.delay_base + network.delay_spread + network.link_bias_max) * 2 + disk.bulk.base +
-        disk.bulk.spread + disk.commit.base + disk.commit.spread;
-    const auto entries = static_cast<std::size_t>(2 * round_trip.ns() / cluster.steady_load.ns());
-    cluster.fetch_positions_max = std::max(cluster.fetch_positions_max, entries + 1);
-    cluster.fetch_bytes_max = std::max(cluster.fetch_bytes_max, entries * cluster.entry_bytes_max);
-  }
+  // A machine that catches up gets one answer per round trip, which includes a read and a write of
+  // a disk.  A listener's answer must have room for more than the load.  A member gets new entries
+  // with its votes, and only has to finish within the limit on events.
+  ClusterOptions& cluster = plan.cluster;
+  const sim::NetworkOptions& network = plan.world.network;
+  const auto& disk = plan.world.disk;
+  const Duration round_trip =
+      (network.delay_base + network.delay_spread + network.link_bias_max) * 2 + disk.bulk.base +
+      disk.bulk.spread + disk.commit.base + disk.commit.spread;
+  const Duration carried =
+      cluster.newcomers != 0 ? round_trip * 2 : (round_trip + cluster.fetch_pause) / 4;
+  const auto entries = static_cast<std::size_t>(carried.ns() / cluster.steady_load.ns());
+  cluster.fetch_positions_max = std::max(cluster.fetch_positions_max, entries + 1);
+  cluster.fetch_bytes_max = std::max(cluster.fetch_bytes_max, entries * cluster.entry_bytes_max);
   const auto nodes = static_cast<std::uint64_t>(plan.world.nodes);
   plan.faults.push_back(
       {.kind = FaultKind::kIsolate,

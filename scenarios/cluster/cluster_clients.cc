@@ -196,10 +196,12 @@ bool ClusterClients::may_lack_right_clocks(const Node& coordinator) const {
   const auto is_hidden = [&](NodeId id) {
     return host_.faults.had_fault_or_crash(id, world_.now(), settings.bound);
   };
-  // A lost frame can delay the first reading of a member's clock.
-  const bool may_be_delayed =
-      world_.options().network.loss_ppm != 0 && world_.now() < listed_at_ + settings.bound;
   const Configuration& members = coordinator.members().now();
+  // An entry may have got its time under the list before, and a lost frame can delay the first
+  // reading of a new member's clock.
+  bool has_fault = world_.options().network.loss_ppm != 0;
+  for_each_node(host_.membership.ever_listed(), [&](NodeId id) { has_fault |= is_hidden(id); });
+  const bool may_be_delayed = has_fault && world_.now() < listed_at_ + settings.bound;
   const auto right = std::ranges::count_if(members.members, [&](NodeId id) {
     return id.value > settings.wrong_clocks && !is_hidden(id);
   });

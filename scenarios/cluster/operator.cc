@@ -332,9 +332,15 @@ bool Operator::move_all(sim::NodeSet moved) {
   return command(
       old == OldMachines::kAreOff ? "member move --all --old-machine-is-off" : "member move --all",
       calls_.any_machine(),
-      std::move(wanted),
-      [&](ClusterClient& client, std::uint64_t) {
+      wanted,
+      [&](ClusterClient& client, std::uint64_t op) {
         auto list = protocol_client::move_all(client, file, old, change_control());
+        // A log that began in format 3 may have no addresses yet.  Then those of the files apply,
+        // and any later change may store them.
+        if (list && list->version == 1 && list->format > format_ && judge() != nullptr) {
+          judge()->began(calls_.host().notebook.ids().next(), wanted);
+          judge()->began(op, {});
+        }
         // The command leaves out the members that do not answer, and says so.
         const auto is_listed = [&](const auto& one) {
           return std::ranges::count(list->members, one) != 0;
