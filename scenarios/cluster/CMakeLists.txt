@@ -5,6 +5,6 @@ holdfast_layer(cluster
     copies/older_copies.h operator.h rollout.h rpc_client.h rpc_port.h copies/running_copy.h sim_server.h state_machines.h stream_dialer.h
     wanted_members.h
   SOURCES addresses.cc application.cc bad_requests.cc client_calls.cc client_pool.cc cluster.cc cluster_clients.cc
-    conditions.cc fault_history.cc foreign_frames.cc copies/cluster_copies.cc copies/heard_votes.cc last_commands.cc member_dial.cc membership_tracker.cc copies/older_copies.cc operator.cc
+    conditions.cc fault_history.cc foreign_frames.cc cluster_copies.cc copies/heard_votes.cc last_commands.cc member_dial.cc membership_tracker.cc copies/older_copies.cc operator.cc
     rollout.cc rpc_client.cc rpc_port.cc copies/running_copy.cc sim_server.cc stream_dialer.cc
   DEPS catalog rpc sim_backups storage properties)

@@ -335,9 +335,9 @@ bool Operator::move_all(sim::NodeSet moved) {
       wanted,
       [&](ClusterClient& client, std::uint64_t op) {
         auto list = protocol_client::move_all(client, file, old, change_control());
-        // A log that began in format 3 may have no addresses yet.  Then those of the files apply,
+        // The list that a restore or `init` writes has no addresses.  So those of the files apply,
         // and any later change may store them.
-        if (list && list->version == 1 && list->format > format_ && judge() != nullptr) {
+        if (list && list->version == 1 && judge() != nullptr) {
           judge()->began(calls_.host().notebook.ids().next(), wanted);
           judge()->began(op, {});
         }
