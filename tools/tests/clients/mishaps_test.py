@@ -221,10 +221,18 @@ def late_repeat(cluster):
     flags = re.search(r"--key (\d+):(\d+) --after (\d+)", said)
     check(flags, f"an unknown outcome names the flags: {said}")
     again = ("append", "pay", *flags[0].split(), *LONG)
-    check(cluster.run(*again) == cluster.run(*again), "a repeat finds the entry")
+    position = cluster.run(*again)
+    check(cluster.run(*again) == position, "a repeat finds the entry")
     lines = cluster.folder / "lines"
     lines.write_text("x\n" * 66_000)
     cluster.run("append", "--lines", lines, "--in-flight", 256, *LONG)
+    check(cluster.run(*again) == position, "also behind a long stream")
+    for member in cluster.members:
+        cluster.stop(member)
+        cluster.start(member)
+    check(cluster.run(*again) == position, "and after restarts")
+    check(cluster.run("read", *LONG).count("pay") == 1, "the entry is in the log once")
+    cluster.run("truncate", "--to", 1000, *LONG)
     ends_with(cluster, UNKNOWN, "too old to tell", *again)
     lines.write_text("pay\n")
     ends_with(cluster, UNKNOWN, "too old to tell", "append", "--lines", lines, "--in-flight", 2,
@@ -236,7 +244,7 @@ def late_repeat(cluster):
     check(failure.too_old and failure.position > 66_000, f"a listener passes it on: {failure}")
     beyond = (*again[:4], "--after", 999_999, "--deadline=2s")
     wait_until(lambda: "beyond the end" in attempt(cluster, *beyond).stderr, "a refusal", cluster)
-    check(cluster.run("read", *LONG).count("pay") == 1, "the entry is in the log once")
+    check("pay" not in cluster.run("read", *LONG), "the truncated entry is not added again")
     cluster.stop_all()
     ends_with(cluster, UNKNOWN, flags[0], *again[:6], "--deadline=1s")
 
