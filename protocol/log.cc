@@ -86,7 +86,9 @@ ReadResult<Log::Reader::Page> Log::Reader::do_read(Position from,
   std::size_t bytes = 0;
   Position at = from;
   while (true) {
-    const std::size_t piece = std::min(bytes_max - bytes, w_.options.fetch_bytes_max);
+    const std::size_t piece =
+        std::min(bytes_max - bytes,
+                 std::max(w_.options.fetch_bytes_max, w_.options.catch_up_answer_bytes()));
     Replica::LearnedRange range = w_.replica.read_learned(at, to, piece);
     if (from < w_.replica.image().begin().position) {
       w_.ports.tracer.reach(Point::kReadRaced);

@@ -194,6 +194,7 @@ void Node::act(const std::function<void()>& action) {
 
 void Node::set_short_of_space(bool is_short) {
   elector_.set_short_of_space(is_short);
+  replica_.set_short_of_space(is_short);
   if (state_ == State::kReady) end_step();
 }
 

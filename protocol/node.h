@@ -233,6 +233,8 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
         : disk_(disk),
           run_step_(std::move(run_step)) {}
 
+    Lane freeing_lane() const override { return disk_.freeing_lane(); }
+
     void submit(Lane lane, Job job, Done done) override {
       if (free_.empty()) {
         free_.push_back(waiting_.size());

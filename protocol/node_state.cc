@@ -36,12 +36,13 @@ void LogImage::add_state(StateHash& hash) const {
 void CommitQueue::add_state(StateHash& hash) const {
   hash.add(std::uint64_t{metadata_.has_value()});
   if (metadata_) add_to(hash, *metadata_);
-  hash.add(records_.size());
-  for (const Action& record : records_)
+  const std::vector<Action> records = in_order(records_);
+  hash.add(records.size());
+  for (const Action& record : records)
     add_to(hash, record);
   hash.add(lazy_positions_);
   hash.add(lazy_bytes_);
-  for (const Action& record : apart_)
+  for (const Action& record : in_order(apart_))
     add_to(hash, record);
   hash.add(std::uint64_t{wanted_} << 2 | std::uint64_t{in_flight_} << 1 | std::uint64_t{dead_});
   hash.add(next_ - durable_);
@@ -72,6 +73,8 @@ void Replica::add_state(StateHash& hash) const {
 void RecordEraser::add_state(StateHash& hash) const {
   hash.add(bound_);
   hash.add(std::uint64_t{is_pending_});
+  if (growth_ != 0) hash.add(growth_);
+  if (due_) hash.add(*due_);
 }
 
 void Peers::add_state(StateHash& hash) const {
@@ -98,6 +101,7 @@ void CatchUp::add_state(StateHash& hash) const {
     hash.add(id);
   hash.add(answer_time_);
   hash.add(answer_bytes_);
+  window_.add_state(hash);
   hash.add(turns_);
 }
 

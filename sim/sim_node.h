@@ -87,6 +87,9 @@ class SimNode final : private Clock, private Network, private Disk, private Rand
   void set_alarm(Instant at) override;
   void send(NodeId to, Frame frame) override;
   void submit(Lane lane, Job job, Done done) override;
+
+  Lane freeing_lane() const override { return Lane::kFree; }
+
   std::uint64_t draw(RandomStream stream) override;
   void record(EventKind kind,
               std::initializer_list<std::uint64_t> words,

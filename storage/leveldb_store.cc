@@ -12,6 +12,10 @@ using leveldb::Slice;
 
 namespace {
 
+// Deleting a small record takes as long as deleting one of this size.
+constexpr std::size_t kErasedBytesMin = 256;
+constexpr int kCompactionAttempts = 3;
+
 leveldb::ReadOptions read_options() {
   leveldb::ReadOptions options;
   options.verify_checksums = true;
@@ -40,9 +44,12 @@ leveldb::Status misled(const Slice& key) {
 struct LevelDbStore::Erasing {
   Position bound;
   std::size_t records_max = 0;
-  leveldb::WriteBatch batch;
+  std::size_t bytes_max = SIZE_MAX;
+  leveldb::WriteBatch batch{};
   std::size_t records = 0;
-  Position last;
+  std::size_t bytes = 0;
+  // No record is left below this position.
+  Position next = bound;
 };
 
 LevelDbStore::LevelDbStore(leveldb::Env& env, std::string path, LevelDbOptions options)
@@ -207,46 +214,63 @@ leveldb::Status LevelDbStore::collect(Position from, Erasing& erasing) {
   for (it->Seek(slice(first.view())); it->Valid(); it->Next()) {
     const std::string_view key = view(it->key());
     if (key < first.view()) return misled(it->key());
-    if (key >= bound.view() || erasing.records == erasing.records_max) break;
+    if (key >= bound.view()) break;
     const auto position = position_of(key);
     HOLDFAST_CHECK(position.has_value(), key);
     HOLDFAST_CHECK(from <= *position && *position < erasing.bound, *position, from, erasing.bound);
-    erasing.last = *position;
+    if (erasing.records == erasing.records_max || erasing.bytes >= erasing.bytes_max) {
+      erasing.next = *position;
+      break;
+    }
+    erasing.bytes += std::max(it->value().size(), kErasedBytesMin);
     ++erasing.records;
     erasing.batch.Delete(it->key());
   }
   return it->status();
 }
 
-StoreResult<std::size_t> LevelDbStore::erase_below(Position bound, std::size_t records_max) {
-  HOLDFAST_REQUIRE(database_ != nullptr && records_max > 0);
-  HOLDFAST_REQUIRE(bound <= Position::max(), bound);
-  if (auto ok = alive(); !ok) return tl::unexpected(ok.error());
+StoreResult<void> LevelDbStore::erase_batch(Erasing& erasing) {
+  HOLDFAST_REQUIRE(database_ != nullptr && erasing.records_max > 0);
+  HOLDFAST_REQUIRE(erasing.bound <= Position::max(), erasing.bound);
+  if (auto ok = alive(); !ok) return ok;
   std::uint64_t from = erase_from_;
-  if (Position{from} >= bound) {
-    // An earlier life may have ended between the two.
-    compact_if_due(bound);
-    return 0;
-  }
-  Erasing erasing;
-  erasing.bound = bound;
-  erasing.records_max = records_max;
+  if (Position{from} >= erasing.bound) return {};
   leveldb::Status status = collect({from}, erasing);
   if (!status.ok()) return die(status, "looking for records to delete");
   if (erasing.records > 0) {
     status = outcome(database_->db().Write(synced(), &erasing.batch));
     if (!status.ok()) return die(status, "deleting records");
   }
-  const Position next = erasing.records < records_max ? bound : erasing.last.next();
   // Unless a write below it came in meanwhile.
-  erase_from_.compare_exchange_strong(from, next.value);
+  erase_from_.compare_exchange_strong(from, erasing.next.value);
   erased_since_compaction_ += erasing.records;
+  return {};
+}
+
+StoreResult<std::size_t> LevelDbStore::erase_below(Position bound, std::size_t records_max) {
+  Erasing erasing{bound, records_max};
+  if (auto erased = erase_batch(erasing); !erased) return tl::unexpected(erased.error());
   // A compaction writes before it frees, and it would copy the records that the next call erases.
   // On a disk that is nearly full there is no room for them.
-  if (next == bound || erased_since_compaction_ >= options_.compact_after_erased) {
-    compact_if_due(next);
-  }
+  if (erasing.records < records_max || erased_since_compaction_ >= options_.compact_after_erased)
+    compact_if_due(erasing.next);
   return erasing.records;
+}
+
+StoreResult<bool> LevelDbStore::free_below(Position bound,
+                                           std::size_t records_max,
+                                           std::size_t bytes_max) {
+  if (bytes_max == 0) return ReplicaStore::free_below(bound, records_max, 0);
+  // The compaction of a small part would copy the rest.
+  const bool frees_parts = bytes_max >= options_.database.write_buffer_bytes;
+  while (true) {
+    Erasing erasing{bound, records_max, bytes_max};
+    if (auto erased = erase_batch(erasing); !erased) return tl::unexpected(erased.error());
+    bytes_max -= std::min(bytes_max, erasing.bytes);
+    if (erasing.next < bound && bytes_max > 0) continue;
+    if (erasing.next == bound || frees_parts) compact_if_due(erasing.next);
+    return erasing.next == bound;
+  }
 }
 
 void LevelDbStore::lower_erase_from(Position position) {
@@ -275,9 +299,14 @@ void LevelDbStore::compact_if_due(Position bound) {
   const RecordKey end(bound);
   const Slice from = slice(first.view());
   const Slice to = slice(end.view());
-  database_->db().CompactRange(&from, &to);
+  // LevelDB may merge the request to flush the deletions into another thread's write, and then
+  // frees nothing.
+  for (int attempt = 0; attempt < kCompactionAttempts; ++attempt) {
+    database_->db().CompactRange(&from, &to);
+    left_by_compaction_ = table_bytes_below(bound);
+    if (left_by_compaction_ < options_.compact_after_bytes) break;
+  }
   erased_since_compaction_ = 0;
-  left_by_compaction_ = table_bytes_below(bound);
 }
 
 }  // namespace holdfast::storage

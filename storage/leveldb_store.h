@@ -41,8 +41,8 @@ struct LevelDbOptions {
 // Env::Schedule().  A call waits for that work in two cases: when a second memtable fills up before
 // the first is written, and for a compaction after deletions.  No iterator outlives a call.
 //
-// Calls come from two lanes, which are queues of disk jobs that run concurrently: write() runs on
-// the commit lane, and read() and erase_below() run on the bulk lane.
+// Calls come from three lanes, which are queues of disk jobs that run concurrently: one for
+// writes, one for reads, and one for deletions.
 class LevelDbStore : public ReplicaStore {
  public:
   // `env` must outlive the store.  In production and in the simulator it is a DirectorySyncingEnv
@@ -60,6 +60,9 @@ class LevelDbStore : public ReplicaStore {
   // batch is always at the very end of its write-ahead log, which is how Database (database.h)
   // distinguishes it from damage.
   StoreResult<std::size_t> erase_below(Position bound, std::size_t records_max) override;
+  StoreResult<bool> free_below(Position bound,
+                               std::size_t records_max,
+                               std::size_t bytes_max) override;
 
   // Returns one message for each unfinished write that open() skipped.  Requires: open() succeeded.
   const std::vector<std::string>& notes() const { return database_->notes(); }
@@ -77,6 +80,7 @@ class LevelDbStore : public ReplicaStore {
   StoreResult<Restored> scan();
   StoreResult<void> read_whole(std::vector<Action>& outlines, RecordCheck& check) const;
   leveldb::Status collect(Position from, Erasing& erasing);
+  StoreResult<void> erase_batch(Erasing& erasing);
   leveldb::Status begin_table();
   void lower_erase_from(Position position);
   std::uint64_t table_bytes_below(Position bound) const;
@@ -104,8 +108,10 @@ class LevelDbStore : public ReplicaStore {
   Status status_ = Status::kEmpty;
   bool status_changed_ = false;
 
-  // The following fields are used by the bulk lane.
+  // Used by the lane for reads.
   Codec read_codec_;
+
+  // The following fields are used by the lane for deletions.
   std::uint64_t erased_since_compaction_ = 0;
   // How many bytes of tables the last compaction left in the range of deleted positions.
   std::uint64_t left_by_compaction_ = 0;

@@ -93,6 +93,8 @@ class BackupCall {
       const auto page = client_.read(at, {.from = next, .to = range.end}, control_.timeout);
       if (!page && page.error().kind == ErrorKind::kTruncated) return BackupEnd::kOvertaken;
       if (!page) return tl::unexpected(page.error());
+      if (page->next)
+        client_.read_ahead(at, {.from = page->next, .to = range.end}, control_.timeout);
       if (!control_.add(*page)) return BackupEnd::kStopped;
       next = page->next;
     }

@@ -257,7 +257,24 @@ ClientResult<ListOfMembers> ClusterClient::members(NodeId member, Duration patie
 ClientResult<Entries> ClusterClient::read(const Address& at,
                                           const ReadRequest& range,
                                           Duration patience) {
+  const Instant deadline = dialer_->now() + patience;
+  if (auto ahead = std::exchange(ahead_, std::nullopt);
+      ahead && ahead->at == at && ahead->range == range) {
+    auto response = receive_response(*ahead->channel, ahead->id, deadline);
+    if (response) channels_[at.text()] = std::move(ahead->channel);
+    // The connection may have ended while the caller was busy.
+    if (response || dialer_->now() >= deadline) return answer_of<Entries>(std::move(response));
+    patience = deadline - dialer_->now();
+  }
   return answer_of<Entries>(ask(at, {.body = range}, patience));
+}
+
+void ClusterClient::read_ahead(const Address& at, const ReadRequest& range, Duration patience) {
+  auto open = std::exchange(channels_[at.text()], nullptr);
+  const Instant now = dialer_->now();
+  if (open != nullptr &&
+      send_request(*open, {.id = ++last_id_, .body = range}, now, now + patience))
+    ahead_ = Ahead{at, range, last_id_, std::move(open)};
 }
 
 ClientResult<MemberStatus> ClusterClient::status(const Address& at, Duration patience) {

@@ -87,6 +87,10 @@ class ClusterClient {
   ClientResult<std::optional<Position>> catchup(const Address& at, Duration patience);
   ClientResult<Followed> follow(const Address& at, Position from, Duration patience);
 
+  // Asks for a page without waiting for it, so that the machine reads it while the caller works on
+  // the page before.  The next read() returns it, if that has the same address and range.
+  void read_ahead(const Address& at, const ReadRequest& range, Duration patience);
+
   // Returns the position of the first entry that was appended at the Unix time `since_ms` or later,
   // or a position past the last entry if there is none.  Only the copy of the log on the machine at
   // `at` is searched.
@@ -172,6 +176,16 @@ class ClusterClient {
   const std::unique_ptr<Dialer> dialer_;
   // The open connections, keyed by the text of their address.
   std::map<std::string, std::unique_ptr<Channel>> channels_;
+
+  // A connection on which the answer to read_ahead() is due.
+  struct Ahead {
+    Address at;
+    ReadRequest range;
+    std::uint64_t id = 0;
+    std::unique_ptr<Channel> channel;
+  };
+
+  std::optional<Ahead> ahead_;
   std::uint64_t last_id_ = 0;
   // The highest version of a list that was adopted.
   std::uint64_t list_version_ = 0;

@@ -354,6 +354,7 @@ void print(const MemberStatus& in, client::Response& out) {
   if (in.clock_ms != 0) status.set_clock_ms(in.clock_ms);
   if (in.age) status.set_age_ms(static_cast<std::uint64_t>(in.age->ns() / 1'000'000));
   if (in.roles_digest) status.set_roles_digest(*in.roles_digest);
+  if (in.learned_above != 0) status.set_learned_above(in.learned_above);
   if (in.out_of_touch) status.set_out_of_touch(true);
   for (const NodeId id : in.unheard)
     status.add_unheard(id.value);
@@ -565,6 +566,7 @@ bool parse(const client::MemberStatus& in, Response& out) {
   status.clock_ms = in.clock_ms();
   if (in.has_age_ms()) status.age = Duration::milliseconds(static_cast<std::int64_t>(in.age_ms()));
   if (in.has_roles_digest()) status.roles_digest = in.roles_digest();
+  status.learned_above = in.learned_above();
   status.out_of_touch = in.out_of_touch();
   for (const std::uint32_t id : in.unheard())
     status.unheard.push_back(NodeId{static_cast<std::uint8_t>(id)});
@@ -649,6 +651,7 @@ void leave_out_version_5(client::Response& message) {
     status.clear_age_ms();
     status.clear_out_of_touch();
     status.clear_unheard();
+    status.clear_learned_above();
     status.clear_roles_digest();
   } else if (message.has_member_list()) {
     message.mutable_member_list()->clear_format();

@@ -23,6 +23,13 @@ Hello hello_of(const ClientOptions& options, NodeId receiver) {
 }
 
 ClientResult<Response> exchange(Channel& channel, Request request, Instant now, Instant deadline) {
+  const std::uint64_t id = request.id;
+  return send_request(channel, std::move(request), now, deadline).and_then([&] {
+    return receive_response(channel, id, deadline);
+  });
+}
+
+ClientResult<void> send_request(Channel& channel, Request request, Instant now, Instant deadline) {
   if (auto refusal = too_new_for(channel.version(), request)) return tl::unexpected(*refusal);
   request.patience =
       std::clamp(deadline - now, Duration::milliseconds(1), Duration::seconds(86'400));
@@ -36,6 +43,10 @@ ClientResult<Response> exchange(Channel& channel, Request request, Instant now, 
   if (const auto wrong = channel.send_frame(bytes, deadline); !wrong.empty()) {
     return tl::unexpected(failed(ErrorKind::kBroken, wrong));
   }
+  return {};
+}
+
+ClientResult<Response> receive_response(Channel& channel, std::uint64_t id, Instant deadline) {
   Frame frame;
   if (const auto wrong = channel.receive_frame(frame, deadline); !wrong.empty()) {
     return tl::unexpected(failed(ErrorKind::kBroken, wrong));
@@ -43,7 +54,7 @@ ClientResult<Response> exchange(Channel& channel, Request request, Instant now, 
   auto response = decode_response(*frame);
   if (!response) return tl::unexpected(failed(ErrorKind::kBroken, response.error()));
   // One question at a time: no other answer can be due.
-  if (response->id != request.id) {
+  if (response->id != id) {
     return tl::unexpected(failed(ErrorKind::kBroken, "reply with an unknown request id"));
   }
   return std::move(*response);

@@ -66,4 +66,8 @@ Hello hello_of(const ClientOptions& options, NodeId receiver);
 // longer be used.
 ClientResult<Response> exchange(Channel& channel, Request request, Instant now, Instant deadline);
 
+// The two halves of exchange().
+ClientResult<void> send_request(Channel& channel, Request request, Instant now, Instant deadline);
+ClientResult<Response> receive_response(Channel& channel, std::uint64_t id, Instant deadline);
+
 }  // namespace holdfast::protocol_client

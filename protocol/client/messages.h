@@ -122,6 +122,8 @@ struct ReadRequest {
   // with kNotCaughtUp if the deadline passes first, and with kNotReady if the member is out of
   // touch (MemberStatus::out_of_touch).
   std::optional<Position> await = std::nullopt;
+
+  bool operator==(const ReadRequest&) const = default;
 };
 
 // Removes every position below `to`.
@@ -355,6 +357,8 @@ struct MemberStatus {
   std::vector<NodeId> unheard{};
   // A digest of [roles] in the machine's file, or 0 if the file has none.
   std::optional<std::uint64_t> roles_digest{};
+  // The number of learned positions above the first missing one.
+  std::uint64_t learned_above = 0;
 
   bool operator==(const MemberStatus&) const = default;
 };

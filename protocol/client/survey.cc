@@ -22,6 +22,12 @@ std::uint64_t lag_of(const Survey& found, Position begin, std::optional<Position
   return found.next.value - std::min(found.next, first_unlearned(begin, learned)).value;
 }
 
+// A member that catches up votes for new entries meanwhile, and does not miss those.
+std::uint64_t missing_of(const Survey& found, const MemberStatus& status) {
+  const std::uint64_t lag = lag_of(found, status.begin, status.learned);
+  return lag == 0 ? 0 : lag - std::min(lag - 1, status.learned_above);
+}
+
 // What the change waits for, with members under their ids: the views show other addresses of them.
 std::string obstacle_of(const ListOfMembers& list) {
   std::string text = " " + list.waits_for + " ";
@@ -186,9 +192,7 @@ Survey survey(ClusterClient& client, Duration patience) {
   confirm_cut_off(client, found, patience);
   std::vector<SeenMember> seen;
   for (Survey::Row& row : found.rows) {
-    const auto lag = [&] {
-      return row.status ? lag_of(found, row.status->begin, row.status->learned) : 0;
-    };
+    const auto lag = [&] { return row.status ? missing_of(found, *row.status) : 0; };
     // It may only have been asked before the others.
     if (lag() > kFarBehind) row = ask(client, row.member, patience);
     row.lag = lag();

@@ -113,6 +113,9 @@ bool Parser::write_reply(wire::WriteReply& in, WriteReply& out) {
 
 bool Parser::fetch_request(const wire::FetchRequest& in, FetchRequest& out) {
   constexpr std::string_view kWhere = "FetchRequest";
+  out.bytes_max = in.bytes_max();
+  if (out.bytes_max > FetchRequest::kBytesMax)
+    return number_fail(kWhere, "bytes_max", out.bytes_max);
   return understood(in, kWhere) && present(in.has_from(), kWhere, "from") &&
          present(in.has_to(), kWhere, "to") && position(in.from(), kWhere, "from", out.from) &&
          position(in.to(), kWhere, "to", out.to);

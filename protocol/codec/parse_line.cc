@@ -12,6 +12,9 @@ constexpr std::uint64_t kAgeMax = std::uint64_t{366} * 24 * 3600 * 1'000'000'000
 
 bool Parser::feed_request(const wire::FeedRequest& in, FeedRequest& out) {
   constexpr std::string_view kWhere = "FeedRequest";
+  out.bytes_max = in.bytes_max();
+  if (out.bytes_max > FetchRequest::kBytesMax)
+    return number_fail(kWhere, "bytes_max", out.bytes_max);
   out.directory = {in.directory()};
   out.last_resort = in.last_resort();
   out.address = in.address();

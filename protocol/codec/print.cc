@@ -204,6 +204,7 @@ void print_body(const FetchRequest& m, wire::Envelope& envelope) {
   wire::FetchRequest& out = *envelope.mutable_fetch_request();
   out.set_from(m.from.value);
   out.set_to(m.to.value);
+  if (m.bytes_max != 0) out.set_bytes_max(m.bytes_max);
 }
 
 void print_fetched(const FetchReply& m, wire::FetchReply& out) {
@@ -312,6 +313,7 @@ void print_body(const FeedRequest& m, wire::LineMessage& message) {
   wire::FeedRequest& out = *message.mutable_feed_request();
   out.set_directory(m.directory.value);
   out.set_from(m.from.value);
+  if (m.bytes_max != 0) out.set_bytes_max(m.bytes_max);
   if (m.last_resort) out.set_last_resort(true);
   if (!m.address.empty()) out.set_address(m.address);
   if (!m.client_address.empty()) out.set_client_address(m.client_address);

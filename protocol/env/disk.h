@@ -14,7 +14,8 @@ namespace holdfast {
 // store votes.
 enum class Lane : std::uint8_t {
   kCommit,  // For synced writes, and for opening the store.
-  kBulk,    // For reads, deletions and compaction.
+  kBulk,    // For reads.
+  kFree,    // For deletions and compaction, if the disk has this lane (Disk::freeing_lane()).
 };
 
 // Runs a node's blocking storage jobs outside the node's steps.
@@ -33,6 +34,9 @@ class Disk {
   // Queues `job`.  Neither `job` nor `done` runs inside this call.  A crash may interrupt a job at
   // any file operation, or drop the job entirely; `done` then never runs.
   virtual void submit(Lane lane, Job job, Done done) = 0;
+
+  // Returns the lane for deletions.  A disk gets jobs for Lane::kFree only if it names it here.
+  virtual Lane freeing_lane() const { return Lane::kBulk; }
 };
 
 }  // namespace holdfast

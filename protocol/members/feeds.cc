@@ -110,16 +110,22 @@ void Feeds::on_request(ConnectionId line, std::uint64_t version, const FeedReque
   place.directory = request.directory;
   // One at a time.
   if (std::exchange(place.is_open, true)) return;
-  w_.scheduler.spawn([this, line, version, from = request.from] { answer(line, version, from); });
+  w_.scheduler.spawn([this, line, version, from = request.from, bytes_max = request.bytes_max] {
+    answer(line, version, from, bytes_max);
+  });
 }
 
-void Feeds::answer(ConnectionId line, std::uint64_t version, Position from) {
+void Feeds::answer(ConnectionId line,
+                   std::uint64_t version,
+                   Position from,
+                   std::uint64_t bytes_max) {
   const LogImage& image = w_.replica.image();
   const Instant deadline = w_.scheduler.now() + feed_hold(w_.options);
   const StackNote note(w_.scheduler, "feed", [&](StateHash& hash) {
     hash.add(line);
     hash.add(version);
     hash.add(from);
+    if (bytes_max != 0) hash.add(bytes_max);
     hash.add(deadline);
   });
   const auto is_over = [&] {
@@ -133,13 +139,7 @@ void Feeds::answer(ConnectionId line, std::uint64_t version, Position from) {
   const Position end = image.first_missing(from);
   if (from >= reply.begin.position && end > from) {
     const Position last = std::min(end.previous(), from + (w_.options.fetch_positions_max - 1));
-    Replica::LearnedRange range = w_.replica.read_learned(from, last, w_.options.fetch_bytes_max);
-    reply.upto = range.upto;
-    reply.actions = std::move(range.actions);
-    // Truncated while the disk was asked.
-    reply.begin = image.begin();
-    std::erase_if(reply.actions,
-                  [&](const Action& action) { return action.position < reply.begin.position; });
+    reply = w_.replica.read_for({from, bytes_max == 0 ? last : end.previous(), bytes_max});
   }
   const auto place = places_.find(line);
   if (place == places_.end()) return;

@@ -50,6 +50,7 @@ Listener::Listener(Proposer::Wiring wiring,
       non_voter_channel_(non_voter_channel),
       catchup_(catchup),
       freshness_(freshness),
+      window_(wiring.options),
       probe_(wiring, non_voter_channel, feed_hold(wiring.options), [this] { return request(); }),
       news_(wiring.scheduler) {}
 
@@ -115,6 +116,7 @@ bool Listener::find_next() {
   if (round_.empty()) return false;
   probe_.cancel();
   line_ = non_voter_channel_.call(round_[next_++]);
+  window_.close();
   behind_ = 0;
   return true;
 }
@@ -176,6 +178,7 @@ void Listener::ask() {
   move_up();
   FeedRequest question = request();
   question.last_resort = last_resort_;
+  question.bytes_max = window_.plan(w_.members.format()).bytes_max;
   reply_.reset();
   non_voter_channel_.say(line_, std::move(question));
   const Duration least = feed_hold(w_.options) * kHoldsSilent;
@@ -195,6 +198,8 @@ void Listener::ask() {
   const Duration taken = w_.scheduler.now() - asked;
   for (patience_ = 1; patience_ < kPatienceMax && least * patience_ < taken * 2;)
     patience_ *= 2;
+  window_.on_reply(reply_->learned);
+  maybe(window_.on_round(taken));
   take(*reply_);
 }
 
@@ -260,6 +265,7 @@ void Listener::add_state(StateHash& hash) const {
   hash.add(std::uint64_t{is_fed_} << 1 | std::uint64_t{was_fed_});
   if (was_fed_) freshness_.add_state(hash);
   probe_.add_state(hash);
+  window_.add_state(hash);
   hash.add(noted_upstream_);
   hash.add(noted_depth_);
   hash.add(behind_);

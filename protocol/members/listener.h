@@ -101,6 +101,7 @@ class Listener {
   NonVoterChannel& non_voter_channel_;
   CatchUp& catchup_;
   Freshness& freshness_;
+  CopyWindow window_;
   UpstreamProbe probe_;
   Event news_;
   // The addresses to try in the current search for an upstream, and the index of the next one.

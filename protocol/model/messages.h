@@ -120,8 +120,20 @@ struct Learned {
 
 // Asks for the learned actions in a range of positions.  Needs no ballot.
 struct FetchRequest {
+  // More than what surrounds a value in a reply.
+  static constexpr std::uint64_t kPositionBytes = 128;
+  // The decoder refuses a higher `bytes_max`.
+  static constexpr std::uint64_t kBytesMax = 64 << 20;
+
+  static std::size_t bytes_of(const Action& learned) {
+    return learned.value->size() + kPositionBytes;
+  }
+
   Position from;
   Position to;  // The range includes this position.
+  // From format 3 on: a reply with several actions has at most this size, counted by bytes_of().
+  // With 0, the answering machine's NodeOptions::fetch_bytes_max applies.
+  std::uint64_t bytes_max = 0;
 };
 
 // The actions in [from, upto] that the replica has learned, in ascending order.  Any requested

@@ -35,6 +35,8 @@ struct FeedRequest {
   std::string address{};
   std::string client_address{};
   std::string http_address{};
+  // See FetchRequest::bytes_max.
+  std::uint64_t bytes_max = 0;
 
   bool operator==(const FeedRequest&) const = default;
 };

@@ -127,7 +127,9 @@ namespace holdfast {
   X(kOlderCopy, "start: a member remembers more than the directory shows", true)                  \
   X(kBootUnchecked, "marks: a frame waits until the boot of its sender is checked", true)         \
   X(kBootRefused, "marks: a boot does not descend from the mark of its member", true)             \
-  X(kVoteReturned, "marks: a witness returns a vote under this member's ballot", true)
+  X(kVoteReturned, "marks: a witness returns a vote under this member's ballot", true)            \
+  X(kFreeingBehind, "replica: appends wait until truncated records are deleted", true)            \
+  X(kCopyWindowGrows, "catch-up: more bytes are asked for at a time", true)
 
 enum class Point : std::uint16_t {
 #define HOLDFAST_POINT_ENUMERATOR(name, text, rare) name,

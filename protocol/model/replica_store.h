@@ -4,6 +4,7 @@
 // only inside a job that was submitted to the Disk (protocol/env/disk.h).  A position and its
 // record are *learned* when the replica knows that the value there is chosen.
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -40,6 +41,13 @@ struct StoreError {
 
 template <typename T>
 using StoreResult = tl::expected<T, StoreError>;
+
+// Returns the position below which records may be deleted.  The record that says `begin` lies at
+// begin - 1 or above, except for a TRUNCATE of Mesos, which may name a position past itself.
+inline Position garbage_bound(const Begin& begin) {
+  if (begin.position == Position{0}) return Position{0};
+  return std::min(begin.position.previous(), begin.made_at.value_or(Position::max()));
+}
 
 // Collects the positions at which an election may have replaced an append by a NOP.  The stamps of
 // later entries may include the bytes of that append (protocol/service/stamp_search.h).
@@ -130,6 +138,14 @@ class ReplicaStore {
   // Requires: a durable record at or above `bound` says that all positions below `bound` are
   // truncated.
   virtual StoreResult<std::size_t> erase_below(Position bound, std::size_t records_max) = 0;
+
+  // Like erase_below(), but may go on with further batches of `records_max`, up to about
+  // `bytes_max`, and then gives their space back.  Returns true if no such records are left.
+  virtual StoreResult<bool> free_below(Position bound,
+                                       std::size_t records_max,
+                                       std::size_t /*bytes_max*/) {
+    return erase_below(bound, records_max).map([&](std::size_t n) { return n < records_max; });
+  }
 };
 
 }  // namespace holdfast

@@ -25,12 +25,16 @@ std::size_t size_of(const FetchReply& reply) {
 // speed while nothing is appended.
 class Pace {
  public:
-  // After each round.
-  bool pauses(Instant now, Position chosen, const NodeOptions& options, bool is_long) {
-    if (!is_long) return true;
-    if (std::exchange(chosen_, chosen) != chosen)
-      busy_until_ = now + options.fetch_pause * kBusyPauses;
-    return now < busy_until_;
+  // Returns the pause after a round, if there is one.
+  std::optional<Duration> pause(Instant now,
+                                Position chosen,
+                                const NodeOptions& options,
+                                const CopyWindow& window) {
+    const std::optional<Position> before = std::exchange(chosen_, chosen);
+    if (before != chosen) busy_until_ = now + options.fetch_pause * kBusyPauses;
+    if (now >= busy_until_) return std::nullopt;
+    if (!window.is_on()) return options.fetch_pause;
+    return window.pause(chosen.value - std::min(before.value_or(chosen), chosen).value);
   }
 
   void add_state(StateHash& hash) const {
@@ -72,6 +76,7 @@ class CatchUp::Turn {
 CatchUp::CatchUp(Proposer::Wiring wiring, Proposer& proposer)
     : w_(wiring),
       proposer_(proposer),
+      window_(wiring.options),
       answer_time_(wiring.options.resend_min),
       chosen_rose_(wiring.scheduler) {}
 
@@ -98,7 +103,7 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
   });
   while (true) {
     if (!await_begin(deadline)) return false;
-    const auto gaps = image.missing(Position{}, to, w_.options.fetches_in_flight);
+    const auto gaps = image.missing(Position{}, to, window_.plan(w_.members.format()).requests);
     if (gaps.empty()) break;
     if (patience.over(w_.scheduler.now())) return false;
     if (w_.replica.overloaded() && !w_.replica.make_room(deadline)) return false;
@@ -107,16 +112,23 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
       fill_lowest(gaps.front().first, patience);
       continue;
     }
+    const Instant began = w_.scheduler.now();
     const Fetched fetched = fetch_round(gaps, means);
     if (fetched == Fetched::kLearned) {
+      if (window_.on_round(w_.scheduler.now() - began))
+        w_.ports.tracer.reach(Point::kCopyWindowGrows);
       if (!w_.replica.make_room(deadline)) return false;
       const bool is_long = to.value - gaps.front().first.value > Pace::kLongPositions ||
                            answer_bytes_ >= Pace::kLongBytes;
-      if (!pace.pauses(w_.scheduler.now(), w_.peers.chosen().upto, w_.options, is_long)) continue;
+      const auto pause =
+          is_long ? pace.pause(w_.scheduler.now(), w_.peers.chosen().upto, w_.options, window_)
+                  : w_.options.fetch_pause;
+      if (!pause) continue;
       const NotedWait wait(w_.scheduler, "to ask on");
-      w_.scheduler.sleep_for(w_.options.fetch_pause);
+      w_.scheduler.sleep_for(*pause);
       continue;
     }
+    window_.close();
     if (means == Means::kFetch) return false;
     // Whoever has no time for a question has none for many ballots either.
     fill_round(to, patience, fetched == Fetched::kSilence ? 1 : w_.options.fills_in_flight);
@@ -140,18 +152,20 @@ CatchUp::Fetched CatchUp::fetch_round(const std::vector<Interval>& gaps, Means m
     hash.add(std::uint64_t{learned} << 1 | std::uint64_t{silence});
   });
   Scope scope(w_.scheduler);
+  const CopyWindow::Round round = window_.plan(w_.members.format());
   std::size_t questions = 0;
   for (const Interval& gap : gaps) {
     // One long gap is asked for in several ranges at a time as well.
     for (Position first = gap.first; first <= gap.last;) {
-      if (questions++ >= w_.options.fetches_in_flight) break;
-      const Position last = std::min(gap.last, first + (w_.options.fetch_positions_max - 1));
-      scope.spawn([this, &learned, &silence, means, range = Interval{first, last}] {
-        // Not one expression: the fiber waits inside.
-        const Fetched fetched = fetch_range(range, means);
-        learned = learned || fetched == Fetched::kLearned;
-        silence = silence || fetched == Fetched::kSilence;
-      });
+      if (questions++ >= round.requests) break;
+      const Position last = std::min(gap.last, first + (round.positions - 1));
+      scope.spawn(
+          [this, &learned, &silence, means, request = FetchRequest{first, last, round.bytes_max}] {
+            // Not one expression: the fiber waits inside.
+            const Fetched fetched = fetch_range(request, means);
+            learned = learned || fetched == Fetched::kLearned;
+            silence = silence || fetched == Fetched::kSilence;
+          });
       first = last.next();
     }
   }
@@ -161,9 +175,9 @@ CatchUp::Fetched CatchUp::fetch_round(const std::vector<Interval>& gaps, Means m
   return silence ? Fetched::kSilence : Fetched::kNothing;
 }
 
-CatchUp::Fetched CatchUp::fetch_range(Interval range, Means means) {
+CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) {
+  const Interval range{request.from, request.to};
   HOLDFAST_REQUIRE(range.first <= range.last, range.first, range.last);
-  const FetchRequest request{range.first, range.last};
   const Configuration& configuration = w_.members.now();
   const std::size_t others = w_.members.others(w_.options.self);
   if (others == 0) return Fetched::kNothing;
@@ -186,6 +200,7 @@ CatchUp::Fetched CatchUp::fetch_range(Interval range, Means means) {
     answered = w_.scheduler.now();
     if (!reply.actions.empty()) answer_bytes_ = size_of(reply);
     const bool learned = take(request, reply);
+    if (learned) window_.on_reply(reply);
     progressed = progressed || learned;
     return w_.replica.image().missing(range.first, range.last, 1).empty();
   };
@@ -200,7 +215,10 @@ CatchUp::Fetched CatchUp::fetch_range(Interval range, Means means) {
       hash.add(chosen);
     });
     proposer_.fetch(
-        request, asked + answer_time_, [chosen](NodeId id) { return id == chosen; }, sink);
+        request,
+        asked + answer_time_ + window_.last_round() * 3,
+        [chosen](NodeId id) { return id == chosen; },
+        sink);
     if (progressed) return Fetched::kLearned;
     if (answers == 0) silent_.insert(chosen);
     answers = 0;
@@ -238,6 +256,9 @@ NodeId CatchUp::choose_source() {
   const auto is_silent = [this](NodeId id) { return silent_.contains(id); };
   if (std::ranges::all_of(sources, is_silent)) silent_.clear();
   std::erase_if(sources, is_silent);
+  // The coordinator has the most work already.
+  if (window_.is_on() && sources.size() > 1)
+    std::erase(sources, NodeId{static_cast<std::uint8_t>(w_.peers.chosen().ballot.value)});
   return sources[w_.ports.random.below(RandomStream::kPeerChoice, sources.size())];
 }
 

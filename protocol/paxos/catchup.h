@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 
+#include "protocol/paxos/copy_window.h"
 #include "protocol/paxos/proposer.h"
 
 namespace holdfast {
@@ -62,7 +63,7 @@ class CatchUp {
   bool learn_up_to(Position to, Means means, const RetryLimit& patience);
   // Sends one round of parallel fetch requests for `gaps`, and waits for the results.
   Fetched fetch_round(const std::vector<Interval>& gaps, Means means);
-  Fetched fetch_range(Interval range, Means means);
+  Fetched fetch_range(const FetchRequest& request, Means means);
   NodeId choose_source();
   void note_answer_time(std::optional<Duration> last_answer);
   void fill_round(Position to, const RetryLimit& patience, std::size_t fills_max);
@@ -70,6 +71,7 @@ class CatchUp {
 
   Proposer::Wiring w_;
   Proposer& proposer_;
+  CopyWindow window_;
   // The current timeout of a fetch request.
   Duration answer_time_;
   // The size in bytes of the last reply that contained entries.

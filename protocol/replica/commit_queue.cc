@@ -5,21 +5,6 @@
 namespace holdfast {
 namespace {
 
-// Positions mostly rise.
-void put_in_order(std::vector<Action>& records, const Action& record) {
-  if (records.empty() || records.back().position < record.position) {
-    records.push_back(record);
-    return;
-  }
-  const auto at = std::ranges::lower_bound(records, record.position, {}, &Action::position);
-  if (at->position == record.position) {
-    HOLDFAST_CHECK(record.learned || !at->learned, record.position);
-    *at = record;
-  } else {
-    records.insert(at, record);
-  }
-}
-
 std::size_t bytes_of(const Action& record) {
   return record.value ? record.value->size() : 0;
 }
@@ -41,21 +26,41 @@ CommitQueue::CommitQueue(Disk& disk,
   HOLDFAST_REQUIRE(failed_ != nullptr);
 }
 
+std::vector<Action> CommitQueue::in_order(std::vector<Action> records) {
+  if (std::ranges::adjacent_find(records, std::greater_equal(), &Action::position) == records.end())
+    return records;
+  std::vector<Action*> order;
+  order.reserve(records.size());
+  for (Action& record : records)
+    order.push_back(&record);
+  std::ranges::stable_sort(order, {}, &Action::position);
+  std::vector<Action> sorted;
+  sorted.reserve(records.size());
+  for (Action* const record : order) {
+    if (!sorted.empty() && sorted.back().position == record->position) {
+      HOLDFAST_CHECK(record->learned || !sorted.back().learned, record->position);
+      sorted.pop_back();
+    }
+    sorted.push_back(std::move(*record));
+  }
+  return sorted;
+}
+
+// A status may say that all up to some position is learned.
 void CommitQueue::stage(const Metadata& metadata) {
+  join();
   stage_uncounted(metadata);
   is_counted_ = true;
 }
 
-// A status may say that all up to some position is learned.
 void CommitQueue::stage_uncounted(const Metadata& metadata) {
-  join();
   metadata_ = metadata;
   wanted_ = true;
 }
 
 void CommitQueue::put(const Action& record) {
-  if (!apart_.empty() && record.position <= apart_.back().position) join();
-  put_in_order(records_, record);
+  if (!apart_.empty() && record.position <= apart_last_) join();
+  records_.push_back(record);
   staged_bytes_ += bytes_of(record) + kRecordBytes;
 }
 
@@ -75,12 +80,14 @@ void CommitQueue::stage_lazily(const Action& record) {
 
 void CommitQueue::stage_apart(const Action& record) {
   HOLDFAST_REQUIRE(record.learned, record.position);
-  const bool staged = std::ranges::binary_search(records_, record.position, {}, &Action::position);
-  if (apart_bytes_max_ == 0 || staged) {
+  for (; indexed_ < records_.size(); ++indexed_)
+    staged_.add(records_[indexed_].position);
+  if (apart_bytes_max_ == 0 || staged_.contains(record.position)) {
     stage_lazily(record);
     return;
   }
-  put_in_order(apart_, record);
+  apart_last_ = apart_.empty() ? record.position : std::max(apart_last_, record.position);
+  apart_.push_back(record);
   apart_bytes_ += bytes_of(record) + kRecordBytes;
   if (whole_piece()) wanted_ = true;
 }
@@ -128,9 +135,11 @@ void CommitQueue::begin(const std::function<void(const WriteBatch&)>& finished) 
   job_ = std::make_shared<Job>();
   job_->batch.metadata = std::move(metadata_);
   metadata_.reset();
-  job_->batch.actions = std::exchange(records_, {});
+  job_->batch.actions = in_order(std::exchange(records_, {}));
+  staged_ = {};
+  indexed_ = 0;
   if (whole_piece()) {
-    job_->apart = {.metadata = {}, .actions = std::exchange(apart_, {}), .apart = true};
+    job_->apart = {.metadata = {}, .actions = in_order(std::exchange(apart_, {})), .apart = true};
     apart_bytes_ = 0;
   }
   job_->batch.count = job_->apart.count = count_;

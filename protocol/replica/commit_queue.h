@@ -141,6 +141,8 @@ class CommitQueue {
 
   bool whole_piece() const { return apart_bytes_max_ > 0 && apart_bytes_ >= apart_bytes_max_; }
 
+  // Sorts by position, and keeps the last record of each.
+  static std::vector<Action> in_order(std::vector<Action> records);
   void put(const Action& record);
   void on_written();
   void release_held();
@@ -153,16 +155,19 @@ class CommitQueue {
   Event became_durable_;
 
   std::optional<Metadata> metadata_;
-  // The staged records, sorted by position.
+  // The staged records, in the order of staging, and the positions of the first `indexed_`.
   std::vector<Action> records_;
+  IntervalSet staged_;
+  std::size_t indexed_ = 0;
   // The number and the size of the records staged lazily since the last batch began.
   std::size_t lazy_positions_ = 0;
   std::size_t lazy_bytes_ = 0;
   // The size of all records added to `records_` since the last batch began.  A position that is
   // staged twice counts twice.
   std::size_t staged_bytes_ = 0;
-  // The records staged apart, sorted by position.  None of their positions is in `records_`.
+  // The records staged apart, and their highest position.  None of them is in `records_`.
   std::vector<Action> apart_;
+  Position apart_last_;
   std::size_t apart_bytes_ = 0;
   // True if the staged changes require a batch to be written.
   bool wanted_ = false;

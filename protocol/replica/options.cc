@@ -29,8 +29,7 @@ static_assert(kWindow < CommitQueue::kLazyPositionsMax);
 // Half of a full window of 1 KiB entries, with what surrounds them: the disks write it while the
 // other half is on its way.
 constexpr std::int64_t kFetchBytes = 136 << 10;
-// Who catches up shares processors and disks with members that clients wait for: it asks for less
-// at a time than it could take, and lets them have their turn in between.
+// The pace of a catch-up without `catch_up_bytes`, which leaves most of the time to clients.
 constexpr std::int64_t kFetchesInFlight = 1;
 constexpr std::int64_t kFetchPositions = 512;
 constexpr std::int64_t kFetchPause = 8 * kMs;
@@ -48,7 +47,7 @@ constexpr Setting bytes(std::string_view name,
                         std::size_t NodeOptions::*field,
                         Numbers numbers,
                         std::string_view text) {
-  numbers.max = 64 << 20;
+  if (numbers.max == 0) numbers.max = 64 << 20;
   numbers.simulated_max = 256 << 20;
   return {name, field, Unit::kBytes, numbers, text};
 }
@@ -57,7 +56,8 @@ constexpr Setting time(std::string_view name,
                        Duration NodeOptions::*field,
                        Numbers numbers,
                        std::string_view text) {
-  numbers.max = numbers.simulated_max = kHour;
+  if (numbers.max == 0) numbers.max = kHour;
+  numbers.simulated_max = kHour;
   return {name, field, Unit::kTime, numbers, text};
 }
 
@@ -136,7 +136,7 @@ constexpr Setting kSettings[] = {
     number("erase_records_max",
            &NodeOptions::erase_records_max,
            {.max = 65'536, .simulated_max = 100'000, .simulated = 16},
-           "records deleted per job after a truncation"),
+           "records deleted per batch after a truncation"),
     number("rounds_per_reservation",
            &NodeOptions::rounds_per_reservation,
            {.max = 1 << 20, .simulated = 4},
@@ -173,6 +173,22 @@ constexpr Setting kSettings[] = {
          {.min = 0, .configured = kSecond},
          "how long a starting member waits for the others to say whether its directory is an older "
          "copy; 0s: it does not ask"),
+    bytes("catch_up_bytes",
+          &NodeOptions::catch_up_bytes,
+          {.min = 0, .configured = 4 << 20},
+          "catch-up: bytes in flight at most; 0: the settings for fetches set the pace"),
+    number("catch_up_share",
+           &NodeOptions::catch_up_share,
+           {.max = 100},
+           "catch-up: per cent of the time that it takes while clients append"),
+    bytes("free_bytes",
+          &NodeOptions::free_bytes,
+          {.min = 0, .max = 1 << 30, .configured = 160 << 20},
+          "truncated entries are deleted once so much is written; at twice that, appends wait"),
+    time("free_interval",
+         &NodeOptions::free_interval,
+         {},
+         "truncated entries are deleted at least this often"),
 };
 
 }  // namespace

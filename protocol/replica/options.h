@@ -138,7 +138,7 @@ struct NodeOptions {
   // number also limits the cache of recent entries that stay in memory after they are written.
   std::size_t unwritten_bytes_max = 64 << 20;
 
-  // The maximum number of records that one disk job deletes after a truncation.
+  // The maximum number of records that one batch deletes after a truncation.
   std::size_t erase_records_max = 256;
 
   // A member records on disk which ballot rounds (the counters in its ballots) it may have used, so
@@ -176,6 +176,22 @@ struct NodeOptions {
   // The format in which initial_batch() founds a log.  Above kFormat2 the log starts with a member
   // list, and needs no `holdfast upgrade --finish`.
   std::uint32_t first_format = kFormat2;
+
+  // A long catch-up keeps up to this many bytes in flight, and takes `catch_up_share` per cent of
+  // the time while clients append (protocol/paxos/copy_window.h).  With 0, the `fetch_` settings
+  // alone set its pace.
+  std::size_t catch_up_bytes = 0;
+  std::size_t catch_up_share = 50;
+
+  // Truncated records are deleted when this many bytes have been written since the truncation, or
+  // `free_interval` after the last deletion.  At twice as many bytes, appends wait for the deletion
+  // (protocol/replica/record_eraser.h).  With 0, records are deleted at once, and nothing waits.
+  std::size_t free_bytes = 0;
+  Duration free_interval = Duration::seconds(10);
+
+  // Returns the size of the largest answer to a fetch that this machine asks for, or 0 if the
+  // answering machine decides.
+  std::size_t catch_up_answer_bytes() const { return catch_up_bytes / 4; }
 
   // Validates the options.  Returns an error message for the operator, or an empty string if they
   // are valid.

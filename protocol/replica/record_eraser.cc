@@ -6,70 +6,92 @@
 #include "protocol/model/points.h"
 
 namespace holdfast {
-namespace {
-
-// Records below it are garbage.  Whatever carries begin lies at begin - 1 or above, save a TRUNCATE
-// of Mesos, which may name a first position past its own record.
-Position garbage_bound(const Begin& begin) {
-  if (begin.position == Position{0}) return Position{0};
-  return std::min(begin.position.previous(), begin.made_at.value_or(Position::max()));
-}
-
-}  // namespace
 
 RecordEraser::RecordEraser(Wiring wiring) : wiring_(std::move(wiring)), wake_(wiring_.scheduler) {}
 
 void RecordEraser::start(std::optional<Position> first) {
   // Also where no record is left: the store may not have given back their space.
   bound_ = garbage_bound(wiring_.image.begin());
-  is_pending_ = bound_ > Position{};
+  has_garbage_ = is_pending_ = bound_ > Position{};
   if (first && *first < bound_) wiring_.ports.tracer.reach(Point::kEraseResumed);
   wiring_.scheduler.spawn([this] { run(); });
 }
 
 void RecordEraser::erase_below(const Begin& begin) {
   bound_ = std::max(bound_, garbage_bound(begin));
-  is_pending_ = true;
+  has_garbage_ = is_pending_ = true;
   wake_.notify_all();
+}
+
+void RecordEraser::on_written(const WriteBatch& batch) {
+  // About what surrounds an entry on the disk.
+  constexpr std::size_t kRecordBytes = 32;
+  if (!has_garbage_ || wiring_.options.free_bytes == 0) return;
+  for (const Action& record : batch.actions) {
+    // A chosen vote is not stored again.
+    if (!record.value || (record.learned && votes_.contains(record.position))) continue;
+    if (!record.learned) votes_.add(record.position);
+    growth_ += record.value->size() + kRecordBytes;
+  }
+  if (due_ && growth_ >= wiring_.options.free_bytes) wake_.notify_all();
+}
+
+void RecordEraser::set_short_of_space(bool is_short) {
+  is_short_of_space_ = is_short;
+  if (due_) wake_.notify_all();
+}
+
+void RecordEraser::await_work() {
+  while (!is_pending_) {
+    wiring_.scheduler.rest("nothing to erase");
+    wake_.wait();
+  }
+  if (!due_) return;
+  maybe(wake_.await_until(
+      *due_, [this] { return is_short_of_space_ || growth_ >= wiring_.options.free_bytes; }));
+  due_.reset();
 }
 
 void RecordEraser::run() {
   struct Job {
-    std::size_t erased = 0;
-    std::optional<StoreError> error;
+    StoreResult<bool> is_complete;
     bool done = false;
   };
 
+  const std::size_t bytes_max = 2 * wiring_.options.free_bytes;
   while (true) {
-    while (!is_pending_) {
-      wiring_.scheduler.rest("nothing to erase");
-      wake_.wait();
-    }
+    await_work();
     is_pending_ = false;
     HOLDFAST_CHECK(
         bound_ <= wiring_.image.begin().position, bound_, wiring_.image.begin().position);
     auto job = std::make_shared<Job>();
+    const std::size_t growth_before = growth_;
     wiring_.ports.disk.submit(
-        Lane::kBulk,
-        [job, store = wiring_.store, bound = bound_, max = wiring_.records_max] {
-          const auto erased = store->erase_below(bound, max);
-          if (erased) {
-            job->erased = *erased;
-          } else {
-            job->error = erased.error();
-          }
-        },
+        bytes_max == 0 ? Lane::kBulk : wiring_.ports.disk.freeing_lane(),
+        [job,
+         store = wiring_.store,
+         bound = bound_,
+         max = wiring_.options.erase_records_max,
+         bytes_max] { job->is_complete = store->free_below(bound, max, bytes_max); },
         [this, job] {
           job->done = true;
           wake_.notify_all();
-          if (job->error) wiring_.failed(*job->error);
+          if (!job->is_complete) wiring_.failed(job->is_complete.error());
         });
     wake_.await([&] { return job->done; });
-    if (job->error) return;
-    if (job->erased == wiring_.records_max) {
+    if (!job->is_complete) return;
+    if (is_behind()) wiring_.ports.tracer.reach(Point::kFreeingBehind);
+    if (*job->is_complete) {
+      has_garbage_ = is_pending_;
+      growth_ = is_pending_ ? growth_ - growth_before : 0;
+      votes_.remove({}, bound_);
+      if (bytes_max != 0) due_ = wiring_.scheduler.now() + wiring_.options.free_interval;
+    } else {
       wiring_.ports.tracer.reach(Point::kEraseSlices);
       is_pending_ = true;
+      growth_ -= std::min(growth_, bytes_max);
     }
+    wake_.notify_all();
   }
 }
 

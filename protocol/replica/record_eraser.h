@@ -1,7 +1,11 @@
 #pragma once
 
-// Deletes truncated records from a replica's store in the background.  Each disk job deletes a
-// limited number of records, so that reads do not wait behind a long deletion.
+// Deletes truncated records from a replica's store in the background.
+//
+// Giving space back rewrites some live entries too, so truncations are collected for a while.  The
+// *growth* is what the replica has written since the oldest of them.  It starts the deletion, and
+// makes appends wait if the deletion is slower than they are.  The size of a truncation plays no
+// part: deleting half of a long log holds up no append.
 
 #include <cstddef>
 #include <functional>
@@ -15,6 +19,7 @@
 #include "protocol/fiber/scheduler.h"
 #include "protocol/model/replica_store.h"
 #include "protocol/replica/log_image.h"
+#include "protocol/replica/options.h"
 
 namespace holdfast {
 
@@ -26,8 +31,7 @@ class RecordEraser {
     Scheduler& scheduler;
     const LogImage& image;
     std::shared_ptr<ReplicaStore> store;
-    // The most records that one disk job deletes.
-    std::size_t records_max;
+    const NodeOptions& options;
     // Called if the store fails.  The eraser stops then.
     std::function<void(const StoreError&)> failed;
   };
@@ -42,17 +46,40 @@ class RecordEraser {
   // deleted.
   void erase_below(const Begin& begin);
 
+  void on_written(const WriteBatch& batch);
+
+  // While the disk is short of space, truncations are not collected.
+  void set_short_of_space(bool is_short);
+
+  // True while the replica should write no more entries.
+  bool is_behind() const { return growth_ > 2 * wiring_.options.free_bytes; }
+
+  // Blocks the calling fiber while is_behind().  Returns false if `deadline` passes first.
+  bool await_room(Instant deadline) {
+    return wake_.await_until(deadline, [this] { return !is_behind(); });
+  }
+
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
  private:
   void run();
+  void await_work();
 
   const Wiring wiring_;
   // The records below this position are truncated, and are to be deleted.
   Position bound_;
   // True if the store may still hold truncated records that no disk job is deleting yet.
   bool is_pending_ = false;
+  // True from a truncation until all truncated records are deleted.
+  bool has_garbage_ = false;
+  bool is_short_of_space_ = false;
+  // Stays 0 if NodeOptions::free_bytes is 0.
+  std::size_t growth_ = 0;
+  // The positions of the votes that have been counted.
+  IntervalSet votes_;
+  // Until then, truncations are collected.
+  std::optional<Instant> due_;
   // Wakes the fiber when more records are truncated, and when a disk job ends.
   Event wake_;
 };

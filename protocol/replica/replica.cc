@@ -11,6 +11,10 @@
 namespace holdfast {
 namespace {
 
+// Before format 3, watermarks wait this long if so many bytes were appended since the last ones.
+constexpr Duration kWitnessedDelay = Duration::seconds(10);
+constexpr std::uint64_t kFlowBytes = 256 << 10;
+
 std::uint64_t word(std::optional<Position> p) {
   return p ? p->value : kNoPosition;
 }
@@ -64,7 +68,7 @@ Replica::Replica(Wiring wiring)
                .scheduler = scheduler_,
                .image = image_,
                .store = store_,
-               .records_max = options_.erase_records_max,
+               .options = options_,
                .failed = [this](const StoreError& error) { listener_.on_store_failed(error); }}),
       watermark_(scheduler_) {
   peers_.take_count_from([this] { return count(); });
@@ -94,6 +98,7 @@ std::optional<StoreError> Replica::restore(Restored restored) {
   const auto first = restored.first;
   commits_.restore_count(metadata.count);
   image_.restore(std::move(restored));
+  witnessed_at_bytes_ = image_.last_stamp().total_bytes;
   if (image_.metadata().cluster == 0) {
     image_.metadata().cluster = options_.cluster;
     image_.metadata().log = options_.log;
@@ -160,6 +165,7 @@ void Replica::begin_commit() {
     for (const Action& record : batch.actions)
       image_.became_durable(record);
     watermark_.raise(batch);
+    eraser_.on_written(batch);
     if (count_ != 0 || (batch.metadata && has_this_boot(*batch.metadata))) count_ = batch.count;
     if (batch.apart) ports_.tracer.reach(Point::kWrittenApart);
   });
@@ -467,15 +473,33 @@ void Replica::on_fetch(const Asker& asker, const FetchRequest& request) {
 }
 
 void Replica::serve_fetch(const Asker& asker, const FetchRequest& request) {
-  LearnedRange range = read_learned(request.from, request.to, options_.fetch_bytes_max);
+  FetchReply reply = read_for(request);
+  if (reply.upto < request.to) ports_.tracer.reach(Point::kFetchCut);
+  send(asker, std::move(reply));
+}
+
+FetchReply Replica::read_for(const FetchRequest& request) {
+  const bool is_sized = request.bytes_max != 0;
+  const std::uint64_t more = request.to.value - request.from.value;
+  const Position to =
+      is_sized ? request.from + std::min(more, request.bytes_max / FetchRequest::kPositionBytes)
+               : request.to;
+  LearnedRange range =
+      read_learned(request.from, to, is_sized ? request.bytes_max : options_.fetch_bytes_max);
   FetchReply reply{.from = request.from,
                    .upto = range.upto,
                    .actions = std::move(range.actions),
                    .begin = image_.begin()};
   std::erase_if(reply.actions,
                 [&](const Action& action) { return action.position < reply.begin.position; });
-  if (range.upto < request.to) ports_.tracer.reach(Point::kFetchCut);
-  send(asker, std::move(reply));
+  std::size_t bytes = 0;
+  for (std::size_t i = 0; is_sized && i < reply.actions.size(); ++i) {
+    bytes += FetchRequest::bytes_of(reply.actions[i]);
+    if (i == 0 || bytes <= request.bytes_max) continue;
+    reply.upto = reply.actions[i].position.previous();
+    reply.actions.resize(i);
+  }
+  return reply;
 }
 
 // --- learning
@@ -675,6 +699,7 @@ void Replica::with_record(Position p, std::function<void(std::optional<Action>)>
 
 bool Replica::make_room(Instant deadline) {
   while (commits_.crowded() || overloaded()) {
+    if (!eraser_.await_room(deadline)) return false;
     if (!commits_.wait_until(commits_.last_staged(), deadline)) return false;
   }
   return true;
@@ -697,9 +722,28 @@ void Replica::take_over(const MemberListPtr& list) {
 void Replica::keep_witnessed(const Watermarks& watermarks, const VoterMarks& marks) {
   Metadata& metadata = image_.metadata();
   if (!metadata.list || (metadata.watermarks == watermarks && metadata.marks == marks)) return;
+  const bool only_ends_rose =
+      std::ranges::equal(metadata.watermarks, watermarks, [](const auto& was, const auto& is) {
+        return was.first == is.first && was.second.incarnation == is.second.incarnation &&
+               was.second.promised == is.second.promised;
+      });
   metadata.watermarks = watermarks;
   metadata.marks = marks;
-  commits_.stage_uncounted(metadata);
+  // The metadata has the lowest key.  Written among many entries, it makes LevelDB's tables
+  // overlap, and LevelDB rewrites them.  From format 3 on, the store avoids that by itself.
+  const bool appends_flow = image_.last_stamp().total_bytes - witnessed_at_bytes_ > kFlowBytes;
+  if (members_.format() >= kFormat3 || !only_ends_rose || !appends_flow) return stage_witnessed();
+  if (std::exchange(witnessed_waits_, true)) return;
+  scheduler_.spawn([this] {
+    scheduler_.sleep_for(kWitnessedDelay);
+    witnessed_waits_ = false;
+    stage_witnessed();
+  });
+}
+
+void Replica::stage_witnessed() {
+  witnessed_at_bytes_ = image_.last_stamp().total_bytes;
+  commits_.stage_uncounted(image_.metadata());
 }
 
 void Replica::keep_upstreams(std::vector<std::string> upstreams) {

@@ -177,9 +177,14 @@ class Replica {
   // members (protocol/recovery/comparison.h).
   void give_up(Position parted);
 
-  // True if more than NodeOptions::unwritten_bytes_max bytes are waiting to be written.  The member
-  // then ignores those requests from other members that would need further writes.
-  bool overloaded() const { return unwritten_bytes() > options_.unwritten_bytes_max; }
+  // True if more than NodeOptions::unwritten_bytes_max bytes are waiting to be written, or if the
+  // deletion of truncated records is behind.  The member then ignores those requests from other
+  // members that would need further writes.
+  bool overloaded() const {
+    return unwritten_bytes() > options_.unwritten_bytes_max || eraser_.is_behind();
+  }
+
+  void set_short_of_space(bool is_short) { eraser_.set_short_of_space(is_short); }
 
   std::size_t unwritten_bytes() const { return commits_.waiting_bytes(); }
 
@@ -202,6 +207,9 @@ class Replica {
   };
 
   LearnedRange read_learned(Position from, Position to, std::size_t bytes_max);
+
+  // Like read_learned(), for another machine's request.  Returns no truncated position.
+  FetchReply read_for(const FetchRequest& request);
 
   // Blocks the calling fiber while too many bytes are waiting to be written, so that a catch-up
   // does not collect the whole log in memory.  Returns false if `deadline` passes first.
@@ -246,6 +254,7 @@ class Replica {
   void record_restored();
   bool has_this_boot(const Metadata& metadata) const;
   void stage_boot();
+  void stage_witnessed();
   void send(const Asker& asker, Message reply);
   // Sends `reply` when all changes staged so far are durable, and calls `said` just before sending.
   template <typename Said>
@@ -297,6 +306,9 @@ class Replica {
   DurableWatermark watermark_;
   // The durable count of the directory, or 0 until the disk has this boot.
   std::uint64_t count_ = 0;
+  // Stamp::total_bytes when the watermarks were last staged, and whether newer ones wait.
+  std::uint64_t witnessed_at_bytes_ = 0;
+  bool witnessed_waits_ = false;
 };
 
 }  // namespace holdfast

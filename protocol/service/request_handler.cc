@@ -504,6 +504,8 @@ MemberStatus RequestHandler::status() const {
     const bool is_silent = node_.silence_of(id) > node_.options().election_timeout;
     if (node_.coordinating() && id != status.member && is_silent) status.unheard.push_back(id);
   }
+  for (const Interval& run : image.learned_intervals())
+    if (run.first > status.begin) status.learned_above += run.last.value - run.first.value + 1;
   if (host_.describe) host_.describe(status);
   return status;
 }

@@ -11,6 +11,7 @@ using Purpose = RetentionRequest::Purpose;
 
 // Clocks that differ by less only delay a truncation.
 constexpr std::uint64_t kSkewMaxMs = 60'000;
+constexpr std::uint64_t kMuchBytes = 16 << 20;
 
 }  // namespace
 
@@ -61,6 +62,8 @@ void RetentionKeeper::take(const RetentionRequest& request, const Response& resp
   report_->is_due = false;
   if (report == nullptr || !report->is_due) return;
   removed_bytes_ += report->bytes_to_go;
+  // Under a high load, the log would grow far beyond its limit in a whole interval.
+  if (report->bytes_to_go >= kMuchBytes) timer_.set(context_.loop.now() + interval_ / 4);
   journal_.say(Level::kInfo,
                "retention_truncated",
                {{"to", std::to_string(report->keep_from.value)},

@@ -323,6 +323,15 @@ class Loader : public ConfigReader {
       if (const auto value = read(tunables, setting)) setting.set(config_.node, *value);
     }
     known(tunables, names);
+    // A file from before `catch_up_bytes` keeps the pace that it has set.
+    const auto pace = [](const NodeOptions& o) {
+      return std::tuple(
+          o.fetch_pause, o.fetch_positions_max, o.fetch_bytes_max, o.fetches_in_flight);
+    };
+    if (!tunables.contains("catch_up_bytes") &&
+        pace(config_.node) != pace(Setting::defaults(Setting::Place::kConfiguration))) {
+      config_.node.catch_up_bytes = 0;
+    }
     const std::size_t used = config_.node.as_deployed().key_positions;
     if (const auto* const key = tunables.get("key_positions");
         key != nullptr && config_.node.key_positions != used) {
@@ -467,8 +476,11 @@ NodeOptions Config::member_options() const {
 }
 
 std::size_t Config::member_frame_bytes_max() const {
-  return node.entry_bytes_max + node.fetch_bytes_max +
-         node.fetch_positions_max * kPositionOverheadBytes + kFrameOverheadBytes;
+  const std::size_t fetched = node.entry_bytes_max + node.fetch_bytes_max +
+                              node.fetch_positions_max * kPositionOverheadBytes;
+  // An answer may come with a list of members.
+  const std::size_t list = std::min(node.entry_bytes_max, 4 * kFrameOverheadBytes);
+  return std::max(fetched, node.catch_up_answer_bytes() + list) + kFrameOverheadBytes;
 }
 
 std::size_t Config::member_queue_bytes_max() const {

@@ -266,6 +266,12 @@ class VersionedStore final : public ReplicaStore {
     return store_->erase_below(bound, records_max);
   }
 
+  StoreResult<bool> free_below(Position bound,
+                               std::size_t records_max,
+                               std::size_t bytes_max) override {
+    return store_->free_below(bound, records_max, bytes_max);
+  }
+
  private:
   const std::shared_ptr<ReplicaStore> store_;
   const std::string path_;

@@ -73,6 +73,7 @@ StorageThreads::StorageThreads(EventLoop& loop,
       owner_(std::make_shared<Owner>(Owner{this})) {
   workers_[static_cast<std::size_t>(Lane::kCommit)] = std::make_unique<Worker>("hf-commit");
   workers_[static_cast<std::size_t>(Lane::kBulk)] = std::make_unique<Worker>("hf-bulk");
+  workers_[static_cast<std::size_t>(Lane::kFree)] = std::make_unique<Worker>("hf-free");
 }
 
 StorageThreads::~StorageThreads() {

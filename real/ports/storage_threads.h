@@ -32,6 +32,8 @@ class StorageThreads final : public Disk {
 
   void submit(Lane lane, Job job, Done done) override;
 
+  Lane freeing_lane() const override { return Lane::kFree; }
+
   // Waits for the running jobs, and drops the queued jobs and all that are submitted later.  No
   // `done` callback runs afterwards.  Idempotent.
   void stop();
@@ -65,9 +67,9 @@ class StorageThreads final : public Disk {
   Watch watch_;
   std::size_t pending_ = 0;
   // When the pending jobs of each lane were submitted.
-  std::array<std::deque<Instant>, 2> submitted_;
+  std::array<std::deque<Instant>, 3> submitted_;
   std::shared_ptr<Owner> owner_;
-  std::array<std::unique_ptr<Worker>, 2> workers_;
+  std::array<std::unique_ptr<Worker>, 3> workers_;
 };
 
 }  // namespace holdfast::real

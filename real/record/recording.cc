@@ -21,7 +21,7 @@ namespace {
 // Which job the thread is in, whose calls of the store are written down.
 thread_local recording::Job* job_of_thread = nullptr;
 
-// Both lanes call it, each from a thread of its own.
+// All lanes call it, each from a thread of its own.
 class RecordedStore final : public ReplicaStore {
  public:
   explicit RecordedStore(std::shared_ptr<ReplicaStore> store) : store_(std::move(store)) {}
@@ -61,6 +61,18 @@ class RecordedStore final : public ReplicaStore {
       if (erased) call.set_erased(*erased);
     });
     return erased;
+  }
+
+  // Recorded as the call of erase_below() with the same result, which a replay makes instead.
+  StoreResult<bool> free_below(Position bound,
+                               std::size_t records_max,
+                               std::size_t bytes_max) override {
+    auto is_complete = store_->free_below(bound, records_max, bytes_max);
+    note(recording::Call::ERASE, is_complete, [&](recording::Call& call) {
+      call.set_given(given_to_erase(bound, records_max));
+      if (is_complete) call.set_erased(*is_complete ? 0 : records_max);
+    });
+    return is_complete;
   }
 
  private:
@@ -153,6 +165,8 @@ struct Recording::Impl final : public Clock,
     if (writer) came.add_lines(digest_of_connection_action(ConnectionAction::kHungUp, line, ""));
     ports->lines->hang_up(line);
   }
+
+  Lane freeing_lane() const override { return Lane::kFree; }
 
   void submit(Lane lane, Job job, Done done) override {
     if (!writer) return ports->disk.submit(lane, std::move(job), std::move(done));

@@ -262,6 +262,8 @@ class RecordedWorld final : public Clock,
     lines_.push_back(digest_of_connection_action(ConnectionAction::kHungUp, line, ""));
   }
 
+  Lane freeing_lane() const override { return Lane::kFree; }
+
   void submit(Lane lane, Job job, Done done) override {
     submitted_.push_back(static_cast<std::uint64_t>(lane));
     jobs_.emplace_back(std::move(job), std::move(done));

@@ -246,7 +246,7 @@ void add_links(prometheus::Registry& moment,
 std::uint64_t lag_of(const MemberStatus& status) {
   if (!status.end) return 0;
   const Position next = status.learned ? status.learned->next() : status.begin;
-  return *status.end < next ? 0 : status.end->value - next.value + 1;
+  return *status.end < next ? 0 : status.end->value - next.value + 1 - status.learned_above;
 }
 
 void add_certificates(prometheus::Registry& moment,
@@ -307,7 +307,11 @@ struct Metrics::Impl {
   }
 
   Histogram& job(Family<Histogram>& family, Lane lane) {
-    return family.Add({{"lane", lane == Lane::kCommit ? "commit" : "bulk"}}, kSeconds);
+    constexpr std::array kLanes{"commit", "bulk", "free"};
+    Histogram*& known = jobs_known[&family == &jobs ? 0 : 1][static_cast<std::size_t>(lane)];
+    if (known == nullptr)
+      known = &family.Add({{"lane", kLanes[static_cast<std::size_t>(lane)]}}, kSeconds);
+    return *known;
   }
 
   void count_events() {
@@ -328,6 +332,7 @@ struct Metrics::Impl {
   Family<Counter>& events;
   prometheus::Labels labels;
   std::map<std::pair<std::size_t, ErrorKind>, Histogram*> requests_known;
+  std::array<std::array<Histogram*, 3>, 2> jobs_known{};
   // By kind; put into `events` when somebody asks: some are recorded with every append.
   std::vector<std::uint64_t> event_counts = std::vector<std::uint64_t>(256);
   std::optional<Instant> election_began;
@@ -343,7 +348,7 @@ Metrics::Metrics(std::string_view cluster, NodeId member, const Build& build)
       .Register(impl_->registry)
       .Add({{"version", build.version}, {"core", build.core}})
       .Set(1);
-  for (const Lane lane : {Lane::kCommit, Lane::kBulk}) {
+  for (const Lane lane : {Lane::kCommit, Lane::kBulk, Lane::kFree}) {
     impl_->job(impl_->jobs, lane);
     impl_->job(impl_->job_waits, lane);
   }

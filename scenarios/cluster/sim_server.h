@@ -72,6 +72,9 @@ class SimServerPorts final : private Network,
   void send(ConnectionId connection, Frame frame) override;
   void hang_up(ConnectionId connection) override;
   void submit(Lane lane, Job job, Done done) override;
+
+  Lane freeing_lane() const override { return Lane::kFree; }
+
   void record(EventKind kind,
               std::initializer_list<std::uint64_t> words,
               std::string_view bytes) override;

@@ -19,23 +19,23 @@ constexpr std::uint32_t kIdleTurnsMax = 1000;
 DiskThreads::DiskThreads(StackPool& stacks, SimFiles& files, std::uint32_t per_million)
     : files_(files),
       per_million_(per_million),
-      threads_{Thread(stacks), Thread(stacks), Thread(stacks)} {}
+      threads_{Thread(stacks), Thread(stacks), Thread(stacks), Thread(stacks)} {}
 
 void DiskThreads::begin(Lane lane, std::function<void()> job) {
-  const auto who = static_cast<std::size_t>(lane);
+  const auto who = thread_of(lane);
   HOLDFAST_REQUIRE(!can_run(who));
   threads_[who].job = std::move(job);
 }
 
 bool DiskThreads::drop(Lane lane) {
-  return std::exchange(threads_[static_cast<std::size_t>(lane)].job, nullptr) != nullptr;
+  return std::exchange(threads_[thread_of(lane)].job, nullptr) != nullptr;
 }
 
 void DiskThreads::finish(Lane lane, std::uint64_t key) {
   key_ = key;
   draws_ = 0;
   takes_turns_ = true;
-  run_until_ended(static_cast<std::size_t>(lane));
+  run_until_ended(thread_of(lane));
   run_until_ended(kBackground);
 }
 
@@ -43,7 +43,7 @@ void DiskThreads::finish_begun() {
   takes_turns_ = false;
   for (Thread& thread : threads_)
     HOLDFAST_REQUIRE(thread.job == nullptr);
-  for (const std::size_t who : {kBackground, std::size_t{0}, std::size_t{1}, kBackground})
+  for (const std::size_t who : {kBackground, std::size_t{0}, std::size_t{1}, kFreeing, kBackground})
     run_until_ended(who);
 }
 
@@ -77,8 +77,8 @@ void DiskThreads::run(std::size_t who) {
 
 // The first thread that can go on, beginning with number `first`.
 std::size_t DiskThreads::choose(std::size_t first) {
-  for (std::size_t i = 0; i < threads_.size(); ++i) {
-    const std::size_t who = (first + i) % threads_.size();
+  for (std::size_t i = 0; i < taking_turns(); ++i) {
+    const std::size_t who = (first + i) % taking_turns();
     if (can_run(who) && !threads_[who].waits) return who;
   }
   HOLDFAST_CHECK(++idle_turns_ < kIdleTurnsMax,
@@ -90,8 +90,8 @@ std::size_t DiskThreads::choose(std::size_t first) {
 
 void DiskThreads::run_until_ended(std::size_t who) {
   while (can_run(who)) {
-    const std::uint64_t turn = takes_turns_ ? mix(key_, ++draws_) % threads_.size() : 0;
-    run(choose((who + turn) % threads_.size()));
+    const std::uint64_t turn = takes_turns_ ? mix(key_, ++draws_) % taking_turns() : 0;
+    run(choose((who + turn) % taking_turns()));
   }
 }
 

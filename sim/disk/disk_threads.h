@@ -1,6 +1,6 @@
 #pragma once
 
-// Simulates the threads that use LevelDB concurrently in production: one for each of the disk's two
+// Simulates the threads that use LevelDB concurrently in production: one for each of the disk's
 // job queues (lanes), and LevelDB's background thread.  Each is a coroutine here.  A thread yields
 // at randomly chosen file operations, and whenever it waits for a lock or for background work
 // (condition_variable_hook.cc).
@@ -24,7 +24,7 @@ class DiskThreads {
   // must outlive this object.
   DiskThreads(StackPool& stacks, SimFiles& files, std::uint32_t per_million);
 
-  // Makes `job` runnable, so that it may be interleaved with the other lane's job.  Requires: the
+  // Makes `job` runnable, so that it may be interleaved with the other lanes' jobs.  Requires: the
   // lane has no other job.
   void begin(Lane lane, std::function<void()> job);
 
@@ -61,6 +61,14 @@ class DiskThreads {
   };
 
   static constexpr std::size_t kBackground = 2;
+  static constexpr std::size_t kFreeing = 3;
+
+  static std::size_t thread_of(Lane lane) {
+    return lane == Lane::kFree ? kFreeing : static_cast<std::size_t>(lane);
+  }
+
+  // The thread for deletions takes turns only while it has a job.
+  std::size_t taking_turns() const { return can_run(kFreeing) ? threads_.size() : kFreeing; }
 
   bool can_run(std::size_t who) const;
   void run(std::size_t who);
@@ -69,7 +77,7 @@ class DiskThreads {
 
   SimFiles& files_;
   const std::uint32_t per_million_;
-  std::array<Thread, 3> threads_;
+  std::array<Thread, 4> threads_;
   std::optional<std::size_t> running_;
   std::uint64_t key_ = 0;
   std::uint64_t draws_ = 0;

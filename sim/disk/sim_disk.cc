@@ -90,7 +90,7 @@ Duration SimDisk::draw_latency(Lane lane, std::uint64_t job) {
 }
 
 void SimDisk::complete(std::uint64_t ticket) {
-  for (const Lane lane : {Lane::kCommit, Lane::kBulk}) {
+  for (const Lane lane : {Lane::kCommit, Lane::kBulk, Lane::kFree}) {
     Queue& waiting = queue(lane);
     if (waiting.jobs.empty() || waiting.ticket != ticket) continue;
     if (stalled_) {
@@ -125,7 +125,7 @@ void SimDisk::run_front(Lane lane) {
 void SimDisk::crash(const CrashChoice& choice) {
   HOLDFAST_REQUIRE(!port_.dead());
   const Lane second = choice.first == Lane::kCommit ? Lane::kBulk : Lane::kCommit;
-  for (const Lane lane : {choice.first, second}) {
+  for (const Lane lane : {choice.first, second, Lane::kFree}) {
     run_at_crash(lane, lane == Lane::kCommit ? choice.commit : choice.bulk);
   }
   port_.die();

@@ -5,9 +5,9 @@
 //
 // A job is a function that performs file operations.  It runs at its completion time, not when it
 // is submitted, so that a crash in between can still drop it or interrupt it at any file operation.
-// Each of the two job queues (lanes) has one job in progress, whose random latency is chosen when
+// Each of the job queues (lanes) has one job in progress, whose random latency is chosen when
 // it begins.  LevelDB's background work runs at the end of the job that caused it, and takes no
-// extra time.  The LevelDB calls of the two lanes' jobs may be interleaved (disk_threads.h).
+// extra time.  The LevelDB calls of the lanes' jobs may be interleaved (disk_threads.h).
 //
 // For each job, submit() asks for a wakeup with DiskHost::disk_wakeup().  At that time the host
 // calls complete(), which runs the job and then its `done` callback.  For a crash, the simulator
@@ -62,6 +62,8 @@ class SimDisk final : public Disk {
 
   // Queues a job.  Between crash() and the next boot, jobs are ignored.
   void submit(Lane lane, Job job, Done done) override;
+
+  Lane freeing_lane() const override { return Lane::kFree; }
 
   // Completes the job that belongs to `ticket`: runs the job and its background work, and then
   // calls its `done` callback.  Does nothing if a crash has dropped the job.
@@ -176,7 +178,7 @@ class SimDisk final : public Disk {
   // Unused if DiskOptions::turns_per_million is 0.
   DiskThreads threads_;
 
-  std::array<Queue, 2> queues_;
+  std::array<Queue, 3> queues_;
   std::uint64_t next_ticket_ = 1;
   std::int64_t slow_factor_ = 1;
   bool stalled_ = false;

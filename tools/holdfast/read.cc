@@ -209,9 +209,11 @@ struct PagedRead {
     // Stop at a fixed position, or a reader slower than the writers would block retention forever.
     const std::optional<Position> to = range.to ? range.to : end;
     while (page) {
+      const bool has_more = page->next && (!to || *page->next <= *to);
+      if (has_more) client.read_ahead(at, {.from = page->next, .to = to}, call.patience);
       for (const real::ReadEntry& entry : page->entries)
         printer.print(entry);
-      if (!page->next || (to && *to < *page->next) || !printer.output.flush()) return 0;
+      if (!has_more || !printer.output.flush()) return 0;
       maybe(keep(*page->next));
       page = client.read(at, {.from = page->next, .to = to}, call.patience);
     }

@@ -1,0 +1,67 @@
+#include "protocol/paxos/copy_window.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace holdfast {
+
+CopyWindow::Round CopyWindow::plan(std::uint32_t format) const {
+  if (bytes_ == 0) return {options_.fetches_in_flight, options_.fetch_positions_max};
+  const bool is_sized = format >= kFormat3 && options_.catch_up_answer_bytes() != 0;
+  const std::size_t answer =
+      std::min(bytes_, is_sized ? options_.catch_up_answer_bytes() : options_.fetch_bytes_max);
+  const std::size_t each = last_.bytes / last_.positions;
+  // A little less than would fit, because an answer that is cut short leaves a gap.
+  std::size_t positions = std::max<std::size_t>((answer - answer / 8) / each, 1);
+  if (!is_sized) positions = std::min(positions, options_.fetch_positions_max);
+  return {std::clamp<std::size_t>(bytes_ / (positions * each), 1, kRequestsMax),
+          positions,
+          is_sized ? answer : 0};
+}
+
+void CopyWindow::on_reply(const FetchReply& reply) {
+  if (!is_on()) return;
+  present_.positions += reply.actions.size();
+  for (const Action& action : reply.actions)
+    present_.bytes += FetchRequest::bytes_of(action);
+}
+
+bool CopyWindow::on_round(Duration taken) {
+  if (present_.positions == 0) return false;
+  last_ = std::exchange(present_, {});
+  last_round_ = taken;
+  const Duration fastest = std::min(fastest_.value_or(taken), taken);
+  const bool is_slow = taken > fastest * 2 + options_.heartbeat_interval / 2;
+  const std::size_t least = std::min(options_.fetch_bytes_max, options_.catch_up_bytes);
+  // If even the smallest window is slow, the window is not the cause.
+  fastest_ = is_slow && bytes_ == least ? taken : fastest;
+  // A window grows only as far as it is used.
+  const std::size_t wanted = is_slow ? bytes_ / 2 : std::max(bytes_, last_.bytes * 2);
+  const std::size_t before =
+      std::exchange(bytes_, std::clamp(wanted, least, options_.catch_up_bytes));
+  return before != 0 && bytes_ > before;
+}
+
+void CopyWindow::close() {
+  bytes_ = 0;
+  last_round_ = {};
+  fastest_.reset();
+}
+
+Duration CopyWindow::pause(std::uint64_t appended) const {
+  if (last_.positions < 2 * appended) return {};
+  const auto share = static_cast<std::int64_t>(std::min<std::size_t>(options_.catch_up_share, 100));
+  // A round that waited for a silent member has cost the clients nothing.
+  return std::min(last_round_, options_.heartbeat_interval) * (100 - share) / share;
+}
+
+void CopyWindow::add_state(StateHash& hash) const {
+  if (!is_on()) return;
+  for (const std::size_t number :
+       {bytes_, present_.positions, present_.bytes, last_.positions, last_.bytes})
+    hash.add(number);
+  hash.add(last_round_);
+  hash.add(fastest_.value_or(Duration()));
+}
+
+}  // namespace holdfast

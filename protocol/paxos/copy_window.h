@@ -1,0 +1,70 @@
+#pragma once
+
+// Decides how much a machine that catches up asks for in one *round* of parallel requests.  The
+// *window* doubles while rounds are quick.  It halves when they get slow, because votes and
+// heartbeats wait behind the answers on the same connection.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "protocol/env/state_hash.h"
+
+#include "protocol/model/messages.h"
+#include "protocol/replica/options.h"
+
+namespace holdfast {
+
+class CopyWindow {
+ public:
+  static constexpr std::size_t kRequestsMax = 16;
+
+  struct Round {
+    std::size_t requests = 0;
+    // Of each request.
+    std::size_t positions = 0;
+    std::uint64_t bytes_max = 0;
+  };
+
+  // `options` must outlive the window.
+  explicit CopyWindow(const NodeOptions& options) : options_(options) {}
+
+  bool is_on() const { return options_.catch_up_bytes != 0; }
+
+  // `format` is that of the log.
+  Round plan(std::uint32_t format) const;
+
+  void on_reply(const FetchReply& reply);
+
+  // Reports the end of a round that was answered.  Returns true if the window has grown.
+  bool on_round(Duration taken);
+
+  // Call when a round has brought nothing.
+  void close();
+
+  Duration last_round() const { return last_round_; }
+
+  // Returns the pause after the last round while clients append.  There is none unless the round
+  // has copied twice as many positions as were `appended` since the one before.
+  Duration pause(std::uint64_t appended) const;
+
+  void add_state(StateHash& hash) const;
+
+ private:
+  const NodeOptions& options_;
+  // 0 until a round has been answered.
+  std::size_t bytes_ = 0;
+
+  // What the present round has brought so far, and what the last one did.
+  struct Received {
+    std::size_t positions = 0;
+    std::size_t bytes = 0;
+  };
+
+  Received present_;
+  Received last_;
+  Duration last_round_;
+  std::optional<Duration> fastest_;
+};
+
+}  // namespace holdfast
