@@ -11,12 +11,12 @@ holdfast_layer(storage
 holdfast_rest_is_for_developers()
 
 holdfast_test(storage_format_test
-  SOURCES key_format_test.cc log_file_test.cc log_sectors_test.cc memory_file_fixture.h env_test.cc
+  SOURCES tests/key_format_test.cc tests/log_file_test.cc tests/log_sectors_test.cc memory_file_fixture.h tests/env_test.cc
   DEPS storage LIBS rapidcheck rapidcheck_gtest)
-holdfast_test(leveldb_store_test SOURCES learned_mark_test.cc leveldb_store_test.cc DEPS storage)
-holdfast_test(store_test SOURCES store_test.cc DEPS storage LIBS rapidcheck rapidcheck_gtest)
-holdfast_test(inspect_test SOURCES inspect_test.cc DEPS storage)
-holdfast_test(rescue_test SOURCES rescue_test.cc DEPS storage)
+holdfast_test(leveldb_store_test SOURCES tests/learned_mark_test.cc tests/leveldb_store_test.cc DEPS storage)
+holdfast_test(store_test SOURCES tests/store_test.cc DEPS storage LIBS rapidcheck rapidcheck_gtest)
+holdfast_test(inspect_test SOURCES tests/inspect_test.cc DEPS storage)
+holdfast_test(rescue_test SOURCES tests/rescue_test.cc DEPS storage)
 
 add_executable(store_bench store_bench.cc)
 target_link_libraries(store_bench PRIVATE holdfast::storage holdfast_warnings benchmark::benchmark)
