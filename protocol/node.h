@@ -112,6 +112,9 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // The number of bytes that are queued in memory until the disk finishes its current write.
   std::size_t unwritten_bytes() const { return replica_.unwritten_bytes(); }
 
+  // Every stored record has been checked, or written, within this time.  Absent without a scrub.
+  std::optional<Duration> scrub_age() const { return replica_.scrub_age(); }
+
   // Reports what this member is waiting for before it can vote.
   const RecoveryReport& recovery() const { return recovery_.report(); }
 

@@ -15,8 +15,7 @@
 #include "storage/files/overlay_env.h"
 #include "storage/key_format.h"
 #include "storage/learned_mark.h"
-#include "storage/record_check.h"
-#include "storage/restorer.h"
+#include "storage/start_scan.h"
 
 namespace holdfast::storage {
 
@@ -40,7 +39,10 @@ Severity severity_of(StoreError::Kind kind) {
 
 class Inspector {
  public:
-  Inspector(leveldb::Env& files, const std::string& path) : files_(files), path_(path) {
+  Inspector(leveldb::Env& files, const std::string& path, Detail detail)
+      : files_(files),
+        path_(path),
+        detail_(detail) {
     result_.directory = path;
   }
 
@@ -152,34 +154,38 @@ class Inspector {
       find(std::move(database.error()));
       return;
     }
-    leveldb::ReadOptions options;
-    options.verify_checksums = true;
-    const std::unique_ptr<leveldb::Iterator> it((*database)->db().NewIterator(options));
-    RecordCheck check(path_, codec_);
-    for (it->SeekToFirst(); it->Valid(); it->Next()) {
-      auto entry = check.whole({it->key().data(), it->key().size()},
-                               {it->value().data(), it->value().size()});
-      if (!entry) {
-        find(std::move(entry.error()));
-      } else if (auto* metadata = std::get_if<Metadata>(&*entry)) {
-        result_.metadata = std::move(*metadata);
-      } else {
-        restorer_.add(std::get<Action>(*entry), check.mark());
-        alone_.push_back(check.mark().alone);
-        result_.records.push_back(std::move(std::get<Action>(*entry)));
-      }
+    RecordCursor cursor((*database)->db(), path_, codec_);
+    while (true) {
+      const auto record = cursor.next({.has_payloads = detail_ == Detail::kRecords});
+      if (record == nullptr) break;
+      record ? add(**record) : find(record.error());
     }
-    if (!it->status().ok()) find(store_error(it->status(), path_, "reading records"));
     summarize();
+    if (!result_.metadata || !allows_runs(*result_.metadata) || result_.worst() != Severity::kNote)
+      return;
+    const auto same = scan_from_summary({(*database)->db(), path_, codec_}, path_)
+                          .and_then([this](const Scanned& scanned) {
+                            return compare_scans(scanned, restorer_, path_);
+                          });
+    if (!same) find(same.error());
+  }
+
+  void add(StoredRecord& record) {
+    restorer_.add(record);
+    result_.record_count += record.actions.size();
+    if (detail_ == Detail::kSummary) return;
+    for (Action& action : record.actions)
+      stored_.push_back({std::move(action), record.mark.alone, record.is_run()});
   }
 
   void summarize() {
-    HOLDFAST_CHECK(alone_.size() == result_.records.size(), alone_.size(), result_.records.size());
-    const Restored restored = restorer_.take({});
-    // What other records say of them.
-    for (std::size_t i = 0; i < result_.records.size(); ++i) {
-      Action& action = result_.records[i];
-      action.learned = is_learned(action, {.alone = alone_[i]}, restorer_.learned_below());
+    const Restored restored = restorer_.take(restorer_.metadata().value_or(Metadata()));
+    if (restorer_.metadata()) result_.metadata = restored.metadata;
+    for (auto& [action, alone, is_in_run] : stored_) {
+      if (is_in_run && action.position < garbage_bound(restored.begin)) continue;
+      // What other records say of it.
+      action.learned = is_learned(action, {.alone = alone}, restorer_.learned_below());
+      result_.records.push_back(std::move(action));
     }
     result_.begin = restored.begin;
     result_.end = restored.end;
@@ -194,11 +200,18 @@ class Inspector {
 
   leveldb::Env& files_;
   const std::string path_;
+  const Detail detail_;
   std::vector<std::string> names_;
   Codec codec_;
   Restorer restorer_;
-  // Of each of the records.
-  std::vector<bool> alone_;
+
+  struct Stored {
+    Action action;
+    bool alone;
+    bool is_in_run;
+  };
+
+  std::vector<Stored> stored_;
   Inspection result_;
 };
 
@@ -231,8 +244,11 @@ std::optional<std::string> posix_lock_probe(const std::string& path) {
   return "process " + std::to_string(lock.l_pid) + " has it open (stop that process first)";
 }
 
-Inspection inspect(leveldb::Env& files, const std::string& path, const LockProbe& locked) {
-  return Inspector(files, path).run(locked);
+Inspection inspect(leveldb::Env& files,
+                   const std::string& path,
+                   const LockProbe& locked,
+                   Detail detail) {
+  return Inspector(files, path, detail).run(locked);
 }
 
 int exit_code(const Inspection& inspection) {

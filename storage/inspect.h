@@ -47,6 +47,8 @@ struct Inspection {
   // The positions in [begin, end] that have no record.
   std::vector<Interval> holes;
   std::size_t unlearned = 0;
+  // The number of positions that have an intact record.
+  std::size_t record_count = 0;
 
   Severity worst() const;
 };
@@ -58,15 +60,19 @@ using LockProbe = std::function<std::optional<std::string>(const std::string& pa
 // does not detect locks held by the calling process.
 std::optional<std::string> posix_lock_probe(const std::string& path);
 
-// Inspects the store in the directory `path`.  It only reads from `files`.
-Inspection inspect(leveldb::Env& files, const std::string& path, const LockProbe& locked);
+// Whether the output is only a summary or also lists every record.
+enum class Detail : std::uint8_t { kSummary, kRecords };
+
+// Inspects the store in the directory `path`.  It only reads from `files`.  With kSummary,
+// Inspection::records stays empty, so that a long log needs little memory.
+Inspection inspect(leveldb::Env& files,
+                   const std::string& path,
+                   const LockProbe& locked,
+                   Detail detail = Detail::kRecords);
 
 // Returns the exit code for the worst finding: 0 if the store is intact, 3 for kDamaged, 4 for
 // kForeign, 5 for kLocked and 10 for kUnreadable.
 int exit_code(const Inspection& inspection);
-
-// Whether the output is only a summary or also lists every record.
-enum class Detail : std::uint8_t { kSummary, kRecords };
 
 std::string to_text(const Inspection& inspection, Detail detail);
 

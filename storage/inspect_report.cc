@@ -72,8 +72,8 @@ std::string metadata_text(const Metadata& metadata) {
 }
 
 std::string range_text(const Inspection& inspection) {
-  std::string text = fmt::format(
-      "records    {} ({} unlearned)\n", inspection.records.size(), inspection.unlearned);
+  std::string text =
+      fmt::format("records    {} ({} unlearned)\n", inspection.record_count, inspection.unlearned);
   text += fmt::format("begin      {}", inspection.begin.position.value);
   if (inspection.begin.made_at)
     text += fmt::format(" (made at {})", inspection.begin.made_at->value);
@@ -165,7 +165,7 @@ std::string to_json(const Inspection& inspection, Detail detail) {
   json["begin"] = inspection.begin.position.value;
   if (inspection.begin.made_at) json["begin_at"] = inspection.begin.made_at->value;
   if (inspection.end) json["end"] = inspection.end->value;
-  json["record_count"] = inspection.records.size();
+  json["record_count"] = inspection.record_count;
   json["unlearned"] = inspection.unlearned;
   json["holes"] = Json::array();
   for (const Interval& hole : inspection.holes)

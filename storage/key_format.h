@@ -17,6 +17,11 @@ namespace holdfast::storage {
 
 inline constexpr std::string_view kMetadataKey = "0000000000";
 
+// From format 3 on, the key of a position with one of these letters behind it holds a summary or a
+// note (protocol/model/store_notes.h).
+inline constexpr char kSummarySuffix = 's';
+inline constexpr char kNoteSuffix = 't';
+
 // The key of one position.  The object owns the bytes that view() points to.
 class RecordKey {
  public:
@@ -32,6 +37,12 @@ class RecordKey {
 
 // Returns the position that `key` encodes, or nullopt for the metadata key and for invalid keys.
 std::optional<Position> position_of(std::string_view key);
+
+// Like position_of(), but also for the key of a summary or a note.
+inline std::optional<Position> place_of(std::string_view key) {
+  if (key.ends_with(kSummarySuffix) || key.ends_with(kNoteSuffix)) key.remove_suffix(1);
+  return position_of(key);
+}
 
 // Returns the key under which Mesos up to 1.11.0 stored `position`.  From position 2^31 - 1 on, its
 // 32-bit arithmetic wrapped around (MESOS-10216), so that keys collide and do not ascend.

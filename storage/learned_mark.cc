@@ -36,10 +36,12 @@ Position LearnedMark::first_vote_or_end() const {
 }
 
 const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& batch,
-                                                           Position first) {
+                                                           Position first,
+                                                           bool has_notes) {
   votes_.erase_below(first);
   written_.clear();
   confirmed_.clear();
+  needs_note_ = false;
   const std::optional<Position> end_before = end_;
   for (const Action& action : batch.actions) {
     const bool confirmed = action.learned && confirms_vote(action);
@@ -58,7 +60,8 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
   below_ = std::max(below_, first_vote_or_end());
 
   const auto position = [](const Action* action) { return action->position; };
-  std::ranges::sort(confirmed_, {}, position);
+  if (!std::ranges::is_sorted(confirmed_, {}, position))
+    std::ranges::sort(confirmed_, {}, position);
   bool carries = false;
   std::optional<Position> carrier;
   for (const Written& one : written_)
@@ -70,6 +73,10 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
       carries = true;
       continue;
     }
+    if (p < below_ && has_notes) {
+      needs_note_ = true;
+      continue;
+    }
     written_.push_back({*at, {}});
     if (p < below_) carrier = p;
   }
@@ -79,7 +86,7 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
     if (replaces || (carries && p == *carrier)) one.mark.learned_below = std::min(below_, p.next());
   }
   // One at least tells of those that are left out.
-  HOLDFAST_CHECK(written_.empty() == batch.actions.empty(), batch.actions.size());
+  HOLDFAST_CHECK(needs_note_ || written_.empty() == batch.actions.empty(), batch.actions.size());
   // A batch that replaces or truncates this record has a count of its own, at least as high.
   const auto highest = std::ranges::max_element(
       written_, {}, [](const Written& one) { return one.action->position; });

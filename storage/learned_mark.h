@@ -54,8 +54,17 @@ class LearnedMark {
   // position) is left out if it only declares a stored vote to be learned, and a mark in the result
   // covers that vote.  The result is valid until the next call.  Call became_durable() once the
   // batch is durable.  `first` is a position below which the store has no records.
-  const std::vector<Written>& plan(const WriteBatch& batch, Position first);
+  // With `has_notes`, no record is written only to carry the mark; needs_note() says if a note
+  // must.
+  const std::vector<Written>& plan(const WriteBatch& batch, Position first, bool has_notes = false);
   void became_durable();
+
+  // These three describe the store with the batch that was planned last.
+  bool needs_note() const { return needs_note_; }
+
+  Position below() const { return below_; }
+
+  std::optional<Position> end() const { return end_; }
 
   // Returns the highest durable mark.  It may be called from any thread, and the result applies to
   // records that are read from the store after the call.
@@ -70,6 +79,7 @@ class LearnedMark {
   std::optional<Position> end_;
   // The highest mark so far, including that of the batch being written.
   Position below_;
+  bool needs_note_ = false;
   std::vector<Written> written_;
   std::vector<const Action*> confirmed_;
 

@@ -3,8 +3,9 @@
 #include <utility>
 
 #include "storage/key_format.h"
-#include "storage/record_check.h"
-#include "storage/restorer.h"
+#include "storage/note_keeper.h"
+#include "storage/run_packer.h"
+#include "storage/start_scan.h"
 
 namespace holdfast::storage {
 
@@ -15,13 +16,8 @@ namespace {
 // Deleting a small record takes as long as deleting one of this size.
 constexpr std::size_t kErasedBytesMin = 256;
 constexpr int kCompactionAttempts = 3;
-
-leveldb::ReadOptions read_options() {
-  leveldb::ReadOptions options;
-  options.verify_checksums = true;
-  options.fill_cache = false;
-  return options;
-}
+// Ten years, for a clock that is far off.
+constexpr std::uint64_t kAgeMaxMs = std::uint64_t{3650} * 86'400'000;
 
 leveldb::WriteOptions synced() {
   leveldb::WriteOptions options;
@@ -31,12 +27,6 @@ leveldb::WriteOptions synced() {
 
 Slice slice(std::string_view text) {
   return {text.data(), text.size()};
-}
-
-// LevelDB verifies the index of a table only when it opens the table.  One that is damaged later
-// may lead to a lower key than the one that was looked for.
-leveldb::Status misled(const Slice& key) {
-  return leveldb::Status::Corruption("the damaged index of a table leads to another record", key);
 }
 
 }  // namespace
@@ -96,48 +86,32 @@ StoreResult<Restored> LevelDbStore::open() {
   return restored;
 }
 
-StoreResult<Restored> LevelDbStore::scan() {
-  const std::unique_ptr<leveldb::Iterator> it(database_->db().NewIterator(read_options()));
-  Metadata metadata;
-  Restorer restorer;
-  RecordCheck check(path_, read_codec_);
-  for (it->SeekToFirst(); it->Valid(); it->Next()) {
-    auto record = check.outline(view(it->key()), view(it->value()));
-    if (!record) return tl::unexpected(std::move(record.error()));
-    if (auto* stored = std::get_if<Metadata>(&*record)) {
-      metadata = std::move(*stored);
-    } else {
-      restorer.add(std::get<Action>(*record), check.mark());
-    }
-  }
-  if (!it->status().ok()) return tl::unexpected(store_error(it->status(), path_, "scanning it"));
-  Restored restored = restorer.take(std::move(metadata));
-  if (auto read = read_whole(restored.unlearned, check); !read) {
-    return tl::unexpected(std::move(read.error()));
-  }
-  learned_.restore(restorer.votes(), restored.unlearned, restored.end, restorer.learned_below());
-  erase_from_ = restored.first.value_or(Position::max()).value;
-  status_ = restored.metadata.status;
-  return restored;
+RecordCursor LevelDbStore::cursor() {
+  return {database_->db(), path_, read_codec_};
 }
 
-// Few, at most what was in flight: nearly every record is a vote until one above it says more.
-StoreResult<void> LevelDbStore::read_whole(std::vector<Action>& outlines,
-                                           RecordCheck& check) const {
-  std::string value;
-  for (Action& action : outlines) {
-    if (!action.value || action.value->type != ValueType::kAppend) continue;
-    const RecordKey key(action.position);
-    const leveldb::Status status = database_->db().Get(read_options(), slice(key.view()), &value);
-    if (!status.ok()) return tl::unexpected(store_error(status, path_, "reading a vote"));
-    auto record = check.whole(key.view(), value);
-    if (!record) return tl::unexpected(std::move(record.error()));
-    Action whole = std::get<Action>(std::move(*record));
-    HOLDFAST_CHECK(whole.promised == action.promised && whole.performed == action.performed,
-                   action.position);
-    action = std::move(whole);
+StoreResult<Restored> LevelDbStore::scan() {
+  const ScrubPlace verified{.verified_ms = wall_ms()};
+  auto scanned = scan_from_summary(cursor(), path_);
+  if (!scanned) return tl::unexpected(scanned.error());
+  if (options_.verifies_at_start && !std::exchange(scanned->has_read_all, true)) {
+    const auto same = scan_all(cursor()).and_then(
+        [&](const Scanned& all) { return compare_scans(*scanned, all.restorer, path_); });
+    if (!same) return tl::unexpected(same.error());
   }
-  return {};
+  const Restorer& restorer = scanned->restorer;
+  Restored& restored = scanned->restored;
+  if (auto read = read_payloads(cursor(), restored.unlearned); !read)
+    return tl::unexpected(read.error());
+  learned_.restore(restorer.votes(), restored.unlearned, restored.end, restorer.learned_below());
+  packer_ = std::make_unique<RunPacker>(database_->db(), path_, options_.run_bytes, write_batch_);
+  packer_->restore(restored);
+  keeper_ = std::make_unique<NoteKeeper>(*scanned, options_.summary_bytes);
+  scrub_ = scanned->has_read_all ? verified : restorer.note().value_or(StoreNote()).scrub;
+  erase_from_ = scanned->lowest.value;
+  bound_ = garbage_bound(restored.begin).value;
+  status_ = restored.metadata.status;
+  return std::move(restored);
 }
 
 // What LevelDB has in memory becomes a table, and what comes next goes into another.  Tables whose
@@ -156,14 +130,17 @@ StoreResult<void> LevelDbStore::write(const WriteBatch& batch) {
     status_changed_ = false;
   }
   write_batch_.Clear();
-  if (batch.metadata) {
+  if (keeper_->begin(batch)) {
     write_codec_.encode_record(*batch.metadata, value_);
     write_batch_.Put(slice(kMetadataKey), value_);
   }
-  for (const auto& [action, mark] : learned_.plan(batch, {erase_from_})) {
-    write_codec_.encode_record(*action, value_, mark);
-    write_batch_.Put(slice(RecordKey(action->position).view()), value_);
+  const auto& written = learned_.plan(batch, {erase_from_}, keeper_->is_on());
+  if (!keeper_->is_on()) {
+    packer_->put_singly(written);
+  } else if (auto packed = packer_->put(written, {bound_}); !packed) {
+    return die(std::move(packed.error()));
   }
+  keeper_->finish(batch, learned_, scrub_place(), write_batch_);
   const leveldb::Status status = outcome(database_->db().Write(synced(), &write_batch_));
   if (!status.ok()) return die(status, "writing records");
   if (batch.metadata && batch.metadata->status != status_) {
@@ -183,28 +160,75 @@ StoreResult<std::vector<Action>> LevelDbStore::read(Position from,
   if (auto ok = alive(); !ok) return tl::unexpected(ok.error());
   std::vector<Action> found;
   if (from > to || from > Position::max()) return found;
-  const RecordKey first(from);
-  const RecordKey last(std::min(to, Position::max()));
   // Before anything is looked at: what replaces a vote may be learned in the same batch.
   const Position learned_below = learned_.durable_below();
-  const std::unique_ptr<leveldb::Iterator> it(database_->db().NewIterator(read_options()));
-  RecordCheck check(path_, read_codec_);
+  const Position bound{bound_};
+  RecordCursor records = cursor();
+  records.seek(from);
   std::size_t bytes = 0;
-  for (it->Seek(slice(first.view())); it->Valid(); it->Next()) {
-    if (view(it->key()) < first.view()) return die(misled(it->key()), "reading records");
-    if (view(it->key()) > last.view()) break;
-    auto record = check.whole(view(it->key()), view(it->value()));
-    if (!record) return die(std::move(record.error()));
-    Action& action = found.emplace_back(std::move(std::get<Action>(*record)));
-    HOLDFAST_CHECK(from <= action.position && action.position <= to, action.position, from, to);
-    action.learned = is_learned(action, check.mark(), learned_below);
-    bytes += action.value ? action.value->size() : 0;
-    if (bytes >= bytes_max) break;
+  for (bool wants_more = true; wants_more;) {
+    const auto next = records.next_actions({{from, to}});
+    if (!next) return die(next.error());
+    if (*next == nullptr) break;
+    StoredRecord& record = **next;
+    wants_more = record.positions.last < to;
+    for (Action& action : record.actions) {
+      if (record.is_run() && action.position < bound) continue;
+      action.learned = is_learned(action, record.mark, learned_below);
+      bytes += action.value ? action.value->size() : 0;
+      found.push_back(std::move(action));
+      if (bytes < bytes_max) continue;
+      wants_more = false;
+      break;
+    }
   }
-  if (const leveldb::Status status = outcome(it->status()); !status.ok()) {
+  if (const leveldb::Status status = outcome({}); !status.ok())
     return die(status, "reading records");
-  }
   return found;
+}
+
+ScrubPlace LevelDbStore::scrub_place() const {
+  const std::lock_guard<std::mutex> guard(mutex_);
+  return scrub_;
+}
+
+StoreResult<void> LevelDbStore::scrub_on(ScrubPlace& place, std::size_t bytes_max) {
+  RecordCursor records = cursor();
+  // A round begins with the metadata.
+  if (place.rest->first > Position{0}) records.seek(place.rest->first);
+  while (true) {
+    const auto next = records.next({.has_payloads = false});
+    if (!next) return tl::unexpected(next.error());
+    if (*next != nullptr && !(*next)->has_positions()) continue;
+    if (*next == nullptr || (*next)->positions.first > place.rest->last) {
+      place = {.verified_ms = place.began_ms};
+      return {};
+    }
+    // The next call reads this record again, and so the notes behind it.
+    const Position reached = (*next)->positions.first;
+    if (records.bytes() < bytes_max || reached <= place.rest->first) continue;
+    place.rest->first = reached;
+    return {};
+  }
+}
+
+StoreResult<Scrubbed> LevelDbStore::scrub(Position end, std::size_t bytes_max) {
+  HOLDFAST_REQUIRE(database_ != nullptr);
+  if (auto ok = alive(); !ok) return tl::unexpected(ok.error());
+  ScrubPlace place = scrub_place();
+  const std::uint64_t now_ms = wall_ms();
+  if (bytes_max > 0) {
+    if (!place.rest) place = {Interval{{}, end}, now_ms, place.verified_ms};
+    if (options_.bypass_cache) options_.bypass_cache(true);
+    const auto checked = scrub_on(place, bytes_max);
+    if (options_.bypass_cache) options_.bypass_cache(false);
+    if (!checked) return die(checked.error());
+    const std::lock_guard<std::mutex> guard(mutex_);
+    scrub_ = place;
+  }
+  const std::uint64_t age_ms = std::min(now_ms - std::min(now_ms, place.verified_ms), kAgeMaxMs);
+  return Scrubbed{place.rest.has_value(),
+                  Duration::milliseconds(static_cast<std::int64_t>(age_ms))};
 }
 
 leveldb::Status LevelDbStore::collect(Position from, Erasing& erasing) {
@@ -215,7 +239,7 @@ leveldb::Status LevelDbStore::collect(Position from, Erasing& erasing) {
     const std::string_view key = view(it->key());
     if (key < first.view()) return misled(it->key());
     if (key >= bound.view()) break;
-    const auto position = position_of(key);
+    const auto position = place_of(key);
     HOLDFAST_CHECK(position.has_value(), key);
     HOLDFAST_CHECK(from <= *position && *position < erasing.bound, *position, from, erasing.bound);
     if (erasing.records == erasing.records_max || erasing.bytes >= erasing.bytes_max) {
@@ -233,6 +257,7 @@ StoreResult<void> LevelDbStore::erase_batch(Erasing& erasing) {
   HOLDFAST_REQUIRE(database_ != nullptr && erasing.records_max > 0);
   HOLDFAST_REQUIRE(erasing.bound <= Position::max(), erasing.bound);
   if (auto ok = alive(); !ok) return ok;
+  bound_ = std::max(bound_.load(), erasing.bound.value);
   std::uint64_t from = erase_from_;
   if (Position{from} >= erasing.bound) return {};
   leveldb::Status status = collect({from}, erasing);

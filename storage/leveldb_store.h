@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -21,7 +22,9 @@
 
 namespace holdfast::storage {
 
-class RecordCheck;
+class NoteKeeper;
+class RecordCursor;
+class RunPacker;
 
 struct LevelDbOptions {
   DatabaseOptions database;
@@ -32,6 +35,18 @@ struct LevelDbOptions {
   // so its database has no other way to shrink.
   std::uint64_t compact_after_erased = 10'000;
   std::uint64_t compact_after_bytes = 8 << 20;
+
+  // From format 3 on: the size of a run, and the size of the records between two summaries.  A
+  // search reads a whole record in every level of LevelDB, so runs must stay small.
+  std::size_t run_bytes = 128 << 10;
+  std::uint64_t summary_bytes = 64 << 20;
+  // If true, open() also checks every record, and compares them with the summary.
+  bool verifies_at_start = false;
+  // Returns the Unix time in milliseconds, for the age of the last scrub.  May be empty.
+  std::function<std::uint64_t()> wall_ms{};
+  // Called with true before a scrub reads, and with false afterwards, on the same thread.  In
+  // between, reads should come from the device and not from a cache.  May be empty.
+  std::function<void(bool)> bypass_cache{};
 };
 
 // Stores the records of one replica in a LevelDB directory, in the format of the replicated log of
@@ -63,6 +78,7 @@ class LevelDbStore : public ReplicaStore {
   StoreResult<bool> free_below(Position bound,
                                std::size_t records_max,
                                std::size_t bytes_max) override;
+  StoreResult<Scrubbed> scrub(Position end, std::size_t bytes_max) override;
 
   // Returns one message for each unfinished write that open() skipped.  Requires: open() succeeded.
   const std::vector<std::string>& notes() const { return database_->notes(); }
@@ -78,7 +94,12 @@ class LevelDbStore : public ReplicaStore {
   tl::unexpected<StoreError> die(StoreError error);
   tl::unexpected<StoreError> die(const leveldb::Status& status, std::string_view doing);
   StoreResult<Restored> scan();
-  StoreResult<void> read_whole(std::vector<Action>& outlines, RecordCheck& check) const;
+  RecordCursor cursor();
+  ScrubPlace scrub_place() const;
+  StoreResult<void> scrub_on(ScrubPlace& place, std::size_t bytes_max);
+
+  std::uint64_t wall_ms() const { return options_.wall_ms ? options_.wall_ms() : 0; }
+
   leveldb::Status collect(Position from, Erasing& erasing);
   StoreResult<void> erase_batch(Erasing& erasing);
   leveldb::Status begin_table();
@@ -97,6 +118,8 @@ class LevelDbStore : public ReplicaStore {
   Codec write_codec_;
   leveldb::WriteBatch write_batch_;
   std::string value_;
+  std::unique_ptr<RunPacker> packer_;
+  std::unique_ptr<NoteKeeper> keeper_;
   // True if the last batch had WriteBatch::apart set, a hint that its positions are far below those
   // of other batches.  The store begins a new LevelDB table file whenever this value changes, so
   // that distant positions do not share a file.
@@ -118,11 +141,16 @@ class LevelDbStore : public ReplicaStore {
 
   // The store has no record below this position.  Both lanes update it.
   std::atomic<std::uint64_t> erase_from_ = 0;
+  // A run that reaches across this position is not deleted, but its part below counts as deleted:
+  // a mark may have passed over votes there.
+  std::atomic<std::uint64_t> bound_ = 0;
 
   std::atomic<bool> dead_ = false;
   mutable std::mutex mutex_;
   // The error that stopped the store.  Guarded by mutex_.
   std::optional<StoreError> first_error_;
+  // Guarded by mutex_.
+  ScrubPlace scrub_;
 };
 
 }  // namespace holdfast::storage

@@ -45,7 +45,8 @@ tl::unexpected<StoreError> RecordCheck::refuse(StoreError::Kind kind,
   return tl::unexpected(StoreError{kind, std::move(text)});
 }
 
-StoreResult<Entry> RecordCheck::misplaced(std::string_view key, Position position) const {
+StoreResult<void> RecordCheck::check_key(std::string_view key, Position position) const {
+  if (key == RecordKey(position).view()) return {};
   if (key == wrapped_key(position)) {
     return refuse(
         StoreError::Kind::kForeign,
@@ -64,42 +65,77 @@ StoreResult<Entry> RecordCheck::misplaced(std::string_view key, Position positio
       "holds position " + std::to_string(position.value) + ", which belongs under another key");
 }
 
-StoreResult<Entry> RecordCheck::judge(std::string_view key,
+StoreResult<void> RecordCheck::undecoded(std::string_view key,
+                                         std::string_view value,
+                                         const CodecError& error) const {
+  if (key != kMetadataKey && !place_of(key)) {
+    return refuse(StoreError::Kind::kForeign, key, "is not the key of a log record");
+  }
+  return refuse(StoreError::Kind::kCorrupt,
+                key,
+                error.text + "; it has " + std::to_string(value.size()) +
+                    " bytes and begins with " + hex(value));
+}
+
+StoreResult<void> RecordCheck::decode_beside(std::string_view key,
+                                             std::string_view value,
+                                             StoredRecord& out) const {
+  const Position at = *place_of(key);
+  out.positions = {at, at};
+  bool fits = true;
+  if (key.ends_with(kNoteSuffix)) {
+    auto note = Codec::decode_note(value);
+    if (!note) return undecoded(key, value, note.error());
+    fits = note->learned_below <= at.next();
+    out.other = std::move(*note);
+  } else {
+    auto summary = Codec::decode_summary(value);
+    if (!summary) return undecoded(key, value, summary.error());
+    fits = summary->learned_below <= at.next() && !summary->learned.first_from(at.next());
+    out.other = std::move(*summary);
+  }
+  if (fits) return {};
+  return refuse(StoreError::Kind::kCorrupt, key, "calls positions above its own learned");
+}
+
+StoreResult<void> RecordCheck::decode(std::string_view key,
                                       std::string_view value,
-                                      tl::expected<Record, CodecError> record) {
-  const bool metadata_key = key == kMetadataKey;
-  if (!record) {
-    if (!metadata_key && !position_of(key)) {
-      return refuse(StoreError::Kind::kForeign, key, "is not the key of a log record");
-    }
-    return refuse(StoreError::Kind::kCorrupt,
-                  key,
-                  record.error().text + "; it has " + std::to_string(value.size()) +
-                      " bytes and begins with " + hex(value));
+                                      const RunPart& wanted,
+                                      StoredRecord& out) {
+  out.other = {};
+  out.actions.clear();
+  if ((key.ends_with(kNoteSuffix) || key.ends_with(kSummarySuffix)) && place_of(key))
+    return decode_beside(key, value, out);
+  if (Codec::is_run(value)) {
+    const auto positions = codec_.decode_run(value, wanted, out.actions, out.mark);
+    if (!positions) return undecoded(key, value, positions.error());
+    out.positions = *positions;
+    return check_key(key, positions->last);
   }
+  auto record = wanted.has_payloads ? codec_.decode_record(value, &out.mark)
+                                    : codec_.outline_record(value, &out.mark);
+  if (!record) return undecoded(key, value, record.error());
   if (auto* action = std::get_if<Action>(&*record)) {
-    if (key != RecordKey(action->position).view()) return misplaced(key, action->position);
-    return StoreResult<Entry>(tl::in_place, std::move(*action));
+    const Position at = action->position;
+    out.positions = {at, at};
+    if (wanted.positions.first <= at && at <= wanted.positions.last)
+      out.actions.push_back(std::move(*action));
+    return check_key(key, at);
   }
-  if (!metadata_key) {
+  if (key != kMetadataKey) {
     return refuse(position_of(key) ? StoreError::Kind::kCorrupt : StoreError::Kind::kForeign,
                   key,
                   "holds metadata, which belongs under another key");
   }
-  if (auto* metadata = std::get_if<Metadata>(&*record))
-    return StoreResult<Entry>(tl::in_place, std::move(*metadata));
-  Metadata metadata;
-  metadata.status = Status::kVoting;
-  metadata.promised = std::get<LegacyPromise>(*record).promised;
-  return StoreResult<Entry>(tl::in_place, std::move(metadata));
-}
-
-StoreResult<Entry> RecordCheck::whole(std::string_view key, std::string_view value) {
-  return judge(key, value, codec_.decode_record(value, &mark_));
-}
-
-StoreResult<Entry> RecordCheck::outline(std::string_view key, std::string_view value) {
-  return judge(key, value, codec_.outline_record(value, &mark_));
+  out.positions = {};
+  Metadata& metadata = out.other.emplace<Metadata>();
+  if (auto* stored = std::get_if<Metadata>(&*record)) {
+    metadata = std::move(*stored);
+  } else {
+    metadata.status = Status::kVoting;
+    metadata.promised = std::get<LegacyPromise>(*record).promised;
+  }
+  return {};
 }
 
 }  // namespace holdfast::storage

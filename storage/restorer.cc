@@ -27,21 +27,20 @@ void check_invariants(const Restored& restored) {
 
 }  // namespace
 
-void Restorer::raise_begin(const Action& action, Position begin) {
-  const std::optional<Position> made_at =
-      action.value->type == ValueType::kTruncate ? action.position : action.value->begin_at;
-  Begin& known = restored_.begin;
-  // Of those that say the same begin the lowest that says who made it; a vote comes late.
-  const bool same = begin == known.position && made_at;
-  if (begin > known.position || (same && (!known.made_at || action.position < made_from_))) {
-    known = {begin, made_at};
-    made_from_ = action.position;
-  }
+Restorer::Restorer(StoreSummary summary) : learned_below_(summary.learned_below) {
+  learned_ = LearnedState(std::move(summary));
 }
 
-void Restorer::close_run() {
-  if (run_) restored_.learned.add(run_->first, run_->last);
-  run_.reset();
+void Restorer::add(const StoredRecord& record) {
+  if (const auto* const metadata = std::get_if<Metadata>(&record.other)) metadata_ = *metadata;
+  if (const auto* const note = std::get_if<StoreNote>(&record.other)) {
+    note_ = *note;
+    take_mark(note->learned_below, note->count);
+  }
+  for (const Action& action : record.actions)
+    add(action,
+        action.position == record.positions.last ? record.mark
+                                                 : RecordMark{.alone = record.mark.alone});
 }
 
 void Restorer::add(const Action& action, const RecordMark& mark) {
@@ -51,62 +50,41 @@ void Restorer::add(const Action& action, const RecordMark& mark) {
   HOLDFAST_REQUIRE(mark.learned_below <= action.position.next(), action.position);
   if (!restored_.first) restored_.first = action.position;
   restored_.end = action.position;
-  count_ = std::max(count_, mark.count);
-  if (mark.learned_below > learned_below_) {
-    learned_below_ = mark.learned_below;
-    learn_votes();
-  }
+  take_mark(mark.learned_below, mark.count);
   if (action.learned) {
-    add_learned(action);
+    learned_.add(action);
   } else if (mark.alone) {
     restored_.unlearned.push_back(action);
   } else if (action.value && action.position < learned_below_) {
     Action learned = action;
     learned.learned = true;
-    add_learned(learned);
+    learned_.add(learned);
   } else {
     votes_.push_back(action);
   }
 }
 
-void Restorer::learn_votes() {
-  const auto is_covered = [this](const Action& vote) {
-    return vote.value && vote.position < learned_below_;
-  };
-  const auto first = std::ranges::find_if(votes_, is_covered);
-  if (first == votes_.end()) return;
-  // They come before the run that is growing, unless that one is of votes as well.
-  std::optional<Interval> above;
-  if (run_ && run_->first > first->position) above = std::exchange(run_, std::nullopt);
-  for (auto vote = first; vote != votes_.end(); ++vote) {
-    if (!is_covered(*vote)) continue;
-    vote->learned = true;
-    add_learned(*vote);
+void Restorer::take_mark(Position learned_below, std::uint64_t count) {
+  count_ = std::max(count_, count);
+  if (learned_below <= learned_below_) return;
+  learned_below_ = learned_below;
+  for (Action& vote : votes_) {
+    if (vote.position >= learned_below_) break;
+    vote.learned = vote.value.has_value();
+    if (vote.learned) learned_.add(vote);
   }
   std::erase_if(votes_, [](const Action& vote) { return vote.learned; });
-  if (above) restored_.learned.add(above->first, above->last);
 }
 
-void Restorer::add_learned(const Action& action) {
-  if (run_ && run_->last.next() == action.position) {
-    run_->last = action.position;
-  } else {
-    close_run();
-    run_ = Interval{action.position, action.position};
-  }
-  if (action.value->key != IdempotencyKey{}) keys_.add(action.position, action.value->key);
-  filled_.note(action);
-  restored_.last_stamp.note(action.position, action.value->stamp);
-  if (const auto begin = begin_from(action)) raise_begin(action, *begin);
-}
-
-Restored Restorer::take(Metadata metadata) {
-  close_run();
-  Restored result = std::move(restored_);
-  restored_ = {};
-  result.filled = std::move(filled_.positions);
-  result.keys = keys_.spans(result.begin.position);
-  result.keys_from = keys_.complete_from();
+Restored Restorer::take(Metadata metadata) const {
+  StoreSummary summary = learned_.summary();
+  Restored result = restored_;
+  result.begin = summary.begin;
+  result.learned = std::move(summary.learned);
+  result.last_stamp = summary.last_stamp;
+  result.filled = std::move(summary.filled.positions);
+  result.keys = std::move(summary.keys);
+  result.keys_from = summary.keys_from;
   result.unlearned.insert(result.unlearned.end(), votes_.begin(), votes_.end());
   std::ranges::sort(result.unlearned, {}, &Action::position);
   const Position begin = result.begin.position;
@@ -119,6 +97,10 @@ Restored Restorer::take(Metadata metadata) {
   }
   result.metadata = std::move(metadata);
   result.metadata.count = std::max(result.metadata.count, count_);
+  if (note_) {
+    result.metadata.watermarks = note_->watermarks;
+    result.metadata.marks = note_->marks;
+  }
   check_invariants(result);
   return result;
 }

@@ -9,6 +9,9 @@
 #include "protocol/codec/codec.h"
 #include "protocol/model/replica_store.h"
 
+#include "storage/learned_state.h"
+#include "storage/record_check.h"
+
 namespace holdfast::storage {
 
 // Builds a Restored (protocol/model/replica_store.h) from records that are added one by one.  Each
@@ -17,12 +20,27 @@ namespace holdfast::storage {
 // be learned, that is, known to be chosen (learned_mark.h).
 class Restorer {
  public:
+  Restorer() = default;
+  // Starts from a summary.  The records that it calls learned need not be added.
+  explicit Restorer(StoreSummary summary);
+
   // Adds one record, with or without its payload.  If the record is not learned, it appears in
   // Restored::unlearned exactly as it is passed here.  Requires: positions ascend from call to
   // call.
   void add(const Action& action, const RecordMark& mark = {});
 
-  Restored take(Metadata metadata);
+  // Adds a record of any kind.  A summary among them is passed over.
+  void add(const StoredRecord& record);
+
+  // The newest note overrides its part of `metadata`.
+  Restored take(Metadata metadata) const;
+
+  // The metadata record and the newest note among the added records.
+  const std::optional<Metadata>& metadata() const { return metadata_; }
+
+  const std::optional<StoreNote>& note() const { return note_; }
+
+  const LearnedState& learned() const { return learned_; }
 
   // Returns the highest mark in the records so far.
   Position learned_below() const { return learned_below_; }
@@ -32,23 +50,16 @@ class Restorer {
   const std::vector<Action>& votes() const { return votes_; }
 
  private:
-  void raise_begin(const Action& action, Position begin);
-  void close_run();
-  void add_learned(const Action& action);
-  void learn_votes();
+  void take_mark(Position learned_below, std::uint64_t count);
 
+  // Its `first`, its `end`, and the unlearned records to which marks do not apply.
   Restored restored_;
-  FilledPositions filled_;
-  // The current run of consecutive learned positions.  Adding a whole run to the set of learned
-  // positions is cheaper than adding each position.
-  std::optional<Interval> run_;
-  KeyTable keys_{Restored::kKeyPositionsMax};
+  LearnedState learned_;
+  std::optional<Metadata> metadata_;
+  std::optional<StoreNote> note_;
   Position learned_below_;
   // The highest RecordMark::count so far.
   std::uint64_t count_ = 0;
-  // The position of the record that determined restored_.begin, the first position that is not
-  // truncated.
-  Position made_from_;
   // The actions that are not flagged as learned and that no mark has covered so far, in ascending
   // order.
   std::vector<Action> votes_;

@@ -6,33 +6,23 @@
 #include "storage/database.h"
 #include "storage/files/overlay_env.h"
 #include "storage/learned_mark.h"
-#include "storage/record_check.h"
+#include "storage/record_cursor.h"
 #include "storage/restorer.h"
 
 namespace holdfast::storage {
-namespace {
-
-std::unique_ptr<leveldb::Iterator> iterate(Database& database) {
-  leveldb::ReadOptions options;
-  options.verify_checksums = true;
-  options.fill_cache = false;
-  std::unique_ptr<leveldb::Iterator> records(database.db().NewIterator(options));
-  records->SeekToFirst();
-  return records;
-}
-
-}  // namespace
 
 struct SurvivorDirectory::Reading {
-  Reading(leveldb::Env& files, const std::string& path) : overlay(&files), check(path, codec) {}
+  explicit Reading(leveldb::Env& files) : overlay(&files) {}
 
   OverlayEnv overlay;
   std::unique_ptr<Database> database;
   Codec codec;
-  RecordCheck check;
   // The highest mark of any record.
   Position learned_below;
-  std::unique_ptr<leveldb::Iterator> records;
+  std::optional<RecordCursor> records;
+  // The present record, and how many of its actions have been returned.
+  StoredRecord* record = nullptr;
+  std::size_t taken = 0;
 };
 
 SurvivorDirectory::SurvivorDirectory(std::string path, LockProbe locked)
@@ -51,7 +41,7 @@ StoreResult<std::unique_ptr<SurvivorDirectory>> SurvivorDirectory::open(leveldb:
     return tl::unexpected(
         StoreError{StoreError::Kind::kForeign, path + ": there is no log in this directory"});
   }
-  directory->reading_ = std::make_unique<Reading>(files, directory->path_);
+  directory->reading_ = std::make_unique<Reading>(files);
   auto database = Database::open(directory->reading_->overlay, path, DatabaseOptions{});
   if (!database) return tl::unexpected(database.error());
   directory->reading_->database = std::move(*database);
@@ -67,25 +57,20 @@ StoreResult<void> SurvivorDirectory::refuse_locked() const {
 
 StoreResult<void> SurvivorDirectory::survey() {
   Restorer restorer;
-  std::optional<Metadata> metadata;
   std::vector<RecordMark> marks;
-  const auto records = iterate(*reading_->database);
-  for (; records->Valid(); records->Next()) {
-    auto entry = reading_->check.outline(view(records->key()), view(records->value()));
-    if (!entry) return tl::unexpected(entry.error());
-    if (std::holds_alternative<Metadata>(*entry)) {
-      metadata = std::get<Metadata>(std::move(*entry));
-      continue;
+  RecordCursor records(reading_->database->db(), path_, reading_->codec);
+  while (true) {
+    const auto record = records.next({.has_payloads = false});
+    if (!record) return tl::unexpected(record.error());
+    if (*record == nullptr) break;
+    restorer.add(**record);
+    for (const Action& action : (*record)->actions) {
+      if (!action.value || !action.value->list) continue;
+      survivor_.lists.push_back(action);
+      marks.push_back((*record)->mark);
     }
-    const Action& action = std::get<Action>(*entry);
-    restorer.add(action, reading_->check.mark());
-    if (!action.value || !action.value->list) continue;
-    survivor_.lists.push_back(action);
-    marks.push_back(reading_->check.mark());
   }
-  if (!records->status().ok()) {
-    return tl::unexpected(store_error(records->status(), path_, "reading records"));
-  }
+  const std::optional<Metadata>& metadata = restorer.metadata();
   if (!metadata || metadata->cluster == 0) {
     return tl::unexpected(
         StoreError{StoreError::Kind::kForeign, path_ + ": is not the log of a member of holdfast"});
@@ -97,27 +82,27 @@ StoreResult<void> SurvivorDirectory::survey() {
   }
   const Restored restored = restorer.take(*metadata);
   survivor_.name = path_;
-  survivor_.metadata = *std::move(metadata);
+  survivor_.metadata = restored.metadata;
   survivor_.begin = restored.begin;
   survivor_.end = restored.end;
-  reading_->records = iterate(*reading_->database);
+  reading_->records.emplace(reading_->database->db(), path_, reading_->codec);
   return {};
 }
 
 StoreResult<std::optional<Action>> SurvivorDirectory::next() {
-  leveldb::Iterator& records = *reading_->records;
-  while (records.Valid()) {
-    auto entry = reading_->check.whole(view(records.key()), view(records.value()));
-    if (!entry) return tl::unexpected(entry.error());
-    records.Next();
-    if (std::holds_alternative<Metadata>(*entry)) continue;
-    Action& action = std::get<Action>(*entry);
-    action.learned = is_learned(action, reading_->check.mark(), reading_->learned_below);
-    return std::move(action);
-  }
-  if (!records.status().ok()) {
-    return tl::unexpected(store_error(records.status(), path_, "reading records"));
-  }
+  StoredRecord*& record = reading_->record;
+  do {
+    while (record != nullptr && reading_->taken < record->actions.size()) {
+      Action& action = record->actions[reading_->taken++];
+      if (record->is_run() && action.position < garbage_bound(survivor_.begin)) continue;
+      action.learned = is_learned(action, record->mark, reading_->learned_below);
+      return std::move(action);
+    }
+    const auto next = reading_->records->next_actions();
+    record = next.value_or(nullptr);
+    reading_->taken = 0;
+    if (!next) return tl::unexpected(next.error());
+  } while (record != nullptr);
   if (const auto free = refuse_locked(); !free) return tl::unexpected(free.error());
   return std::nullopt;
 }

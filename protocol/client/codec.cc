@@ -355,6 +355,8 @@ void print(const MemberStatus& in, client::Response& out) {
   if (in.age) status.set_age_ms(static_cast<std::uint64_t>(in.age->ns() / 1'000'000));
   if (in.roles_digest) status.set_roles_digest(*in.roles_digest);
   if (in.learned_above != 0) status.set_learned_above(in.learned_above);
+  if (in.scrub_age)
+    status.set_scrub_age_ms(static_cast<std::uint64_t>(in.scrub_age->ns() / 1'000'000));
   if (in.out_of_touch) status.set_out_of_touch(true);
   for (const NodeId id : in.unheard)
     status.add_unheard(id.value);
@@ -544,8 +546,8 @@ bool parse(const client::MemberStatus& in, Response& out) {
       is_position(in.end()) && is_position(in.learned()) &&
       (!in.has_coordinator() || is_member(in.coordinator())) && in.uptime_ms() < kMillisecondsMax &&
       in.waits_for().size() <= kTextMax && in.version().size() <= kTextMax &&
-      in.age_ms() < kMillisecondsMax && in.unheard_size() <= kMembersMax &&
-      std::ranges::all_of(in.unheard(), is_member);
+      in.age_ms() < kMillisecondsMax && in.scrub_age_ms() < kMillisecondsMax &&
+      in.unheard_size() <= kMembersMax && std::ranges::all_of(in.unheard(), is_member);
   if (!known) return false;
   MemberStatus status{.member = NodeId{static_cast<std::uint8_t>(in.member())},
                       .status = static_cast<Status>(in.status()),
@@ -567,6 +569,8 @@ bool parse(const client::MemberStatus& in, Response& out) {
   if (in.has_age_ms()) status.age = Duration::milliseconds(static_cast<std::int64_t>(in.age_ms()));
   if (in.has_roles_digest()) status.roles_digest = in.roles_digest();
   status.learned_above = in.learned_above();
+  if (in.has_scrub_age_ms())
+    status.scrub_age = Duration::milliseconds(static_cast<std::int64_t>(in.scrub_age_ms()));
   status.out_of_touch = in.out_of_touch();
   for (const std::uint32_t id : in.unheard())
     status.unheard.push_back(NodeId{static_cast<std::uint8_t>(id)});
@@ -651,6 +655,7 @@ void leave_out_version_5(client::Response& message) {
     status.clear_age_ms();
     status.clear_out_of_touch();
     status.clear_unheard();
+    status.clear_scrub_age_ms();
     status.clear_learned_above();
     status.clear_roles_digest();
   } else if (message.has_member_list()) {

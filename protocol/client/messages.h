@@ -359,6 +359,8 @@ struct MemberStatus {
   std::optional<std::uint64_t> roles_digest{};
   // The number of learned positions above the first missing one.
   std::uint64_t learned_above = 0;
+  // Every stored entry has been checked, or written, within this time.  Unset without a scrub.
+  std::optional<Duration> scrub_age{};
 
   bool operator==(const MemberStatus&) const = default;
 };

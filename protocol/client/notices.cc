@@ -13,6 +13,7 @@ constexpr std::int64_t kDay = 86'400;
 constexpr std::int64_t kRenewalTime = 30 * kDay;
 constexpr std::int64_t kClocksApartMs = 2000;
 constexpr Duration kOldNews = Duration::seconds(10);
+constexpr Duration kOldScrub = Duration::seconds(7 * kDay);
 // Further ones are only counted.
 constexpr std::size_t kListenersNamed = 3;
 
@@ -88,6 +89,17 @@ void note_certificates(const Survey& found, Notices& notices) {
   }
 }
 
+void note_scrubs(const Survey& found, Notices& notices) {
+  for (const Survey::Row& row : found.rows) {
+    if (!row.status || row.status->scrub_age <= kOldScrub) continue;
+    notices.push_back({"scrub",
+                       "Member " + id_of(row) + " has entries that were last checked " +
+                           seconds_text(row.status->scrub_age->ns() / 1'000'000'000) + " ago.",
+                       "Restart no other member until its scrub ends. If this lasts, raise its "
+                       "tunable scrub_bytes."});
+  }
+}
+
 void note_versions(const Survey& found, Notices& notices) {
   std::map<std::string, std::string> members;
   for (const Survey::Row& row : found.rows) {
@@ -149,6 +161,7 @@ Notices notices_of(const Survey& found) {
   note_hold(found, notices);
   note_lags(found, notices);
   note_certificates(found, notices);
+  note_scrubs(found, notices);
   note_listeners(found, notices);
   note_roles(found, notices);
   note_clocks(found, notices);

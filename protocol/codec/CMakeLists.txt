@@ -21,7 +21,7 @@ list(FILTER generated_sources EXCLUDE REGEX /mesos_log)
 
 holdfast_layer(codec
   HEADERS codec.h
-  SOURCES codec.cc parse.cc parse.h parse_line.cc parse_record.cc print.cc print.h ${generated_sources}
+  SOURCES codec.cc parse.cc parse.h parse_line.cc parse_record.cc print.cc print.h runs.cc ${generated_sources}
   DEPS model
   LIBS protobuf::libprotobuf-lite)
 target_include_directories(holdfast_codec SYSTEM PRIVATE ${generated})

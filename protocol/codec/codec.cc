@@ -78,6 +78,24 @@ tl::expected<Message, CodecError> read_frame(std::string_view frame,
   return out;
 }
 
+void print_record_mark(const RecordMark& mark, log::Record& record) {
+  if (mark.learned_below > Position{0}) record.set_learned_below(mark.learned_below.value);
+  if (mark.alone) record.set_alone(true);
+  if (mark.count != 0) record.set_count(mark.count);
+}
+
+template <typename Stored, typename M>
+tl::expected<Stored, CodecError> read_stored(std::string_view bytes,
+                                             bool (codec::Parser::*parse)(const M&, Stored&)) {
+  M message;
+  if (bytes.size() > kMessageMax || !parse_message(message, bytes) || !message.IsInitialized())
+    return refuse("record is not a complete Protocol Buffers message");
+  codec::Parser parser(codec::Payloads::kDrop, codec::Origin::kDisk);
+  Stored out;
+  if (!(parser.*parse)(message, out)) return refuse(parser.take_text());
+  return out;
+}
+
 }  // namespace
 
 struct Codec::Scratch {
@@ -127,9 +145,7 @@ void Codec::encode_record(const Action& action, std::string& out, const RecordMa
   record.Clear();
   record.set_type(log::Record::ACTION);
   codec::print(action, *record.mutable_action());
-  if (mark.learned_below > Position{0}) record.set_learned_below(mark.learned_below.value);
-  if (mark.alone) record.set_alone(true);
-  if (mark.count != 0) record.set_count(mark.count);
+  print_record_mark(mark, record);
   serialize(record, out, 0);
 }
 
@@ -147,6 +163,56 @@ tl::expected<Record, CodecError> Codec::decode_record(std::string_view bytes, Re
 
 tl::expected<Record, CodecError> Codec::outline_record(std::string_view bytes, RecordMark* mark) {
   return scratch_->parse_record(bytes, codec::Payloads::kDrop, mark);
+}
+
+void Codec::encode_run(std::span<const Action* const> actions,
+                       std::string& out,
+                       const RecordMark& mark) {
+  HOLDFAST_REQUIRE(!actions.empty() && mark.learned_below <= actions.back()->position.next());
+  log::Record& record = scratch_->record;
+  record.Clear();
+  record.set_type(log::Record::RUN);
+  codec::print(actions, *record.mutable_run());
+  print_record_mark(mark, record);
+  serialize(record, out, 0);
+}
+
+// The type is the first field.
+bool Codec::is_run(std::string_view record) {
+  return record.size() >= 2 && record[0] == 0x08 && record[1] == log::Record::RUN;
+}
+
+tl::expected<Interval, CodecError> Codec::decode_run(std::string_view record,
+                                                     const RunPart& wanted,
+                                                     std::vector<Action>& out,
+                                                     RecordMark& mark) {
+  if (record.size() > kMessageMax || !parse_message(scratch_->record, record))
+    return refuse("record is not a Protocol Buffers message");
+  codec::Parser parser(wanted.has_payloads ? codec::Payloads::kTake : codec::Payloads::kDrop,
+                       codec::Origin::kDisk);
+  Interval positions = wanted.positions;
+  if (!parser.run_record(scratch_->record, positions, out, mark)) return refuse(parser.take_text());
+  return positions;
+}
+
+void Codec::encode_record(const StoreNote& note, std::string& out) {
+  log::Note message;
+  codec::print(note, message);
+  serialize(message, out, 0);
+}
+
+void Codec::encode_record(const StoreSummary& summary, std::string& out) {
+  log::Summary message;
+  codec::print(summary, message);
+  serialize(message, out, 0);
+}
+
+tl::expected<StoreNote, CodecError> Codec::decode_note(std::string_view bytes) {
+  return read_stored(bytes, &codec::Parser::note);
+}
+
+tl::expected<StoreSummary, CodecError> Codec::decode_summary(std::string_view bytes) {
+  return read_stored(bytes, &codec::Parser::summary);
 }
 
 }  // namespace holdfast

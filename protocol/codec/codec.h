@@ -8,6 +8,7 @@
 // guesses and never aborts.
 
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -19,6 +20,7 @@
 #include "protocol/model/messages.h"
 #include "protocol/model/metadata.h"
 #include "protocol/model/non_voter_messages.h"
+#include "protocol/model/store_notes.h"
 
 namespace holdfast {
 
@@ -49,6 +51,12 @@ struct RecordMark {
   std::uint64_t count = 0;
 
   bool operator==(const RecordMark&) const = default;
+};
+
+// The part of a stored run that a reader wants.
+struct RunPart {
+  Interval positions{{}, Position::max()};
+  bool has_payloads = true;
 };
 
 // A Codec reuses its internal buffers between calls, so only one thread may use it.
@@ -85,6 +93,24 @@ class Codec {
   // payload.  For scans that only need to know which records exist.
   tl::expected<Record, CodecError> outline_record(std::string_view bytes,
                                                   RecordMark* mark = nullptr);
+
+  // Encodes several actions as one record.  Requires: continues_run() holds from each to the next.
+  void encode_run(std::span<const Action* const> actions, std::string& out, const RecordMark& mark);
+
+  // True for what encode_run() has made, which decode_record() refuses.
+  static bool is_run(std::string_view record);
+
+  // Appends the wanted actions to `out`, and verifies their checksums.  Returns the positions of
+  // the whole run.
+  tl::expected<Interval, CodecError> decode_run(std::string_view record,
+                                                const RunPart& wanted,
+                                                std::vector<Action>& out,
+                                                RecordMark& mark);
+
+  static void encode_record(const StoreNote& note, std::string& out);
+  static void encode_record(const StoreSummary& summary, std::string& out);
+  static tl::expected<StoreNote, CodecError> decode_note(std::string_view bytes);
+  static tl::expected<StoreSummary, CodecError> decode_summary(std::string_view bytes);
 
  private:
   struct Scratch;

@@ -35,6 +35,13 @@ class Parser {
   explicit Parser(Payloads payloads, Origin origin) : payloads_(payloads), origin_(origin) {}
 
   bool record(log::Record& in, Record& out, RecordMark& mark);
+  // `positions` names the wanted ones, and receives those of the whole run.
+  bool run_record(const log::Record& in,
+                  Interval& positions,
+                  std::vector<Action>& out,
+                  RecordMark& mark);
+  bool note(const log::Note& in, StoreNote& out);
+  bool summary(const log::Summary& in, StoreSummary& out);
   bool envelope(wire::Envelope& in, Envelope& out);
   bool line(wire::LineMessage& in, LineMessage& out);
 
@@ -73,6 +80,11 @@ class Parser {
   bool begin(const wire::Begin& in, std::string_view where, Begin& out);
   bool action(log::Action& in, std::string_view where, Action& out);
   bool learned_action(log::Action& in, std::string_view where, Action& out);
+  bool run(const log::Run& in, Interval& positions, std::vector<Action>& out);
+  bool intervals(const google::protobuf::RepeatedField<std::uint64_t>& in,
+                 std::string_view where,
+                 IntervalSet& out);
+  bool key_spans(const log::Summary& in, StoreSummary& out);
   bool metadata(const log::Metadata& in, Metadata& out);
   bool mark(const log::Record& in, const Action& action, RecordMark& out);
   bool known(const KnownField& in, std::string_view where, Incarnations& out);

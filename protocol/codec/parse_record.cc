@@ -282,7 +282,7 @@ bool Parser::mark(const log::Record& in, const Action& action, RecordMark& out) 
 
 bool Parser::record(log::Record& in, Record& out, RecordMark& mark) {
   if (!understood(in, "record") || !present(in.has_type(), "record", "type")) return false;
-  const int carried = in.has_promise() + in.has_action() + in.has_metadata();
+  const int carried = in.has_promise() + in.has_action() + in.has_metadata() + in.has_run();
   if (!in.has_action() && (in.has_learned_below() || in.has_alone())) {
     return fail("record", in.has_alone() ? "alone" : "learned_below", "belongs to actions only");
   }
@@ -300,6 +300,8 @@ bool Parser::record(log::Record& in, Record& out, RecordMark& mark) {
     case log::Record::METADATA:
       if (carried != 1 || !in.has_metadata()) break;
       return metadata(in.metadata(), out.emplace<Metadata>());
+    case log::Record::RUN:
+      break;
   }
   return fail("record", "type", "does not match the part that follows");
 }

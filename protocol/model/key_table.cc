@@ -4,9 +4,26 @@
 #include <iterator>
 
 namespace holdfast {
+namespace {
+
+bool continues(const auto& before, IdempotencyKey key, Position p) {
+  const auto& [first_key, place] = before;
+  return first_key.client == key.client && key.sequence - first_key.sequence == place.count &&
+         place.first + place.count == p;
+}
+
+}  // namespace
 
 void KeyTable::add(Position p, IdempotencyKey key) {
   HOLDFAST_REQUIRE(key != IdempotencyKey{}, p);
+  // The usual case: the newest entry continues its client's span.
+  if (const auto next = by_key_.upper_bound(key); p > highest_ && next != by_key_.begin()) {
+    if (auto& before = *std::prev(next); continues(before, key, p)) {
+      ++before.second.count;
+      highest_ = p;
+      return;
+    }
+  }
   const std::optional<Position> known = find(key);
   if (known >= p) return;
   // The key was appended again, long after: the older entry is not found any more.
@@ -22,11 +39,6 @@ void KeyTable::restore(const std::vector<KeyedPosition>& spans, Position complet
 }
 
 void KeyTable::insert(const KeyedPosition& span) {
-  const auto continues = [](const auto& before, IdempotencyKey key, Position p) {
-    const auto& [first_key, place] = before;
-    return first_key.client == key.client && key.sequence - first_key.sequence == place.count &&
-           place.first + place.count == p;
-  };
   highest_ = std::max(highest_, span.position + (span.count - 1));
   const auto next = by_key_.lower_bound(span.key);
   if (next == by_key_.begin() || !continues(*std::prev(next), span.key, span.position)) {

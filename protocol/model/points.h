@@ -129,7 +129,8 @@ namespace holdfast {
   X(kBootRefused, "marks: a boot does not descend from the mark of its member", true)             \
   X(kVoteReturned, "marks: a witness returns a vote under this member's ballot", true)            \
   X(kFreeingBehind, "replica: appends wait until truncated records are deleted", true)            \
-  X(kCopyWindowGrows, "catch-up: more bytes are asked for at a time", true)
+  X(kCopyWindowGrows, "catch-up: more bytes are asked for at a time", true)                       \
+  X(kScrubbed, "storage: a scrub has checked every record", true)
 
 enum class Point : std::uint16_t {
 #define HOLDFAST_POINT_ENUMERATOR(name, text, rare) name,

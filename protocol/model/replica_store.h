@@ -12,6 +12,8 @@
 
 #include <tl/expected.hpp>
 
+#include "protocol/env/time.h"
+
 #include "protocol/model/action.h"
 #include "protocol/model/interval_set.h"
 #include "protocol/model/key_table.h"
@@ -67,7 +69,7 @@ struct FilledPositions {
   }
 };
 
-// The state that a replica recovers by scanning its data directory once when opening it.
+// The state that a replica recovers from its data directory when opening it.
 struct Restored {
   // `keys` covers at least this number of positions at the end of the log.
   static constexpr std::uint64_t kKeyPositionsMax = 1 << 16;
@@ -109,6 +111,13 @@ struct WriteBatch {
   bool empty() const { return !metadata && actions.empty(); }
 };
 
+// The result of ReplicaStore::scrub().
+struct Scrubbed {
+  bool is_in_round = false;
+  // Every record has been checked, or written, within this time.  Absent if the store has no scrub.
+  std::optional<Duration> age{};
+};
+
 // Stores the records of one replica.  At most one store may have a given directory open.
 //
 // After open() has succeeded, calls from different disk lanes (job queues, see protocol/env/disk.h)
@@ -118,7 +127,7 @@ class ReplicaStore {
  public:
   virtual ~ReplicaStore() = default;
 
-  // Opens the directory, creating it if necessary, and reads every record once.  Must be called
+  // Opens the directory, creating it if necessary, and finds the replica's state.  Must be called
   // exactly once, before any other function.
   virtual StoreResult<Restored> open() = 0;
 
@@ -145,6 +154,12 @@ class ReplicaStore {
                                        std::size_t records_max,
                                        std::size_t /*bytes_max*/) {
     return erase_below(bound, records_max).map([&](std::size_t n) { return n < records_max; });
+  }
+
+  // Checks about `bytes_max` more bytes of records, and fails if they are damaged.  Between two
+  // rounds it begins one over the positions up to `end`.  With 0 bytes, it only reports.
+  virtual StoreResult<Scrubbed> scrub(Position /*end*/, std::size_t /*bytes_max*/) {
+    return Scrubbed{};
   }
 };
 

@@ -54,6 +54,14 @@ bool LogImage::learned_on_disk(Position from, Position to) const {
   return false;
 }
 
+std::vector<Interval> LogImage::learned_within(Position from, Position to) const {
+  std::vector<Interval> runs;
+  for (auto p = learned_.first_from(from); p && *p <= to;
+       p = learned_.first_from(runs.back().last.next()))
+    runs.push_back({*p, std::min(to, *learned_.run_end(*p))});
+  return runs;
+}
+
 AcceptorView LogImage::view(std::optional<Position> p) const {
   AcceptorView view{.status = metadata_.status,
                     .promised = metadata_.promised,

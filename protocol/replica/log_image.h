@@ -77,6 +77,9 @@ class LogImage {
 
   std::vector<Interval> learned_intervals() const { return learned_.list(); }
 
+  // Returns the learned positions in [from, to].
+  std::vector<Interval> learned_within(Position from, Position to) const;
+
   // Returns the state that the acceptor needs to answer a request for position `p`.  Pass nullopt
   // for a promise request that has no position.
   // Requires: not on_disk_only(p).

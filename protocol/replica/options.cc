@@ -189,6 +189,14 @@ constexpr Setting kSettings[] = {
          &NodeOptions::free_interval,
          {},
          "truncated entries are deleted at least this often"),
+    time("scrub_interval",
+         &NodeOptions::scrub_interval,
+         {.min = 0, .max = 120 * kHour, .configured = 24 * kHour},
+         "how often all stored entries are checked in the background; 0s: never"),
+    bytes("scrub_bytes",
+          &NodeOptions::scrub_bytes,
+          {.max = 1 << 30},
+          "what that check reads in a second"),
 };
 
 }  // namespace

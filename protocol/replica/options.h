@@ -189,6 +189,11 @@ struct NodeOptions {
   std::size_t free_bytes = 0;
   Duration free_interval = Duration::seconds(10);
 
+  // The *scrub* checks all stored records, `scrub_bytes` a second.  A round begins
+  // `scrub_interval` after the one before began; with 0 there is none.
+  Duration scrub_interval{};
+  std::size_t scrub_bytes = 8 << 20;
+
   // Returns the size of the largest answer to a fetch that this machine asks for, or 0 if the
   // answering machine decides.
   std::size_t catch_up_answer_bytes() const { return catch_up_bytes / 4; }

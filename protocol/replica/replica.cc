@@ -70,6 +70,13 @@ Replica::Replica(Wiring wiring)
                .store = store_,
                .options = options_,
                .failed = [this](const StoreError& error) { listener_.on_store_failed(error); }}),
+      scrubber_({options_,
+                 ports_,
+                 scheduler_,
+                 image_,
+                 commits_,
+                 store_,
+                 [this](const StoreError& error) { listener_.on_store_failed(error); }}),
       watermark_(scheduler_) {
   peers_.take_count_from([this] { return count(); });
 }
@@ -123,6 +130,7 @@ std::optional<StoreError> Replica::restore(Restored restored) {
   if (membership_.is_named()) membership_.begin_to_vote();
   stage_boot();
   eraser_.start(first);
+  scrubber_.start();
   return std::nullopt;
 }
 
@@ -643,7 +651,28 @@ std::vector<Action> Replica::read_store(Position from, Position to, std::size_t 
   return std::move(job->actions);
 }
 
+// A start has not seen the records under its summary.  One that is lost must not pass for a hole.
 Replica::LearnedRange Replica::read_learned(Position from, Position to, std::size_t bytes_max) {
+  const std::vector<Interval> learned = image_.learned_within(from, to);
+  LearnedRange range = merge_learned(from, to, bytes_max);
+  for (const Interval& run : learned) {
+    const Position first = std::max(run.first, image_.begin().position);
+    const Position last = std::min(run.last, range.upto);
+    const auto found = std::ranges::upper_bound(range.actions, last, {}, &Action::position) -
+                       std::ranges::lower_bound(range.actions, first, {}, &Action::position);
+    if (first > last || static_cast<std::uint64_t>(found) > last.value - first.value) continue;
+    listener_.on_store_failed(
+        {StoreError::Kind::kCorrupt,
+         "the directory has lost an entry among the positions " + std::to_string(first.value) +
+             " to " + std::to_string(last.value) +
+             ": run `holdfast check` on it, keep a copy, and replace the member's disk"});
+    // The node stops, which cancels this fiber.
+    progress_.await([] { return false; });
+  }
+  return range;
+}
+
+Replica::LearnedRange Replica::merge_learned(Position from, Position to, std::size_t bytes_max) {
   HOLDFAST_REQUIRE(from <= to && bytes_max > 0, from, to, bytes_max);
   LearnedRange range{.actions = {}, .upto = to};
   // Taken before the disk is asked: a record that reaches the disk while the question waits there
@@ -654,6 +683,7 @@ Replica::LearnedRange Replica::read_learned(Position from, Position to, std::siz
   if (image_.learned_on_disk(from, to)) stored = read_store(from, to, bytes_max);
 
   std::size_t bytes = 0;
+  range.actions.reserve(stored.size());
   auto disk = stored.begin();
   auto fresh = memory.begin();
   // Beyond its last record a read that was cut short says nothing.
@@ -665,7 +695,7 @@ Replica::LearnedRange Replica::read_learned(Position from, Position to, std::siz
   while (disk != stored.end() || fresh != memory.end()) {
     const bool from_memory =
         disk == stored.end() || (fresh != memory.end() && fresh->position <= disk->position);
-    const Action& action = from_memory ? *fresh : *disk;
+    Action& action = from_memory ? *fresh : *disk;
     if (action.position > disk_upto) break;
     if (bytes >= bytes_max) {
       range.upto = action.position.previous();
@@ -674,7 +704,7 @@ Replica::LearnedRange Replica::read_learned(Position from, Position to, std::siz
     if (from_memory && disk != stored.end() && disk->position == fresh->position) ++disk;
     if (action.learned) {
       bytes += action.value->size();
-      range.actions.push_back(action);
+      range.actions.push_back(std::move(action));
     }
     from_memory ? ++fresh : ++disk;
   }

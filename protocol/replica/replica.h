@@ -41,6 +41,7 @@
 #include "protocol/replica/peers.h"
 #include "protocol/replica/record_eraser.h"
 #include "protocol/replica/replica_members.h"
+#include "protocol/replica/scrubber.h"
 
 namespace holdfast {
 
@@ -186,6 +187,9 @@ class Replica {
 
   void set_short_of_space(bool is_short) { eraser_.set_short_of_space(is_short); }
 
+  // See Scrubber::age().
+  std::optional<Duration> scrub_age() const { return scrubber_.age(); }
+
   std::size_t unwritten_bytes() const { return commits_.waiting_bytes(); }
 
   // The sequence numbers of the latest staged batch and of the latest durable batch.  If durable()
@@ -283,6 +287,7 @@ class Replica {
   void record_learned(const Action& action);
   void note_promise(const PromiseStep& step, const PromiseRequest& request);
   void note_write(const AcceptorView& view, const WriteStep& step, const WriteRequest& request);
+  LearnedRange merge_learned(Position from, Position to, std::size_t bytes_max);
   std::vector<Action> read_store(Position from, Position to, std::size_t bytes_max);
 
   const NodeOptions& options_;
@@ -303,6 +308,7 @@ class Replica {
 
   ReplicaMembers membership_;
   RecordEraser eraser_;
+  Scrubber scrubber_;
   DurableWatermark watermark_;
   // The durable count of the directory, or 0 until the disk has this boot.
   std::uint64_t count_ = 0;

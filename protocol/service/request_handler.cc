@@ -499,7 +499,8 @@ MemberStatus RequestHandler::status() const {
       .disk = host_.disk ? host_.disk() : std::nullopt,
       .refuses_appends = node_.coordinating() && refuses_appends(host_.wanted_bytes()),
       .age = node_.feeds().age(),
-      .out_of_touch = node_.feeds().is_out_of_touch()};
+      .out_of_touch = node_.feeds().is_out_of_touch(),
+      .scrub_age = node_.scrub_age()};
   for (const NodeId id : node_.members().now().members) {
     const bool is_silent = node_.silence_of(id) > node_.options().election_timeout;
     if (node_.coordinating() && id != status.member && is_silent) status.unheard.push_back(id);

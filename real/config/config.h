@@ -78,6 +78,8 @@ struct Config {
   std::size_t write_buffer_bytes = 8 << 20;
   // Free space that the coordinator (the leader) needs on its file system to accept appends.
   std::uint64_t disk_reserve_bytes = 64 << 20;
+  // Set by `holdfastd --verify`: the start checks every stored record.
+  bool verifies_at_start = false;
 
   // Settings that are valid but probably mistakes.
   ConfigErrors warnings = {};

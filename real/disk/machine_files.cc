@@ -24,6 +24,10 @@ namespace {
 // On a busy core the background thread gets about a tenth of the time, which is more than it needs.
 constexpr int kBackgroundNice = 10;
 
+thread_local bool bypasses_cache = false;
+// The file that this thread has last dropped from the cache.
+thread_local const void* dropped_file = nullptr;
+
 int result(int done) {
   return done == 0 ? 0 : errno;
 }
@@ -38,6 +42,9 @@ class MachineFile : public OpenFile {
   MachineFile& operator=(const MachineFile&) = delete;
 
   int read(std::uint64_t at, std::size_t bytes, char* to, std::size_t* got) const final {
+    // The whole table, because the kernel keeps cached pieces that a range covers only in part.
+    if (bypasses_cache && std::exchange(dropped_file, this) != this)
+      (void)::posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED);
     *got = 0;
     while (*got < bytes) {
       const ssize_t count =
@@ -232,6 +239,11 @@ class MachineFiles final : public Files {
 };
 
 }  // namespace
+
+void bypass_file_cache(bool is_on) {
+  bypasses_cache = is_on;
+  dropped_file = nullptr;
+}
 
 Files& machine_files() {
   // LevelDB's background thread may still use it when the process ends.

@@ -13,4 +13,7 @@ namespace holdfast::real {
 // serving clients.
 Files& machine_files();
 
+// While this is on, the calling thread reads from the device and not from the kernel's cache.
+void bypass_file_cache(bool is_on);
+
 }  // namespace holdfast::real

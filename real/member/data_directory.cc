@@ -23,6 +23,7 @@
 #include "protocol/replica/member_lists.h"
 
 #include "real/disk/machine_files.h"
+#include "real/wire/monotonic.h"
 #include "real/wire/system_text.h"
 #include "real/wire/whole_file.h"
 #include "storage/durable_store.h"
@@ -272,6 +273,10 @@ class VersionedStore final : public ReplicaStore {
     return store_->free_below(bound, records_max, bytes_max);
   }
 
+  StoreResult<Scrubbed> scrub(Position end, std::size_t bytes_max) override {
+    return store_->scrub(end, bytes_max);
+  }
+
  private:
   const std::shared_ptr<ReplicaStore> store_;
   const std::string path_;
@@ -412,10 +417,23 @@ std::size_t memtable_bytes(std::size_t write_buffer_bytes, NodeId member) {
   return write_buffer_bytes + write_buffer_bytes * fraction / (2 * 65536);
 }
 
+std::uint64_t manifest_bytes(const Config& config) {
+  const fs::path log = fs::path(config.self->data_directory) / "log";
+  std::string name;
+  std::ifstream(log / "CURRENT") >> name;
+  std::error_code error;
+  const std::uint64_t bytes = fs::file_size(log / name, error);
+  return error ? 0 : bytes;
+}
+
 std::shared_ptr<ReplicaStore> make_store(const DataDirectory& directory, const Config& config) {
   const std::size_t memtable = memtable_bytes(config.write_buffer_bytes, config.self->id);
-  auto store = storage::make_durable_store(
-      machine_files(), directory.log_path(), {.database = {.write_buffer_bytes = memtable}});
+  auto store = storage::make_durable_store(machine_files(),
+                                           directory.log_path(),
+                                           {.database = {.write_buffer_bytes = memtable},
+                                            .verifies_at_start = config.verifies_at_start,
+                                            .wall_ms = wall_clock_ms,
+                                            .bypass_cache = bypass_file_cache});
   return std::make_shared<VersionedStore>(std::move(store), directory.path(), identity_of(config));
 }
 

@@ -96,4 +96,7 @@ std::shared_ptr<ReplicaStore> make_store(const DataDirectory& directory, const C
 // directory already holds this member's records or any other data.  Requires: config.self is set.
 StoreResult<void> initialise(const Config& config);
 
+// Returns the size of LevelDB's MANIFEST in the member's directory, or 0 if it cannot be read.
+std::uint64_t manifest_bytes(const Config& config);
+
 }  // namespace holdfast::real

@@ -75,6 +75,16 @@ class RecordedStore final : public ReplicaStore {
     return is_complete;
   }
 
+  StoreResult<Scrubbed> scrub(Position end, std::size_t bytes_max) override {
+    auto scrubbed = store_->scrub(end, bytes_max);
+    note(recording::Call::SCRUB, scrubbed, [&](recording::Call& call) {
+      call.set_given(given_to_read({}, end, bytes_max));
+      if (scrubbed) call.set_is_in_round(scrubbed->is_in_round);
+      if (scrubbed && scrubbed->age) call.set_scrub_age(scrubbed->age->ns());
+    });
+    return scrubbed;
+  }
+
  private:
   // `fill` says what the call was given, and what it returned if that is no error.
   template <typename Result, typename Fill>

@@ -24,7 +24,7 @@ namespace {
 
 constexpr std::uint64_t kAskEvery = 1024;
 
-constexpr const char* kNames[] = {"open", "write", "read", "erase"};
+constexpr const char* kNames[] = {"open", "write", "read", "erase", "scrub"};
 
 std::string given_text(const recording::Given& step) {
   if (step.has_frame()) return fmt::format("a frame of {} bytes", step.frame().size());
@@ -121,6 +121,13 @@ class RecordedAnswers final : public ReplicaStore {
     const recording::Call* call = take(recording::Call::ERASE, given_to_erase(bound, records_max));
     if (call == nullptr) return lost();
     return call->erased();
+  }
+
+  StoreResult<Scrubbed> scrub(Position end, std::size_t bytes_max) override {
+    const recording::Call* call = take(recording::Call::SCRUB, given_to_read({}, end, bytes_max));
+    if (call == nullptr) return lost();
+    if (!call->has_scrub_age()) return Scrubbed{};
+    return Scrubbed{call->is_in_round(), Duration::nanoseconds(call->scrub_age())};
   }
 
  private:

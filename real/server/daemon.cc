@@ -289,7 +289,8 @@ class Daemon {
             .forwarded = server_.forwarder().forwarded(),
             .retention = list ? list->retention : Retention(),
             .kept = server_.retention().report(),
-            .removed_bytes = server_.retention().removed_bytes()};
+            .removed_bytes = server_.retention().removed_bytes(),
+            .manifest_bytes = manifest_bytes(config_)};
   }
 
   bool has_open_change() const {

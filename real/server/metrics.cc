@@ -154,6 +154,12 @@ void add_disk(const AddGauge& gauge, const MetricsSnapshot& now) {
   gauge("holdfast_appends_refused",
         "1 while this member coordinates but refuses appends, since its disk is nearly full",
         status.refuses_appends ? 1 : 0);
+  gauge("holdfast_scrub_age_seconds",
+        "Every stored entry has been checked or written within this time; -1: there is no scrub",
+        status.scrub_age ? seconds(*status.scrub_age) : -1);
+  gauge("holdfast_manifest_bytes",
+        "Size of LevelDB's list of changes to its tables, which the next start reads",
+        static_cast<double>(now.manifest_bytes));
   gauge("holdfast_disk_jobs_pending",
         "Disk jobs that are queued or running",
         static_cast<double>(now.jobs_pending));

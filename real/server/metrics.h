@@ -59,6 +59,7 @@ struct MetricsSnapshot {
   // total bytes that retention has removed.  Both come from RetentionKeeper.
   std::optional<RetentionReport> kept{};
   std::uint64_t removed_bytes = 0;
+  std::uint64_t manifest_bytes = 0;
 };
 
 // Reads the counts of discarded frames from the member's tracer.

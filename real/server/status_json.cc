@@ -38,6 +38,8 @@ ordered_json status_json(const MemberStatus& status) {
           {"refuses_appends", status.refuses_appends},
           {"age_ms", status.age ? ordered_json(status.age->ns() / 1'000'000) : nullptr},
           {"out_of_touch", status.out_of_touch},
+          {"scrub_age_ms",
+           status.scrub_age ? ordered_json(status.scrub_age->ns() / 1'000'000) : nullptr},
           {"disk", disk_json(status.disk)},
           {"version", version_of(status)},
           {"certificate_expires",

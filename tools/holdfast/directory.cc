@@ -57,7 +57,7 @@ struct Request {
 int inspect(const Request& request, Detail detail) {
   storage::FileEnv files(real::machine_files());
   const auto inspection =
-      storage::inspect(files, log_in(request.directory), storage::posix_lock_probe);
+      storage::inspect(files, log_in(request.directory), storage::posix_lock_probe, detail);
   const std::string text = request.json ? to_json(inspection, detail) : to_text(inspection, detail);
   std::fwrite(text.data(), 1, text.size(), stdout);
   return exit_code(inspection);

@@ -142,6 +142,10 @@ int main(int argc, char** argv) {
   app.add_option("--trace",
                  options.trace_file,
                  "Write every event of this run to a new file, for holdfast-sim judge");
+  bool verifies = false;
+  app.add_flag("--verify",
+               verifies,
+               "Check every stored entry before the member starts; slow for a long log");
   app.add_option("--record",
                  options.extras.recording_file,
                  "Write the member's inputs and actions to a new file, for holdfast-sim replay");
@@ -163,8 +167,9 @@ int main(int argc, char** argv) {
     complain("--clock-rate: must be 0.1 to 10");
     return exit_with(ExitCode::kUsage);
   }
-  const auto config = load_member(file);
+  auto config = load_member(file);
   if (!config) return exit_with(ExitCode::kUsage);
+  config->verifies_at_start = verifies;
   return only_check ? check(holdfast::real::with_given_id(*config))
                     : run(*config, std::move(options));
 }

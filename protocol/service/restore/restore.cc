@@ -91,6 +91,9 @@ StoreResult<void> BackupRestorer::put(Position position, Value value) {
 StoreResult<void> BackupRestorer::flush() {
   if (batch_.empty()) return {};
   bytes_ = 0;
+  // So that the store writes runs.  The directory does not vote until finish().
+  if (batch_.actions.front().position == backup_.begin && format_of(backup_) >= kFormat3)
+    batch_.metadata.emplace().confirmed_format = kFormat3;
   return store_.write(std::exchange(batch_, {}));
 }
 

@@ -1,0 +1,85 @@
+#pragma once
+
+// The bytes of a *run*: entries in ascending order of position, each of which says only what does
+// not follow from the one before.  Records, messages, pages and backups all use this encoding
+// (docs/internals/storage.md).
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "protocol/model/action.h"
+
+namespace holdfast {
+
+struct RunEntry {
+  // The most bytes that an entry needs besides its own.
+  static constexpr std::size_t kOverheadMax = 80;
+
+  Position position{};
+  std::string_view bytes{};
+  IdempotencyKey key{};
+  Stamp stamp{};
+  std::optional<std::uint64_t> checksum{};
+
+  // Requires: `value` is an append, and outlives the result.
+  static RunEntry of(Position position, const Value& value) {
+    return {position, *value.bytes, value.key, value.stamp, value.checksum};
+  }
+
+  // Makes `value` this append, with `payload` as its bytes.
+  void fill(Value& value, Payload payload) const;
+
+  Payload copy_bytes() const { return std::make_shared<const std::string>(bytes); }
+
+  bool operator==(const RunEntry&) const = default;
+};
+
+// Returns true if the record `next` can follow `before` in the run of a record or of a fetch.
+inline bool continues_run(const Action& before, const Action& next) {
+  const auto is_append = [](const Action& a) {
+    return a.value && a.value->type == ValueType::kAppend;
+  };
+  return next.position == before.position.next() && is_append(before) && is_append(next) &&
+         next.promised == before.promised && next.performed == before.performed &&
+         next.learned == before.learned;
+}
+
+class RunWriter {
+ public:
+  // Appends to `out`, which must outlive the writer.
+  explicit RunWriter(std::string& out) : out_(out) {}
+
+  // Requires: positions ascend from call to call.
+  void add(const RunEntry& entry);
+
+ private:
+  std::string& out_;
+  Position next_;
+  IdempotencyKey key_;
+  Stamp stamp_;
+};
+
+class RunReader {
+ public:
+  explicit RunReader(std::string_view bytes) : rest_(bytes) {}
+
+  // Returns the next entry, which is valid until the next call.  Returns null at the end, and at
+  // bytes that are no entry.  Checksums are not verified.
+  const RunEntry* next();
+
+  // True if all bytes have been read as entries.
+  bool is_complete() const { return rest_.empty() && !is_malformed_; }
+
+ private:
+  std::uint64_t number();
+
+  std::string_view rest_;
+  RunEntry entry_;
+  Position next_;
+  bool is_malformed_ = false;
+};
+
+}  // namespace holdfast

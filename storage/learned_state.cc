@@ -1,0 +1,49 @@
+#include "storage/learned_state.h"
+
+#include <utility>
+
+namespace holdfast::storage {
+
+LearnedState::LearnedState(StoreSummary summary) : state_(std::move(summary)) {
+  keys_.restore(std::exchange(state_.keys, {}), state_.keys_from);
+}
+
+void LearnedState::raise_begin(const Action& action, Position begin) {
+  const std::optional<Position> made_at =
+      action.value->type == ValueType::kTruncate ? action.position : action.value->begin_at;
+  Begin& known = state_.begin;
+  // Of those that say the same begin the lowest that says who made it; a vote comes late.
+  const bool same = begin == known.position && made_at;
+  if (begin > known.position || (same && (!known.made_at || action.position < state_.begin_from))) {
+    known = {begin, made_at};
+    state_.begin_from = action.position;
+  }
+  if (begin > Position{0}) state_.learned.remove({0}, begin.previous());
+}
+
+void LearnedState::add(const Action& action) {
+  const Value& value = *action.value;
+  if (action.position >= begin().position && !state_.learned.contains(action.position)) {
+    state_.learned.add(action.position);
+    if (value.key != IdempotencyKey{}) keys_.add(action.position, value.key);
+  }
+  state_.filled.note(action);
+  state_.last_stamp.note(action.position, value.stamp);
+  if (value.type == ValueType::kAppend) return;
+  // The tombstone has replaced that entry.
+  if (value.tombstone && state_.last_stamp.position == action.position) state_.last_stamp = {};
+  if (const auto begin = begin_from(action)) raise_begin(action, *begin);
+}
+
+// Nothing in it depends on which of the truncated records are deleted already.
+StoreSummary LearnedState::summary() const {
+  StoreSummary summary = state_;
+  summary.keys = keys_.spans(begin().position);
+  summary.keys_from = keys_.complete_from();
+  if (begin().position > Position{0})
+    summary.filled.positions.remove({0}, begin().position.previous());
+  if (summary.last_stamp.position.next() < begin().position) summary.last_stamp = {};
+  return summary;
+}
+
+}  // namespace holdfast::storage

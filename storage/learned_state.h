@@ -1,0 +1,31 @@
+#pragma once
+
+// What the learned records of a store say together.  A start builds it from a summary and from
+// records; the running store adds what it writes, and makes the next summary from it.
+
+#include "protocol/model/store_notes.h"
+
+namespace holdfast::storage {
+
+class LearnedState {
+ public:
+  LearnedState() = default;
+  explicit LearnedState(StoreSummary summary);
+
+  // Records may come in any order, and more than once.  Requires: action.learned.
+  void add(const Action& action);
+
+  const Begin& begin() const { return state_.begin; }
+
+  // Leaves StoreSummary::learned_below to the caller.
+  StoreSummary summary() const;
+
+ private:
+  void raise_begin(const Action& action, Position begin);
+
+  // Without the keys.
+  StoreSummary state_;
+  KeyTable keys_{Restored::kKeyPositionsMax};
+};
+
+}  // namespace holdfast::storage

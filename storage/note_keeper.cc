@@ -1,0 +1,64 @@
+#include "storage/note_keeper.h"
+
+#include <algorithm>
+#include <string>
+
+#include "storage/key_format.h"
+
+namespace holdfast::storage {
+
+NoteKeeper::NoteKeeper(const Scanned& scanned, std::uint64_t summary_bytes)
+    : summary_bytes_(summary_bytes),
+      learned_(scanned.restorer.learned()),
+      metadata_(scanned.restored.metadata),
+      is_on_(allows_runs(metadata_)),
+      has_records_(scanned.restored.end.has_value()),
+      count_(metadata_.count),
+      unsummarized_bytes_(scanned.bytes) {}
+
+bool NoteKeeper::begin(const WriteBatch& batch) {
+  has_records_ |= !batch.actions.empty();
+  count_ = std::max(count_, batch.count);
+  if (!batch.metadata) return false;
+  count_ = std::max(count_, batch.metadata->count);
+  metadata_.count = batch.metadata->count;
+  metadata_.watermarks = batch.metadata->watermarks;
+  metadata_.marks = batch.metadata->marks;
+  if (is_on_ && has_records_ && metadata_ == *batch.metadata) return false;
+  metadata_ = *batch.metadata;
+  is_on_ |= allows_runs(metadata_);
+  return true;
+}
+
+void NoteKeeper::finish(const WriteBatch& batch,
+                        const LearnedMark& mark,
+                        const ScrubPlace& scrub,
+                        leveldb::WriteBatch& out) {
+  const Position begin = learned_.begin().position;
+  bool has_tombstone = false;
+  for (const Action& action : batch.actions) {
+    if (!action.learned) continue;
+    learned_.add(action);
+    has_tombstone |= action.value->tombstone;
+  }
+  unsummarized_bytes_ += out.ApproximateSize();
+  if (!is_on_ || !has_records_) return;
+  const auto put = [&](char suffix, const auto& record) {
+    std::string value;
+    Codec::encode_record(record, value);
+    out.Put(std::string(RecordKey(*mark.end()).view()) + suffix, value);
+  };
+  // Among fetched records, a key at the end of the log would make their table overlap all others.
+  const bool summarizes = has_tombstone || (unsummarized_bytes_ >= summary_bytes_ && !batch.apart);
+  if (summarizes) {
+    StoreSummary summary = learned_.summary();
+    summary.learned_below = mark.below();
+    put(kSummarySuffix, summary);
+    unsummarized_bytes_ = 0;
+  }
+  // A start reads no note below the summary, and a truncation deletes older notes.
+  if (summarizes || batch.metadata || mark.needs_note() || learned_.begin().position != begin)
+    put(kNoteSuffix, StoreNote{mark.below(), count_, metadata_.watermarks, metadata_.marks, scrub});
+}
+
+}  // namespace holdfast::storage

@@ -1,0 +1,126 @@
+#include "storage/run_packer.h"
+
+#include <algorithm>
+
+#include "protocol/model/run.h"
+
+#include "storage/key_format.h"
+
+namespace holdfast::storage {
+namespace {
+
+// About what surrounds an entry in a run.
+constexpr std::size_t kEntryBytes = 16;
+
+// Returns how many of the first actions can be one run that ends at `last` or below.
+std::size_t run_length(std::span<const RunPacker::Written> rest,
+                       Position last,
+                       std::size_t bytes_max) {
+  std::size_t bytes = rest.front().action->value ? rest.front().action->value->size() : 0;
+  std::size_t count = 1;
+  for (; count < rest.size(); ++count) {
+    const auto& [action, mark] = rest[count];
+    if (action->position > last || mark.alone != rest.front().mark.alone ||
+        !continues_run(*rest[count - 1].action, *action)) {
+      break;
+    }
+    bytes += action->value->size() + kEntryBytes;
+    if (bytes > bytes_max) break;
+  }
+  return count;
+}
+
+}  // namespace
+
+RunPacker::RunPacker(leveldb::DB& db,
+                     const std::string& path,
+                     std::size_t run_bytes,
+                     leveldb::WriteBatch& out)
+    : db_(db),
+      path_(path),
+      run_bytes_(run_bytes),
+      out_(out) {}
+
+void RunPacker::restore(const Restored& restored) {
+  stored_ = restored.learned;
+  for (const Action& action : restored.unlearned)
+    stored_.add(action.position);
+  if (restored.begin.position > Position{0}) stored_.add({0}, restored.begin.position.previous());
+}
+
+void RunPacker::put_value(Interval positions) {
+  const RecordKey key(positions.last);
+  out_.Put({key.view().data(), key.view().size()}, value_);
+  stored_.add(positions.first, positions.last);
+}
+
+void RunPacker::put_singly(std::span<const Written> written) {
+  for (const auto& [action, mark] : written) {
+    codec_.encode_record(*action, value_, mark);
+    put_value({action->position, action->position});
+  }
+}
+
+void RunPacker::put_together(std::span<const Written> run) {
+  if (run.size() == 1) return put_singly(run);
+  RecordMark all = run.front().mark;
+  actions_.clear();
+  for (const auto& [action, mark] : run) {
+    actions_.push_back(action);
+    all.learned_below = std::max(all.learned_below, mark.learned_below);
+    all.count = std::max(all.count, mark.count);
+  }
+  codec_.encode_run(actions_, value_, all);
+  put_value({actions_.front()->position, actions_.back()->position});
+}
+
+std::size_t RunPacker::put_new(std::span<const Written> rest) {
+  const std::optional<Position> taken = stored_.first_from(rest.front().action->position);
+  const std::size_t count =
+      run_length(rest, taken ? taken->previous() : Position::max(), run_bytes_);
+  put_together(rest.first(count));
+  return count;
+}
+
+std::size_t RunPacker::put_over(const StoredRecord& run,
+                                std::span<const Written> rest,
+                                Position bound) {
+  if (run_length(rest, run.positions.last, SIZE_MAX) == run.actions.size()) {
+    put_together(rest.first(run.actions.size()));
+    return run.actions.size();
+  }
+  std::size_t count = 0;
+  for (const Action& action : run.actions) {
+    if (count < rest.size() && rest[count].action->position == action.position) {
+      put_singly(rest.subspan(count++, 1));
+    } else if (action.position >= std::min(bound, run.positions.last)) {
+      Written kept{&action, run.mark};
+      kept.mark.learned_below = std::min(run.mark.learned_below, action.position.next());
+      put_singly({&kept, 1});
+    }
+  }
+  return count;
+}
+
+StoreResult<void> RunPacker::put(std::vector<Written> written, Position bound) {
+  const auto position = [](const Written& one) { return one.action->position; };
+  if (!std::ranges::is_sorted(written, {}, position)) std::ranges::sort(written, {}, position);
+  std::optional<RecordCursor> cursor;
+  for (std::span<const Written> rest = written; !rest.empty();) {
+    const Position first = position(rest.front());
+    if (!stored_.contains(first)) {
+      rest = rest.subspan(put_new(rest));
+      continue;
+    }
+    if (!cursor) cursor.emplace(db_, path_, codec_);
+    cursor->seek(first);
+    const auto found = cursor->next_actions();
+    if (!found) return tl::unexpected(found.error());
+    const bool is_inside = *found != nullptr && (*found)->positions.first <= first;
+    if (!is_inside) put_singly(rest.first(1));
+    rest = rest.subspan(is_inside ? put_over(**found, rest, bound) : 1);
+  }
+  return {};
+}
+
+}  // namespace holdfast::storage

@@ -1,0 +1,58 @@
+#pragma once
+
+// Decides which actions of a batch share a record, so that no position is ever in two records:
+//   - A run is written only where no position has a record, or over a run with the same bounds.
+//   - Any other write into a run *dissolves* it into single records, in the same batch.
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <leveldb/write_batch.h>
+
+#include "storage/learned_mark.h"
+#include "storage/record_cursor.h"
+
+namespace holdfast::storage {
+
+class RunPacker {
+ public:
+  using Written = LearnedMark::Written;
+
+  // A run has at most about `run_bytes`.  `db`, `path` and `out` must outlive the packer.
+  RunPacker(leveldb::DB& db,
+            const std::string& path,
+            std::size_t run_bytes,
+            leveldb::WriteBatch& out);
+
+  void restore(const Restored& restored);
+
+  // Puts one record for each action into `out`, as the formats before 3 need it.
+  void put_singly(std::span<const Written> written);
+
+  // Puts runs where the rules allow them.  Of a dissolved run, the positions below `bound` are
+  // left out.  Fails if a stored record cannot be read.
+  StoreResult<void> put(std::vector<Written> written, Position bound);
+
+ private:
+  // Each of these two puts the first actions of `rest`, and returns their number.
+  std::size_t put_new(std::span<const Written> rest);
+  std::size_t put_over(const StoredRecord& run, std::span<const Written> rest, Position bound);
+  void put_together(std::span<const Written> run);
+  void put_value(Interval positions);
+
+  leveldb::DB& db_;
+  const std::string& path_;
+  const std::size_t run_bytes_;
+  leveldb::WriteBatch& out_;
+  // Every position that has a record, and truncated ones.
+  IntervalSet stored_;
+  Codec codec_;
+  std::string value_;
+  std::vector<const Action*> actions_;
+};
+
+}  // namespace holdfast::storage

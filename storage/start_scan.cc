@@ -1,0 +1,154 @@
+#include "storage/start_scan.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace holdfast::storage {
+namespace {
+
+constexpr RunPart kOutline{.has_payloads = false};
+
+// Adds records until one reaches the position `last`, or else all the rest.  Returns the last
+// position that was added.
+StoreResult<std::optional<Position>> add_records(RecordCursor& cursor,
+                                                 std::optional<Position> last,
+                                                 Scanned& scanned) {
+  std::optional<Position> reached;
+  while (!last || reached < last) {
+    const std::uint64_t before = cursor.bytes();
+    const auto next = cursor.next(kOutline);
+    if (!next) return tl::unexpected(next.error());
+    if (*next == nullptr) break;
+    const StoredRecord& record = **next;
+    scanned.restorer.add(record);
+    if (!std::holds_alternative<Metadata>(record.other))
+      scanned.lowest = std::min(scanned.lowest, record.positions.first);
+    if (!record.has_positions()) continue;
+    scanned.bytes += cursor.bytes() - before;
+    reached = record.positions.last;
+  }
+  return reached;
+}
+
+StoreResult<Scanned> scan_rest(RecordCursor& cursor, Scanned scanned) {
+  if (const auto added = add_records(cursor, std::nullopt, scanned); !added)
+    return tl::unexpected(added.error());
+  scanned.restored = scanned.restorer.take(scanned.restorer.metadata().value_or(Metadata()));
+  scanned.has_read_all = true;
+  return scanned;
+}
+
+// Adds what the summary beside the position `at` does not cover, and returns the last position.
+StoreResult<std::optional<Position>> add_uncovered(RecordCursor& cursor,
+                                                   Position at,
+                                                   StoreSummary summary,
+                                                   Scanned& scanned) {
+  // Truncated votes hold the mark back until they are deleted.
+  const Position from = std::min({garbage_bound(summary.begin), summary.learned_below, at});
+  // The record at `at` is read in any case: it may be the last one.
+  std::vector<Interval> gaps = summary.learned.absent(from, at, SIZE_MAX);
+  gaps.push_back({at, at});
+  scanned.restorer = Restorer(std::move(summary));
+  std::optional<Position> reached;
+  for (const Interval& gap : gaps) {
+    if (reached >= gap.last) continue;
+    if (reached < gap.first) cursor.seek(gap.first);
+    const auto added = add_records(cursor, gap.last, scanned);
+    if (!added) return added;
+    reached = std::max(reached, *added);
+  }
+  return add_records(cursor, std::nullopt, scanned).map([&](auto last) {
+    return std::max(reached, last);
+  });
+}
+
+std::vector<KeyedPosition> keys_above(const Restored& restored, Position from) {
+  KeyTable table(Restored::kKeyPositionsMax);
+  table.restore(restored.keys, {});
+  return table.spans(from);
+}
+
+const char* difference_of(const Scanned& summarized, const Restorer& all) {
+  const Restored& one = summarized.restored;
+  const Restored other = all.take(all.metadata().value_or(Metadata()));
+  if (one.metadata != other.metadata) return "the metadata";
+  if (one.begin != other.begin) return "the beginning";
+  if (one.first != other.first || one.end != other.end) return "the first or the last position";
+  if (one.learned != other.learned) return "the learned positions";
+  const auto outline = [](const Action& a) {
+    return std::tuple(a.position, a.promised, a.performed, a.value.has_value());
+  };
+  if (!std::ranges::equal(one.unlearned, other.unlearned, {}, outline, outline)) return "the votes";
+  if (summarized.restorer.learned_below() != all.learned_below()) return "the mark";
+  if (one.last_stamp.stamp != other.last_stamp.stamp) return "the last time";
+  // Which keys a full table forgets depends on the order in which it got them.
+  const Position from = *std::max(one.keys_from, other.keys_from);
+  if (keys_above(one, from) != keys_above(other, from)) return "the keys";
+  // So does whether the NOP behind a list counts as filled.  Either answer is allowed.
+  const bool has_lists = summarized.restorer.learned().summary().filled.of_last_list != Ballot{};
+  return has_lists || one.filled == other.filled ? nullptr : "the filled positions";
+}
+
+tl::unexpected<StoreError> wrong_summary(const std::string& path, const std::string& what) {
+  return tl::unexpected(
+      store_error(leveldb::Status::Corruption("the summary and the records disagree on " + what),
+                  path,
+                  "comparing them"));
+}
+
+}  // namespace
+
+StoreResult<Scanned> scan_all(RecordCursor cursor) {
+  return scan_rest(cursor, {});
+}
+
+StoreResult<Scanned> scan_from_summary(RecordCursor cursor, const std::string& path) {
+  Scanned scanned;
+  if (const auto added = add_records(cursor, Position{}, scanned); !added)
+    return tl::unexpected(added.error());
+  const Metadata metadata = scanned.restorer.metadata().value_or(Metadata());
+  if (!allows_runs(metadata)) return scan_rest(cursor, std::move(scanned));
+  const std::optional<Position> first = scanned.restorer.take({}).first;
+  const auto has_summary = cursor.seek_last_summary();
+  if (!has_summary) return tl::unexpected(has_summary.error());
+  if (!*has_summary) return scan_rest(cursor, {});
+  const auto record = cursor.next();
+  if (!record) return tl::unexpected(record.error());
+  auto* const summary = *record == nullptr ? nullptr : std::get_if<StoreSummary>(&(*record)->other);
+  if (summary == nullptr) return wrong_summary(path, "its place");
+  const Position at = (*record)->positions.last;
+  const auto end = add_uncovered(cursor, at, std::move(*summary), scanned);
+  if (!end) return tl::unexpected(end.error());
+  if (*end < at) return wrong_summary(path, "the last position");
+  scanned.restored = scanned.restorer.take(metadata);
+  scanned.restored.first = first;
+  return scanned;
+}
+
+StoreResult<void> compare_scans(const Scanned& summarized,
+                                const Restorer& all,
+                                const std::string& path) {
+  const char* const what = difference_of(summarized, all);
+  if (what == nullptr) return {};
+  return wrong_summary(path, what);
+}
+
+// Few, at most what was in flight: nearly every record is a vote until one above it says more.
+StoreResult<void> read_payloads(RecordCursor cursor, std::vector<Action>& unlearned) {
+  const StoredRecord* record = nullptr;
+  for (Action& action : unlearned) {
+    if (!action.value || action.value->type != ValueType::kAppend) continue;
+    if (record == nullptr || record->positions.last < action.position) {
+      cursor.seek(action.position);
+      const auto next = cursor.next_actions();
+      if (!next) return tl::unexpected(next.error());
+      record = *next;
+    }
+    HOLDFAST_CHECK(record != nullptr && record->positions.first <= action.position,
+                   action.position);
+    action = record->actions[action.position.value - record->positions.first.value];
+  }
+  return {};
+}
+
+}  // namespace holdfast::storage

@@ -1,0 +1,45 @@
+#pragma once
+
+// Finds a replica's state in a database, from the newest summary or from all records.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "storage/record_cursor.h"
+#include "storage/restorer.h"
+
+namespace holdfast::storage {
+
+// True if a store with this metadata may hold runs, notes and summaries.  No older release opens
+// it.
+inline bool allows_runs(const Metadata& metadata) {
+  return metadata.confirmed_format >= kFormat3 ||
+         (metadata.list && metadata.list->format >= kFormat3);
+}
+
+struct Scanned {
+  Restorer restorer;
+  // Its unlearned records have no payloads.
+  Restored restored;
+  // No key but that of the metadata is below this position.
+  Position lowest = Position::max();
+  // The size of the records that no summary covers.
+  std::uint64_t bytes = 0;
+  bool has_read_all = false;
+};
+
+StoreResult<Scanned> scan_all(RecordCursor cursor);
+
+// Reads everything if there is no summary.
+StoreResult<Scanned> scan_from_summary(RecordCursor cursor, const std::string& path);
+
+// Fails with kCorrupt unless a start from the summary has found what `all` records say.
+StoreResult<void> compare_scans(const Scanned& summarized,
+                                const Restorer& all,
+                                const std::string& path);
+
+// Gives the unlearned records their payloads.
+StoreResult<void> read_payloads(RecordCursor cursor, std::vector<Action>& unlearned);
+
+}  // namespace holdfast::storage
