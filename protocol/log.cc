@@ -96,6 +96,7 @@ ReadResult<Log::Reader::Page> Log::Reader::do_read(Position from,
     }
     // Every position was learned when the read began and none was truncated since.
     HOLDFAST_CHECK(range.actions.size() == range.upto.value - at.value + 1, at, range.upto);
+    if (entries.empty()) entries.reserve(range.actions.size());
     for (Action& action : range.actions) {
       // Read from the disk while begin, durable already, had not yet moved in memory.
       if (action.value->tombstone) {

@@ -9,6 +9,7 @@
 #include "protocol/env/hash.h"
 
 #include "protocol/client/client.pb.h"
+#include "protocol/client/page_run.h"
 #include "protocol/model/access_codec.h"
 
 namespace holdfast::protocol_client {
@@ -330,9 +331,15 @@ void print(const Entries& in, client::Response& out) {
     one.set_entry(*entry.bytes);
     set_key(entry.key, one);
     if (entry.time_ms != 0) one.set_time_ms(entry.time_ms);
-    if (entry.is_time_unsure) one.set_is_time_unsure(true);
   }
   if (in.next) entries.set_next(in.next->value);
+}
+
+void print_as_run(const Entries& in, client::Entries& out) {
+  PageRunWriter run(*out.mutable_run());
+  for (const ReadEntry& entry : in.entries)
+    run.add(entry);
+  if (in.next) out.set_next(in.next->value);
 }
 
 void print(const MemberStatus& in, client::Response& out) {
@@ -521,9 +528,12 @@ bool parse(client::Entries& in, Response& out) {
         {position,
          std::make_shared<const std::string>(std::move(*entry.mutable_entry())),
          key_of(entry),
-         entry.time_ms(),
-         entry.is_time_unsure()});
+         entry.time_ms()});
   }
+  RunReader run(in.run());
+  while (const RunEntry* const entry = run.next())
+    entries.entries.push_back(read_entry_of(*entry));
+  if (!run.is_complete() || (in.has_run() && in.entries_size() > 0)) return false;
   if (in.has_next()) entries.next = Position{in.next()};
   out.body = std::move(entries);
   return in.unknown_fields().empty() && is_position(in.next());
@@ -665,9 +675,6 @@ void leave_out_version_5(client::Response& message) {
     message.mutable_branch()->clear_roles_digest();
   } else if (message.has_retention()) {
     message.mutable_retention()->clear_access();
-  } else if (message.has_entries()) {
-    for (client::Entry& entry : *message.mutable_entries()->mutable_entries())
-      entry.clear_is_time_unsure();
   }
 }
 
@@ -723,7 +730,12 @@ std::string encode(const Request& request, std::uint16_t version) {
 std::string encode(const Response& response, std::uint16_t version) {
   client::Response& message = scratch<client::Response>();
   message.set_id(response.id);
-  std::visit([&](const auto& body) { print(body, message); }, response.body);
+  if (const auto* const page = std::get_if<Entries>(&response.body);
+      page != nullptr && version >= kAgesVersion) {
+    print_as_run(*page, *message.mutable_entries());
+  } else {
+    std::visit([&](const auto& body) { print(body, message); }, response.body);
+  }
   // An older client refuses what it does not know.
   if (version < kDiskStatusVersion && message.has_status()) {
     message.mutable_status()->clear_disk();

@@ -2,6 +2,7 @@
 
 #include "protocol/codec/parse.h"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -133,10 +134,22 @@ bool Parser::fetch_reply(wire::FetchReply& in, FetchReply& out) {
   out.upto = {in.from() + in.count() - 1};
   if (in.has_begin() && !begin(in.begin(), kWhere, out.begin)) return false;
   out.actions.reserve(static_cast<std::size_t>(in.actions_size()));
+  if (in.runs_size() > 0)
+    out.actions.reserve(std::min<std::uint64_t>(in.count(), 2 * WriteRequest::kPositionsMax));
+  for (log::Action& entry : *in.mutable_actions())
+    if (!learned_action(entry, "FetchReply.actions", out.actions.emplace_back())) return false;
+  for (const log::Run& packed : in.runs()) {
+    Interval all{{}, Position::max()};
+    if (!present(packed.learned(), kWhere, "runs.learned") || !run(packed, all, out.actions))
+      return false;
+  }
+  const auto packed = out.actions.begin() + in.actions_size();
+  if (std::ranges::is_sorted(out.actions.begin(), packed, {}, &Action::position) &&
+      std::ranges::is_sorted(packed, out.actions.end(), {}, &Action::position)) {
+    std::ranges::inplace_merge(out.actions, packed, {}, &Action::position);
+  }
   Position lowest = out.from;
-  for (log::Action& entry : *in.mutable_actions()) {
-    Action& read = out.actions.emplace_back();
-    if (!learned_action(entry, "FetchReply.actions", read)) return false;
+  for (const Action& read : out.actions) {
     if (read.position < lowest || read.position.value - in.from() >= in.count()) {
       return fail(kWhere, "actions", "are not ascending or not within the range");
     }

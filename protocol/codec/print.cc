@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "protocol/model/access_codec.h"
+#include "protocol/model/run.h"
 
 namespace holdfast::codec {
 
@@ -207,20 +208,25 @@ void print_body(const FetchRequest& m, wire::Envelope& envelope) {
   if (m.bytes_max != 0) out.set_bytes_max(m.bytes_max);
 }
 
-void print_fetched(const FetchReply& m, wire::FetchReply& out) {
+void print_fetched(const FetchReply& m, wire::FetchReply& out, bool packs_runs) {
   if (!m.actions.empty()) {
     HOLDFAST_REQUIRE(m.from <= m.actions.front().position, m.from, m.actions.front().position);
     HOLDFAST_REQUIRE(m.actions.back().position <= m.upto, m.actions.back().position, m.upto);
   }
   out.set_from(m.from.value);
   out.set_count(m.upto < m.from ? 0 : m.upto.value - m.from.value + 1);
-  for (const Action& action : m.actions)
-    print(action, *out.add_actions());
+  std::vector<const Action*> run;
+  for (auto action = m.actions.begin(); action != m.actions.end(); ++action) {
+    run.push_back(&*action);
+    if (packs_runs && action + 1 != m.actions.end() && continues_run(*action, action[1])) continue;
+    run.size() == 1 ? print(*action, *out.add_actions()) : print(run, *out.add_runs());
+    run.clear();
+  }
   if (says_something(m.begin)) print_begin(m.begin, *out.mutable_begin());
 }
 
-void print_body(const FetchReply& m, wire::Envelope& envelope) {
-  print_fetched(m, *envelope.mutable_fetch_reply());
+void print_body(const FetchReply& m, wire::Envelope& envelope, bool packs_runs) {
+  print_fetched(m, *envelope.mutable_fetch_reply(), packs_runs);
 }
 
 void print_body(const RecoverRequest& m, wire::Envelope& envelope) {
@@ -320,14 +326,15 @@ void print_body(const FeedRequest& m, wire::LineMessage& message) {
   if (!m.http_address.empty()) out.set_http_address(m.http_address);
 }
 
-void print_body(const FeedReply& m, wire::LineMessage& message) {
+void print_body(const FeedReply& m, wire::LineMessage& message, bool packs_runs) {
   wire::FeedReply& out = *message.mutable_feed_reply();
   for (const DirectoryId listener : m.path)
     out.add_path(listener.value);
   if (m.age != Duration()) out.set_age_ns(static_cast<std::uint64_t>(m.age.ns()));
   for (const std::string& address : m.others)
     out.add_others(address);
-  if (m.refusal == FeedRefusal::kNone) return print_fetched(m.learned, *out.mutable_learned());
+  if (m.refusal == FeedRefusal::kNone)
+    return print_fetched(m.learned, *out.mutable_learned(), packs_runs);
   out.set_refusal(static_cast<std::uint32_t>(m.refusal));
 }
 
@@ -356,6 +363,12 @@ void print_body(const BarrierReply& m, wire::LineMessage& message) {
   wire::BarrierReply& out = *message.mutable_barrier_reply();
   if (m.is_known) out.set_known(true);
   if (m.upto) out.set_upto(m.upto->value);
+}
+
+// For the messages that have no runs.
+template <typename Body, typename Out>
+void print_body(const Body& body, Out& out, bool /*packs_runs*/) {
+  print_body(body, out);
 }
 
 }  // namespace
@@ -419,7 +432,7 @@ void print(const Envelope& envelope, wire::Envelope& out) {
   if (envelope.version != 0) out.set_version(envelope.version);
   if (envelope.count) out.set_count(*envelope.count);
   if (envelope.list) print_list(*envelope.list, *out.mutable_list());
-  std::visit([&](const auto& body) { print_body(body, out); }, envelope.body);
+  std::visit([&](const auto& body) { print_body(body, out, envelope.packs_runs); }, envelope.body);
 }
 
 void print(const LineMessage& message, wire::LineMessage& out) {
@@ -431,7 +444,7 @@ void print(const LineMessage& message, wire::LineMessage& out) {
   if (message.chosen.upto.value != 0) out.set_chosen_upto(message.chosen.upto.value);
   if (message.version != 0) out.set_version(message.version);
   if (message.list) print_list(*message.list, *out.mutable_list());
-  std::visit([&](const auto& body) { print_body(body, out); }, message.body);
+  std::visit([&](const auto& body) { print_body(body, out, message.packs_runs); }, message.body);
 }
 
 }  // namespace holdfast::codec

@@ -52,7 +52,8 @@ void NonVoterChannel::say(ConnectionId line, LineBody body, Attachment telling) 
                       .chosen = peers_.chosen(),
                       .version = members_.version(),
                       .list = telling == Attachment::kMembers ? members_.list() : MemberListPtr(),
-                      .body = std::move(body)}));
+                      .body = std::move(body),
+                      .packs_runs = members_.format() >= kFormat3}));
 }
 
 void NonVoterChannel::refuse(ConnectionId line, const LineBody& request) {

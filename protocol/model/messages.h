@@ -297,6 +297,8 @@ struct Envelope {
   // Set by voters from format 3 on: the durable count of the directory, or 0 while this boot is not
   // on the disk yet (protocol/model/lineage.h).
   std::optional<std::uint64_t> count{};
+  // From format 3 on: consecutive appends are encoded as runs (run.h).  Decoding leaves it false.
+  bool packs_runs = false;
 };
 
 }  // namespace holdfast

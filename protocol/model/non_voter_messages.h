@@ -128,6 +128,8 @@ struct LineMessage {
   // The sender's member list.  It is included only if the receiver needs it.
   MemberListPtr list{};
   LineBody body;
+  // See Envelope::packs_runs.
+  bool packs_runs = false;
 };
 
 }  // namespace holdfast

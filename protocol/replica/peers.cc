@@ -72,7 +72,8 @@ Envelope Peers::envelope(RequestId request, BootNonce echo, Message message) con
                   .known = known_,
                   .version = members_.version(),
                   .body = std::move(message),
-                  .count = count_ ? count_() : std::nullopt};
+                  .count = count_ ? count_() : std::nullopt,
+                  .packs_runs = members_.format() >= kFormat3};
 }
 
 void Peers::ask(NodeId to, RequestId request, Message message) {

@@ -462,6 +462,7 @@ RequestHandler::Answer RequestHandler::read(Position from, Position to) {
   auto found = reader_.read_page(from, last, limits_.page_bytes);
   if (!found) return failed_read(found.error(), node_.image().begin().position);
   Entries page;
+  page.entries.reserve(found->entries.size());
   for (Entry& entry : found->entries)
     page.entries.push_back({entry.position,
                             std::move(entry.bytes),

@@ -17,18 +17,22 @@ namespace holdfast::real {
 namespace {
 
 constexpr std::string_view kMagic = "holdfast backup 1\n";
-// An older release would restore such a backup without its roles.
-constexpr std::string_view kMagicWithRoles = "holdfast backup 2\n";
+// With runs, or with roles, which an older release would pass over.
+constexpr std::string_view kMagic2 = "holdfast backup 2\n";
+constexpr std::size_t kRunBytes = 128 << 10;
 
 std::string_view magic_of(const BackupHead& head) {
-  return head.access.roles.empty() ? kMagic : kMagicWithRoles;
+  return head.access.roles.empty() && !head.has_runs ? kMagic : kMagic2;
 }
 
 }  // namespace
 
 // --- writing
 
-BackupWriter::BackupWriter(std::unique_ptr<RecordFileWriter> out) : out_(std::move(out)) {}
+BackupWriter::BackupWriter(std::unique_ptr<RecordFileWriter> out, bool has_runs)
+    : out_(std::move(out)) {
+  if (has_runs) run_writer_.emplace(run_);
+}
 
 BackupWriter::~BackupWriter() = default;
 
@@ -78,17 +82,34 @@ BackupResult<std::unique_ptr<BackupWriter>> BackupWriter::create(const std::stri
                                                                  const BackupHead& head) {
   auto out = RecordFileWriter::create(file, magic_of(head), record_of(head));
   if (!out) return tl::unexpected(out.error());
-  return std::unique_ptr<BackupWriter>(new BackupWriter(std::move(*out)));
+  return std::unique_ptr<BackupWriter>(new BackupWriter(std::move(*out), head.has_runs));
 }
 
 BackupResult<std::unique_ptr<BackupWriter>> BackupWriter::create(std::FILE* stream,
                                                                  const BackupHead& head) {
   auto out = RecordFileWriter::create(stream, magic_of(head), record_of(head));
   if (!out) return tl::unexpected(out.error());
-  return std::unique_ptr<BackupWriter>(new BackupWriter(std::move(*out)));
+  return std::unique_ptr<BackupWriter>(new BackupWriter(std::move(*out), head.has_runs));
+}
+
+BackupResult<void> BackupWriter::end_run() {
+  if (run_.empty()) return {};
+  backup::Record record;
+  record.mutable_run()->swap(run_);
+  auto added = out_->add(record);
+  record.mutable_run()->swap(run_);
+  run_.clear();
+  run_writer_.emplace(run_);
+  return added;
 }
 
 BackupResult<void> BackupWriter::add(const ReadEntry& entry) {
+  ++entries_;
+  if (run_writer_) {
+    auto ended = run_.size() + entry.bytes->size() > kRunBytes ? end_run() : BackupResult<void>();
+    run_writer_->add(entry);
+    return ended;
+  }
   backup::Record record;
   backup::Entry& added = *record.mutable_entry();
   added.set_position(entry.position.value);
@@ -103,11 +124,11 @@ BackupResult<void> BackupWriter::add(const ReadEntry& entry) {
 }
 
 BackupResult<void> BackupWriter::finish() {
-  return out_->finish();
+  return end_run().and_then([this] { return out_->finish(); });
 }
 
 std::uint64_t BackupWriter::entries() const {
-  return out_->records();
+  return entries_;
 }
 
 // --- reading
@@ -118,7 +139,7 @@ BackupReader::~BackupReader() = default;
 
 BackupResult<std::unique_ptr<BackupReader>> BackupReader::open(const std::string& file) {
   auto in = RecordFileReader::open(
-      file, kMagic, "a backup of a log (`holdfast backup` makes them)", kMagicWithRoles);
+      file, kMagic, "a backup of a log (`holdfast backup` makes them)", kMagic2);
   if (!in) return tl::unexpected(in.error());
   std::unique_ptr<BackupReader> reader(new BackupReader(std::move(*in)));
   if (const auto taken = reader->take_head(); !taken) return tl::unexpected(taken.error());
@@ -150,23 +171,34 @@ BackupResult<void> BackupReader::take_head() {
   return {};
 }
 
-BackupResult<std::optional<ReadEntry>> BackupReader::next() {
-  backup::Record record;
-  const auto is_there = in_->next(record);
-  if (!is_there) return tl::unexpected(is_there.error());
-  if (!*is_there) return std::nullopt;
-  if (!record.has_entry()) return in_->damaged("the record is neither an entry nor the end");
-  backup::Entry& entry = *record.mutable_entry();
-  const Position position{entry.position()};
-  if (position < head_.begin || position > head_.end || (last_ && position <= *last_)) {
+BackupResult<std::optional<ReadEntry>> BackupReader::in_order(ReadEntry entry) {
+  if (entry.position < head_.begin || entry.position > head_.end || entry.position <= last_)
     return in_->damaged("a position is out of order or out of range");
+  last_ = entry.position;
+  return entry;
+}
+
+BackupResult<std::optional<ReadEntry>> BackupReader::next() {
+  while (true) {
+    if (const RunEntry* const entry = run_reader_.next()) return in_order(read_entry_of(*entry));
+    if (!run_reader_.is_complete()) return in_->damaged("a run of entries is malformed");
+    backup::Record record;
+    const auto is_there = in_->next(record);
+    if (!is_there) return tl::unexpected(is_there.error());
+    if (!*is_there) return std::nullopt;
+    if (record.has_run()) {
+      run_ = std::move(*record.mutable_run());
+      run_reader_ = RunReader(run_);
+      continue;
+    }
+    if (!record.has_entry()) return in_->damaged("the record is neither an entry nor the end");
+    backup::Entry& entry = *record.mutable_entry();
+    return in_order({{entry.position()},
+                     std::make_shared<const std::string>(std::move(*entry.mutable_entry())),
+                     {.client = entry.key_client(), .sequence = entry.key_sequence()},
+                     entry.time_ms(),
+                     entry.is_time_unsure()});
   }
-  last_ = position;
-  return ReadEntry{position,
-                   std::make_shared<const std::string>(std::move(*entry.mutable_entry())),
-                   {.client = entry.key_client(), .sequence = entry.key_sequence()},
-                   entry.time_ms(),
-                   entry.is_time_unsure()};
 }
 
 // --- a new cluster

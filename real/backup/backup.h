@@ -10,6 +10,7 @@
 #include <string>
 
 #include "protocol/client/messages.h"
+#include "protocol/client/page_run.h"
 #include "protocol/model/replica_store.h"
 
 #include "real/backup/record_file.h"
@@ -33,6 +34,8 @@ struct BackupHead {
   Access access{};
   // The format of the log (MemberList::format).
   std::uint32_t format = kFormat2;
+  // For writing: the entries are stored as runs, which releases 0.1.0 and 0.2.0 cannot read.
+  bool has_runs = false;
 
   bool operator==(const BackupHead&) const = default;
 };
@@ -61,9 +64,15 @@ class BackupWriter {
   std::uint64_t entries() const;
 
  private:
-  explicit BackupWriter(std::unique_ptr<RecordFileWriter> out);
+  BackupWriter(std::unique_ptr<RecordFileWriter> out, bool has_runs);
+
+  BackupResult<void> end_run();
 
   std::unique_ptr<RecordFileWriter> out_;
+  std::uint64_t entries_ = 0;
+  // The entries that are not in the file yet.  The writer is absent if the backup has no runs.
+  std::string run_;
+  std::optional<protocol_client::PageRunWriter> run_writer_;
 };
 
 // Reads a backup once, from start to end.  If the file is not an unmodified backup, the error names
@@ -87,10 +96,13 @@ class BackupReader {
   explicit BackupReader(std::unique_ptr<RecordFileReader> in);
 
   BackupResult<void> take_head();
+  BackupResult<std::optional<ReadEntry>> in_order(ReadEntry entry);
 
   std::unique_ptr<RecordFileReader> in_;
   BackupHead head_;
   std::optional<Position> last_;
+  std::string run_;
+  RunReader run_reader_{""};
 };
 
 // A progress callback, called with the position of each entry that is read.

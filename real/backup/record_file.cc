@@ -28,14 +28,14 @@ bool parse(const std::string& bytes, backup::Record& record) {
 }
 
 std::string sized(const backup::Record& record) {
-  const std::string bytes = record.SerializeAsString();
   std::string out;
   {
     google::protobuf::io::StringOutputStream stream(&out);
     google::protobuf::io::CodedOutputStream coded(&stream);
-    coded.WriteVarint32(static_cast<std::uint32_t>(bytes.size()));
+    coded.WriteVarint32(static_cast<std::uint32_t>(record.ByteSizeLong()));
   }
-  return out + bytes;
+  record.AppendToString(&out);
+  return out;
 }
 
 }  // namespace

@@ -75,6 +75,8 @@ constexpr const char* kCheckFooter =
 struct BackupArguments : CommonArguments {
   std::string output;
   std::string at;
+  // 0: by the format of the log.
+  int format = 0;
 
   bool to_pipe() const { return output == "-"; }
 };
@@ -132,15 +134,23 @@ class BackupOutput {
 
   bool begin(const real::BackupRange& range) {
     out_ = nullptr;
-    head_ = {.cluster = call_.config.cluster,
-             .log = call_.config.log,
-             .cluster_name = call_.config.cluster_name,
-             .begin = range.begin,
-             .end = range.end,
-             .taken = static_cast<std::uint64_t>(std::time(nullptr)),
-             .retention = range.retention,
-             .access = range.access,
-             .format = range.format};
+    head_ = {
+        .cluster = call_.config.cluster,
+        .log = call_.config.log,
+        .cluster_name = call_.config.cluster_name,
+        .begin = range.begin,
+        .end = range.end,
+        .taken = static_cast<std::uint64_t>(std::time(nullptr)),
+        .retention = range.retention,
+        .access = range.access,
+        .format = range.format,
+        .has_runs = arguments_.format == 0 ? range.format >= kFormat3 : arguments_.format == 2};
+    if (arguments_.format == 1 && !range.access.roles.empty()) {
+      out_ = tl::unexpected(
+          "--format 1: that format cannot hold the roles of the log; leave out the flag, or move "
+          "the roles to the members' files and run `holdfast roles off`");
+      return false;
+    }
     out_ = arguments_.to_pipe() ? BackupWriter::create(stdout, head_)
                                 : BackupWriter::create(arguments_.output, head_);
     line_.emplace();
@@ -393,6 +403,12 @@ void add_backup_commands(CLI::App& app, const std::function<void(int)>& done) {
       "--at",
       backup->at,
       "The client_address of the member or listener to read from (default: a voting member)");
+  command
+      ->add_option("--format",
+                   backup->format,
+                   "1 for a file that releases 0.1.0 and 0.2.0 can restore (default: 2 after "
+                   "`upgrade --finish`, else 1)")
+      ->check(CLI::Range(1, 2));
   command->add_flag("--json", backup->json, "Print a summary as one JSON object");
   command->footer(kBackupFooter);
   command->callback([=] { done(back_up(*backup)); });

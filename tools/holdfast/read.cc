@@ -8,6 +8,8 @@
 #include <string>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "protocol/env/check.h"
 
 #include "protocol/client/causes.h"
@@ -92,15 +94,18 @@ struct Printer {
       std::puts(json_for(output, entry_json(entry)).c_str());
       return;
     }
-    std::printf("%" PRIu64 "\t", entry.position.value);
+    // printf() would take longer than all else that a short entry needs.
+    const fmt::format_int position(entry.position.value);
+    ::fwrite_unlocked(position.data(), 1, position.size(), stdout);
+    ::fputc_unlocked('\t', stdout);
     if (with_times)
       std::printf("%s\t", entry.time_ms == 0 ? "-" : time_text(entry.time_ms).c_str());
     if (output.is_terminal()) {
       std::fputs(real::terminal_text(*entry.bytes).c_str(), stdout);
     } else {
-      std::fwrite(entry.bytes->data(), 1, entry.bytes->size(), stdout);
+      ::fwrite_unlocked(entry.bytes->data(), 1, entry.bytes->size(), stdout);
     }
-    std::fputc('\n', stdout);
+    ::fputc_unlocked('\n', stdout);
   }
 };
 
