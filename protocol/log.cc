@@ -314,13 +314,23 @@ WriteResult Log::Writer::append_at(std::uint64_t time_ms, Payload bytes, Idempot
 
 WriteResult Log::Writer::append_timed(EntryTime time, Payload bytes, IdempotencyKey key) {
   if (!calls_->next_number) return coordinator_->append(term_, std::move(bytes), key, time);
-  Tracer& tracer = calls_->tracer;
-  const std::uint64_t op = calls_->next_number();
-  tracer.record(EventKind::kAppendCalled,
-                {op, Value::append(bytes, key).digest(), key.client, key.sequence});
-  WriteResult result = coordinator_->append(term_, std::move(bytes), key, time);
-  tracer.record(EventKind::kAppendReturned, {op, word(result.outcome), result.position.value});
-  return result;
+  return append_many(time, {{std::move(bytes), key}}).front();
+}
+
+std::vector<WriteResult> Log::Writer::append_many(EntryTime time, std::vector<KeyedEntry> entries) {
+  if (!calls_->next_number) return coordinator_->append_many(term_, std::move(entries), time);
+  std::vector<std::uint64_t> ops;
+  for (const auto& [bytes, key] : entries) {
+    ops.push_back(calls_->next_number());
+    calls_->tracer.record(
+        EventKind::kAppendCalled,
+        {ops.back(), Value::append(bytes, key).digest(), key.client, key.sequence});
+  }
+  std::vector<WriteResult> results = coordinator_->append_many(term_, std::move(entries), time);
+  for (std::size_t i = 0; i < ops.size(); ++i)
+    calls_->tracer.record(EventKind::kAppendReturned,
+                          {ops[i], word(results[i].outcome), results[i].position.value});
+  return results;
 }
 
 WriteResult Log::Writer::truncate(Position to) {

@@ -191,6 +191,10 @@ class Log {
     // Like append_at(), for a time that may be unsure (Stamp::unsure_from).
     WriteResult append_timed(EntryTime time, Payload bytes, IdempotencyKey key = {});
 
+    // Like a call of append_timed() for each entry, all at the same moment, from one fiber.  Each
+    // entry has its own result; nothing is atomic.
+    std::vector<WriteResult> append_many(EntryTime time, std::vector<KeyedEntry> entries);
+
     // Removes every position below `to`.  Fails with kBadTruncate if `to` is below the start of the
     // log, or above the last acknowledged position + 1.
     WriteResult truncate(Position to);

@@ -1,5 +1,6 @@
 #include "protocol/codec/print.h"
 
+#include <algorithm>
 #include <type_traits>
 #include <variant>
 
@@ -169,12 +170,19 @@ void print_body(const PromiseReply& m, wire::Envelope& envelope) {
   if (says_something(m.begin)) print_begin(m.begin, *out.mutable_begin());
 }
 
-void print_body(const WriteRequest& m, wire::Envelope& envelope) {
+void print_body(const WriteRequest& m, wire::Envelope& envelope, bool packs_runs) {
   HOLDFAST_REQUIRE(m.rest.size() < WriteRequest::kPositionsMax, m.rest.size());
   HOLDFAST_REQUIRE(m.rest.size() <= Position::max().value - m.position.value, m.position);
   wire::WriteRequest& out = *envelope.mutable_write_request();
   out.set_ballot(m.ballot.value);
   out.set_position(m.position.value);
+  const auto is_append = [](const Value& value) { return value.type == ValueType::kAppend; };
+  if (packs_runs && is_append(m.value) && std::ranges::all_of(m.rest, is_append)) {
+    RunWriter run(*out.mutable_run());
+    for (std::size_t i = 0; i <= m.rest.size(); ++i)
+      run.add(RunEntry::of(m.position + i, m.at(i)));
+    return;
+  }
   print_value(m.value, out);
   for (const Value& value : m.rest)
     print_value(value, *out.add_rest());

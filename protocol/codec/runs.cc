@@ -73,6 +73,23 @@ bool Parser::run_record(const log::Record& in,
          this->mark(in, {.position = positions.last, .learned = in.run().learned()}, mark);
 }
 
+bool Parser::write_run(const wire::WriteRequest& in, WriteRequest& out) {
+  constexpr std::string_view kWhere = "WriteRequest";
+  if (in.has_type() || in.has_nop() || in.has_append() || in.has_truncate() || in.rest_size() > 0)
+    return fail(kWhere, "run", "comes with other values");
+  RunReader reader(in.run());
+  std::size_t count = 0;
+  while (const RunEntry* const entry = reader.next()) {
+    if (entry->position.value != out.position.value + count || count == WriteRequest::kPositionsMax)
+      return fail(kWhere, "run", "has other positions, or too many");
+    if (count == 1)
+      out.rest.reserve(
+          std::min(in.run().size() / (entry->bytes.size() + 1), WriteRequest::kPositionsMax));
+    entry->fill(count++ == 0 ? out.value : out.rest.emplace_back(), entry->copy_bytes());
+  }
+  return (reader.is_complete() && count > 0) || fail(kWhere, "run", "is malformed");
+}
+
 void print(const StoreNote& note, log::Note& out) {
   out.set_learned_below(note.learned_below.value);
   Metadata metadata;

@@ -34,6 +34,12 @@ struct IdempotencyKey {
   auto operator<=>(const IdempotencyKey&) const = default;
 };
 
+// An entry that is to be appended.
+struct KeyedEntry {
+  Payload bytes;
+  IdempotencyKey key;
+};
+
 // The types of the three names in a structured binding of an Entry (protocol/log.h).
 using EntryFields = std::tuple<Position, Payload, IdempotencyKey>;
 

@@ -91,6 +91,9 @@ struct WriteRequest {
   std::vector<Value> rest{};
 
   Position last() const { return position + rest.size(); }
+
+  // Returns the value for position + `offset`.
+  const Value& at(std::size_t offset) const { return offset == 0 ? value : rest[offset - 1]; }
 };
 
 // Paxos phase 2b.

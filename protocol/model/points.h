@@ -130,7 +130,8 @@ namespace holdfast {
   X(kVoteReturned, "marks: a witness returns a vote under this member's ballot", true)            \
   X(kFreeingBehind, "replica: appends wait until truncated records are deleted", true)            \
   X(kCopyWindowGrows, "catch-up: more bytes are asked for at a time", true)                       \
-  X(kScrubbed, "storage: a scrub has checked every record", true)
+  X(kScrubbed, "storage: a scrub has checked every record", true)                                 \
+  X(kRunVoted, "acceptor: one decision votes for several positions", false)
 
 enum class Point : std::uint16_t {
 #define HOLDFAST_POINT_ENUMERATOR(name, text, rare) name,

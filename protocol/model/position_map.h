@@ -26,8 +26,8 @@ class PositionMap {
   std::size_t size() const { return size_; }
 
   T* find(Position p) {
-    const auto page = pages_.find(page_of(p));
-    return page == pages_.end() ? nullptr : page->second->at(p);
+    Page* const page = find_page(page_of(p));
+    return page == nullptr ? nullptr : page->at(p);
   }
 
   const T* find(Position p) const { return const_cast<PositionMap*>(this)->find(p); }
@@ -45,10 +45,12 @@ class PositionMap {
   }
 
   void erase(Position p) {
-    const auto page = pages_.find(page_of(p));
-    if (page == pages_.end() || page->second->at(p) == nullptr) return;
-    remove(*page->second, p);
-    if (page->second->used == 0) pages_.erase(page);
+    Page* const page = find_page(page_of(p));
+    if (page == nullptr || page->at(p) == nullptr) return;
+    remove(*page, p);
+    if (page->used != 0) return;
+    recent_[page_of(p) % recent_.size()] = {};
+    spare_ = std::move(pages_.extract(page_of(p)).mapped());
     HOLDFAST_CHECK((size_ == 0) == pages_.empty(), size_);
   }
 
@@ -60,6 +62,7 @@ class PositionMap {
 
   // Returns the lowest position >= p that has a value, if there is one.
   std::optional<Position> first_from(Position p) const {
+    if (find(p) != nullptr) return p;
     auto page = pages_.lower_bound(page_of(p));
     if (page == pages_.end()) return std::nullopt;
     unsigned used = page->second->used;
@@ -92,13 +95,22 @@ class PositionMap {
 
   static unsigned bit_of(Position p) { return 1u << slot_of(p); }
 
-  // Returns the page with this number, and creates it if necessary.  The last page is checked
-  // first, because it is the usual case.
+  Page* find_page(std::uint64_t number) {
+    auto& recent = recent_[number % recent_.size()];
+    if (recent.first == number && recent.second != nullptr) return recent.second;
+    const auto page = pages_.find(number);
+    if (page == pages_.end()) return nullptr;
+    recent = {number, page->second.get()};
+    return recent.second;
+  }
+
+  // Returns the page with this number, and creates it if necessary.
   Page& page_for(std::uint64_t number) {
-    if (!pages_.empty() && pages_.rbegin()->first == number) return *pages_.rbegin()->second;
-    auto& page = pages_[number];
-    if (!page) page = std::make_unique<Page>();
-    return *page;
+    if (Page* const page = find_page(number)) return *page;
+    return *pages_
+                .emplace_hint(
+                    pages_.end(), number, spare_ ? std::move(spare_) : std::make_unique<Page>())
+                ->second;
   }
 
   void remove(Page& page, Position p) {
@@ -109,6 +121,11 @@ class PositionMap {
   }
 
   std::map<std::uint64_t, std::unique_ptr<Page>> pages_;
+  // Pages that were looked up, with their numbers.  The size is a prime, so that two pages at the
+  // distance of a round number do not displace each other.
+  std::array<std::pair<std::uint64_t, Page*>, 13> recent_{};
+  // The last page that became empty.
+  std::unique_ptr<Page> spare_;
   std::size_t size_ = 0;
 };
 

@@ -202,16 +202,37 @@ WriteResult Coordinator::append(std::uint64_t term,
                                 Payload bytes,
                                 IdempotencyKey key,
                                 EntryTime time) {
+  return await(start_append(term, {std::move(bytes), key}, time));
+}
+
+std::vector<WriteResult> Coordinator::append_many(std::uint64_t term,
+                                                  std::vector<KeyedEntry> entries,
+                                                  EntryTime time) {
+  std::vector<Started> started;
+  started.reserve(entries.size());
+  for (KeyedEntry& entry : entries)
+    started.push_back(start_append(term, std::move(entry), time));
+  std::vector<WriteResult> results;
+  results.reserve(entries.size());
+  for (const Started& each : started)
+    results.push_back(await(each));
+  return results;
+}
+
+Coordinator::Started Coordinator::start_append(std::uint64_t term,
+                                               KeyedEntry entry,
+                                               EntryTime time) {
+  auto& [bytes, key] = entry;
   HOLDFAST_REQUIRE(bytes != nullptr);
   if (bytes->size() > w_.options.entry_bytes_max) {
     w_.ports.tracer.reach(Point::kAppendTooLarge);
-    return {.outcome = Outcome::kFailed, .failure = Failure::kTooLarge};
+    return WriteResult{.outcome = Outcome::kFailed, .failure = Failure::kTooLarge};
   }
   Value value = Value::append(std::move(bytes), key);
   value.stamp.time_ms = time.ms;
   // stamp() puts in the right position.
   if (time.is_unsure && w_.members.format() >= kFormat3) value.stamp.unsure_from = Position::max();
-  return write(term, std::move(value));
+  return start(term, std::move(value));
 }
 
 WriteResult Coordinator::truncate(std::uint64_t term, Position to) {
@@ -223,32 +244,33 @@ WriteResult Coordinator::truncate(std::uint64_t term, Position to) {
   return write(term, Value::truncate(to));
 }
 
-WriteResult Coordinator::write(std::uint64_t term, Value value) {
+Coordinator::Started Coordinator::start(std::uint64_t term, Value value) {
   if (!elected() || term != term_) return not_elected(term);
   const IdempotencyKey key = value.key;
   if (key != IdempotencyKey{}) {
     if (const auto known = w_.replica.image().find_key(key)) {
       w_.ports.tracer.reach(Point::kAppendKnown);
-      return {.outcome = Outcome::kOk, .failure = Failure::kNone, .position = *known};
+      return WriteResult{.outcome = Outcome::kOk, .failure = Failure::kNone, .position = *known};
     }
     if (const auto same = keyed_.find(key); same != keyed_.end()) {
       w_.ports.tracer.reach(Point::kAppendJoined);
-      return await(same->second);
+      return same->second;
     }
   }
-  if (retiring_) return {.outcome = Outcome::kFailed, .failure = Failure::kHandedOver};
+  if (retiring_) return WriteResult{.outcome = Outcome::kFailed, .failure = Failure::kHandedOver};
   auto pending = std::make_shared<Pending>(w_.scheduler, std::move(value));
   queue_.push_back(pending);
-  if (key != IdempotencyKey{}) keyed_.emplace(key, pending);
+  if (key != IdempotencyKey{}) keyed_.emplace_hint(keyed_.end(), key, pending);
   fill_window();
   if (!queue_.empty()) w_.ports.tracer.reach(Point::kWindowQueued);
-  return await(pending);
+  return pending;
 }
 
-// Takes its own share of what is pending: the caller's fiber may be cancelled here, and another may
-// wait for the same.
-WriteResult Coordinator::await(const std::shared_ptr<Pending>& shared) {
-  const std::shared_ptr<Pending> pending = shared;
+// Each caller has its own share of what is pending: its fiber may be cancelled here, and another
+// may wait for the same.
+WriteResult Coordinator::await(const Started& started) {
+  if (const auto* const result = std::get_if<WriteResult>(&started)) return *result;
+  const auto& pending = std::get<std::shared_ptr<Pending>>(started);
   pending->finished.await([&] { return pending->done; });
   return pending->result;
 }
@@ -488,7 +510,12 @@ void Coordinator::go_on_with(const MemberListPtr& list) {
 
 void Coordinator::finish(Pending& pending, Outcome outcome, Failure failure, Position position) {
   HOLDFAST_REQUIRE(!pending.done, position);
-  keyed_.erase(pending.value.key);
+  // In a stream, the oldest write has the lowest key.
+  if (!keyed_.empty() && keyed_.begin()->first == pending.value.key) {
+    keyed_.erase(keyed_.begin());
+  } else {
+    keyed_.erase(pending.value.key);
+  }
   pending.done = true;
   pending.result = {.outcome = outcome, .failure = failure, .position = position};
   pending.finished.notify_all();

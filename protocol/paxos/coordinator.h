@@ -124,6 +124,11 @@ class Coordinator {
   // Stamp (protocol/model/action.h).  Call only from a fiber.
   WriteResult append(std::uint64_t term, Payload bytes, IdempotencyKey key, EntryTime time = {});
 
+  // Like a call of append() for each entry, all at the same moment.  Nothing is atomic.
+  std::vector<WriteResult> append_many(std::uint64_t term,
+                                       std::vector<KeyedEntry> entries,
+                                       EntryTime time);
+
   // Truncates the log, which removes every position below `to`.  Call only from a fiber.
   WriteResult truncate(std::uint64_t term, Position to);
 
@@ -238,8 +243,17 @@ class Coordinator {
     std::shared_ptr<Pending> pending;
   };
 
-  WriteResult write(std::uint64_t term, Value value);
-  static WriteResult await(const std::shared_ptr<Pending>& pending);
+  // A write that is under way, or its result.
+  using Started = std::variant<std::shared_ptr<Pending>, WriteResult>;
+
+  Started start_append(std::uint64_t term, KeyedEntry entry, EntryTime time);
+  Started start(std::uint64_t term, Value value);
+  static WriteResult await(const Started& started);
+
+  WriteResult write(std::uint64_t term, Value value) {
+    return await(start(term, std::move(value)));
+  }
+
   Failure campaign(Ballot ballot, Position& end);
   Failure settle(Ballot ballot, Position end);
   void open_request();

@@ -88,6 +88,19 @@ void LogImage::learn(const Action& action) {
   HOLDFAST_REQUIRE(action.learned && action.value && action.position >= begin_.position);
   HOLDFAST_CHECK(!learned_.contains(action.position), action.position);
   set(action);
+  note_learned(action);
+}
+
+const Action* LogImage::learn_append(Position p) {
+  Entry& entry = *entries_.find(p);
+  if (entry.action.value->type != ValueType::kAppend) return nullptr;
+  entry.action.learned = true;
+  entry.durable = false;
+  note_learned(entry.action);
+  return &entry.action;
+}
+
+void LogImage::note_learned(const Action& action) {
   learned_.add(action.position);
   filled_.note(action);
   last_stamp_.note(action.position, action.value->stamp);

@@ -92,6 +92,13 @@ class LogImage {
   // is not learned yet.
   void learn(const Action& action);
 
+  // Like put(), for a position above `end`.
+  void put_new(const Action& record) { set(record); }
+
+  // If the vote at `p` is for an append, makes it learned and returns it.  Otherwise returns null.
+  // Requires: `p` has a vote that is not learned.
+  const Action* learn_append(Position p);
+
   // Raises `end` to at least `p` without storing a record.  Used for the record that marks a
   // truncated prefix, which will lie below `begin` once it is durable.
   void raise_end(Position p);
@@ -138,6 +145,7 @@ class LogImage {
   };
 
   void set(const Action& action);
+  void note_learned(const Action& action);
 
   std::size_t bytes_at(Position p) const { return entries_.find(p)->action.value->size(); }
 

@@ -292,9 +292,10 @@ void Replica::on_write(const Asker& asker, const WriteRequest& request) {
   }
   Votes votes{.ballot = request.ballot, .first = request.position};
   votes.list.reserve(request.rest.size() + 1);
-  vote(asker, request, votes);
-  for (std::size_t i = 0; i < request.rest.size(); ++i) {
-    vote(asker, {request.ballot, request.position + (i + 1), request.rest[i]}, votes);
+  if (!vote_run(request, votes)) {
+    vote(asker, request, votes);
+    for (std::size_t i = 1; i <= request.rest.size(); ++i)
+      vote(asker, {request.ballot, request.position + i, request.at(i)}, votes);
   }
   say(asker, votes);
   // The notice that it is chosen overtook the write.  After the answer: what this learns may move
@@ -310,6 +311,26 @@ void Replica::ignore(const Asker& asker, const WriteRequest& request) {
   step.reply.more = request.rest.size();
   note_write(view, step, request);
   answer_write(asker, std::move(step), request);
+}
+
+// Above the end no position has a record, so the acceptor's answer for the first holds for all.
+// Returns false, and does nothing, unless that answer is a vote.
+bool Replica::vote_run(const WriteRequest& request, Votes& votes) {
+  if (request.rest.empty() || request.position <= image_.voting_end()) return false;
+  if (about_to_truncate(request.position)) return false;
+  const AcceptorView view = this->view(request.position);
+  WriteStep step = holdfast::on_write(view, request);
+  if (!step.record) return false;
+  note_write(view, step, request);
+  ports_.tracer.reach(Point::kRunVoted);
+  for (std::size_t i = 0; i <= request.rest.size(); ++i) {
+    const Action record{
+        request.position + i, step.record->promised, request.ballot, false, request.at(i)};
+    image_.put_new(record);
+    commits_.stage(record);
+    votes.list.push_back({event_flags(*record.value, false), record.value->digest()});
+  }
+  return true;
 }
 
 // Of the first position of `request` only.
@@ -547,9 +568,15 @@ void Replica::give_up(Position parted) {
 void Replica::on_chosen(const ChosenUpto& chosen) {
   peers_.raise_chosen(chosen);
   for (const Position position : image_.accepted_at(chosen.ballot, chosen.upto)) {
+    ports_.tracer.reach(Point::kLearnedByMark);
+    const bool may_store = may_learn() && !about_to_truncate(position);
+    if (const Action* const append = may_store ? image_.learn_append(position) : nullptr) {
+      tell_learned(*append);
+      commits_.stage_lazily(*append);
+      continue;
+    }
     Action action = *image_.find(position);
     action.learned = true;
-    ports_.tracer.reach(Point::kLearnedByMark);
     on_learned(action);
   }
 }
@@ -566,6 +593,10 @@ void Replica::on_truncated(const Begin& begin) {
 void Replica::learn(const Action& action) {
   HOLDFAST_REQUIRE(action.learned && action.value, action.position);
   image_.learn(action);
+  tell_learned(action);
+}
+
+void Replica::tell_learned(const Action& action) {
   record_learned(action);
   listener_.on_learned(action);
   progress_.notify_all();

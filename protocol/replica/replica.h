@@ -276,12 +276,14 @@ class Replica {
   struct Votes;
   void ignore(const Asker& asker, const WriteRequest& request);
   void vote(const Asker& asker, const WriteRequest& request, Votes& votes);
+  bool vote_run(const WriteRequest& request, Votes& votes);
   void say(const Asker& asker, Votes& votes);
   void answer_write(const Asker& asker, WriteStep step, const WriteRequest& request);
   void with_record(Position p, std::function<void(std::optional<Action>)> serve);
   void serve_fetch(const Asker& asker, const FetchRequest& request);
   bool about_to_truncate(Position p) const;
   void learn(const Action& action);
+  void tell_learned(const Action& action);
   void stage_begin(const Action& record);
   void begin_is_durable(const Begin& begin);
   void record_learned(const Action& action);
