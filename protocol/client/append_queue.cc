@@ -6,6 +6,7 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/client/append_many.h"
 #include "protocol/client/causes.h"
 #include "protocol/client/codec.h"
 
@@ -31,13 +32,14 @@ AppendQueue::AppendQueue(ClientOptions options, Duration patience, Random& rando
 void AppendQueue::append(
     std::string entry, IdempotencyKey key, Done done, Instant now, std::optional<Position> after) {
   HOLDFAST_REQUIRE(key != IdempotencyKey{});
-  pending_.emplace(++last_id_,
-                   Pending{.entry = std::make_shared<const std::string>(std::move(entry)),
-                           .key = key,
-                           .deadline = now + patience_,
-                           .done = std::move(done),
-                           .after = after,
-                           .sent_before = after.has_value()});
+  pending_.emplace_hint(pending_.end(),
+                        ++last_id_,
+                        Pending{.entry = std::make_shared<const std::string>(std::move(entry)),
+                                .key = key,
+                                .deadline = now + patience_,
+                                .done = std::move(done),
+                                .after = after,
+                                .sent_before = after.has_value()});
 }
 
 bool AppendQueue::has_more() const {
@@ -87,11 +89,36 @@ void AppendQueue::disconnect(const Failed& why, Instant now) {
   resume_at_ = {};
   has_failed_since_search_ = true;
   next_to_send_ = pending_.empty() ? last_id_ + 1 : pending_.begin()->first;
+  counts_.clear();
+  const auto refusal = std::make_shared<const Failed>(why);
   for (auto& [id, pending] : pending_) {
-    pending.refusal = why;
+    pending.refusal = refusal;
     pending.sent_before |= std::exchange(pending.sent, false);
   }
   connect_at_ = now + route_.move_on(why, ++refusals_, random_);
+}
+
+std::optional<Position> AppendQueue::after_of(const Pending& pending) const {
+  if (pending.sent_before) return pending.after;
+  return version_ >= kAgesVersion ? std::optional(chosen_.get()) : std::nullopt;
+}
+
+// The appends that are queued behind the first one go with it, as far as they surely fit.
+AppendRequest AppendQueue::pack(std::map<std::uint64_t, Pending>::iterator first) {
+  const std::size_t room =
+      *frame_bytes_max_ - std::min(*frame_bytes_max_, kClientOverheadBytes / 2);
+  AppendPack pack({first->second.entry, first->second.key, first->second.after},
+                  version_ >= kAgesVersion ? std::min(room, AppendPack::kBytes) : 0);
+  for (auto at = std::next(first); at != pending_.end() && at->first == next_to_send_ && has_more();
+       ++at) {
+    Pending& pending = at->second;
+    if (pending.sent || !pack.add(pending.entry, pending.key, after_of(pending))) break;
+    pending.after = pack.request().after;
+    pending.sent = true;
+    ++next_to_send_;
+  }
+  if (pack.request().count() > 1) counts_[first->first] = pack.request().count();
+  return std::move(pack.request());
 }
 
 std::optional<std::string> AppendQueue::next_frame(Instant now) {
@@ -103,12 +130,11 @@ std::optional<std::string> AppendQueue::next_frame(Instant now) {
     next_to_send_ = (at == pending_.end() ? last_id_ : at->first) + 1;
     if (at == pending_.end() || at->second.sent) continue;
     Pending& pending = at->second;
-    if (!pending.sent_before)
-      pending.after = sends_after ? std::optional(chosen_.get()) : std::nullopt;
+    pending.after = after_of(pending);
     std::string frame =
         encode({.id = at->first,
                 .patience = std::max(pending.deadline - now, Duration::milliseconds(1)),
-                .body = AppendRequest{pending.entry, pending.key, pending.after},
+                .body = pack(at),
                 .forward = route_.forwards()},
                version_);
     if (frame.size() > *frame_bytes_max_) {
@@ -137,22 +163,28 @@ void AppendQueue::on_frame(std::string_view frame, Instant now) {
 
 void AppendQueue::take(const Response& response, Instant now) {
   if (response.id == kStatusId && awaits_status_) return take_status(response, now);
-  if (!pending_.contains(response.id)) {
-    // Its time was up.
-    if (response.id <= last_id_) return;
+  if (response.id > last_id_)
     return disconnect({.kind = ErrorKind::kBroken, .text = "reply with an unknown request id"},
                       now);
-  }
-  if (const auto* written = std::get_if<Written>(&response.body)) {
+  const auto count = counts_.extract(response.id);
+  const std::vector<AppendOutcome> outcomes = outcomes_of(response, count ? count.mapped() : 1);
+  // An error may end the connection, so all that is certain comes first.
+  for (std::size_t i = 0; i < outcomes.size(); ++i) {
+    const auto& [position, failed] = outcomes[i];
+    const auto at = pending_.find(response.id + i);
+    // Its time was up.
+    if (at == pending_.end()) continue;
+    if (failed && failed->kind == ErrorKind::kNotCoordinator) at->second.sent = false;
+    if (failed) continue;
     refusals_ = 0;
     route_.note_success();
-    chosen_.note(written->position, now);
+    chosen_.note(position, now);
     if (now >= resume_at_) overload_pause_ = route_.options().pause;
-    finish(response.id, written->position);
-  } else if (const auto* failed = std::get_if<Failed>(&response.body)) {
-    refused(response.id, *failed, now);
-  } else {
-    disconnect({.kind = ErrorKind::kBroken, .text = "reply does not match the request"}, now);
+    finish(at->first, position);
+  }
+  for (std::size_t i = 0; i < outcomes.size() && is_connected(); ++i) {
+    if (outcomes[i].failed && pending_.contains(response.id + i))
+      refused(response.id + i, *outcomes[i].failed, now);
   }
 }
 
@@ -166,11 +198,8 @@ void AppendQueue::refused(std::uint64_t id, const Failed& failed, Instant now) {
     return;
   }
   // A member that refuses one append for now will refuse the others too.
-  if (is_temporary_error(failed.kind) || failed.kind == ErrorKind::kUnknown) {
-    // This one is refused for certain.
-    if (failed.kind == ErrorKind::kNotCoordinator) pending_.at(id).sent = false;
+  if (is_temporary_error(failed.kind) || failed.kind == ErrorKind::kUnknown)
     return disconnect(failed, now);
-  }
   pending_.at(id).sent = false;
   fail(id, failed);
 }
@@ -180,7 +209,7 @@ void AppendQueue::refused(std::uint64_t id, const Failed& failed, Instant now) {
 void AppendQueue::hold_back(std::uint64_t id, const Failed& failed, Instant now) {
   Pending& pending = pending_.at(id);
   pending.sent = false;
-  pending.refusal = failed;
+  pending.refusal = std::make_shared<const Failed>(failed);
   next_to_send_ = std::min(next_to_send_, id);
   // Others are refused with it.
   if (now < resume_at_) return;
@@ -204,8 +233,7 @@ void AppendQueue::fail(std::uint64_t id, Failed failed) {
 }
 
 void AppendQueue::finish(std::uint64_t id, const ClientResult<Position>& result) {
-  const Done done = std::move(pending_.at(id).done);
-  pending_.erase(id);
+  const Done done = std::move(pending_.extract(id).mapped().done);
   done(result);
 }
 
@@ -215,7 +243,10 @@ void AppendQueue::expire(Instant now) {
     const auto& [id, pending] = *pending_.begin();
     fail(id,
          pending.sent ? Failed{.kind = ErrorKind::kDeadline, .text = "no answer in time"}
-                      : search_.explain(pending.refusal));
+                      : search_.explain(pending.refusal
+                                            ? *pending.refusal
+                                            : Failed{.kind = ErrorKind::kDeadline,
+                                                     .text = "no member could be asked in time"}));
   }
 }
 

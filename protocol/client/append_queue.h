@@ -61,7 +61,7 @@ class AppendQueue {
   // Returns true if next_frame() may have a frame to send.
   bool has_frames(Instant now) const { return has_more() && now >= resume_at_; }
 
-  // Returns the next frame to send, if any.  From then on its append counts as sent.  Requires:
+  // Returns the next frame to send, if any.  From then on its appends count as sent.  Requires:
   // is_connected().
   std::optional<std::string> next_frame(Instant now);
 
@@ -95,10 +95,12 @@ class AppendQueue {
     bool sent = false;
     bool sent_before = false;
     // The most recent error, which is reported if the deadline passes.
-    Failed refusal{.kind = ErrorKind::kDeadline, .text = "no member could be asked in time"};
+    std::shared_ptr<const Failed> refusal{};
   };
 
   bool has_more() const;
+  std::optional<Position> after_of(const Pending& pending) const;
+  AppendRequest pack(std::map<std::uint64_t, Pending>::iterator first);
   std::string ask_status(Instant now);
   void take_status(const Response& response, Instant now);
 
@@ -128,6 +130,9 @@ class AppendQueue {
   std::optional<Instant> silent_since_;
   // The outstanding appends by request id.  Ids ascend in the order of the calls of append().
   std::map<std::uint64_t, Pending> pending_;
+  // A request has the id of its first append.  These are the unanswered ones with several appends,
+  // and their numbers.
+  std::map<std::uint64_t, std::size_t> counts_;
   std::uint64_t last_id_ = 0;
   // The id of the next append to send.  All lower ids have been sent on this connection.
   std::uint64_t next_to_send_ = 1;

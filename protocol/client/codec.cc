@@ -140,6 +140,10 @@ void print(const AppendRequest& in, client::Request& out) {
   append.set_entry(*in.entry);
   set_key(in.key, append);
   if (in.after) append.set_after(in.after->value);
+  if (in.more.empty()) return;
+  RunWriter run(*append.mutable_more());
+  for (std::size_t i = 0; i < in.more.size(); ++i)
+    run.add({{i}, *in.more[i].bytes, in.more[i].key});
 }
 
 void print(const ReadRequest& in, client::Request& out) {
@@ -284,7 +288,13 @@ bool parse(client::AppendRequest& in, Request& out) {
   out.body = AppendRequest{std::make_shared<const std::string>(std::move(*in.mutable_entry())),
                            key_of(in),
                            in.has_after() ? std::optional(Position{in.after()}) : std::nullopt};
-  return is_position(in.after());
+  AppendRequest& request = std::get<AppendRequest>(out.body);
+  RunReader run(in.more());
+  while (const RunEntry* const entry = run.next()) {
+    if (request.count() == AppendRequest::kEntriesMax) return false;
+    request.more.push_back({entry->copy_bytes(), entry->key});
+  }
+  return run.is_complete() && is_position(in.after());
 }
 
 bool parse(const client::ReadRequest& in, Request& out) {
@@ -308,15 +318,34 @@ bool parse(const client::HandOverRequest& in, Request& out) {
 
 // --- responses
 
-void print(const Failed& in, client::Response& out) {
+void print(const Failed& in, client::Failed& failed) {
   HOLDFAST_REQUIRE(in.kind <= kLastSentError, in.kind);
-  client::Failed& failed = *out.mutable_failed();
   failed.set_kind(static_cast<std::uint32_t>(in.kind));
   failed.set_text(in.text.substr(0, kTextMax));
   if (in.position) failed.set_position(in.position->value);
   if (in.coordinator) failed.set_coordinator(in.coordinator->value);
   if (in.is_too_old) failed.set_is_too_old(true);
   print_members(in.members, [&] { return failed.add_members(); });
+}
+
+void print(const Failed& in, client::Response& out) {
+  print(in, *out.mutable_failed());
+}
+
+void print(const Appended& in, client::Response& out) {
+  const auto differ = [](const AppendOutcome& a, const AppendOutcome& b) {
+    if (a.failed && b.failed) return *a.failed != *b.failed;
+    return a.failed || b.failed || a.position.next() != b.position;
+  };
+  for (auto first = in.outcomes.begin(); first != in.outcomes.end();) {
+    const auto last =
+        std::min(std::adjacent_find(first, in.outcomes.end(), differ), in.outcomes.end() - 1);
+    client::Appended::Span& span = *out.mutable_appended()->add_spans();
+    span.set_count(static_cast<std::uint32_t>(last - first + 1));
+    first->failed ? print(*first->failed, *span.mutable_failed())
+                  : span.set_position(first->position.value);
+    first = last + 1;
+  }
 }
 
 void print(const Written& in, client::Response& out) {
@@ -513,6 +542,25 @@ bool parse(const client::Failed& in, Response& out) {
   return known;
 }
 
+bool parse(const client::Appended& in, Response& out) {
+  Appended all;
+  for (const client::Appended::Span& span : in.spans()) {
+    if (!whole(span) || span.has_failed() == span.has_position() ||
+        all.outcomes.size() + span.count() > AppendRequest::kEntriesMax ||
+        span.position() > Position::max().value - span.count() ||
+        (span.has_failed() && !parse(span.failed(), out))) {
+      return false;
+    }
+    const auto failed =
+        span.has_failed() ? std::make_shared<const Failed>(std::get<Failed>(out.body)) : nullptr;
+    for (std::uint32_t i = 0; i < span.count(); ++i)
+      all.outcomes.push_back({{failed ? 0 : span.position() + i}, failed});
+  }
+  const bool is_known = whole(in) && !all.outcomes.empty();
+  out.body = std::move(all);
+  return is_known;
+}
+
 bool parse(const client::Written& in, Response& out) {
   out.body = Written{Position{in.position()}};
   return whole(in) && is_position(in.position());
@@ -635,10 +683,11 @@ bool parse_body(client::Request& in, Request& out) {
 bool parse_body(client::Response& in, Response& out) {
   const int carried = in.has_failed() + in.has_written() + in.has_entries() + in.has_status() +
                       in.has_caught_up() + in.has_handed_over() + in.has_member_list() +
-                      in.has_branch() + in.has_found() + in.has_retention();
+                      in.has_branch() + in.has_found() + in.has_retention() + in.has_appended();
   if (carried != 1) return false;
   if (in.has_failed()) return parse(in.failed(), out);
   if (in.has_written()) return parse(in.written(), out);
+  if (in.has_appended()) return parse(in.appended(), out);
   if (in.has_entries()) return parse(*in.mutable_entries(), out);
   if (in.has_status()) return parse(in.status(), out);
   if (in.has_handed_over()) return parse(in.handed_over(), out);
@@ -653,6 +702,8 @@ bool parse_body(client::Response& in, Response& out) {
 }
 
 bool needs_ages_version(const Request& request) {
+  if (const auto* const append = std::get_if<AppendRequest>(&request.body))
+    return !append->more.empty();
   if (const auto* const change = std::get_if<ChangeMembersRequest>(&request.body))
     return change->needs_no_quorum() || change->format != kFormat2 || !change->also_moved.empty();
   const auto* const retention = std::get_if<RetentionRequest>(&request.body);

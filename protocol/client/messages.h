@@ -106,11 +106,23 @@ struct Failed {
 };
 
 struct AppendRequest {
+  // The decoder refuses a request with more entries.
+  static constexpr std::size_t kEntriesMax = 256;
+
   Payload entry;
   IdempotencyKey key;
   // A position that was chosen before the first attempt with this key was sent.  If it is set, the
   // entry is never appended twice, however late the attempt arrives (docs/internals/proofs.md, 8).
   std::optional<Position> after = std::nullopt;
+  // From version 5 on: further entries with the same `after`, each an append of its own.  The reply
+  // is then Appended, or one Failed that holds for all.
+  std::vector<KeyedEntry> more{};
+
+  std::size_t count() const { return more.size() + 1; }
+
+  KeyedEntry at(std::size_t index) const {
+    return index == 0 ? KeyedEntry{entry, key} : more[index - 1];
+  }
 };
 
 // Reads entries that the member has learned.  `from` defaults to the beginning of the log, `to` to
@@ -257,10 +269,28 @@ struct Request {
   std::optional<std::string> client{};
 };
 
+// Returns the number of entries that `request` appends.
+inline std::size_t appends_in(const Request& request) {
+  const auto* const append = std::get_if<AppendRequest>(&request.body);
+  return append == nullptr ? 0 : append->count();
+}
+
 struct Written {
   Position position;
 
   bool operator==(const Written&) const = default;
+};
+
+// The result of one entry: its position, unless `failed` is set.  Entries that fail in the same way
+// share the error.
+struct AppendOutcome {
+  Position position{};
+  std::shared_ptr<const Failed> failed{};
+};
+
+// The reply to an AppendRequest with several entries.
+struct Appended {
+  std::vector<AppendOutcome> outcomes;
 };
 
 struct ReadEntry {
@@ -481,7 +511,8 @@ struct Response {
                ListOfMembers,
                Branch,
                Found,
-               RetentionReport>
+               RetentionReport,
+               Appended>
       body;
 };
 

@@ -10,16 +10,17 @@ AppendBatcher::AppendBatcher(Loop& loop, std::function<void()> wait_ended)
 
 void AppendBatcher::add(PendingRequest append) {
   if (batch_.empty()) oldest_arrival_ = loop_.now();
+  entries_ += appends_in(append.request);
   batch_.push_back(std::move(append));
 }
 
 std::vector<PendingRequest> AppendBatcher::take_batch() {
   if (batch_.empty()) return {};
-  policy_.note(batch_.size() + in_progress_);
+  policy_.note(entries_ + in_progress_);
   const Instant due = oldest_arrival_ + policy_.wait_max();
-  if (policy_.is_enough(batch_.size()) || due <= loop_.now()) {
+  if (policy_.is_enough(entries_) || due <= loop_.now()) {
     policy_.begin();
-    in_progress_ += batch_.size();
+    in_progress_ += std::exchange(entries_, 0);
     return std::exchange(batch_, {});
   }
   // A timer that was set for an earlier batch may fire too early, and is then set again.

@@ -29,16 +29,19 @@ class AppendBatcher {
   // waited long enough.  Otherwise returns nothing and sets the timer.
   std::vector<PendingRequest> take_batch();
 
-  // Must be called once for each append that take_batch() returned, when that append is answered.
-  void on_answered() { --in_progress_; }
+  // Must be called when a request that take_batch() returned is answered, with its number of
+  // entries.
+  void on_answered(std::size_t entries = 1) { in_progress_ -= entries; }
 
  private:
   Loop& loop_;
   BatchPolicy policy_;
   std::vector<PendingRequest> batch_;
+  // The number of entries in `batch_`.
+  std::size_t entries_ = 0;
   // When the oldest append in `batch_` arrived.
   Instant oldest_arrival_;
-  // The number of appends that take_batch() returned and that are not answered yet.
+  // The number of entries that take_batch() returned and that are not answered yet.
   std::size_t in_progress_ = 0;
   Timer timer_;
   // The time for which `timer_` was last set.

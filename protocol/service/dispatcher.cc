@@ -169,14 +169,15 @@ void Dispatcher::begin_all(std::vector<PendingRequest> all, std::optional<EntryT
   const std::uint64_t now_ms = time && !time->is_unsure ? time->ms : wall_ms();
   const EntryTime of_entry = time.value_or(EntryTime{StartingRequest::kTimeUnknown});
   for (PendingRequest& one : all) {
-    const bool append = std::holds_alternative<AppendRequest>(one.request.body);
+    const std::size_t entries = appends_in(one.request);
+    const bool append = entries > 0;
     starting.push_back({.request = std::move(one.request),
                         .deadline = {},
                         // One that is cancelled takes the service with it.
                         .reply =
-                            [this, append, reply = std::move(one.reply)](Response response) {
+                            [this, entries, reply = std::move(one.reply)](Response response) {
                               --requests_;
-                              if (append) batcher_.on_answered();
+                              batcher_.on_answered(entries);
                               reply(std::move(response));
                             },
                         .wall_ms = append ? of_entry.ms : now_ms,

@@ -5,6 +5,8 @@
 #include <variant>
 #include <vector>
 
+#include "protocol/client/append_many.h"
+
 namespace holdfast::protocol_service {
 namespace {
 
@@ -86,8 +88,10 @@ void Forwarder::enqueue(Request request, Dispatcher::Reply reply) {
   const Instant deadline =
       context_.loop.now() + (request.patience - request.patience / kTimeoutParts);
   request.forward = false;
+  const std::uint64_t number = last_ + 1;
+  last_ += std::max<std::size_t>(appends_in(request), 1);
   writes_.emplace_hint(
-      writes_.end(), ++last_, Write{std::move(request), std::move(reply), deadline});
+      writes_.end(), number, Write{std::move(request), std::move(reply), deadline});
   advance();
 }
 
@@ -233,9 +237,13 @@ bool Forwarder::send(std::uint64_t number, Write& write) {
   request.patience = std::max(write.deadline - now, Duration::milliseconds(1));
   if (!is_local()) {
     const auto sent = connection_->send(request);
+    if (!sent && appends_in(request) > 1) {
+      split(number);
+      return send(number, writes_.at(number));
+    }
     if (!sent) finish(number, sent.error());
     if (!sent || !*sent) return !sent;
-    if (is_write(request)) ++forwarded_;
+    if (is_write(request)) forwarded_ += std::max<std::size_t>(appends_in(request), 1);
     if (responses_due_++ == 0) silent_since_ = now;
   }
   write.is_sent = true;
@@ -245,6 +253,31 @@ bool Forwarder::send(std::uint64_t number, Write& write) {
   dispatcher_.handle(std::move(request),
                      [this, number](Response response) { on_answer(number, std::move(response)); });
   return true;
+}
+
+// For a coordinator of an older release, or with a smaller limit on frames.
+void Forwarder::split(std::uint64_t number) {
+  Write whole = std::move(writes_.extract(number).mapped());
+  const AppendRequest all = std::get<AppendRequest>(std::move(whole.request.body));
+
+  struct Parts {
+    std::vector<AppendOutcome> outcomes;
+    std::size_t missing;
+    Dispatcher::Reply reply;
+  };
+
+  const auto parts = std::make_shared<Parts>(
+      Parts{std::vector<AppendOutcome>(all.count()), all.count(), std::move(whole.reply)});
+  for (std::size_t i = 0; i < all.count(); ++i) {
+    whole.request.body = AppendRequest{all.at(i).bytes, all.at(i).key, all.after};
+    whole.reply = [parts, i](const Response& response) {
+      parts->outcomes[i] = outcomes_of(response, 1).front();
+      if (--parts->missing == 0) parts->reply({response.id, reply_of(std::move(parts->outcomes))});
+    };
+    whole.is_further_part = i > 0;
+    writes_.emplace(number + i, whole);
+  }
+  further_parts_ += all.more.size();
 }
 
 // May be inside a step of the node, so the rest is for the timer.
@@ -279,6 +312,7 @@ void Forwarder::disconnect(const std::string& why) {
 void Forwarder::finish(std::uint64_t number, decltype(Response::body) answer) {
   const Write write = std::move(writes_.extract(number).mapped());
   if (write.is_sent) --unanswered_;
+  if (write.is_further_part) --further_parts_;
   const auto* const failed = std::get_if<Failed>(&answer);
   if (failed == nullptr || failed->kind == ErrorKind::kUnknown)
     last_written_ = std::max(last_written_, number);

@@ -50,7 +50,8 @@ class Forwarder {
     checks_roles_ = std::move(checks_roles);
   }
 
-  std::size_t writes() const { return writes_.size(); }
+  // The number of clients' requests in progress.
+  std::size_t writes() const { return writes_.size() - further_parts_; }
 
   // The number of writes that were sent to other members so far.
   std::uint64_t forwarded() const { return forwarded_; }
@@ -63,6 +64,8 @@ class Forwarder {
     bool is_sent = false;
     // The most recent refusal of this write.  The client receives it if the deadline passes.
     std::optional<Failed> refusal{};
+    // True for the entries of a split request, except the first.
+    bool is_further_part = false;
   };
 
   bool is_local() const { return target_ == NodeId{}; }
@@ -81,6 +84,7 @@ class Forwarder {
   void begin_again();
   bool is_reached();
   bool send(std::uint64_t number, Write& write);
+  void split(std::uint64_t number);
   void on_answer(std::uint64_t number, Response response);
   void disconnect(const std::string& why);
   void finish(std::uint64_t number, decltype(Response::body) answer);
@@ -92,9 +96,11 @@ class Forwarder {
   const ClientConnection::Context& context_;
   const std::size_t writes_max_;
   std::function<bool()> checks_roles_ = [] { return true; };
-  // The unanswered writes, by a number that gives their order of arrival.
+  // The unanswered writes, by a number that gives their order of arrival.  A write with several
+  // entries takes a number for each, in case it has to be split.
   std::map<std::uint64_t, Write> writes_;
   std::uint64_t last_ = 0;
+  std::size_t further_parts_ = 0;
   // The writes with a number below `next_` were sent to `target_`; `unanswered_` of them still wait
   // for a response.
   std::uint64_t next_ = 1;

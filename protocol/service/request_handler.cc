@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "protocol/client/append_many.h"
 #include "protocol/client/change_progress.h"
 #include "protocol/client/roles.h"
 #include "protocol/link/address.h"
@@ -112,6 +113,66 @@ std::optional<Failed> refusal_of_after(const Node& node, const AppendRequest& re
                 .is_too_old = true};
 }
 
+Failed too_large(std::size_t bytes, std::size_t bytes_max) {
+  Failed failed = failed_write(Failure::kTooLarge);
+  failed.text += ": it has " + std::to_string(bytes) + " bytes, and " + std::to_string(bytes_max) +
+                 " are allowed";
+  return failed;
+}
+
+// Requires: the write has not succeeded.
+Failed failure_in(const WriteResult& result) {
+  if (result.outcome == Outcome::kFailed) return failed_write(result.failure);
+  return {.kind = ErrorKind::kUnknown,
+          .text = "outcome unknown: the entry may already be in the log, or may still be added: " +
+                  std::string(failure_text(result.failure))};
+}
+
+AppendOutcome outcome_with(Failed failed) {
+  return {.failed = std::make_shared<const Failed>(std::move(failed))};
+}
+
+// Returns the outcome of a single append that needs no write.
+std::optional<AppendOutcome> early_outcome(const Node& node, const AppendRequest& request) {
+  if (const std::size_t max = node.options().entry_bytes_max; request.entry->size() > max)
+    return outcome_with(too_large(request.entry->size(), max));
+  // The writer looks only at the last `key_positions` positions.
+  const auto earlier = request.after ? node.image().keys().find(request.key) : std::nullopt;
+  if (earlier > request.after && earlier >= node.image().begin().position)
+    return AppendOutcome{*earlier};
+  if (auto refusal = refusal_of_after(node, request)) return outcome_with(std::move(*refusal));
+  return std::nullopt;
+}
+
+// There is no wait between the look at the keys and the write.  Returns no outcomes if the writer
+// is not elected.
+std::vector<AppendOutcome> append_all(const Node& node,
+                                      Log::Writer& writer,
+                                      const AppendRequest& request,
+                                      EntryTime time) {
+  std::vector<AppendOutcome> outcomes(request.count());
+  std::vector<KeyedEntry> entries;
+  std::vector<AppendOutcome*> open;
+  entries.reserve(outcomes.size());
+  open.reserve(outcomes.size());
+  for (std::size_t i = 0; i < outcomes.size(); ++i) {
+    auto [bytes, key] = request.at(i);
+    AppendRequest one{std::move(bytes), key, request.after};
+    if (auto known = early_outcome(node, one)) {
+      outcomes[i] = std::move(*known);
+      continue;
+    }
+    entries.push_back({std::move(one.entry), key});
+    open.push_back(&outcomes[i]);
+  }
+  const std::vector<WriteResult> results = writer.append_many(time, std::move(entries));
+  if (!results.empty() && results.front().failure == Failure::kNotElected) return {};
+  for (std::size_t i = 0; i < results.size(); ++i)
+    *open[i] =
+        results[i].ok() ? AppendOutcome{results[i].position} : outcome_with(failure_in(results[i]));
+  return outcomes;
+}
+
 std::string why_no_vote(const Node& node) {
   const Listener& listener = node.listener();
   if (node.image().metadata().status == Status::kVoting) return "";
@@ -188,20 +249,9 @@ RequestHandler::Answer RequestHandler::write(const StartingRequest& starting, co
       return std::move(*failed);
     Log::Writer writer = leadership_.writer();
     const WriteResult result = write(writer);
-    switch (result.outcome) {
-      case Outcome::kOk:
-        return Written{result.position};
-      case Outcome::kUnknown:
-        return Failed{
-            .kind = ErrorKind::kUnknown,
-            .text =
-                "outcome unknown: the entry may already be in the log, or may still be added: " +
-                std::string(failure_text(result.failure))};
-      case Outcome::kFailed:
-        break;
-    }
+    if (result.ok()) return Written{result.position};
     // Deposed between lead() and the write; or the write itself was refused.
-    if (result.failure != Failure::kNotElected) return failed_write(result.failure);
+    if (result.failure != Failure::kNotElected) return failure_in(result);
   }
 }
 
@@ -210,12 +260,8 @@ RequestHandler::Answer RequestHandler::answer(const AppendRequest& request,
   const Instant deadline = starting.deadline;
   // Refused before an election is run for it.
   const std::size_t bytes_max = node_.options().entry_bytes_max;
-  if (request.entry->size() > bytes_max) {
-    Failed failed = failed_write(Failure::kTooLarge);
-    failed.text += ": it has " + std::to_string(request.entry->size()) + " bytes, and " +
-                   std::to_string(bytes_max) + " are allowed";
-    return failed;
-  }
+  if (request.more.empty() && request.entry->size() > bytes_max)
+    return too_large(request.entry->size(), bytes_max);
   // As it was when the request came: a recording holds no other.
   const auto wanted = host_.wanted_bytes();
   // Only the coordinator's disk counts; any other member says who that is.
@@ -238,20 +284,14 @@ RequestHandler::Answer RequestHandler::answer(const AppendRequest& request,
     return Failed{.kind = ErrorKind::kNotReady,
                   .text = "nothing written: this member has only just been elected; retry"};
   }
-  std::optional<Failed> refusal;
-  // With no wait between the look at the keys and the write.
-  Answer written = write(starting, [&](Log::Writer& writer) {
-    // The writer looks only at the last `key_positions` positions.
-    const auto earlier = request.after ? node_.image().keys().find(request.key) : std::nullopt;
-    if (earlier > request.after && earlier >= node_.image().begin().position)
-      return WriteResult{Outcome::kOk, Failure::kNone, *earlier};
-    refusal = refusal_of_after(node_, request);
-    if (refusal) return WriteResult{};
-    return writer.append_timed(
-        {knows_time ? starting.wall_ms : 0, starting.is_time_unsure}, request.entry, request.key);
+  std::vector<AppendOutcome> outcomes;
+  Answer refusal = write(starting, [&](Log::Writer& writer) {
+    outcomes = append_all(
+        node_, writer, request, {knows_time ? starting.wall_ms : 0, starting.is_time_unsure});
+    return outcomes.empty() ? WriteResult{Outcome::kFailed, Failure::kNotElected, {}}
+                            : WriteResult{Outcome::kOk, Failure::kNone, {}};
   });
-  if (refusal) return std::move(*refusal);
-  return written;
+  return outcomes.empty() ? std::move(refusal) : reply_of(std::move(outcomes));
 }
 
 // Until another member takes over, what is kept back on the disk is enough.

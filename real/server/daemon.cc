@@ -260,8 +260,9 @@ class Daemon {
   Server::Reply measured(const Request& request, Server::Reply reply) {
     const Instant came = member_.loop().now();
     const std::size_t kind = request.body.index();
-    return [this, came, kind, reply = std::move(reply)](Response response) {
-      metrics_.answered(kind, response, member_.loop().now() - came);
+    return [this, came, kind, appends = appends_in(request), reply = std::move(reply)](
+               Response response) {
+      metrics_.answered(kind, response, member_.loop().now() - came, appends);
       reply(std::move(response));
     };
   }

@@ -2,6 +2,7 @@
 
 #include "real/server/metrics.h"
 
+#include <algorithm>
 #include <array>
 #include <functional>
 #include <map>
@@ -16,6 +17,7 @@
 #include <prometheus/registry.h>
 #include <prometheus/text_serializer.h>
 
+#include "protocol/client/append_many.h"
 #include "protocol/link/terminal_text.h"
 #include "protocol/model/events.h"
 #include "protocol/model/points.h"
@@ -381,7 +383,23 @@ Metrics::Metrics(std::string_view cluster, NodeId member, const Build& build)
 
 Metrics::~Metrics() = default;
 
-void Metrics::answered(std::size_t kind, const Response& response, Duration took) {
+void Metrics::answered(std::size_t kind,
+                       const Response& response,
+                       Duration took,
+                       std::size_t appends) {
+  // Each entry counts as a request, however the client has packed them.
+  if (appends > 1) {
+    std::map<ErrorKind, double> counts;
+    for (const AppendOutcome& each : outcomes_of(response, appends))
+      ++counts[each.failed ? each.failed->kind : ErrorKind{}];
+    std::vector<double> buckets(kSeconds.size() + 1);
+    for (const auto& [error, count] : counts) {
+      buckets[static_cast<std::size_t>(std::ranges::lower_bound(kSeconds, seconds(took)) -
+                                       kSeconds.begin())] = count;
+      impl_->request(kind, error).ObserveMultiple(buckets, count * seconds(took));
+    }
+    return;
+  }
   const auto* const failed = std::get_if<Failed>(&response.body);
   impl_->request(kind, failed != nullptr ? failed->kind : ErrorKind{}).Observe(seconds(took));
 }

@@ -75,7 +75,7 @@ class Metrics {
   Metrics& operator=(const Metrics&) = delete;
 
   // Records that a client's request was answered.  `kind` is the request's Request::body.index().
-  void answered(std::size_t kind, const Response& response, Duration took);
+  void answered(std::size_t kind, const Response& response, Duration took, std::size_t appends = 0);
 
   // Records a completed disk job: how long it waited for its thread, and how long it ran.
   void job_ended(Lane lane, Duration waited, Duration ran);

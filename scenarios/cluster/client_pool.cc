@@ -240,8 +240,8 @@ void ClientPool::stream(NodeId first, std::uint32_t count) {
     }
     while (const auto frame = queue.next_frame(loop_.now())) {
       const auto request = protocol_client::decode_request(*frame);
-      if (const auto* const sent = std::get_if<protocol_client::AppendRequest>(&request->body))
-        ++times_sent[sent->key];
+      for (std::size_t i = 0; i < appends_in(*request); ++i)
+        ++times_sent[std::get<protocol_client::AppendRequest>(request->body).at(i).key];
       maybe(channel->send_frame(*frame, Instant::never()).empty());
     }
     if (!channel->await_readable(queue.wake_at(loop_.now()))) {

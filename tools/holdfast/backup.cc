@@ -146,7 +146,7 @@ class BackupOutput {
         .format = range.format,
         .has_runs = arguments_.format == 0 ? range.format >= kFormat3 : arguments_.format == 2};
     if (arguments_.format == 1 && !range.access.roles.empty()) {
-      out_ = tl::unexpected(
+      out_ = tl::unexpected<std::string>(
           "--format 1: that format cannot hold the roles of the log; leave out the flag, or move "
           "the roles to the members' files and run `holdfast roles off`");
       return false;

@@ -2,7 +2,8 @@
 
 #include <algorithm>
 #include <utility>
-#include <variant>
+
+#include "protocol/client/append_many.h"
 
 namespace holdfast::protocol_service {
 
@@ -25,28 +26,30 @@ void RpcAppendStreamCall::hand_on() {
   const Duration timeout = request_.timeout == Duration() ? kTimeout : request_.timeout;
   while (has_more() && unanswered_ < kEntriesMax) {
     const std::size_t index = handed_on_++;
-    ++unanswered_;
-    endpoint().ask(shared_from_this(),
-                   {.id = 0,
-                    .patience = std::min(timeout, kTimeoutMax),
-                    .body = std::move(request_.entries[index])},
-                   [this, batch = batches_.back().get(), index](const Response& response) {
-                     answered(*batch, index, response);
-                   });
+    AppendPack pack(std::move(request_.entries[index]));
+    for (++unanswered_; has_more() && unanswered_ < kEntriesMax; ++handed_on_, ++unanswered_) {
+      AppendRequest& next = request_.entries[handed_on_];
+      if (!pack.add(next.entry, next.key, next.after)) break;
+      next.entry = nullptr;
+    }
+    endpoint().ask(
+        shared_from_this(),
+        {.id = 0, .patience = std::min(timeout, kTimeoutMax), .body = std::move(pack.request())},
+        [this, batch = batches_.back().get(), index, count = handed_on_ - index](
+            const Response& response) { answered(*batch, index, outcomes_of(response, count)); });
   }
   read_on();
 }
 
-void RpcAppendStreamCall::answered(Batch& batch, std::size_t index, const Response& response) {
+void RpcAppendStreamCall::answered(Batch& batch,
+                                   std::size_t index,
+                                   const std::vector<AppendOutcome>& outcomes) {
   if (ended()) return;
-  if (const auto* failed = std::get_if<Failed>(&response.body)) {
-    if (!last_failed_ || *last_failed_ != *failed)
-      last_failed_ = std::make_shared<const Failed>(*failed);
-    batch.results[index].failed = last_failed_;
-  } else {
-    batch.results[index].position = std::get<Written>(response.body).position;
+  for (const auto& [position, failed] : outcomes) {
+    if (failed && (!last_failed_ || *last_failed_ != *failed)) last_failed_ = failed;
+    batch.results[index++] = {position, failed ? last_failed_ : nullptr};
   }
-  --unanswered_;
+  unanswered_ -= outcomes.size();
   // Later: this may be inside a step of the member.
   if (has_more() && !std::exchange(will_hand_on_, true)) {
     post([this] {
@@ -54,7 +57,8 @@ void RpcAppendStreamCall::answered(Batch& batch, std::size_t index, const Respon
       hand_on();
     });
   }
-  if (--batch.missing == 0) write_on();
+  batch.missing -= outcomes.size();
+  if (batch.missing == 0) write_on();
 }
 
 void RpcAppendStreamCall::write_on() {

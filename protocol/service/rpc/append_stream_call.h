@@ -19,12 +19,7 @@ struct RpcAppends {
   Duration timeout;
 };
 
-// The result of one entry: its position, unless `failed` is set.  Entries that fail in the same way
-// share the error.
-struct RpcAppended {
-  Position position;
-  std::shared_ptr<const Failed> failed;
-};
+using RpcAppended = AppendOutcome;
 
 class RpcAppendStreamCall : public RpcCall {
  public:
@@ -63,7 +58,7 @@ class RpcAppendStreamCall : public RpcCall {
   bool has_more() const { return handed_on_ < request_.entries.size(); }
 
   void hand_on();
-  void answered(Batch& batch, std::size_t index, const Response& response);
+  void answered(Batch& batch, std::size_t index, const std::vector<AppendOutcome>& outcomes);
   void write_on();
   void read_on();
   void end_if_done();

@@ -62,6 +62,9 @@ void put_body(const protocol_client::AppendRequest& body, ServiceMessage& out) {
   if (body.key != IdempotencyKey{})
     out.details += fmt::format(", key {}.{}", body.key.client, body.key.sequence);
   if (body.after) out.details += fmt::format(", after {}", body.after->value);
+  for (const auto& [bytes, key] : body.more)
+    out.more_digests.push_back(Value::append(bytes, key).digest());
+  if (!body.more.empty()) out.text += fmt::format(" and {} more", body.more.size());
 }
 
 void put_body(const protocol_client::TruncateRequest& body, ServiceMessage& out) {
@@ -176,6 +179,23 @@ void put_body(const protocol_client::Failed& body, ServiceMessage& out) {
 void put_body(const protocol_client::Written& body, ServiceMessage& out) {
   out.text = fmt::format("written at position {}", body.position.value);
   out.positions = Interval{body.position, body.position};
+}
+
+void put_body(const protocol_client::Appended& body, ServiceMessage& out) {
+  std::size_t written = 0;
+  for (const auto& [position, failed] : body.outcomes) {
+    if (failed) {
+      out.details = fmt::format(", others: {}", protocol_client::error_name(failed->kind));
+      continue;
+    }
+    const Interval known = out.positions.value_or(Interval{position, position});
+    out.positions = Interval{std::min(known.first, position), std::max(known.last, position)};
+    ++written;
+  }
+  out.text = fmt::format("{} of {} written", written, body.outcomes.size());
+  if (out.positions)
+    out.text += fmt::format(
+        ", from position {} to {}", out.positions->first.value, out.positions->last.value);
 }
 
 void put_body(const protocol_client::Entries& body, ServiceMessage& out) {

@@ -50,6 +50,8 @@ struct ServiceMessage {
   // Of a write: the digest of the value that it asks for.
   std::optional<std::uint64_t> digest{};
   std::optional<Interval> positions{};
+  // Of an append of several entries: the digests of all but the first.
+  std::vector<std::uint64_t> more_digests{};
 };
 
 // Returns nullopt if `frame` is not on a connection, or carries something else.

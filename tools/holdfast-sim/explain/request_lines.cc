@@ -101,8 +101,10 @@ RequestLines::Concerns RequestLines::concerns_of(const ViolationRecord& failure)
   for (const Sent& sent : sent_) {
     if (!sent.message.digest || !sent.partner) continue;
     const std::optional<Interval>& written = sent_[*sent.partner].message.positions;
-    if (written && positions.contains(std::to_string(written->first.value)))
-      concerns.digests.insert(*sent.message.digest);
+    for (std::size_t i = 0; written && i <= sent.message.more_digests.size(); ++i) {
+      if (positions.contains(std::to_string(written->first.value + i)))
+        concerns.digests.insert(*sent.message.digest);
+    }
   }
   return concerns;
 }
@@ -145,9 +147,12 @@ std::vector<RequestLines::Line> RequestLines::select(const ViolationRecord& fail
   std::map<std::tuple<NodeId, NodeId, std::string, std::string>, Repeats> errors;
   for (const Sent& sent : sent_) {
     if (is_answer(sent.message)) continue;
-    const bool concerns_failure =
-        (sent.message.digest && concerns.digests.contains(*sent.message.digest)) ||
-        (sent.partner && concerns.answers.contains(*sent.partner));
+    const auto is_concerned = [&](std::uint64_t digest) {
+      return concerns.digests.contains(digest);
+    };
+    const bool concerns_failure = std::ranges::any_of(sent.message.more_digests, is_concerned) ||
+                                  (sent.message.digest && is_concerned(*sent.message.digest)) ||
+                                  (sent.partner && concerns.answers.contains(*sent.partner));
     if (!concerns_failure && !is_shown_anyway(sent)) continue;
     const Sent& end = sent.partner ? sent_[*sent.partner] : sent;
     if (end.message.kind == ServiceMessage::Kind::kError ||

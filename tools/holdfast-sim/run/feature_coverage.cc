@@ -44,6 +44,7 @@ constexpr GatedCall kGatedCalls[] = {
     {"request append with a key", CalledAt::kBoth},
     {"request append without a key"},
     {"request append in a stream", CalledAt::kBoth},
+    {"request append of several entries", CalledAt::kBoth},
     {"request append, forwarded"},
     {"request truncate", CalledAt::kBoth},
     {"request truncate, forwarded"},
@@ -139,6 +140,8 @@ struct RequestVariants {
 
   Names operator()(const protocol_client::AppendRequest& body) const {
     if (is_forwarded) return {"request append, forwarded"};
+    if (!body.more.empty())
+      return {"request append of several entries", "request append in a stream"};
     return {body.key == IdempotencyKey{} ? "request append without a key"
                                          : "request append with a key"};
   }
