@@ -4,6 +4,16 @@
 
 namespace holdfast::storage {
 
+LearnedMark::Vote::Vote(const Action& action)
+    : promised(action.promised),
+      performed(action.performed) {
+  if (!action.value) return;
+  key = action.value->key;
+  stamp = action.value->stamp;
+  checksum = action.value->checksum;
+  if (!checksum) other = std::make_unique<const Value>(*action.value);
+}
+
 void LearnedMark::restore(const std::vector<Action>& votes,
                           const std::vector<Action>& whole,
                           std::optional<Position> end,
@@ -12,9 +22,9 @@ void LearnedMark::restore(const std::vector<Action>& votes,
   HOLDFAST_REQUIRE(below <= (end ? end->next() : Position{0}), below);
   // What is below begin is not worth reading; it holds the mark back until it is erased.
   for (const Action& vote : votes)
-    votes_.set(vote.position, Action{.position = vote.position});
+    votes_.emplace(vote.position, Action{.position = vote.position});
   for (const Action& action : whole)
-    if (votes_.find(action.position) != nullptr) votes_.set(action.position, action);
+    if (votes_.find(action.position) != nullptr) votes_.emplace(action.position, action);
   end_ = end;
   below_ = below;
   durable_below_ = below.value;
@@ -23,11 +33,14 @@ void LearnedMark::restore(const std::vector<Action>& votes,
 // What is stored would read the same but for `learned`.
 bool LearnedMark::confirms_vote(const Action& action) const {
   HOLDFAST_REQUIRE(action.value.has_value(), action.position);
-  const Action* const vote = votes_.find(action.position);
-  return vote != nullptr && vote->value && vote->promised == action.promised &&
-         vote->performed == action.performed && *vote->value == *action.value &&
-         vote->value->begin_at == action.value->begin_at &&
-         vote->value->checksum == action.value->checksum;
+  const Vote* const vote = votes_.find(action.position);
+  const Value& value = *action.value;
+  if (vote == nullptr || vote->promised != action.promised || vote->performed != action.performed ||
+      vote->checksum != value.checksum) {
+    return false;
+  }
+  if (value.checksum) return vote->key == value.key && vote->stamp == value.stamp;
+  return vote->other && *vote->other == value && vote->other->begin_at == value.begin_at;
 }
 
 Position LearnedMark::first_vote_or_end() const {
@@ -53,7 +66,7 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
     if (action.learned) {
       votes_.erase(action.position);
     } else if (action.position >= below_) {
-      votes_.set(action.position, action);
+      votes_.emplace(action.position, action);
     }
     end_ = std::max(end_.value_or(action.position), action.position);
   }
@@ -66,6 +79,11 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
   std::optional<Position> carrier;
   for (const Written& one : written_)
     carrier = std::max(carrier.value_or(one.action->position), one.action->position);
+  if (!confirmed_.empty() && confirmed_.back()->position < below_ &&
+      confirmed_.back()->position <= carrier) {
+    carries = true;
+    confirmed_.clear();
+  }
   // From above: what no record covers is written, and the highest of those carries for the others.
   for (auto at = confirmed_.rbegin(); at != confirmed_.rend(); ++at) {
     const Position p = (*at)->position;

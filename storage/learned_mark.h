@@ -20,6 +20,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -71,11 +72,24 @@ class LearnedMark {
   Position durable_below() const { return {durable_below_.load(std::memory_order_acquire)}; }
 
  private:
+  // What tells a stored vote from any other.  For an append, its checksum stands for its bytes.
+  struct Vote {
+    explicit Vote(const Action& action);
+
+    Ballot promised;
+    Ballot performed;
+    IdempotencyKey key;
+    Stamp stamp;
+    std::optional<std::uint64_t> checksum;
+    // The value, if it has no checksum.
+    std::unique_ptr<const Value> other;
+  };
+
   bool confirms_vote(const Action& action) const;
   Position first_vote_or_end() const;
 
   // The stored votes that no mark covers yet.
-  PositionMap<Action> votes_;
+  PositionMap<Vote> votes_;
   std::optional<Position> end_;
   // The highest mark so far, including that of the batch being written.
   Position below_;

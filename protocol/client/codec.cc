@@ -289,6 +289,9 @@ bool parse(client::AppendRequest& in, Request& out) {
                            key_of(in),
                            in.has_after() ? std::optional(Position{in.after()}) : std::nullopt};
   AppendRequest& request = std::get<AppendRequest>(out.body);
+  if (in.has_more())
+    request.more.reserve(
+        std::min(in.more().size() / (request.entry->size() + 1), AppendRequest::kEntriesMax));
   RunReader run(in.more());
   while (const RunEntry* const entry = run.next()) {
     if (request.count() == AppendRequest::kEntriesMax) return false;

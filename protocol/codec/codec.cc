@@ -78,6 +78,24 @@ tl::expected<Message, CodecError> read_frame(std::string_view frame,
   return out;
 }
 
+// A varint may have more bytes than it needs.
+constexpr std::size_t kSizeBytes = 4;
+
+// Appends the tag of a field of bytes, and room for its size.  Returns where the bytes begin.
+std::size_t begin_field(unsigned number, std::string& out) {
+  unsigned tag = number << 3 | 2;
+  for (; tag >= 0x80; tag >>= 7)
+    out += static_cast<char>(tag | 0x80);
+  return out.append(1, static_cast<char>(tag)).append(kSizeBytes, '\0').size();
+}
+
+void end_field(std::size_t begin, std::string& out) {
+  std::size_t size = out.size() - begin;
+  for (std::size_t at = begin - kSizeBytes; at < begin; ++at, size >>= 7)
+    out[at] = static_cast<char>((size & 0x7f) | (at + 1 < begin ? 0x80 : 0));
+  HOLDFAST_REQUIRE(size == 0, out.size());
+}
+
 void print_record_mark(const RecordMark& mark, log::Record& record) {
   if (mark.learned_below > Position{0}) record.set_learned_below(mark.learned_below.value);
   if (mark.alone) record.set_alone(true);
@@ -172,9 +190,16 @@ void Codec::encode_run(std::span<const Action* const> actions,
   log::Record& record = scratch_->record;
   record.Clear();
   record.set_type(log::Record::RUN);
-  codec::print(actions, *record.mutable_run());
+  codec::print_ballots(*actions.front(), *record.mutable_run());
   print_record_mark(mark, record);
   serialize(record, out, 0);
+  // The entries are written in their place, as a second field `run` that a parser merges with the
+  // first.
+  const std::size_t run = begin_field(log::Record::kRunFieldNumber, out);
+  const std::size_t entries = begin_field(log::Run::kEntriesFieldNumber, out);
+  codec::print_entries(actions, out);
+  end_field(entries, out);
+  end_field(run, out);
 }
 
 // The type is the first field.

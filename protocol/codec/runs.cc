@@ -23,10 +23,18 @@ void add_intervals(Numbers& out, const IntervalSet& set) {
 }  // namespace
 
 void print(std::span<const Action* const> run, log::Run& out) {
-  out.set_promised(run.front()->promised.value);
-  out.set_performed(run.front()->performed.value);
-  if (run.front()->learned) out.set_learned(true);
-  RunWriter writer(*out.mutable_entries());
+  print_ballots(*run.front(), out);
+  print_entries(run, *out.mutable_entries());
+}
+
+void print_ballots(const Action& first, log::Run& out) {
+  out.set_promised(first.promised.value);
+  out.set_performed(first.performed.value);
+  if (first.learned) out.set_learned(true);
+}
+
+void print_entries(std::span<const Action* const> run, std::string& out) {
+  RunWriter writer(out);
   for (const Action* const action : run)
     writer.add(RunEntry::of(action->position, *action->value));
 }

@@ -28,6 +28,10 @@ class Tracer {
                       std::initializer_list<std::uint64_t> words,
                       std::string_view bytes = {}) = 0;
 
+  // May be asked before an event about the append at `position`.  Returns true if the tracer has
+  // only counted that event, because it follows one of the same kind for the position before.
+  virtual bool extends_run(EventKind /*kind*/, std::uint64_t /*position*/) { return false; }
+
   // Records that the node has reached a coverage point.
   virtual void reach(Point point) = 0;
 };

@@ -5,10 +5,6 @@
 
 namespace holdfast {
 
-bool IntervalSet::contains(Position p) const {
-  return run_end(p).has_value();
-}
-
 void IntervalSet::add(Position first, Position last) {
   HOLDFAST_REQUIRE(first <= last, first, last);
   HOLDFAST_REQUIRE(last <= Position::max(), first, last);

@@ -22,7 +22,11 @@ struct Interval {
 
 class IntervalSet {
  public:
-  bool contains(Position p) const;
+  // A log without gaps is one interval, and needs no search.
+  bool contains(Position p) const {
+    if (intervals_.size() != 1) return run_end(p).has_value();
+    return intervals_.begin()->first <= p && p <= intervals_.begin()->second;
+  }
 
   bool empty() const { return intervals_.empty(); }
 
@@ -33,7 +37,12 @@ class IntervalSet {
   // Requires: first <= last <= Position::max().
   void add(Position first, Position last);
 
-  void add(Position p) { add(p, p); }
+  void add(Position p) {
+    if (intervals_.size() != 1 || intervals_.begin()->second.value + 1 != p.value ||
+        p > Position::max())
+      return add(p, p);
+    intervals_.begin()->second = p;
+  }
 
   void remove(Position first, Position last);
 

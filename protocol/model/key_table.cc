@@ -16,13 +16,11 @@ bool continues(const auto& before, IdempotencyKey key, Position p) {
 
 void KeyTable::add(Position p, IdempotencyKey key) {
   HOLDFAST_REQUIRE(key != IdempotencyKey{}, p);
-  // The usual case: the newest entry continues its client's span.
-  if (const auto next = by_key_.upper_bound(key); p > highest_ && next != by_key_.begin()) {
-    if (auto& before = *std::prev(next); continues(before, key, p)) {
-      ++before.second.count;
-      highest_ = p;
-      return;
-    }
+  // The usual case: an entry continues the span of the one before.
+  if (growing_.span != nullptr && key.sequence != 0 && continues(*growing_.span, key, p)) {
+    ++growing_.span->second.count;
+    highest_ = std::max(highest_, p);
+    return;
   }
   const std::optional<Position> known = find(key);
   if (known >= p) return;
@@ -47,18 +45,22 @@ void KeyTable::insert(const KeyedPosition& span) {
   }
   auto& own = *std::prev(next);
   own.second.count += span.count;
+  growing_.span = next == by_key_.end() || next->first.client != span.key.client ? &own : nullptr;
   if (next != by_key_.end() && continues(own, next->first, next->second.first)) {
     own.second.count += next->second.count;
     by_position_.erase(next->second.first);
     by_key_.erase(next);
   }
   if (by_key_.size() <= spans_max_) return;
+  if (growing_.span != nullptr && growing_.span->first == by_position_.begin()->second)
+    growing_ = {};
   const Place lowest = by_key_.extract(by_position_.begin()->second).mapped();
   by_position_.erase(by_position_.begin());
   complete_from_ = std::max(complete_from_, lowest.first + lowest.count);
 }
 
 void KeyTable::remove(IdempotencyKey key) {
+  growing_ = {};
   const auto span = by_key_.extract(std::prev(by_key_.upper_bound(key)));
   const auto [first, count] = span.mapped();
   by_position_.erase(first);
@@ -69,6 +71,11 @@ void KeyTable::remove(IdempotencyKey key) {
 }
 
 std::optional<Position> KeyTable::find(IdempotencyKey key) const {
+  if (const auto* const span = growing_.span;
+      span != nullptr && span->first.client == key.client &&
+      key.sequence > span->first.sequence + (span->second.count - 1)) {
+    return std::nullopt;
+  }
   const auto next = by_key_.upper_bound(key);
   if (next == by_key_.begin()) return std::nullopt;
   const auto& [first_key, place] = *std::prev(next);

@@ -68,6 +68,21 @@ class KeyTable {
   std::map<IdempotencyKey, Place> by_key_;
   std::map<Position, IdempotencyKey> by_position_;
   Position highest_;
+
+  // The span that add() has last extended, if no other span has the same client and a higher key.
+  // A copy of the table does not inherit it.
+  struct Growing {
+    Growing() = default;
+
+    Growing(const Growing&) {}
+
+    Growing& operator=(Growing) {
+      span = nullptr;
+      return *this;
+    }
+
+    std::pair<const IdempotencyKey, Place>* span = nullptr;
+  } growing_;
 };
 
 }  // namespace holdfast

@@ -33,15 +33,18 @@ class PositionMap {
   const T* find(Position p) const { return const_cast<PositionMap*>(this)->find(p); }
 
   // Stores `value` at `p`, and replaces any existing value.
-  T& set(Position p, T value) {
+  T& set(Position p, T value) { return emplace(p, std::move(value)); }
+
+  // Like set(), but constructs the value in its place.
+  template <typename... Arguments>
+  T& emplace(Position p, Arguments&&... arguments) {
     auto& page = page_for(page_of(p));
     std::optional<T>& slot = page.slots[slot_of(p)];
     if (!slot) {
       page.used |= bit_of(p);
       ++size_;
     }
-    slot = std::move(value);
-    return *slot;
+    return slot.emplace(std::forward<Arguments>(arguments)...);
   }
 
   void erase(Position p) {
@@ -49,7 +52,7 @@ class PositionMap {
     if (page == nullptr || page->at(p) == nullptr) return;
     remove(*page, p);
     if (page->used != 0) return;
-    recent_[page_of(p) % recent_.size()] = {};
+    recent_ = {};
     spare_ = std::move(pages_.extract(page_of(p)).mapped());
     HOLDFAST_CHECK((size_ == 0) == pages_.empty(), size_);
   }
@@ -75,6 +78,20 @@ class PositionMap {
     return Position{page->first * kSlots + static_cast<unsigned>(std::countr_zero(used))};
   }
 
+  // Calls `visit` with each value in [from, to], in ascending order.
+  template <typename Visit>
+  void for_each(Position from, Position to, const Visit& visit) const {
+    for (auto page = pages_.lower_bound(page_of(from));
+         page != pages_.end() && page->first <= page_of(to);
+         ++page) {
+      for (std::uint64_t slot = 0; slot < kSlots; ++slot) {
+        const Position p{page->first * kSlots + slot};
+        if (const auto& value = page->second->slots[slot]; value && from <= p && p <= to)
+          visit(*value);
+      }
+    }
+  }
+
  private:
   static constexpr std::uint64_t kSlots = 16;
 
@@ -96,12 +113,15 @@ class PositionMap {
   static unsigned bit_of(Position p) { return 1u << slot_of(p); }
 
   Page* find_page(std::uint64_t number) {
-    auto& recent = recent_[number % recent_.size()];
-    if (recent.first == number && recent.second != nullptr) return recent.second;
+    if (recent_[0].number == number) return recent_[0].page;
+    return recent_[1].number == number ? recent_[1].page : look_up(number);
+  }
+
+  [[gnu::noinline]] Page* look_up(std::uint64_t number) {
     const auto page = pages_.find(number);
     if (page == pages_.end()) return nullptr;
-    recent = {number, page->second.get()};
-    return recent.second;
+    recent_ = {Recent{number, page->second.get()}, recent_[0]};
+    return recent_[0].page;
   }
 
   // Returns the page with this number, and creates it if necessary.
@@ -121,9 +141,14 @@ class PositionMap {
   }
 
   std::map<std::uint64_t, std::unique_ptr<Page>> pages_;
-  // Pages that were looked up, with their numbers.  The size is a prime, so that two pages at the
-  // distance of a round number do not displace each other.
-  std::array<std::pair<std::uint64_t, Page*>, 13> recent_{};
+
+  struct Recent {
+    std::uint64_t number = ~std::uint64_t{0};
+    Page* page = nullptr;
+  };
+
+  // The last two pages that were looked up: values are added at one place and erased at another.
+  std::array<Recent, 2> recent_{};
   // The last page that became empty.
   std::unique_ptr<Page> spare_;
   std::size_t size_ = 0;

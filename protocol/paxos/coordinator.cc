@@ -244,7 +244,7 @@ WriteResult Coordinator::truncate(std::uint64_t term, Position to) {
   return write(term, Value::truncate(to));
 }
 
-Coordinator::Started Coordinator::start(std::uint64_t term, Value value) {
+Coordinator::Started Coordinator::start(std::uint64_t term, Value&& value) {
   if (!elected() || term != term_) return not_elected(term);
   const IdempotencyKey key = value.key;
   if (key != IdempotencyKey{}) {
@@ -252,15 +252,15 @@ Coordinator::Started Coordinator::start(std::uint64_t term, Value value) {
       w_.ports.tracer.reach(Point::kAppendKnown);
       return WriteResult{.outcome = Outcome::kOk, .failure = Failure::kNone, .position = *known};
     }
-    if (const auto same = keyed_.find(key); same != keyed_.end()) {
+    if (const auto* const same = keyed_.find(key)) {
       w_.ports.tracer.reach(Point::kAppendJoined);
-      return same->second;
+      return *same;
     }
   }
   if (retiring_) return WriteResult{.outcome = Outcome::kFailed, .failure = Failure::kHandedOver};
   auto pending = std::make_shared<Pending>(w_.scheduler, std::move(value));
   queue_.push_back(pending);
-  if (key != IdempotencyKey{}) keyed_.emplace_hint(keyed_.end(), key, pending);
+  if (key != IdempotencyKey{}) keyed_.add(key, pending);
   fill_window();
   if (!queue_.empty()) w_.ports.tracer.reach(Point::kWindowQueued);
   return pending;
@@ -324,13 +324,17 @@ void Coordinator::put(std::shared_ptr<Pending> pending) {
   slot.deadline = waited_ + poll_interval() + w_.options.write_deadline;
   slot.resend = w_.options.resend_min;
   slot.resend_at = now + slot.resend;
-  Value& value = slot.pending->value;
-  stamp(value, slot.position);
-  w_.ports.tracer.record(
-      EventKind::kProposed,
-      {slot.position.value, ballot_.value, event_flags(value, false), value.digest()});
+  stamp(slot.pending->value, slot.position);
+  record(EventKind::kProposed, slot);
   window_.push_back(std::move(slot));
   ++unsent_;
+}
+
+void Coordinator::record(EventKind kind, const Slot& slot) {
+  const Value& value = slot.pending->value;
+  if (value.bytes && w_.ports.tracer.extends_run(kind, slot.position.value)) return;
+  w_.ports.tracer.record(
+      kind, {slot.position.value, ballot_.value, event_flags(value, false), value.digest()});
 }
 
 bool Coordinator::send_new() {
@@ -359,7 +363,7 @@ void Coordinator::send_run() {
   if (!request.rest.empty()) w_.ports.tracer.reach(Point::kWritesTogether);
   unsent_ -= request.rest.size() + 1;
   last_broadcast_ = w_.scheduler.now();
-  w_.peers.broadcast(request_, request);
+  request = w_.peers.broadcast_write(request_, std::move(request));
   // Last: the replica may say something that makes this coordinator step down.
   w_.replica.on_write({w_.options.self, w_.peers.boot(), request_}, request);
 }
@@ -388,6 +392,7 @@ void Coordinator::forget_votes(NodeId member) {
     if (slot.chosen) continue;
     if (slot.votes[member.value]) w_.ports.tracer.reach(Point::kVoteForgotten);
     slot.votes.reset(member.value);
+    slot.vote_count = static_cast<std::uint16_t>(slot.votes.count());
     slot.ignored.reset(member.value);
   }
 }
@@ -440,10 +445,14 @@ void Coordinator::on_ignored(NodeId from, Position first, Position last) {
 }
 
 void Coordinator::on_accept(NodeId from, Position first, Position last) {
-  for (Position p = std::max(first, acknowledged_.next()); p <= last; p = p.next()) {
-    Slot* const slot = slot_at(p);
-    if (slot == nullptr) break;
+  auto slot = std::ranges::lower_bound(window_, first, {}, &Slot::position);
+  bool is_in_order = slot == window_.begin() || std::prev(slot)->chosen;
+  for (; slot != window_.end() && slot->position <= last; ++slot) {
+    const bool was_chosen = slot->chosen;
     count_vote(from, *slot);
+    if (slot->chosen && !was_chosen && !is_in_order)
+      w_.ports.tracer.reach(Point::kWindowOutOfOrder);
+    is_in_order = slot->chosen;
   }
   if (elected() && !window_.empty() && window_.front().chosen) acknowledge();
 }
@@ -454,16 +463,11 @@ void Coordinator::count_vote(NodeId from, Slot& slot) {
     return;
   }
   slot.votes.set(from.value);
-  HOLDFAST_CHECK(slot.votes.count() <= w_.members.count(), slot.position, from);
-  if (slot.chosen || !w_.members.quorum().reached(slot.votes.count())) return;
+  ++slot.vote_count;
+  HOLDFAST_CHECK(slot.vote_count <= w_.members.count(), slot.position, from);
+  if (slot.chosen || !w_.members.quorum().reached(slot.vote_count)) return;
   slot.chosen = true;
-  const Value& value = slot.pending->value;
-  w_.ports.tracer.record(
-      EventKind::kChosen,
-      {slot.position.value, ballot_.value, event_flags(value, false), value.digest()});
-  const bool in_order =
-      slot.position == acknowledged_.next() || slot_at(slot.position.previous())->chosen;
-  if (!in_order) w_.ports.tracer.reach(Point::kWindowOutOfOrder);
+  record(EventKind::kChosen, slot);
 }
 
 // Clients hear of their writes in the order of positions.
@@ -510,12 +514,7 @@ void Coordinator::go_on_with(const MemberListPtr& list) {
 
 void Coordinator::finish(Pending& pending, Outcome outcome, Failure failure, Position position) {
   HOLDFAST_REQUIRE(!pending.done, position);
-  // In a stream, the oldest write has the lowest key.
-  if (!keyed_.empty() && keyed_.begin()->first == pending.value.key) {
-    keyed_.erase(keyed_.begin());
-  } else {
-    keyed_.erase(pending.value.key);
-  }
+  if (pending.value.key != IdempotencyKey{}) keyed_.remove(pending.value.key);
   pending.done = true;
   pending.result = {.outcome = outcome, .failure = failure, .position = position};
   pending.finished.notify_all();

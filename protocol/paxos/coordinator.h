@@ -27,7 +27,6 @@
 #include <bitset>
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -35,6 +34,7 @@
 
 #include "protocol/model/events.h"
 #include "protocol/paxos/catchup.h"
+#include "protocol/paxos/keyed_writes.h"
 
 namespace holdfast {
 
@@ -222,7 +222,7 @@ class Coordinator {
 
   // A write for whose result a client is waiting.
   struct Pending {
-    Pending(Scheduler& scheduler, Value v) : value(std::move(v)), finished(scheduler) {}
+    Pending(Scheduler& scheduler, Value&& v) : value(std::move(v)), finished(scheduler) {}
 
     Value value;
     bool done = false;
@@ -235,6 +235,8 @@ class Coordinator {
     Position position;
     std::bitset<256> votes;
     std::bitset<256> ignored;
+    // The number of `votes`.
+    std::uint16_t vote_count = 0;
     bool chosen = false;
     // The write times out when `waited_` reaches this value.
     Duration deadline;
@@ -247,7 +249,7 @@ class Coordinator {
   using Started = std::variant<std::shared_ptr<Pending>, WriteResult>;
 
   Started start_append(std::uint64_t term, KeyedEntry entry, EntryTime time);
-  Started start(std::uint64_t term, Value value);
+  Started start(std::uint64_t term, Value&& value);
   static WriteResult await(const Started& started);
 
   WriteResult write(std::uint64_t term, Value value) {
@@ -259,6 +261,7 @@ class Coordinator {
   void open_request();
   void fill_window();
   void put(std::shared_ptr<Pending> pending);
+  void record(EventKind kind, const Slot& slot);
   void stamp(Value& value, Position position);
   bool drain(std::uint64_t term);
   Failure write_list(MemberList next);
@@ -317,7 +320,7 @@ class Coordinator {
   std::size_t unsent_ = 0;
   std::deque<std::shared_ptr<Pending>> queue_;
   // The writes in the window and in the queue that have an idempotency key.
-  std::map<IdempotencyKey, std::shared_ptr<Pending>> keyed_;
+  KeyedWrites<std::shared_ptr<Pending>> keyed_;
   Instant last_broadcast_;
   // The total time that drive() has slept, counted by adding poll_interval() for each sleep,
   // without reading the clock.  This way a clock jump or a paused process does not make writes time

@@ -136,6 +136,7 @@ void CommitQueue::begin(const std::function<void(const WriteBatch&)>& finished) 
   job_->batch.metadata = std::move(metadata_);
   metadata_.reset();
   job_->batch.actions = in_order(std::exchange(records_, {}));
+  records_.reserve(std::min(job_->batch.actions.size() * 2, 2 * kLazyPositionsMax));
   staged_ = {};
   indexed_ = 0;
   if (whole_piece()) {
@@ -159,7 +160,6 @@ void CommitQueue::begin(const std::function<void(const WriteBatch&)>& finished) 
         if (!job->batch.empty()) result = store->write(job->batch);
         if (result && !job->apart.empty()) result = store->write(job->apart);
         if (!result) job->error = result.error();
-        job->written = true;
       },
       [this] { on_written(); });
 }
@@ -177,11 +177,6 @@ void CommitQueue::on_written() {
   durable_ = next_ - 1;
   if (!job->batch.empty()) finished_(job->batch);
   if (!job->apart.empty()) finished_(job->apart);
-  if (job->written && records_.capacity() == 0) {
-    // Only for its memory, which most batches can use again.
-    records_ = std::move(job->batch.actions);
-    records_.clear();
-  }
   release_held();
   became_durable_.notify_all();
 }

@@ -123,9 +123,6 @@ class CommitQueue {
     // record goes into the same file as the vote, and causes no overlap.
     WriteBatch apart;
     std::optional<StoreError> error;
-    // True once the store has written the batch.  A deliberately faulty disk in tests reports
-    // completion before that, so the batch's memory may be reused only if this is true.
-    bool written = false;
   };
 
   struct Held {

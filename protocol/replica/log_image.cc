@@ -43,8 +43,7 @@ const Action* LogImage::find(Position p) const {
 
 std::vector<Action> LogImage::in_memory(Position from, Position to) const {
   std::vector<Action> actions;
-  for (auto at = entries_.first_from(from); at && *at <= to; at = entries_.first_from(at->next()))
-    actions.push_back(entries_.find(*at)->action);
+  entries_.for_each(from, to, [&](const Entry& entry) { actions.push_back(entry.action); });
   return actions;
 }
 
@@ -82,6 +81,11 @@ void LogImage::put(const Action& record) {
   const Action* const before = find(record.position);
   HOLDFAST_CHECK(before == nullptr || before->promised <= record.promised, record.position);
   set(record);
+}
+
+const Action& LogImage::put_vote(Position p, const Action& like, const Value& value) {
+  raise_end(p);
+  return entries_.emplace(p, p, like, value).action;
 }
 
 void LogImage::learn(const Action& action) {
@@ -130,10 +134,12 @@ bool LogImage::overtaken(Position p, Ballot ballot) const {
 
 std::vector<Position> LogImage::accepted_at(Ballot ballot, Position upto) const {
   std::vector<Position> positions;
-  for (auto at = entries_.first_from(learned_.first_absent(begin_.position)); at && *at <= upto;
-       at = entries_.first_from(at->next())) {
-    const Action& action = entries_.find(*at)->action;
-    if (!action.learned && action.value && action.performed == ballot) positions.push_back(*at);
+  for (const Interval& gap : missing({}, upto, SIZE_MAX)) {
+    entries_.for_each(gap.first, gap.last, [&](const Entry& entry) {
+      const Action& action = entry.action;
+      if (!action.learned && action.value && action.performed == ballot)
+        positions.push_back(action.position);
+    });
   }
   return positions;
 }
@@ -145,7 +151,7 @@ void LogImage::became_durable(const Action& record) {
   if (entry == nullptr || !entry->action.learned || entry->durable) return;
   entry->durable = true;
   cached_.push_back(record.position);
-  cached_bytes_ += bytes_at(record.position);
+  cached_bytes_ += entry->action.value->size();
   while (cached_.size() > cached_max_ || cached_bytes_ > cached_bytes_max_) {
     cached_bytes_ -= bytes_at(cached_.front());
     entries_.erase(cached_.front());

@@ -92,8 +92,8 @@ class LogImage {
   // is not learned yet.
   void learn(const Action& action);
 
-  // Like put(), for a position above `end`.
-  void put_new(const Action& record) { set(record); }
+  // Stores and returns a vote with the ballots of `like`.  Requires: `p` is above `end`.
+  const Action& put_vote(Position p, const Action& like, const Value& value);
 
   // If the vote at `p` is for an append, makes it learned and returns it.  Otherwise returns null.
   // Requires: `p` has a vote that is not learned.
@@ -140,6 +140,11 @@ class LogImage {
 
  private:
   struct Entry {
+    Entry(Action record, bool is_durable) : action(std::move(record)), durable(is_durable) {}
+
+    Entry(Position p, const Action& like, const Value& value)
+        : action{p, like.promised, like.performed, false, value} {}
+
     Action action;
     bool durable = false;
   };

@@ -82,7 +82,17 @@ void Peers::ask(NodeId to, RequestId request, Message message) {
 }
 
 void Peers::broadcast(RequestId request, Message message) {
-  const Frame frame = codec_.encode(envelope(request, BootNonce{}, std::move(message)));
+  broadcast(envelope(request, BootNonce{}, std::move(message)));
+}
+
+WriteRequest Peers::broadcast_write(RequestId request, WriteRequest write) {
+  Envelope sent = envelope(request, BootNonce{}, std::move(write));
+  broadcast(sent);
+  return std::get<WriteRequest>(std::move(sent.body));
+}
+
+void Peers::broadcast(const Envelope& envelope) {
+  const Frame frame = codec_.encode(envelope);
   for (const NodeId id : members_.now().members) {
     if (id != options_.self) ports_.network.send(id, frame);
   }

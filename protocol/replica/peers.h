@@ -87,6 +87,9 @@ class Peers {
   void broadcast(RequestId request, Message message);
   void broadcast(RequestId request, Message message, const std::function<bool(NodeId)>& wanted);
 
+  // Like broadcast(), but gives the request back, so that its values need no copy.
+  WriteRequest broadcast_write(RequestId request, WriteRequest write);
+
   void answer(const Asker& asker, Message message);
 
   // Call when the sender of `envelope` has a different version of the member list.  If the sender's
@@ -106,6 +109,7 @@ class Peers {
 
  private:
   Envelope envelope(RequestId request, BootNonce echo, Message message) const;
+  void broadcast(const Envelope& envelope);
   void see(const Incarnations& known);
   void tell_of_succession(NodeId member);
 

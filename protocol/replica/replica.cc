@@ -324,11 +324,9 @@ bool Replica::vote_run(const WriteRequest& request, Votes& votes) {
   note_write(view, step, request);
   ports_.tracer.reach(Point::kRunVoted);
   for (std::size_t i = 0; i <= request.rest.size(); ++i) {
-    const Action record{
-        request.position + i, step.record->promised, request.ballot, false, request.at(i)};
-    image_.put_new(record);
-    commits_.stage(record);
-    votes.list.push_back({event_flags(*record.value, false), record.value->digest()});
+    const Value& value = request.at(i);
+    commits_.stage(image_.put_vote(request.position + i, *step.record, value));
+    votes.list.push_back({event_flags(value, false), value.digest()});
   }
   return true;
 }
@@ -377,6 +375,7 @@ void Replica::say(const Asker& asker, Votes& votes) {
                    .more = votes.list.size() - 1};
   answer(asker, std::move(reply), [this, said = votes] {
     for (std::size_t i = 0; i < said.list.size(); ++i) {
+      if (ports_.tracer.extends_run(EventKind::kAccepted, said.first.value + i)) continue;
       ports_.tracer.record(
           EventKind::kAccepted,
           {(said.first + i).value, said.ballot.value, said.list[i].flags, said.list[i].digest});
@@ -604,6 +603,8 @@ void Replica::tell_learned(const Action& action) {
 }
 
 void Replica::record_learned(const Action& action) {
+  if (action.value->bytes && ports_.tracer.extends_run(EventKind::kLearned, action.position.value))
+    return;
   ports_.tracer.record(EventKind::kLearned,
                        {action.position.value,
                         event_flags(*action.value, true),

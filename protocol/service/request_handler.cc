@@ -94,7 +94,7 @@ std::optional<Failed> refusal_of_after(const Node& node, const AppendRequest& re
   if (!request.after || request.key == IdempotencyKey{}) return std::nullopt;
   const LogImage& image = node.image();
   // The refusal is temporary, because a deposed coordinator may not know the end of the log.
-  if (*request.after > std::max(image.voting_end(), image.first_missing(Position{}))) {
+  if (*request.after > image.voting_end() && *request.after > image.first_missing(Position{})) {
     return Failed{.kind = ErrorKind::kNotReady,
                   .text = "`after` is " + std::to_string(request.after->value) +
                           ", which is beyond the end of the log; use a position that this cluster "

@@ -60,6 +60,8 @@ class Machine {
 
   const TraceRing& tracer() const { return tracer_; }
 
+  TraceRing& tracer() { return tracer_; }
+
   // Returns the number of disk jobs that are queued or running.
   std::size_t jobs_pending() const { return disk_.pending(); }
 

@@ -98,7 +98,7 @@ class FlightRecord::Saver {
     while (!stopping_) {
       wake_.wait(lock, [this] { return changed_ || stopping_; });
       changed_ = false;
-      copy = file_->ring();
+      file_->update_copy(copy);
       lock.unlock();
       file_->save(copy);
       lock.lock();

@@ -291,7 +291,8 @@ class Daemon {
             .retention = list ? list->retention : Retention(),
             .kept = server_.retention().report(),
             .removed_bytes = server_.retention().removed_bytes(),
-            .manifest_bytes = manifest_bytes(config_)};
+            .manifest_bytes = manifest_bytes(config_),
+            .events_left_out = member_.machine().tracer().left_out()};
   }
 
   bool has_open_change() const {
@@ -416,7 +417,9 @@ tl::expected<Restart, ExitCode> run_member(const Config& config,
                                            const DaemonOptions& options) {
   const auto member = Member::open(config, journal, options.extras);
   if (!member) return tl::unexpected(member.error());
-  if (!options.trace_file.empty()) {
+  if (options.trace_file.empty()) {
+    (*member)->machine().tracer().shorten_runs();
+  } else {
     if (const auto traced = (*member)->trace_to(options.trace_file); !traced) {
       journal.say(Level::kError, "cannot_trace", {{"why", traced.error()}});
       return tl::unexpected(ExitCode::kUsage);

@@ -322,13 +322,15 @@ struct Metrics::Impl {
     return *known;
   }
 
-  void count_events() {
+  void count_events(const std::vector<std::uint64_t>& left_out) {
     for (std::size_t kind = 0; kind < event_counts.size(); ++kind) {
       // Those that are logged exist from the start.
       if (event_counts[kind] == 0 && !is_for_operators(static_cast<EventKind>(kind))) continue;
       const std::string name(event_name(static_cast<EventKind>(kind)));
       Counter& counter = events.Add({{"event", name}});
-      counter.Increment(static_cast<double>(event_counts[kind]) - counter.Value());
+      const std::uint64_t count =
+          event_counts[kind] + (kind < left_out.size() ? left_out[kind] : 0);
+      counter.Increment(static_cast<double>(count) - counter.Value());
     }
   }
 
@@ -491,7 +493,7 @@ std::string Metrics::text(const MetricsSnapshot& now) const {
   add_network_counters(moment, impl_->labels, now);
   add_links(moment, impl_->labels, now.links);
   add_process(moment, impl_->labels);
-  impl_->count_events();
+  impl_->count_events(now.events_left_out);
   auto families = impl_->registry.Collect();
   for (auto& family : moment.Collect())
     families.push_back(std::move(family));

@@ -60,6 +60,8 @@ struct MetricsSnapshot {
   std::optional<RetentionReport> kept{};
   std::uint64_t removed_bytes = 0;
   std::uint64_t manifest_bytes = 0;
+  // See TraceRing::left_out().
+  std::vector<std::uint64_t> events_left_out{};
 };
 
 // Reads the counts of discarded frames from the member's tracer.

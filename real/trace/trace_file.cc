@@ -108,6 +108,18 @@ std::string_view TraceFile::ring() const {
   return {reinterpret_cast<const char*>(head_), first_bytes()};
 }
 
+void TraceFile::update_copy(std::string& copy) {
+  const std::size_t from = std::exchange(copied_, at_);
+  if (copy.empty() || from == 0) {
+    copy = ring();
+    return;
+  }
+  std::memcpy(copy.data(), head_, kHeadBytes);
+  std::memcpy(copy.data() + (window_ - ring().data()) + from,
+              window_ + from,
+              at_ - from + sizeof(std::uint32_t));
+}
+
 void TraceFile::save(std::string_view ring) const {
   for (off_t at = 0; !ring.empty();) {
     const ssize_t count = ::pwrite(file_, ring.data(), ring.size(), at);
@@ -159,6 +171,7 @@ bool TraceFile::open_window() {
   const std::uint64_t shown = number + 1;
   std::memcpy(window_, &shown, sizeof(shown));
   at_ = kWindowHeadBytes;
+  copied_ = 0;
   ++windows_opened_;
   return true;
 }

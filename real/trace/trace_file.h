@@ -79,6 +79,9 @@ class TraceFile {
   // For a ring only: returns its memory, which is an image of the whole file.
   std::string_view ring() const;
 
+  // Makes `copy` equal to ring().  Requires: it is empty, or as the last call has left it.
+  void update_copy(std::string& copy);
+
   // Writes `ring`, the result of ring() or a copy of it, to the file.  Write errors are ignored.
   // May be called from any thread and from signal handlers.
   void save(std::string_view ring) const;
@@ -118,6 +121,8 @@ class TraceFile {
   // The offset of the next record in the current window.
   std::size_t at_ = 0;
   bool full_ = false;
+  // The offset in the current window up to which update_copy() has copied; 0 in a new window.
+  std::size_t copied_ = 0;
 };
 
 // Reads a trace file, even while it is being written.

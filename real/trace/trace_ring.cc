@@ -25,6 +25,16 @@ void TraceRing::record(EventKind kind,
   if (watch_) watch_(event);
 }
 
+bool TraceRing::extends_run(EventKind kind, std::uint64_t position) {
+  const auto index = static_cast<std::size_t>(kind);
+  if (std::exchange(run_next_, position + 1) == position && run_kind_ == kind) {
+    ++left_out_[index];
+    return true;
+  }
+  if (index < left_out_.size()) run_kind_ = kind;
+  return false;
+}
+
 std::vector<TracedEvent> TraceRing::events() const {
   const std::size_t first = events_.size() < events_max_ ? 0 : next_;
   const auto oldest = events_.begin() + static_cast<std::ptrdiff_t>(first);

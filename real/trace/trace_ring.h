@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,7 +35,18 @@ class TraceRing final : public Tracer {
                      std::function<void(const TracedEvent&)> watch = nullptr);
 
   // Sets the timestamp for the events that are recorded from now on.
-  void begin_step(Instant now) { now_ = now; }
+  void begin_step(Instant now) {
+    now_ = now;
+    run_kind_.reset();
+  }
+
+  // From now on, only the first event is recorded for a run of appends.
+  void shorten_runs() { left_out_.resize(kKindsMax); }
+
+  bool extends_run(EventKind kind, std::uint64_t position) override;
+
+  // How many events were not recorded for that reason, by kind.
+  const std::vector<std::uint64_t>& left_out() const { return left_out_; }
 
   void record(EventKind kind,
               std::initializer_list<std::uint64_t> words,
@@ -48,6 +60,11 @@ class TraceRing final : public Tracer {
   std::uint64_t reached(Point point) const;
 
  private:
+  static constexpr std::size_t kKindsMax = 256;
+
+  std::optional<EventKind> run_kind_;
+  std::uint64_t run_next_ = 0;
+  std::vector<std::uint64_t> left_out_;
   Instant now_;
   std::size_t events_max_;
   std::function<void(const TracedEvent&)> watch_;

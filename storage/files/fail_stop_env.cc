@@ -90,6 +90,8 @@ leveldb::WritableFile* FailStopEnv::begin(const std::string& name, Open open) {
   if (name.ends_with(".ldb")) {
     table = std::make_shared<std::string>();
     const std::lock_guard lock(mutex_);
+    // A string that grows copies itself, and tables have about the same size.
+    if (!tables_.empty()) table->reserve(tables_.begin()->second->size() / 8 * 9);
     if (!failed_) tables_.clear();
     tables_[name] = table;
   }
