@@ -27,6 +27,7 @@ function(holdfast_peer_program name source)
   target_link_libraries(${name} PRIVATE holdfast::env holdfast_warnings ${ARGN})
 endfunction()
 
+holdfast_peer_program(nats-load peers/nats_load.cc)
 if(NGHTTP2 AND NGHTTP2_INCLUDE)
   holdfast_peer_program(grpc-load peers/grpc_load.cc ${NGHTTP2} holdfast::real_ports)
 endif()

@@ -102,7 +102,7 @@ def written(cluster: BenchCluster, arguments: argparse.Namespace) -> Iterator[Co
     before = cluster.written()
     size = KIB * cluster.fill(KIB, arguments.megabytes * MB / KIB)
     cluster.settle()
-    each = [(now - then) / size for then, now in zip(before, cluster.written())]
+    each = [count / size for count in cluster.written_since(before)]
     parts = ", ".join(f"{ratio:.2f}" for ratio in each)
     yield Count("bytes written for each byte", max(each), 2.6,
                 f"{size / MB:,.0f} MB of entries; by member {parts}", digits=2)
@@ -117,8 +117,7 @@ def start(cluster: BenchCluster, arguments: argparse.Namespace) -> Iterator[Coun
     cluster.settle()
     size = harness.size_of(cluster.data(1))
     cluster.kill(1)
-    cluster.start(1)
-    seconds = harness.timed(lambda: cluster.wait_for("the member votes", lambda: cluster.votes(1)))
+    seconds = harness.timed(lambda: cluster.start_voting(1))
     cluster.command("append", "after the start")
     read, _ = cluster.file_bytes(1)
     yield Count("MB that a start reads", read / MB, 200,
@@ -164,7 +163,7 @@ def retention(cluster: BenchCluster, arguments: argparse.Namespace) -> Iterator[
     if not usual or not report["appends"]:
         raise Failed(f"no append succeeded: {report['errors']}")
     appended, rate = report["appends"] * size, report["throughput"]
-    most = max(now - then for then, now in zip(before, cluster.written()))
+    most = max(cluster.written_since(before))
     yield Count("MB of a directory over the retention", (largest.result() - RETAINED) / MB, 600,
                 f"{appended / MB:,.0f} MB of entries in {report['seconds']:.0f} s; "
                 f"{most / appended:.2f} bytes written for each byte")

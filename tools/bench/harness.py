@@ -53,11 +53,11 @@ def processor_seconds(pid: int) -> float:
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def size_of(folder: pathlib.Path) -> int:
-    """The bytes of all files below a folder, in which files may come and go meanwhile."""
+def size_of(folder: pathlib.Path, suffix: str = "") -> int:
+    """The bytes of the files below a folder whose names end in `suffix`; files may come and go."""
     size = 0
     for parent, _, names in os.walk(folder):
-        for name in names:
+        for name in (name for name in names if name.endswith(suffix)):
             with contextlib.suppress(FileNotFoundError):
                 size += os.stat(os.path.join(parent, name)).st_size
     return size
@@ -146,6 +146,10 @@ class BenchCluster(Cluster):
     def votes(self, member: int) -> bool:
         return self.status(member).get("status") == "VOTING"
 
+    def start_voting(self, member: int) -> None:
+        self.start(member)
+        self.wait_for(f"member {member} votes", lambda: self.votes(member))
+
     def has_learned(self, member: int, position: int) -> bool:
         return (self.status(member).get("learned") or 0) >= position
 
@@ -173,6 +177,17 @@ class BenchCluster(Cluster):
 
     def written(self) -> list[int]:
         return [self.file_bytes(member)[1] for member in self.members]
+
+    def written_since(self, before: list[int]) -> list[int]:
+        return [now - then for then, now in zip(before, self.written())]
+
+    def table_bytes(self) -> int:
+        """The size of LevelDB's tables at the member that has most."""
+        return max(size_of(self.data(member), ".ldb") for member in self.members)
+
+    def wait_until_freed(self, table_bytes: int) -> None:
+        left = max(20 * MB, table_bytes / 100)
+        self.wait_for("space is freed", lambda: self.table_bytes() < left)
 
     def settle(self) -> None:
         """Waits until all members have the whole log, and their compactions have ended."""

@@ -21,169 +21,101 @@ import re
 import resource
 import shutil
 import subprocess
-import sys
-import tempfile
-import time
-from collections.abc import Callable, Iterator
-from typing import Any
+from collections.abc import Iterator
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tools/tests"))
-
-from cluster import MEMBERS, Cluster, free_ports  # noqa: E402
+import harness
+from harness import MB, BenchCluster, Failed, run, timed
 
 Figures = dict[str, float]
-PATIENCE = 3600
 
 
-class Failed(Exception):
-    """What is wrong, for people."""
-
-
-def timed(work: Callable[[], object]) -> float:
-    began = time.monotonic()
-    work()
-    return time.monotonic() - began
-
-
-def run(*words: object, output: Any = subprocess.PIPE) -> bytes:
-    line = [str(word) for word in words]
-    done = subprocess.run(line, stdout=output, stderr=subprocess.PIPE, timeout=PATIENCE)
-    if done.returncode != 0:
-        said = ((done.stdout or b"")[-2000:] + done.stderr).decode(errors="replace")
-        raise Failed(f"{' '.join(line)}: exit {done.returncode}\n{said}")
-    return done.stdout
-
-
-def call(cluster: Cluster, command: str, *words: object, output: Any = subprocess.PIPE) -> bytes:
-    program = cluster.programs / "holdfast"
-    return run(program, command, "--config", cluster.client_config, *words, output=output)
-
-
-def wait_for(cluster: Cluster, what: str, condition: Callable[[], object]) -> None:
-    end = time.monotonic() + PATIENCE
-    while not condition():
-        if ended := cluster.ended():
-            raise Failed(f"member {ended[0]} ended:\n{cluster.last_lines(ended[0])}")
-        if time.monotonic() > end:
-            raise Failed(f"not within {PATIENCE} s: {what}")
-        time.sleep(0.05)
-
-
-def peak_mb(cluster: Cluster) -> float:
+def peak_mb(cluster: BenchCluster) -> float:
     """Of the member that has taken most."""
     texts = (pathlib.Path(f"/proc/{p.pid}/status").read_text() for p in cluster.processes.values())
     return max(int(re.findall(r"VmHWM:\s+(\d+)", text)[0]) for text in texts) / 1024
 
 
-def disk_mb(cluster: Cluster) -> float:
-    size = 0
-    for table in cluster.data(1).glob("log/*.ldb"):
-        with contextlib.suppress(FileNotFoundError):
-            size += table.stat().st_size
-    return size / 1e6
+def start_alone(cluster: BenchCluster) -> None:
+    cluster.start(1)
+    cluster.wait_for("the member coordinates", cluster.coordinator)
 
 
-def start(cluster: Cluster, members: int) -> None:
-    for member in range(1, members + 1):
-        cluster.start(member)
-    wait_for(cluster, "a member coordinates", cluster.coordinator)
+def start_three(cluster: BenchCluster, tables: str = "") -> None:
+    cluster.configure_three(tables)
+    cluster.found()
 
 
-def configure_one(cluster: Cluster, cluster_id: int) -> None:
-    members, clients = free_ports(2)
-    shared = (
-        f'[cluster]\nid = {cluster_id}\nname = "limits"\n[[members]]\nid = 1\n'
-        f'address = "127.0.0.1:{members}"\nclient_address = "127.0.0.1:{clients}"\n'
-    )
-    cluster.client_config.write_text(shared)
-    cluster.config(1).write_text(shared + '[member]\nid = 1\ndata_directory = "data1"\n')
-
-
-def start_three(cluster: Cluster, tables: str = "") -> None:
-    cluster.configure(free_ports(3 * MEMBERS), tables=lambda bearer: tables)
-    cluster.initialise()
-    start(cluster, MEMBERS)
-
-
-def long_log(cluster: Cluster) -> Figures:
+def long_log(cluster: BenchCluster) -> Figures:
     """Of one member that is not running."""
-    figures = {"disk MB": disk_mb(cluster), "start s": timed(lambda: start(cluster, 1))}
-    figures["status s"] = timed(lambda: call(cluster, "status"))
+    size = cluster.table_bytes()
+    figures = {"disk MB": size / MB, "start s": timed(lambda: start_alone(cluster))}
+    figures["status s"] = timed(lambda: cluster.command("status"))
     figures["backup s"] = timed(
-        lambda: call(cluster, "backup", "--output", "-", output=subprocess.DEVNULL)
+        lambda: cluster.command("backup", "--output", "-", output=subprocess.DEVNULL)
     )
-    last = int(call(cluster, "append", "last").split()[-1])
-    figures["truncate s"] = timed(lambda: call(cluster, "truncate", "--to", last))
-    figures["99 % freed s"] = timed(
-        lambda: wait_for(
-            cluster, "space is freed", lambda: disk_mb(cluster) < max(20, figures["disk MB"] / 100)
-        )
-    )
+    last = int(cluster.command("append", "last").split()[-1])
+    figures["truncate s"] = timed(lambda: cluster.command("truncate", "--to", last))
+    figures["99 % freed s"] = timed(lambda: cluster.wait_until_freed(size))
     return figures | {"memory MB": peak_mb(cluster)}
 
 
-def entries(cluster: Cluster, count: int) -> Figures:
+def entries(cluster: BenchCluster, count: int) -> Figures:
     backup, holdfast = cluster.folder / "backup", cluster.programs / "holdfast"
     run(cluster.programs / "made-up-backup", backup, count)
     surveyed = json.loads(run(holdfast, "check-backup", "--json", backup))
-    configure_one(cluster, surveyed["restored_cluster"])
+    cluster.configure_one(surveyed["restored_cluster"])
     restored = timed(
         lambda: run(holdfast, "restore", "--config", cluster.config(1), "--input", backup)
     )
     backup.unlink()
-    return {"restore s": restored} | long_log(cluster)
+    first = timed(lambda: start_alone(cluster))
+    harness.finish_upgrade(cluster)
+    cluster.stop_all()
+    return {"restore s": restored, "first start s": first} | long_log(cluster)
 
 
-def gigabytes(cluster: Cluster, count: int) -> Figures:
-    if shutil.disk_usage(cluster.folder).free < (count + 5) * 1e9:
-        raise Failed(f"{cluster.folder}: less than {count + 5} GB are free; name another --dir")
-    configure_one(cluster, 1)
-    run(cluster.programs / "holdfast", "init", "--config", cluster.config(1))
-    start(cluster, 1)
-    while disk_mb(cluster) < count * 1000:
-        call(cluster, "bench", "--size=1MiB", "--outstanding=8", "--time=2s", "--warm-up=0s")
+def gigabytes(cluster: BenchCluster, count: int) -> Figures:
+    cluster.require_space((count + 5) * 1e9)
+    cluster.configure_one()
+    cluster.found()
+    cluster.fill(1 << 20, count * 1e9 / (1 << 20))
     cluster.stop_all()
     return long_log(cluster)
 
 
-def megabytes(cluster: Cluster, count: int) -> Figures:
+def megabytes(cluster: BenchCluster, count: int) -> Figures:
     start_three(cluster, f'[tunables]\nentry_bytes_max = "{count}MiB"\n')
     entry, file = b"x" * (count << 20), cluster.folder / "entry"
     file.write_bytes(entry)
-    figures = {"append s": timed(lambda: call(cluster, "append", "--file", file))}
-    lost = cluster.coordinator() % MEMBERS + 1
+    figures = {"append s": timed(lambda: cluster.command("append", "--file", file))}
+    lost = cluster.coordinator() % len(cluster.members) + 1
     cluster.kill(lost)
     shutil.rmtree(cluster.data(lost))
-    cluster.start(lost)
-
-    def votes() -> bool:
-        return bool(cluster.statuses().get(lost, {}).get("status") == "VOTING")
 
     def read() -> None:
-        if call(cluster, "read", "--member", lost).count(entry) != 1:
+        if cluster.command("read", "--member", lost).count(entry) != 1:
             raise Failed(f"member {lost} does not have the entry exactly once")
 
-    figures["lost disk s"] = timed(lambda: wait_for(cluster, "the member votes", votes))
+    figures["lost disk s"] = timed(lambda: cluster.start_voting(lost))
     figures["read s"] = timed(read)
-    figures["backup s"] = timed(lambda: call(cluster, "backup", "--output", cluster.folder / "b"))
+    figures["backup s"] = timed(lambda: cluster.command("backup", "--output", cluster.folder / "b"))
     run(cluster.programs / "holdfast", "check-backup", cluster.folder / "b")
     return figures | {"memory MB": peak_mb(cluster)}
 
 
-def bench(cluster: Cluster, *words: object) -> Figures:
-    told = json.loads(call(cluster, "bench", "--time=5s", "--json", *words))
+def bench(cluster: BenchCluster, *words: object) -> Figures:
+    told = json.loads(cluster.command("bench", "--time=5s", "--json", *words))
     return {"appends/s": told["throughput"], "p99 ms": told["p99_ms"]}
 
 
-def connections(cluster: Cluster, count: int) -> Figures:
+def connections(cluster: BenchCluster, count: int) -> Figures:
     start_three(cluster)
     figures = bench(cluster, "--outstanding", count, "--connections", count)
     return figures | {"memory MB": peak_mb(cluster)}
 
 
 @contextlib.contextmanager
-def following(cluster: Cluster, count: int) -> Iterator[list[pathlib.Path]]:
+def following(cluster: BenchCluster, count: int) -> Iterator[list[pathlib.Path]]:
     """The files into which they print."""
     line = [cluster.programs / "holdfast", "tail", "--config", cluster.client_config, "--from=1"]
     files = [cluster.folder / f"tail{i}" for i in range(count)]
@@ -199,17 +131,17 @@ def following(cluster: Cluster, count: int) -> Iterator[list[pathlib.Path]]:
             process.wait()
 
 
-def followers(cluster: Cluster, count: int) -> Figures:
+def followers(cluster: BenchCluster, count: int) -> Figures:
     start_three(cluster)
-    call(cluster, "append", "first")
+    cluster.command("append", "first")
     with following(cluster, count) as files:
-        wait_for(cluster, "all follow", lambda: all(file.stat().st_size for file in files))
+        cluster.wait_for("all follow", lambda: all(file.stat().st_size for file in files))
         figures = bench(cluster, "--rate=100")
-        figures["status s"] = timed(lambda: call(cluster, "status"))
-        log = call(cluster, "read")
+        figures["status s"] = timed(lambda: cluster.command("status"))
+        log = cluster.command("read")
         figures["all have it s"] = timed(
-            lambda: wait_for(
-                cluster, "all have it", lambda: all(f.stat().st_size >= len(log) for f in files)
+            lambda: cluster.wait_for(
+                "all have it", lambda: all(f.stat().st_size >= len(log) for f in files)
             )
         )
         if wrong := [file for file in files if file.read_bytes() != log]:
@@ -228,35 +160,24 @@ def case_of(text: str) -> tuple[str, list[int]]:
 
 
 def measure(name: str, size: int, arguments: argparse.Namespace) -> Figures:
-    with tempfile.TemporaryDirectory(dir=arguments.dir) as folder:
-        cluster = Cluster(arguments.bin, folder)
-        try:
-            return CASES[name](cluster, size)
-        finally:
-            cluster.kill_all()
+    with harness.temporary_cluster(arguments.bin, arguments.dir) as cluster:
+        return CASES[name](cluster, size)
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    parser.add_argument("--bin", default=ROOT / "build/release/bin", metavar="DIR")
-    parser.add_argument("--dir", metavar="DIR", help="on the disk that is measured")
+def main() -> None:
+    parser = harness.parser_of(__doc__)
+    parser.add_argument("--bin", default=harness.ROOT / "build/release/bin", metavar="DIR")
     parser.add_argument("cases", nargs="+", type=case_of, metavar="CASE=N")
     arguments = parser.parse_args()
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-    try:
+    with harness.reporting_failures("limits"):
         for name, sizes in arguments.cases:
             for size in sizes:
                 figures = measure(name, size, arguments)
                 told = ", ".join(f"{what} {value:,.2f}" for what, value in figures.items())
                 print(f"{name} {size:,}: {told}", flush=True)
-    except (Failed, OSError, subprocess.TimeoutExpired) as problem:
-        print(f"limits: {problem}", file=sys.stderr)
-        return 1
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

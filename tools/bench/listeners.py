@@ -13,9 +13,7 @@ exit codes: 0 measured; 1 something failed; 2 bad usage
 
 import argparse
 import json
-import os
 import pathlib
-import signal
 import statistics
 import subprocess
 import sys
@@ -24,19 +22,15 @@ import time
 import urllib.request
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+from harness import ROOT, Failed, finish_upgrade, processor_seconds, reporting_failures
+
 sys.path.insert(0, str(ROOT / "tools/tests"))
 
 from cluster_growing import Growing  # noqa: E402
 from cluster_testing import the_coordinator, votes, wait_until  # noqa: E402
 
-TICKS = os.sysconf("SC_CLK_TCK")
 # Seconds between two looks at a listener: each costs it an answer.
 LOOK = 0.1
-
-
-class Failed(Exception):
-    """What is wrong, for people."""
 
 
 def status_of(cluster: Growing, listener: int) -> dict[str, Any]:
@@ -56,11 +50,6 @@ def is_fed(cluster: Growing, listener: int) -> bool:
     except OSError:
         # It is not up yet.
         return False
-
-
-def processor_seconds(process: int) -> float:
-    fields = pathlib.Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / TICKS
 
 
 def begin_load(cluster: Growing, rate: int, seconds: float) -> subprocess.Popen[str]:
@@ -159,6 +148,7 @@ def run(arguments: argparse.Namespace) -> None:
         try:
             cluster.start_all()
             wait_until(lambda: votes(cluster), "all members vote", cluster)
+            finish_upgrade(cluster)
             measure(cluster, [], arguments.rate, arguments.seconds)
             for listener in listeners:
                 cluster.start(listener)
@@ -194,11 +184,8 @@ def main() -> None:
     arguments = parser.parse_args()
     if arguments.listeners < 1 or arguments.rate < 1 or arguments.seconds < 5:
         parser.error("there must be a listener, an append a second, and 5 seconds at least")
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("told to stop"))
-    try:
+    with reporting_failures("listeners.py"):
         run(arguments)
-    except (Failed, OSError) as problem:
-        sys.exit(f"listeners.py: {problem}")
 
 
 if __name__ == "__main__":

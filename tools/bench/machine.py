@@ -9,9 +9,6 @@ TICKS = os.sysconf("SC_CLK_TCK")
 PAGE_MB = os.sysconf("SC_PAGE_SIZE") / 1e6
 # Often enough to meet a stall of a tenth of a second, too seldom to be one.
 PROBE_EVERY = 0.05
-STALL = 0.1
-# Less is not worth a note.
-RECLAIM_MB = 10
 
 
 def device_counts(folder):
@@ -41,14 +38,13 @@ def reclaimed_mb():
 
 class Watch:
     """Syncs 4 KiB of a file of its own in `folder` now and then, from its making until told(): whoever else syncs there waits
-    as long.  What the disk makes wait is so told apart from what a program does.  Notes also when the machine took memory
-    back."""
+    as long.  What the disk makes wait is so told apart from what a program does.  Notes also how much memory the machine
+    took back, which stalls the disk of a virtual machine."""
 
     def __init__(self, folder):
         self._folder = folder
         self._seconds = []
-        # Pairs of Unix time and megabytes.
-        self._reclaims = []
+        self._reclaimed = reclaimed_mb()
         self._error = None
         self._ended = threading.Event()
         self._began = time.monotonic()
@@ -59,7 +55,6 @@ class Watch:
 
     def _probe(self):
         path = self._folder / "probe"
-        reclaimed = reclaimed_mb()
         try:
             with open(path, "wb", buffering=0) as file:
                 # The first at once: there is always one to tell of.
@@ -68,9 +63,6 @@ class Watch:
                     os.pwrite(file.fileno(), b"x" * 4096, 0)
                     os.fdatasync(file.fileno())
                     self._seconds.append(time.monotonic() - began)
-                    before, reclaimed = reclaimed, reclaimed_mb()
-                    if reclaimed - before > RECLAIM_MB:
-                        self._reclaims.append((time.time(), reclaimed - before))
                     if self._ended.wait(PROBE_EVERY):
                         break
             path.unlink()
@@ -78,7 +70,7 @@ class Watch:
             self._error = OSError(error.errno, error.strerror, str(path))
 
     def told(self):
-        """Raises what ended the syncs early, if anything did."""
+        """A line for people.  Raises what ended the syncs early, if anything did."""
         self._ended.set()
         self._thread.join()
         if self._error:
@@ -86,7 +78,7 @@ class Watch:
         lasted = time.monotonic() - self._began
         written, _ = device_counts(self._folder)
         waits = sorted(self._seconds)
-        return {"sync_p50_ms": 1000 * waits[len(waits) // 2], "sync_p99_ms": 1000 * waits[len(waits) * 99 // 100],
-                "sync_max_ms": 1000 * waits[-1], "stalls": sum(wait >= STALL for wait in waits), "reclaims": self._reclaims,
-                "mb_a_second": (written - self._written) / lasted / 1e6,
-                "processors_busy": (busy_seconds() - self._busy) / lasted}
+        return (f"the machine: p99 of a sync {1000 * waits[len(waits) * 99 // 100]:.1f} ms, "
+                f"disk {(written - self._written) / lasted / 1e6:.0f} MB/s, "
+                f"{(busy_seconds() - self._busy) / lasted:.1f} processors busy, "
+                f"{reclaimed_mb() - self._reclaimed:.0f} MB of cache taken back")

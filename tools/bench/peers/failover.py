@@ -28,9 +28,11 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "tools/tests"))
+sys.path.insert(1, str(ROOT / "tools/bench"))
 
 from cluster import MEMBERS, Cluster, free_ports  # noqa: E402
 from etcd_api import ask_etcd  # noqa: E402
+from harness import finish_upgrade  # noqa: E402
 from processes import Processes  # noqa: E402
 from zookeeper_servers import ZooKeeperServers  # noqa: E402
 
@@ -102,6 +104,11 @@ class Holdfast:
         self.cluster.configure(free_ports(4 * MEMBERS))
         self.cluster.initialise()
         self.cluster.start_all()
+        try:
+            finish_upgrade(self.cluster)
+        except BaseException:
+            self.cluster.kill_all()
+            raise
         self.addresses = self.cluster.grpc_addresses()
         # What was acknowledged: each entry's position.
         self.acknowledged = {}

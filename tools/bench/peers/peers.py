@@ -1,18 +1,22 @@
 #!/usr/bin/env python3
 """Appends to holdfast, over its own protocol, over that with TLS, and over gRPC, next to puts to etcd, with and without
-TLS, ZooKeeper and C-raft, in one run on one machine: three members each, on loopback, durable.
+TLS, ZooKeeper, C-raft and NATS JetStream, in one run on one machine: three members each, on loopback.
+holdfast has finished its upgrade.  All but NATS sync before they acknowledge; the output says what
+NATS was seen to do.
 
 peers.py --bin DIR [--dir DIR] [--seconds S] [--repetitions N] [--sizes 100,1024] [--points 64/1,..] [--systems etcd,..]
-         [--json FILE] [--markdown FILE]
+         [--replay ENTRIES] [--json FILE] [--markdown FILE]
 
 Every point is measured in turns, one system after the other, --repetitions times; the result is
 the median.  The other systems are stopped meanwhile (SIGSTOP), since heartbeats and background
 work would take processor time from the measured one.  The data are deleted after each size and at
 the end; until then they take up to 40 GB, half as much with --seconds 2.
 
-All systems together need Debian's packages etcd-server, libnghttp2-dev, zookeeper, libzookeeper-st-dev, libraft-dev and
-libuv1-dev, and in --bin the programs of
-`ninja -C build/release holdfast holdfastd grpc-load zookeeper-load raft-server raft-load`.
+After the appends of each size, holdfast and NATS take --replay more entries, and one client reads
+these: `holdfast read`, and a push consumer without acknowledgements.
+
+All systems together need the packages of group [peers] in tools/packages.txt, and in --bin the programs of
+`ninja -C build/release holdfast holdfastd grpc-load zookeeper-load raft-server raft-load nats-load`.
 
 exit codes: 0 measured; 1 a system failed; 2 bad usage, or a program is missing
 """
@@ -33,17 +37,15 @@ import urllib.request
 BENCH = pathlib.Path(__file__).resolve().parents[1]
 sys.path[1:1] = [str(BENCH), str(BENCH.parent / "tests")]
 
-from cluster import MEMBERS, Cluster, free_ports  # noqa: E402
+from cluster import MEMBERS, free_ports  # noqa: E402
 from cluster_testing import Authority  # noqa: E402
-from machine import TICKS, busy_seconds, device_counts  # noqa: E402
+from harness import BenchCluster, Failed, processor_seconds, run as run_program, timed  # noqa: E402
+from machine import busy_seconds, device_counts  # noqa: E402
+from nats_servers import NatsServers  # noqa: E402
 from zookeeper_servers import ZooKeeperServers  # noqa: E402
 
 # (outstanding, connections)
 POINTS = [(1, 1), (8, 1), (8, 8), (64, 1), (64, 8), (64, 64), (256, 1), (256, 8), (256, 64)]
-
-
-class Failed(Exception):
-    """What is wrong, for people."""
 
 
 def metric(port, name):
@@ -61,16 +63,14 @@ class System:
     packages = ""
     # So long after a pause it has a leader, or will not elect another one for it.
     settles = 1
+    # What a reader of its figures must know.
+    note = None
 
     def __init__(self):
         self.processes = []
 
     def processor(self):
-        seconds = 0
-        for process in self.processes:
-            fields = pathlib.Path(f"/proc/{process.pid}/stat").read_text().rsplit(")", 1)[1].split()
-            seconds += (int(fields[11]) + int(fields[12])) / TICKS
-        return seconds
+        return sum(processor_seconds(process.pid) for process in self.processes)
 
     def memory(self):
         """Of all members, in MB."""
@@ -113,10 +113,13 @@ class Holdfast(System):
 
     def __init__(self, programs, folder):
         super().__init__()
-        self.cluster = Cluster(programs, folder / self.name)
+        self.cluster = BenchCluster(programs, folder / self.name)
         self.configure(folder)
-        self.cluster.initialise()
-        self.cluster.start_all()
+        try:
+            self.cluster.found()
+        except BaseException:
+            self.cluster.kill_all()
+            raise
         self.processes = list(self.cluster.processes.values())
         self.start_up()
 
@@ -135,6 +138,13 @@ class Holdfast(System):
 
     def syncs(self):
         return sum(metric(port, "holdfast_disk_seconds_count") for port in self.cluster.http_ports())
+
+    def end(self):
+        return self.cluster.end()
+
+    def replay(self, first):
+        """The seconds that it takes to read from `first` to the end."""
+        return timed(lambda: self.cluster.command("read", "--from", first, output=subprocess.DEVNULL))
 
 
 class HoldfastTls(Holdfast):
@@ -310,7 +320,47 @@ class Raft(System):
         return None
 
 
-SYSTEMS = {kind.name: kind for kind in (Holdfast, HoldfastTls, HoldfastUnary, Etcd, EtcdTls, ZooKeeper, Raft)}
+class Nats(System):
+    name = "NATS"
+    programs_wanted = ("nats-load",)
+    commands_wanted = ("nats-server", "strace")
+    packages = "nats-server strace"
+    settles = 2
+
+    def __init__(self, programs, folder):
+        super().__init__()
+        self.loader = pathlib.Path(programs) / "nats-load"
+        self.servers = NatsServers(folder / "nats", free_ports(2 * MEMBERS))
+        self.processes = list(self.servers.processes.values())
+        try:
+            self.start_up()
+            self.note = self.servers.describe()
+        except BaseException:
+            self.servers.close()
+            raise
+        print(self.note, flush=True)
+
+    def ready(self):
+        return self.servers.healthy()
+
+    def load(self, outstanding, connections, size, seconds):
+        return call_load(self.loader, "127.0.0.1", self.servers.leader(), outstanding, connections, size, seconds)
+
+    def syncs(self):
+        """It counts none."""
+        return None
+
+    def end(self):
+        return self.servers.end()
+
+    def replay(self, first):
+        entries = self.end() - first + 1
+        port, subject = self.servers.add_consumer(first)
+        return timed(lambda: run_program(self.loader, "127.0.0.1", port, subject, entries))
+
+
+SYSTEMS = {kind.name: kind for kind in (Holdfast, HoldfastTls, HoldfastUnary, Etcd, EtcdTls, ZooKeeper, Raft, Nats)}
+REPLAYING = (Holdfast.name, Nats.name)
 
 
 def wait_for(condition, what, seconds):
@@ -404,6 +454,30 @@ def measure_all(systems, size, arguments, folder):
     return rows
 
 
+def measure_replays(systems, size, arguments):
+    """The figures of each system, by its name."""
+    entries, runs = arguments.replay, {system.name: [] for system in systems}
+    for system in systems:
+        system.resume()
+        wanted = system.end() + entries
+        while system.end() < wanted:
+            system.load(256, 1, size, 1)
+        system.pause()
+    for _ in range(arguments.repetitions):
+        for system in systems:
+            system.resume()
+            first, used = system.end() - entries + 1, system.processor()
+            runs[system.name].append((system.replay(first), system.processor() - used))
+            system.pause()
+    replays = {}
+    for name, measured in runs.items():
+        seconds, used = map(statistics.median, zip(*measured))
+        replays[name] = {"throughput": entries / seconds, "cpu_per_1000": 1000 * used / entries}
+        print(f"{name:9} {size:5} B  replay of {entries} entries: {entries / seconds:8.0f}/s  "
+              f"{entries * size / seconds / 1e6:.0f} MB/s  {1000 * used / entries:.4f} CPU s/1000", flush=True)
+    return replays
+
+
 def run_size(size, arguments, folder):
     """With new systems: nothing is truncated, and all their data together are tens of gigabytes."""
     shutil.rmtree(folder, ignore_errors=True)
@@ -414,6 +488,11 @@ def run_size(size, arguments, folder):
             systems.append(SYSTEMS[name](arguments.bin, folder))
             systems[-1].pause()
         rows = measure_all(systems, size, arguments, folder)
+        replaying = [system for system in systems if arguments.replay and system.name in REPLAYING]
+        replays = measure_replays(replaying, size, arguments)
+        notes = {system.name: system.note for system in systems}
+        for row in rows:
+            row |= {"replay": replays.get(row["system"]), "note": notes[row["system"]]}
     except (Failed, OSError, subprocess.TimeoutExpired) as problem:
         ended = [line for system in systems for line in system.ended()]
         raise Failed("\n".join([str(problem), *ended, f"logs and data are in {folder}"])) from problem
@@ -438,6 +517,12 @@ def markdown(rows):
                      f"{min(row['throughputs']):,.0f}, {max(row['throughputs']):,.0f} | {row['p50_ms']:.2f} | {row['p99_ms']:.2f} | {row['cpu_per_1000']:.3f} | {number(row['syncs_per_append'], 2)} | {row['flushes_per_append']:.2f} | "
                      f"{row['bytes_per_append']:,.0f} | {row['memory_mb']:.0f} | {row['foreign_cpu']:.2f} | "
                      f"{row['raw_syncs']:,.0f} |")
+    if replays := {(row["bytes"], row["system"]): row["replay"] for row in rows if row["replay"]}:
+        lines += ["", "| bytes | system | entries replayed a second | CPU s per 1,000 |", "|---:|---|---:|---:|"]
+        lines += [f"| {size} | {name} | {replay['throughput']:,.0f} | {replay['cpu_per_1000']:.4f} |"
+                  for (size, name), replay in replays.items()]
+    for note in sorted({row["note"] for row in rows if row["note"]}):
+        lines += ["", note]
     return "\n".join(lines) + "\n"
 
 
@@ -450,6 +535,7 @@ def main():
     parser.add_argument("--sizes", default="100,1024")
     parser.add_argument("--points", default=",".join(f"{o}/{c}" for o, c in POINTS), help="outstanding/connections")
     parser.add_argument("--systems", default=",".join(SYSTEMS), help="systems to measure (%(default)s)")
+    parser.add_argument("--replay", type=int, default=500_000, metavar="ENTRIES", help="0 leaves it out (%(default)s)")
     parser.add_argument("--json")
     parser.add_argument("--markdown")
     arguments = parser.parse_args()
@@ -457,6 +543,10 @@ def main():
         parser.error("--seconds, --repetitions and --sizes must be numbers above 0")
     if not re.fullmatch(r"\d+/\d+(,\d+/\d+)*", arguments.points) or not set(arguments.systems.split(",")) <= SYSTEMS.keys():
         parser.error("--points must be OUTSTANDING/CONNECTIONS,..; --systems must be from " + ",".join(SYSTEMS))
+    if arguments.replay < 0:
+        parser.error("--replay must not be negative")
+    # Debian puts nats-server there, and only root has it in its path.
+    os.environ["PATH"] += ":/usr/sbin"
     for name in arguments.systems.split(","):
         system = SYSTEMS[name]
         for command in system.commands_wanted:
