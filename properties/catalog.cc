@@ -71,6 +71,7 @@ constexpr auto kCatalog = std::to_array<CatalogEntry>({
     {&kReports, make<ReportedJudge<kReports>>},
     {&kFresh, make<ReportedJudge<kFresh>>},
     {&kBackups, make<ReportedJudge<kBackups>>},
+    {&kStored, make<ReportedJudge<kStored>>},
 });
 
 }  // namespace

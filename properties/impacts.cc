@@ -66,6 +66,7 @@ constexpr std::pair<std::string_view, std::string_view> kImpacts[] = {
     {"backups",
      "a cluster that is restored or rescued can lack acknowledged entries, or delete entries that "
      "readers still need"},
+    {"stored", "a member that restarts can forget votes or entries, or serve a damaged log"},
 };
 
 }  // namespace

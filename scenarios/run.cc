@@ -74,6 +74,7 @@ class Run {
     // The judges' demands on the end of a run do not apply to a run that was stopped early.
     if (!is_beyond() && !is_stopped_early_) {
       if (state_machines_) state_machines_->finish();
+      if (!objected()) for_each_node(all_members(), [&](NodeId id) { cluster_.audit(id); });
       cluster_.judge_set().finish();
     }
     if (!state_machines_ && !has_chosen()) undecided("no entry was chosen");

@@ -90,10 +90,8 @@ const char* difference_of(const Scanned& summarized, const Restorer& all) {
 }
 
 tl::unexpected<StoreError> wrong_summary(const std::string& path, const std::string& what) {
-  return tl::unexpected(
-      store_error(leveldb::Status::Corruption("the summary and the records disagree on " + what),
-                  path,
-                  "comparing them"));
+  return tl::unexpected(store_error(
+      leveldb::Status::Corruption(std::string(kWrongSummary) + what), path, "comparing them"));
 }
 
 }  // namespace

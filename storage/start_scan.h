@@ -18,6 +18,9 @@ inline bool allows_runs(const Metadata& metadata) {
          (metadata.list && metadata.list->format >= kFormat3);
 }
 
+// A part of the text of each error about a summary.
+inline constexpr std::string_view kWrongSummary = "the summary and the records disagree on ";
+
 struct Scanned {
   Restorer restorer;
   // Its unlearned records have no payloads.

@@ -38,6 +38,17 @@ inline constexpr PropertyInfo kBackups{
     .reference = "docs/operate/maintenance.md, Backups and A majority is lost",
 };
 
+// Every start compares its summary with all records.  The other checks are made on copies of the
+// disks (scenarios/backups/directory_audit.h).
+inline constexpr PropertyInfo kStored{
+    .name = "stored",
+    .statement =
+        "a start from a summary finds what a scan of all records finds; no position is in two "
+        "records; deleted entries are not read; damage is an error, never a hole, and a scrub "
+        "finds it",
+    .reference = "docs/internals/storage.md, Runs, notes and summaries",
+};
+
 // Applies once no fault has begun or ended for a while (scenarios/cluster/conditions.h).
 inline constexpr PropertyInfo kFresh{
     .name = "fresh",

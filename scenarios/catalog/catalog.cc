@@ -344,8 +344,8 @@ void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
   const Duration length = plan.world.length;
   plan.cluster.steady_load = std::max(ms(2), length / sim::uniform(key.draw(1), 100, 500));
   // A machine that catches up gets one answer per round trip, which includes a read and a write of
-  // a disk.  A listener's answer must have room for more than the load.  A member gets new entries
-  // with its votes, and only has to finish within the limit on events.
+  // a disk.  The window has to find a size that carries the load, except for a listener before
+  // format 3, which cannot ask for a larger answer.
   ClusterOptions& cluster = plan.cluster;
   const sim::NetworkOptions& network = plan.world.network;
   const auto& disk = plan.world.disk;
@@ -353,7 +353,11 @@ void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
       (network.delay_base + network.delay_spread + network.link_bias_max) * 2 + disk.bulk.base +
       disk.bulk.spread + disk.commit.base + disk.commit.spread;
   const Duration carried =
-      cluster.newcomers != 0 ? round_trip * 2 : (round_trip + cluster.fetch_pause) / 4;
+      cluster.newcomers != 0 &&
+              (cluster.first_format < kFormat3 || cluster.auto_initialise == AutoInitialise::kOn)
+          ? round_trip * 2
+          : Duration();
+  cluster.catch_up_bytes = 4 << 20;
   const auto entries = static_cast<std::size_t>(carried.ns() / cluster.steady_load.ns());
   cluster.fetch_positions_max = std::max(cluster.fetch_positions_max, entries + 1);
   cluster.fetch_bytes_max = std::max(cluster.fetch_bytes_max, entries * cluster.entry_bytes_max);
@@ -552,6 +556,7 @@ RunPlan draw_swarm(std::uint64_t seed, sim::Profile profile) {
   const bool has_clients = sim::chance(key_of(seed, "clients").draw(), 200'000);
   RunPlan plan =
       has_clients ? draw_clients(seed, profile) : draw_swarm_without_clients(seed, profile);
+  draw_long_log_options(seed, plan.cluster);
   plan.scenario = "swarm";
   return plan;
 }

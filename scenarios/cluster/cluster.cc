@@ -7,8 +7,10 @@
 
 #include "sim/network/sim_non_voter_network.h"
 #include "storage/durable_store.h"
+#include "storage/start_scan.h"
 
 #include "properties/safety/voting.h"
+#include "scenarios/backups/directory_audit.h"
 #include "scenarios/cluster/addresses.h"
 #include "scenarios/cluster/copies/running_copy.h"
 #include "scenarios/cluster/eager_disk.h"
@@ -232,7 +234,8 @@ class Cluster::Member final : public Process {
     coordinated_ = node_.coordinating() || (coordinated_ && waiting > 0);
     const NodeOptions& options = node_.options();
     const std::size_t taken = 2 * options.window * (options.entry_bytes_max + 1000) +
-                              (options.fetches_in_flight + 1) * options.fetch_bytes_max;
+                              (options.fetches_in_flight + 1) * options.fetch_bytes_max +
+                              options.catch_up_bytes;
     if (coordinated_ || waiting <= 2 * (options.unwritten_bytes_max + taken)) return;
     object(std::to_string(waiting) + " bytes wait for the disk; the limit is " +
            std::to_string(options.unwritten_bytes_max));
@@ -247,7 +250,8 @@ class Cluster::Member final : public Process {
     // Those that catch up: the node itself, by several ways, and whatever operations it runs.
     const std::size_t callers =
         own + application_.running() + (server_ ? cluster_.options_.clients.requests_max : 0);
-    const std::size_t each = 1 + options.fetches_in_flight + options.fills_in_flight;
+    const std::size_t each = 1 + options.fetches_in_flight + options.fills_in_flight +
+                             (options.catch_up_bytes == 0 ? 0 : CopyWindow::kRequestsMax);
     const std::size_t fibers = node_.scheduler().fibers();
     HOLDFAST_CHECK(fibers <= options.reads_in_flight_max + callers * each, fibers, id_);
   }
@@ -361,7 +365,11 @@ std::shared_ptr<ReplicaStore> Cluster::make_store(NodeId id, Files& files) {
       kDirectory,
       {.database = {.write_buffer_bytes = static_cast<std::size_t>(options_.write_buffer_bytes)},
        .compact_after_erased = static_cast<std::uint64_t>(options_.compact_after_erased),
-       .compact_after_bytes = static_cast<std::uint64_t>(options_.compact_after_bytes)},
+       .compact_after_bytes = static_cast<std::uint64_t>(options_.compact_after_bytes),
+       .run_bytes = static_cast<std::size_t>(options_.run_bytes),
+       .summary_bytes = static_cast<std::uint64_t>(options_.summary_bytes),
+       // Where bits flip, a start must be able to miss them.
+       .verifies_at_start = world_->options().profile == sim::Profile::kDefault},
       {.log_zeros = world_->disk(id).log_padding(),
        .syncs_directories = options_.directory_sync != 0});
 }
@@ -564,6 +572,19 @@ RescueCheck Cluster::rescue(sim::NodeSet machines) {
   return rescuer.merge();
 }
 
+void Cluster::audit(NodeId id) {
+  const sim::SimDisk& disk = world_->disk(id);
+  if (options_.store != StoreKind::kLevelDb || options_.directory_sync == 0 ||
+      node(id) == nullptr || !node(id)->is_ready() || node(id)->members().format() < kFormat3 ||
+      !beyond_promise_.empty() || world_->options().profile != sim::Profile::kDefault) {
+    return;
+  }
+  const std::string wrong =
+      audit_directory(disk.snapshot(), kDirectory, mix(mix(seed_, id.value), world_->events()));
+  if (!wrong.empty())
+    judge_set_.object(properties::kStored, id, "in a copy of its directory: " + wrong);
+}
+
 void Cluster::judge_rescue(const Operation& operation) {
   if (world_->options().profile != sim::Profile::kDefault || !beyond_promise_.empty()) return;
   sim::NodeSet machines = sim::NodeSet::of(operation.node);
@@ -622,6 +643,11 @@ void Cluster::on_event(const sim::TraceEvent& event) {
   if (member != nullptr && member->watermark() && judge_set_.watermark() != nullptr)
     judge_set_.watermark()->compare(judged, *member->watermark());
   if (clients_ && member != nullptr) clients_->on_event(*member, event);
+  if (event.kind == EventKind::kStopped &&
+      event.bytes.find(storage::kWrongSummary) != std::string::npos &&
+      world_->options().profile == sim::Profile::kDefault) {
+    judge_set_.object(properties::kStored, event.node, std::string(event.bytes));
+  }
   // State machines judge their own stops.
   if (event.kind == EventKind::kStopped && state_machines_ == nullptr &&
       judge_set_.verdict().clean() && world_->options().profile == sim::Profile::kDefault &&
@@ -655,6 +681,8 @@ void Cluster::note_disk_faults(NodeId id) {
 void Cluster::on_point(NodeId id, Point point) {
   ++points_[static_cast<std::size_t>(point)];
   if (point == Point::kWitnessMissing) on_witness_missing(id);
+  // The records that a tombstone has met are deleted a moment later.
+  if (point == Point::kTombstoneStored) audit(id);
   if (watcher_ != nullptr) watcher_->on_point(id, point);
 }
 

@@ -123,6 +123,9 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   // out disks that a fault may have damaged or replaced.  Must not be called inside a step.
   RescueCheck rescue(sim::NodeSet machines);
 
+  // Has the judge `stored` check a copy of the machine's directory, if that may hold runs.
+  void audit(NodeId id);
+
   std::uint64_t operations() { return notebook_.ids().last(); }
 
  private:

@@ -336,7 +336,8 @@ std::string SimServer::excess() const {
   }
   // One frame may always wait.
   const NodeOptions& node = node_.options();
-  const std::size_t queue_max = mesh_.options().limits.queue_bytes_max + node.fetch_bytes_max +
+  const std::size_t queue_max = mesh_.options().limits.queue_bytes_max +
+                                std::max(node.fetch_bytes_max, node.catch_up_answer_bytes()) +
                                 node.window * (node.entry_bytes_max + kEntryOverheadBytes);
   for (const auto& [member, link] : mesh_.links()) {
     if (link.queued_bytes > queue_max) {

@@ -138,6 +138,26 @@ void add_older_copy(std::vector<Configuration>& all) {
   all.push_back(std::move(marked));
 }
 
+// The rival's promises, fills and own append meet the run at each of its positions.
+void add_split_runs(std::vector<Configuration>& all) {
+  std::vector<Command> script = running_script(3, 0);
+  script.push_back(perform_command(LogOperation::kAppend, 0));
+  Bounds rival = bounds(1, 1);
+  rival.where.operations[static_cast<std::size_t>(LogOperation::kElect)] = 0b010;
+  rival.where.operations[static_cast<std::size_t>(LogOperation::kAppend)] = 0b010;
+  all.push_back(
+      {.name = "split-2",
+       .text = "as 'elected'; member 1 has sent a run of two entries, and member 2 may be elected",
+       .node_factory = {.run = 2},
+       .script = script,
+       .bounds = rival});
+  all.push_back({.name = "split-3",
+                 .text = "as 'split-2', with a run of three entries",
+                 .node_factory = {.run = 3},
+                 .script = std::move(script),
+                 .bounds = rival});
+}
+
 // The gaps of Mesos, each with its repair out, and the same with it in.
 void add_gaps(std::vector<Configuration>& all) {
   all.push_back({.name = "mesos_g1",
@@ -331,6 +351,7 @@ std::vector<Configuration> all_configurations() {
   add_lost_disks(all);
   add_older_copy(all);
   add_changes(all);
+  add_split_runs(all);
   std::sort(all.begin(), all.end(), [](const Configuration& a, const Configuration& b) {
     return a.name < b.name;
   });

@@ -48,6 +48,7 @@ class LogActor final : public explore::Actor {
       : ports_(ports),
         careless_(node_factory.careless),
         wanted_(node_factory.wanted),
+        run_(options.self == NodeId{1} ? node_factory.run : 1),
         lines_(ports.network, options.self, life.number),
         store_(store_of(life.image, node_factory)),
         node_(std::move(options),
@@ -183,14 +184,23 @@ class LogActor final : public explore::Actor {
   }
 
   void append(std::uint64_t op, std::uint64_t entry) {
-    auto bytes = std::make_shared<const std::string>("entry " + std::to_string(entry));
-    const IdempotencyKey key{.client = 1, .sequence = 1 + entry};
-    ports_.tracer.record(EventKind::kAppendCalled,
-                         {op, Value::append(bytes, key).digest(), key.client, key.sequence});
-    const WriteResult result = writer_.append(std::move(bytes), key);
-    note(result);
-    ports_.tracer.record(EventKind::kAppendReturned,
-                         {op, word(result.outcome), result.position.value});
+    // Each further entry of a run is an operation of its own.
+    const auto number = [](std::uint64_t first, std::uint64_t i) { return first | i << 16; };
+    std::vector<KeyedEntry> entries;
+    for (std::uint64_t i = 0; i < run_; ++i) {
+      auto bytes = std::make_shared<const std::string>("entry " + std::to_string(number(entry, i)));
+      const IdempotencyKey key{.client = 1, .sequence = 1 + number(entry, i)};
+      ports_.tracer.record(
+          EventKind::kAppendCalled,
+          {number(op, i), Value::append(bytes, key).digest(), key.client, key.sequence});
+      entries.push_back({std::move(bytes), key});
+    }
+    const std::vector<WriteResult> results = writer_.append_many({}, std::move(entries));
+    for (std::uint64_t i = 0; i < run_; ++i) {
+      note(results[i]);
+      ports_.tracer.record(EventKind::kAppendReturned,
+                           {number(op, i), word(results[i].outcome), results[i].position.value});
+    }
   }
 
   void truncate(std::uint64_t op, Position to) {
@@ -258,6 +268,7 @@ class LogActor final : public explore::Actor {
   Ports ports_;
   bool careless_;
   std::uint32_t wanted_;
+  std::uint64_t run_;
   bool ended_ = false;
   sim::SimNonVoterNetwork lines_;
   std::shared_ptr<ExploredStore> store_;
@@ -326,6 +337,7 @@ explore::Image LogNodeFactory::first_image(explore::Node node) const {
   if (options_.blank || is_newcomer(node)) return {};
   DiskImage disk;
   disk.apply(initial_batch(options_of(node, 1), Position{}));
+  if (options_.run > 1) disk.metadata->confirmed_format = kFormat3;
   return disk.bytes();
 }
 

@@ -61,6 +61,8 @@ struct LogNodeFactoryOptions {
   bool older_copies = false;
   // The format in which the log is initialised.
   std::uint32_t format = kFormat2;
+  // The number of entries of each append at member 1.  Above 1, LevelDB stores runs in any format.
+  std::uint8_t run = 1;
   // If not null, the changes that the stores make are recorded here.  Must outlive the node
   // factory.
   StoreTrace* stores = nullptr;

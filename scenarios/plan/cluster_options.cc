@@ -125,6 +125,9 @@ void visit_options(Options& o, Visit&& visit) {
         o.compact_after_erased);
   visit(count("store.compact_after_bytes", 1, 1 << 30, "bytes erased between compactions"),
         o.compact_after_bytes);
+  visit(count("store.run_bytes", 1, 1 << 20, "size of a record with several entries"), o.run_bytes);
+  visit(count("store.summary_bytes", 1, 1 << 30, "bytes written between two summaries"),
+        o.summary_bytes);
   visit(count("store.directory_sync", 0, 1, "0: directories are not synced (a planted fault)"),
         o.directory_sync);
   visit(count("canary", 0, 1, "1: replies leave before their sync (a planted bug)"), o.canary);
@@ -253,6 +256,27 @@ ClusterOptions draw_cluster_options(std::uint64_t seed) {
   if (sim::chance(key.at("comparisons").draw(), 500'000)) o.comparisons = Comparisons::kOn;
   draw_elector(key, o);
   return o;
+}
+
+void draw_long_log_options(std::uint64_t seed, ClusterOptions& o) {
+  const sim::KeyedRandom key = sim::KeyedRandom(seed).at("long log");
+  const auto draw = [&](std::string_view name, auto from, auto to) {
+    return sim::log_uniform(key.at(name).draw(), from, to);
+  };
+  const auto has = [&](std::string_view name) { return sim::chance(key.at(name).draw(), 600'000); };
+  o.run_bytes = draw("run_bytes", 128, 16 << 10);
+  o.summary_bytes = draw("summary_bytes", 32, 16 << 10);
+  if (o.catch_up_bytes == 0 && has("window"))
+    o.catch_up_bytes = draw("catch_up_bytes", 1 << 10, 64 << 10);
+  o.catch_up_share = draw("catch_up_share", 20, 100);
+  if (has("freeing")) {
+    o.free_bytes = draw("free_bytes", 64, 64 << 10);
+    o.free_interval = draw("free_interval", Duration::milliseconds(10), Duration::seconds(2));
+  }
+  if (has("scrub")) {
+    o.scrub_interval = draw("scrub_interval", Duration::milliseconds(500), Duration::seconds(30));
+    o.scrub_bytes = draw("scrub_bytes", 8 << 10, 1 << 20);
+  }
 }
 
 NodeOptions member_options(const ClusterOptions& options, int nodes, NodeId self) {

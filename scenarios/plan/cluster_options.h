@@ -68,6 +68,9 @@ struct ClusterOptions : NodeOptions {
   // this many bytes of table files hold only deleted records (see storage/leveldb_store.h).
   std::int64_t compact_after_erased = 10'000;
   std::int64_t compact_after_bytes = 8 << 20;
+  // From format 3 on: the size of a run, and the size of the records between two summaries.
+  std::int64_t run_bytes = 1 << 10;
+  std::int64_t summary_bytes = 2 << 10;
   // If 0, LevelDB runs without our leveldb::Env that syncs directories.  On a simulated disk that
   // requires those syncs, it then loses acknowledged writes, which the simulator must detect.
   std::int64_t directory_sync = 1;
@@ -127,6 +130,9 @@ struct ClusterOptions : NodeOptions {
 // Chooses a random value for every setting from the seed.  The values range over orders of
 // magnitude.
 ClusterOptions draw_cluster_options(std::uint64_t seed);
+
+// Chooses the settings for long logs: runs, summaries, the scrub, freeing and the catch-up window.
+void draw_long_log_options(std::uint64_t seed, ClusterOptions& options);
 
 // Returns the number of nodes that are members or may become members.  These are the nodes with the
 // lowest ids.

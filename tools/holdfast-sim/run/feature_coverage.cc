@@ -107,7 +107,7 @@ constexpr std::string_view kGatedFeatures[] = {
     "clients",       "forwarding",   "truncation", "retention",  "holds",     "change of members",
     "moved address", "listeners",    "lost disk",  "older copy", "hand-over", "full disk",
     "wrong clocks",  "revoked role", "power loss", "partition",  "LevelDB",   "gRPC",
-    "backup",        "restored log", "rescue"};
+    "backup",        "restored log", "rescue",     "runs",       "scrub"};
 
 std::string call_name(std::string_view call, bool at_listener) {
   return fmt::format("{}{}", call, at_listener ? " at a listener" : "");
@@ -314,6 +314,10 @@ void FeatureObserver::note_log_call(const sim::TraceEvent& event) {
 void FeatureObserver::on_point(NodeId node, Point point) {
   if (point == Point::kAppendKnown) note_call("Writer::append with a repeated key", node);
   if (point == Point::kBorn || point == Point::kRetired) note_feature("change of members");
+  if (point == Point::kScrubbed) note_feature("scrub");
+  const Node* const voter =
+      point == Point::kRunVoted && run_.cluster != nullptr ? run_.cluster->node(node) : nullptr;
+  if (voter != nullptr && voter->members().format() >= kFormat3) note_feature("runs");
   if (point == Point::kListenerFed) note_feature("listeners");
   // The recovery may end after the faults are healed.
   if (point == Point::kRecoveryDone && run_.wiped.contains(node)) features_.insert("lost disk");

@@ -72,6 +72,7 @@ constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
     {"access", "writer reader"},
     {"reports", "reader coordinator members"},
     {"backups", "reader storage"},
+    {"stored", "storage learner"},
 };
 
 // Lower is closer; none: it has nothing to do with any failure.
