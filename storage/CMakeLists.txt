@@ -15,7 +15,7 @@ holdfast_test(storage_format_test
   SOURCES tests/key_format_test.cc tests/log_file_test.cc tests/log_sectors_test.cc memory_file_fixture.h tests/env_test.cc
   DEPS storage LIBS rapidcheck rapidcheck_gtest)
 holdfast_test(leveldb_store_test SOURCES tests/learned_mark_test.cc tests/leveldb_store_test.cc DEPS storage)
-holdfast_test(store_test SOURCES tests/store_test.cc DEPS storage LIBS rapidcheck rapidcheck_gtest)
+holdfast_test(store_test SOURCES tests/runs_test.cc tests/store_test.cc DEPS storage LIBS rapidcheck rapidcheck_gtest)
 holdfast_test(inspect_test SOURCES tests/inspect_test.cc DEPS storage)
 holdfast_test(rescue_test SOURCES tests/rescue_test.cc DEPS storage)
 

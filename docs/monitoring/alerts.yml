@@ -107,7 +107,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} learns entries more slowly than they are appended"
-          runbook: "reference/configuration.md, Tunables that you may have to change: fetch_pause, fetches_in_flight, fetch_bytes_max"
+          runbook: "reference/configuration.md, Tunables that you may have to change: catch_up_bytes, catch_up_share"
       - alert: HoldfastElections
         expr: sum by (cluster) (increase(holdfast_election_seconds_count{outcome="won"}[1h])) > 6
         labels: {severity: ticket}

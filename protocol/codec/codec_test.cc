@@ -1,5 +1,6 @@
 #include "protocol/codec/codec.h"
 
+#include <array>
 #include <cstring>
 #include <map>
 
@@ -290,6 +291,62 @@ RC_GTEST_PROP(Codec, ATruncatedFrameNeverDecodes, ()) {
   const std::string bytes = *codec.encode(pick_envelope(kind));
   for (std::size_t size = 0; size < bytes.size(); ++size)
     RC_ASSERT(!codec.decode(std::string_view(bytes).substr(0, size)));
+}
+
+// Appends that mostly continue each other, among other learned records.
+std::vector<Action> pick_neighbours() {
+  std::vector<Action> all;
+  IdempotencyKey key;
+  Stamp stamp;
+  const auto is_rare = [] { return *rc::gen::resize(100, rc::gen::inRange(0, 6)) == 0; };
+  for (std::uint64_t p = 5; p < 25; ++p) {
+    if (is_rare()) continue;
+    key = is_rare() ? IdempotencyKey{*rc::gen::arbitrary<std::uint64_t>(), 0}
+                    : IdempotencyKey{key.client, key.sequence + 1};
+    Value value =
+        Value::append(std::make_shared<const std::string>(*rc::gen::arbitrary<std::string>()), key);
+    value.stamp = stamp =
+        is_rare() ? Stamp() : stamp.next(p / 4, value.size(), {is_rare() ? p : 0});
+    if (is_rare()) value.checksum.reset();
+    all.push_back(learned({p}, {p / 10 + 1}, is_rare() ? Value::nop() : value));
+  }
+  return all;
+}
+
+RC_GTEST_PROP(Runs, SayWhatSingleEntriesSay, ()) {
+  const std::vector<Action> actions = pick_neighbours();
+  WriteRequest write{{3}, {7}, mesos_append("first")};
+  for (const Action& action : actions)
+    if (action.value->bytes) write.rest.push_back(*action.value);
+  for (const Message& body : {Message(FetchReply{{5}, {30}, actions, {}}), Message(write)}) {
+    Codec codec;
+    Envelope envelope;
+    envelope.sender = {1};
+    envelope.body = body;
+    const Frame singly = codec.encode(envelope);
+    envelope.packs_runs = true;
+    RC_ASSERT(*codec.encode(codec.decode(*codec.encode(envelope)).value()) == *singly);
+  }
+}
+
+RC_GTEST_PROP(Runs,
+              AChangedRecordIsRefusedOrHasConsecutivePositions,
+              (std::size_t place, char byte)) {
+  const Action one =
+      learned({5}, {1}, Value::append(std::make_shared<const std::string>("one"), {1, 1}));
+  const Action two = learned({6}, {1}, mesos_append("two"));
+  Codec codec;
+  std::string record;
+  codec.encode_run(std::array{&one, &two}, record, {.learned_below = {6}});
+  std::vector<Action> read;
+  RecordMark mark;
+  RC_ASSERT(codec.decode_run(record, {}, read, mark).has_value());
+  RC_ASSERT(read == (std::vector{one, two}) && mark.learned_below == Position{6});
+  RC_ASSERT(!codec.decode_run(record.substr(0, place % record.size()), {}, read, mark));
+  record[place % record.size()] = byte;
+  read.clear();
+  const auto positions = codec.decode_run(record, {}, read, mark);
+  RC_ASSERT(!positions || read.size() == positions->last.value - positions->first.value + 1);
 }
 
 }  // namespace

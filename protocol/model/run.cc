@@ -44,7 +44,8 @@ void RunWriter::add(const RunEntry& entry) {
       *at++ = static_cast<char>(number | 0x80);
     *at++ = static_cast<char>(number);
   };
-  const Stamp stamp = entry.stamp ? entry.stamp : Stamp{};
+  static constexpr Stamp kNoStamp;
+  const Stamp& stamp = entry.stamp ? entry.stamp : kNoStamp;
   const std::uint64_t fields = (entry.position != next_ ? kHasPosition : 0) |
                                (entry.key != key_after(key_) ? kHasKey : 0) |
                                (stamp != stamp_after(stamp_, entry.bytes.size()) ? kHasStamp : 0) |
@@ -70,7 +71,7 @@ void RunWriter::add(const RunEntry& entry) {
   stamp_ = stamp;
 }
 
-std::uint64_t RunReader::number() {
+inline std::uint64_t RunReader::number() {
   std::uint64_t value = 0;
   for (unsigned shift = 0; shift < 64 && !rest_.empty(); shift += 7) {
     const auto byte = static_cast<std::uint8_t>(rest_.front());

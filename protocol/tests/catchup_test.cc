@@ -585,5 +585,70 @@ TEST_F(CatchUpTest, CatchupOfAMemberThatIsCutOffEndsInTime) {
   EXPECT_LE(cluster.now() - before, Duration::milliseconds(1100));
 }
 
+TEST_F(CatchUpTest, TheWindowGrowsAndAnswersKeepTheirSize) {
+  Cluster cluster({.change = [](NodeOptions& options) {
+    options.first_format = kFormat3;
+    options.fetch_positions_max = 4;
+    options.fetch_bytes_max = 100;
+    options.catch_up_bytes = 64 << 10;
+  }});
+  write_without_three(cluster, 2000);
+  std::size_t answers = 0;
+  cluster.rule = [&](const SentMessage& m) {
+    answers += m.as<FetchReply>() != nullptr;
+    EXPECT_LE(m.frame->size(), 16u << 10);
+    return Fate::kDeliver;
+  };
+  cluster.boot(3);
+  ASSERT_TRUE(
+      cluster.run_until([&] { return cluster.image(3).first_missing({}) > Position{2000}; }));
+  EXPECT_LT(answers, 60u) << "500 without the window";
+}
+
+TEST(CopyWindow, ShrinksWhenRoundsGetSlowAndPausesOnlyWhenAhead) {
+  NodeOptions options;
+  options.catch_up_bytes = 4 << 20;
+  CopyWindow window(options);
+  const Action entry{.value = Value::append(test::text(std::string(64 << 10, 'x')), {})};
+  const auto round = [&](std::int64_t ms) {
+    window.on_reply({.actions = std::vector(64, entry)});
+    window.on_round(Duration::milliseconds(ms));
+    return window.plan(kFormat3).requests;
+  };
+  EXPECT_EQ(round(10), 4u);
+  EXPECT_EQ(window.pause(32), Duration::milliseconds(10));
+  EXPECT_EQ(window.pause(33), Duration());
+  EXPECT_EQ(round(500), 2u);
+  EXPECT_EQ(round(500), 1u);
+}
+
+TEST_F(CatchUpTest, ALostRecordStopsTheMemberThatIsAskedForIt) {
+  Cluster cluster;
+  write_without_three(cluster, 100);
+  cluster.crash(2);
+  cluster.member(1).image.records.erase({10});
+  cluster.boot(3);
+  idle(cluster);
+  EXPECT_TRUE(cluster.reached(Point::kStoreError));
+  EXPECT_FALSE(cluster.image(3).learned({11}));
+}
+
+// Deleting takes a disk job for each record here, and one job appends eight.
+TEST(Freeing, SlowsAppendsThatOutrunIt) {
+  Cluster cluster({.members = 1, .change = [](NodeOptions& options) {
+                     options.free_bytes = 50;
+                     options.erase_records_max = 1;
+                   }});
+  ASSERT_TRUE(cluster.elect(1).ok());
+  for (int round = 0; round < 20; ++round) {
+    test::Later<WriteResult> last;
+    for (int i = 0; i < 32; ++i)
+      last = cluster.start_append(1, std::string(100, 'x'));
+    ASSERT_TRUE(cluster.truncate(1, cluster.wait(last).position).ok());
+    EXPECT_LT(cluster.member(1).image.records.size(), 80u) << round;
+  }
+  EXPECT_TRUE(cluster.reached(Point::kFreeingBehind));
+}
+
 }  // namespace
 }  // namespace holdfast

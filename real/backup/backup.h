@@ -9,8 +9,8 @@
 #include <optional>
 #include <string>
 
+#include "protocol/client/encoding/page_run.h"
 #include "protocol/client/messages.h"
-#include "protocol/client/page_run.h"
 #include "protocol/model/replica_store.h"
 
 #include "real/backup/record_file.h"

@@ -54,6 +54,7 @@ bool survives_encoding(protocol_client::Response response) {
   if (auto* const status = std::get_if<protocol_client::MemberStatus>(&response.body)) {
     round(status->uptime);
     round(status->age.value());
+    if (status->scrub_age) round(*status->scrub_age);
     round(status->disk.value().silent);
   }
   const auto survives = [&]<typename Body>(const Body& body) {

@@ -139,11 +139,34 @@ def check_what_came_with_lists(cluster: Cluster, folder: pathlib.Path, stored: E
         cluster.stop_all()
 
 
+def add_runs(cluster: Cluster, members: Sequence[int], entries: Entries) -> Entries:
+    """Finishes the upgrade in the same directories, and appends a stream."""
+    lines = [f"in a run {number}" for number in range(500)]
+    for member in members:
+        cluster.start(member)
+    try:
+        wait_until(lambda: cluster.call("upgrade", "--finish").returncode == DONE,
+                   "the upgrade is finished", cluster)
+        (cluster.folder / "lines").write_text("\n".join(lines))
+        call(cluster, "append", "--lines", cluster.folder / "lines")
+        found = read(cluster)
+    finally:
+        cluster.kill_all()
+    check(found[:len(entries)] == entries and
+          sorted(row[2] for row in found[len(entries):]) == sorted(lines),
+          "runs follow what was stored", cluster)
+    for member in members:
+        holdfast(cluster.programs, "check", cluster.data(member) / "log")
+    return found
+
+
 def open_directories(cluster: Cluster, members: Sequence[int], entries: Entries,
                      old: pathlib.Path | None) -> None:
     new = cluster.programs
     entries = live(cluster, dict.fromkeys(members, new), entries, "by the new release")
     if old is None:
+        entries = add_runs(cluster, members, entries)
+        live(cluster, dict.fromkeys(members, new), entries, "behind runs")
         return
     for member in members:
         holdfast(old, "check", cluster.data(member) / "log")

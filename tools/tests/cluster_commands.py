@@ -153,6 +153,12 @@ def imported(cluster):
         log.append(5)
         log.check_everywhere()
         check(all(row["begin"] == 0 for row in status(new).values()), "from the beginning", new)
+        wait_until(lambda: new.call("upgrade", "--finish").returncode == DONE, "the upgrade is finished", new)
+        log.append(200)
+        new.kill_all()
+        new.start_all()
+        wait_until(lambda: votes(new), "all members start with runs behind the records of Mesos", new)
+        log.check_everywhere()
     finally:
         new.kill_all()
 

@@ -67,5 +67,35 @@ TEST_F(AppendQueueTest, AnAppendThatAnOlderReleaseMayHaveWrittenGetsNoAfter) {
   EXPECT_EQ(connect(800), std::nullopt);
 }
 
+TEST_F(AppendQueueTest, QueuedAppendsShareARequestAndHaveTheirOwnOutcomes) {
+  std::vector<Position> written;
+  for (const std::uint64_t sequence : {2u, 3u})
+    queue_.append(
+        "more", {1, sequence}, [&](const auto& at) { written.push_back(at.value()); }, {});
+  connect(7);
+  EXPECT_FALSE(queue_.has_frames(Instant()));
+  const auto unknown = std::make_shared<const Failed>(Failed{.kind = ErrorKind::kUnknown});
+  answer({1, Appended{{{.failed = unknown}, {{9}}, {{4}}}}});
+  EXPECT_EQ(written, (std::vector<Position>{{9}, {4}}));
+  EXPECT_EQ(connect(800), Position{7});
+  answer({1, Written{{8}}});
+  EXPECT_EQ(result_.value().value(), Position{8});
+}
+
+TEST_F(AppendQueueTest, AnOlderReleaseGetsOneAppendInEachRequest) {
+  queue_.append("more", {1, 2}, [](const auto&) {}, {});
+  queue_.on_connected(1 << 20, kMembersVersion);
+  EXPECT_EQ(appends_in(next()), 1u);
+  EXPECT_EQ(appends_in(next()), 1u);
+}
+
+TEST(AppendRequests, TooManyEntriesAreRefused) {
+  const auto entry = std::make_shared<const std::string>();
+  AppendRequest many{entry, {}, {}, {AppendRequest::kEntriesMax - 1, {entry, {}}}};
+  EXPECT_TRUE(decode_request(encode(Request{.body = many})));
+  many.more.push_back({entry, {}});
+  EXPECT_FALSE(decode_request(encode(Request{.body = many})));
+}
+
 }  // namespace
 }  // namespace holdfast::protocol_client

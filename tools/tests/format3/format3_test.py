@@ -140,6 +140,40 @@ def older_copy_moved(site):
     site.works(1, 2, 3)
 
 
+def damage(site):
+    """Damage under a summary stops no start, but a check, `--verify` and a scrub find it."""
+    site.begin()
+    site.works(1, 2, 3)
+    site.must(f"yes $(printf %09999d 0) | head -n 9000 | holdfast append --lines - {WAIT} >out")
+    site.must(f"holdfast read --at {site.address(103)} {WAIT} | grep -c 00000", "9000")
+    site.down(3)
+    site.must("holdfast check t-3")
+    tables = [each for each in site.folder.glob("t-3/log/*.ldb") if each.stat().st_size > 4 << 20]
+    with sorted(tables)[len(tables) // 3].open("r+b") as table:
+        table.seek(2 << 20)
+        table.write(b"damage")
+    site.fails("holdfast check t-3", 3, "checksum mismatch")
+    site.fails(f"holdfastd --config {site.file(3)} --verify", 3, "checksum mismatch")
+    site.up(3)
+    site.until(f"holdfast read --from 9000 --at {site.address(103)} >out")
+    site.down(3)
+    site.must(rf"""printf '[tunables]\nscrub_interval = "1s"\n' >>{site.file(3)}""")
+    site.fails(f"holdfastd --config {site.file(3)}", 3, "checksum mismatch")
+    site.must("rm -r t-3")
+    site.up(3)
+    site.until(f"holdfast read --at {site.address(103)} | grep -c 00000 | grep -qx 9000")
+
+
+def backups(site):
+    site.begin()
+    site.must(f"seq 30000 | holdfast append --lines - {WAIT} >out; holdfast read --json >old")
+    for number in (1, 2):
+        site.must(f"holdfast backup --format {number} --output b{number} {WAIT}", "30000 entries...")
+        site.must(f"head -n 1 b{number}", f"holdfast backup {number}")
+    site.follow("holdfast prepare-restore t --input b2 --output u")
+    site.must(f"holdfast read --config u/client --json {WAIT} | cmp - old")
+
+
 if __name__ == "__main__":
     with new_shell(sys.argv[1]) as bash:
         globals()[sys.argv[2]](Site(bash))
