@@ -54,8 +54,7 @@ bool Parser::promise_reply(wire::PromiseReply& in, PromiseReply& out) {
 bool Parser::write_request(wire::WriteRequest& in, WriteRequest& out) {
   constexpr std::string_view kWhere = "WriteRequest";
   if (!understood(in, kWhere) || !present(in.has_ballot(), kWhere, "ballot") ||
-      !present(in.has_position(), kWhere, "position") ||
-      !present(in.has_type() || in.has_run(), kWhere, "type") ||
+      !present(in.has_position(), kWhere, "position") || !present(in.has_type(), kWhere, "type") ||
       !position(in.position(), kWhere, "position", out.position)) {
     return false;
   }

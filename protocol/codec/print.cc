@@ -178,6 +178,7 @@ void print_body(const WriteRequest& m, wire::Envelope& envelope, bool packs_runs
   out.set_position(m.position.value);
   const auto is_append = [](const Value& value) { return value.type == ValueType::kAppend; };
   if (packs_runs && is_append(m.value) && std::ranges::all_of(m.rest, is_append)) {
+    out.set_type(log::Action::APPEND);
     RunWriter run(*out.mutable_run());
     for (std::size_t i = 0; i <= m.rest.size(); ++i)
       run.add(RunEntry::of(m.position + i, m.at(i)));

@@ -83,8 +83,10 @@ bool Parser::run_record(const log::Record& in,
 
 bool Parser::write_run(const wire::WriteRequest& in, WriteRequest& out) {
   constexpr std::string_view kWhere = "WriteRequest";
-  if (in.has_type() || in.has_nop() || in.has_append() || in.has_truncate() || in.rest_size() > 0)
+  if (in.type() != log::Action::APPEND || in.has_nop() || in.has_append() || in.has_truncate() ||
+      in.rest_size() > 0) {
     return fail(kWhere, "run", "comes with other values");
+  }
   RunReader reader(in.run());
   std::size_t count = 0;
   while (const RunEntry* const entry = reader.next()) {

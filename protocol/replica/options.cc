@@ -183,7 +183,7 @@ constexpr Setting kSettings[] = {
            "catch-up: per cent of the time that it takes while clients append"),
     bytes("free_bytes",
           &NodeOptions::free_bytes,
-          {.min = 0, .max = 1 << 30, .configured = 160 << 20},
+          {.min = 0, .max = 1 << 30, .configured = 128 << 20},
           "truncated entries are deleted once so much is written; at twice that, appends wait"),
     time("free_interval",
          &NodeOptions::free_interval,

@@ -80,7 +80,13 @@ void Forwarder::redirect(Request request, Dispatcher::Reply reply) {
 }
 
 void Forwarder::enqueue(Request request, Dispatcher::Reply reply) {
-  if (writes_.size() >= writes_max_) {
+  // Each entry of a packed request counts, and has a number: a short span of numbers needs no sum.
+  std::size_t entries = writes_.size();
+  if (entries > 0 && entries < writes_max_ && last_ + 1 - writes_.begin()->first >= writes_max_) {
+    for (const auto& each : writes_)
+      entries += std::max<std::size_t>(appends_in(each.second.request), 1) - 1;
+  }
+  if (entries >= writes_max_) {
     return reply({request.id,
                   Failed{.kind = ErrorKind::kOverloaded,
                          .text = "too many requests in progress on this member; retry"}});

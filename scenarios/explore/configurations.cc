@@ -143,6 +143,8 @@ void add_split_runs(std::vector<Configuration>& all) {
   std::vector<Command> script = running_script(3, 0);
   script.push_back(perform_command(LogOperation::kAppend, 0));
   Bounds rival = bounds(1, 1);
+  // The fills of one election can be reordered in too many ways.
+  rival.links = explore::Links::kConnections;
   rival.where.operations[static_cast<std::size_t>(LogOperation::kElect)] = 0b010;
   rival.where.operations[static_cast<std::size_t>(LogOperation::kAppend)] = 0b010;
   all.push_back(

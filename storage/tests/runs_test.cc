@@ -145,7 +145,7 @@ TEST_F(LongLog, AStartReadsOnlyItsEnd) {
   EXPECT_LT(scan_from_summary({database->db(), path, codec}, path).value().bytes, 15'000u);
   const std::uint64_t all = scan_all({database->db(), path, codec}).value().bytes;
   EXPECT_GT(all, 200'000u);
-  EXPECT_LT(all, 250'000u) << "single records take three times as much";
+  EXPECT_LT(all, 300'000u) << "single records take more than twice as much";
 }
 
 TEST_F(LongLog, AScrubGoesOnAfterARestart) {

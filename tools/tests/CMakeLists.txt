@@ -43,7 +43,7 @@ endforeach()
 
 set(explore_cases violation schedule usage)
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-  list(APPEND explore_cases clean limits liveness resume storage walks)
+  list(APPEND explore_cases clean limits liveness resume runs storage walks)
 endif()
 foreach(case ${explore_cases})
   add_test(NAME explore_${case}

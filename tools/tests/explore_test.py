@@ -194,6 +194,13 @@ def storage(folder):
     check("storage: " in stopped.stdout and " of 344 opens" in stopped.stdout, "a limit ends it in order", stopped)
 
 
+def runs(folder):
+    """Runs of two and three that a rival's ballots split are exhausted."""
+    for name in ("split-2", "split-3"):
+        done, found = certificate(folder, name)
+        check(found["ending"] == "exhausted" and found["states"] > 10_000, f"{name} is exhausted", done)
+
+
 def liveness(folder):
     """States from which nothing can be done any more are found: two lost disks of three are too many by rule."""
     done, found = certificate(folder, "running", "--budget", "append=1,crash=1", "--liveness")
@@ -259,4 +266,4 @@ def limits(folder):
 
 
 if __name__ == "__main__":
-    play({"clean": clean, "violation": violation, "schedule": schedule, "walks": walks, "resume": resume, "storage": storage, "liveness": liveness, "usage": usage, "limits": limits})
+    play({"clean": clean, "violation": violation, "schedule": schedule, "walks": walks, "resume": resume, "runs": runs, "storage": storage, "liveness": liveness, "usage": usage, "limits": limits})

@@ -151,7 +151,8 @@ class ExplorableLog final : public Explorable {
     if (settings.has("from-boot") || settings.is_replay) {
       configuration = scenarios::from_boot(configuration);
     }
-    configuration.bounds.links = explore::Links::kUnordered;
+    // A schedule names any other kind of links.
+    if (settings.is_replay) configuration.bounds.links = explore::Links::kUnordered;
     if (settings.is_replay) configuration.bounds.budget = {};
     model->configuration = configuration;
     if (settings.has("storage") && !settings.is_replay) {

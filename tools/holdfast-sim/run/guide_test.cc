@@ -20,7 +20,7 @@ using testing::Not;
 
 TEST(Targets, EveryPointLiesInAFileWithOthersOrIsNamedHere) {
   // Alone in their files.
-  const Targets alone{Point::kFeedRefused, Point::kListenerFed};
+  const Targets alone{Point::kFeedRefused, Point::kListenerFed, Point::kFetchCut, Point::kScrubbed};
   for (std::size_t i = 0; i < points().size(); ++i) {
     const auto point = static_cast<Point>(i);
     EXPECT_EQ(find_target(points()[i].name), Targets{point});
