@@ -102,7 +102,7 @@ StoreResult<void> RecordCheck::decode(std::string_view key,
                                       std::string_view value,
                                       const RunPart& wanted,
                                       StoredRecord& out) {
-  out.other = {};
+  out.other.emplace<std::monostate>();
   out.actions.clear();
   if ((key.ends_with(kNoteSuffix) || key.ends_with(kSummarySuffix)) && place_of(key))
     return decode_beside(key, value, out);
