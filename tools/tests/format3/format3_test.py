@@ -168,7 +168,8 @@ def backups(site):
     site.begin()
     site.must(f"seq 30000 | holdfast append --lines - {WAIT} >out; holdfast read --json >old")
     for number in (1, 2):
-        site.must(f"holdfast backup --format {number} --output b{number} {WAIT}", "30000 entries...")
+        site.must(f"holdfast backup --format {number} --output b{number} {WAIT}",
+                  "30000 entries...")
         site.must(f"head -n 1 b{number}", f"holdfast backup {number}")
     site.follow("holdfast prepare-restore t --input b2 --output u")
     site.must(f"holdfast read --config u/client --json {WAIT} | cmp - old")
