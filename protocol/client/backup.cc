@@ -45,11 +45,13 @@ class BackupCall {
     BackupRange range;
     if (auto failed = ask_settings(at, range)) return tl::unexpected(std::move(*failed));
     if (may_pin_) pin_.set(Position{});
+    // The beginning comes first, so that the backup has all that was appended before the truncation
+    // to it.  That includes the snapshot of a service.
+    const auto status = client_.status(at, control_.timeout);
+    if (!status) return tl::unexpected(status.error());
     const auto upto = control_.catch_up(at);
     if (!upto) return tl::unexpected(upto.error());
     if (!*upto) return BackupEnd::kEmpty;
-    const auto status = client_.status(at, control_.timeout);
-    if (!status) return tl::unexpected(status.error());
     if (**upto < status->begin) return BackupEnd::kOvertaken;
     range.begin = status->begin;
     range.end = **upto;
