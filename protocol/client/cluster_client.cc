@@ -51,31 +51,76 @@ ClientResult<Position> ClusterClient::append_again(std::string entry,
                                                    Duration patience,
                                                    IdempotencyKey key,
                                                    std::optional<Position> after) {
-  Request request{
-      .body = AppendRequest{std::make_shared<const std::string>(std::move(entry)), key, after}};
+  AppendRequest request{std::make_shared<const std::string>(std::move(entry)), key, after};
+  return write_once<Written>(std::move(request), patience).map(&Written::position);
+}
+
+ClientResult<Answered> ClusterClient::submit(std::string command,
+                                             Duration patience,
+                                             IdempotencyKey key) {
+  if (key == IdempotencyKey{}) {
+    if (session_.sequence == 0) session_.client = dialer_->random().draw(RandomStream::kBackoff);
+    ++session_.sequence;
+    key = session_;
+  }
+  return submit_again(std::move(command), patience, key, std::nullopt);
+}
+
+ClientResult<Answered> ClusterClient::submit_again(std::string command,
+                                                   Duration patience,
+                                                   IdempotencyKey key,
+                                                   std::optional<Position> after) {
+  SubmitRequest request{std::make_shared<const std::string>(std::move(command)), key, after};
+  auto answered = write_once<Answered>(std::move(request), patience);
+  if (!answered && answered.error().kind == ErrorKind::kUnknown) answered.error().key = key;
+  return answered;
+}
+
+ClientResult<Answered> ClusterClient::query(std::string question,
+                                            Duration patience,
+                                            Consistency consistency) {
+  return ask_coordinator<Answered>({.body = QueryRequest{std::move(question), consistency}},
+                                   patience);
+}
+
+ClientResult<Answered> ClusterClient::query(const Address& at,
+                                            std::string question,
+                                            Duration patience,
+                                            Consistency consistency) {
+  return answer_of<Answered>(
+      ask(at, {.body = QueryRequest{std::move(question), consistency}}, patience));
+}
+
+template <typename Answer, typename Body>
+ClientResult<Answer> ClusterClient::write_once(Body body, Duration patience) {
+  const bool is_keyed = body.key != IdempotencyKey{};
+  const bool is_repeat = body.after.has_value();
+  Request request{.body = std::move(body)};
+  std::optional<Position>& after = std::get<Body>(request.body).after;
   const auto attempt = [&](const WriteCall& call) {
     const Duration left = call.patience(dialer_->now());
-    const bool is_first = key != IdempotencyKey{} && !after && !call.may_have_written();
-    return is_first ? first_append(request, left) : ask(route_.target().address, request, left);
+    const bool is_first = is_keyed && !is_repeat && !call.may_have_written();
+    return is_first ? first_attempt(request, after, left)
+                    : ask(route_.target().address, request, left);
   };
-  auto written = retry<Written>({route_, request, dialer_->now() + patience}, attempt);
+  auto written = retry<Answer>({route_, request, dialer_->now() + patience}, attempt);
   if (written) chosen_.note(written->position, dialer_->now());
-  if (!written && after && written.error().kind != ErrorKind::kUnknown) {
+  if (!written && is_repeat && written.error().kind != ErrorKind::kUnknown) {
     Failed& failed = written.error();
     make_unknown(failed);
     failed.text =
         "outcome unknown: an earlier attempt may be in the log; last error: " + failed.text;
   }
-  if (!written && written.error().kind == ErrorKind::kUnknown)
-    written.error().after = std::get<AppendRequest>(request.body).after;
-  return written.map(&Written::position);
+  if (!written && written.error().kind == ErrorKind::kUnknown) written.error().after = after;
+  return written;
 }
 
 // No attempt can have been written yet, so the request may take a newer `after`.
-ClientResult<Response> ClusterClient::first_append(Request& request, Duration patience) {
+ClientResult<Response> ClusterClient::first_attempt(const Request& request,
+                                                    std::optional<Position>& after,
+                                                    Duration patience) {
   const Address at = route_.target().address;
   const Instant deadline = dialer_->now() + patience;
-  std::optional<Position>& after = std::get<AppendRequest>(request.body).after;
   after.reset();
   const auto open = channel(at, deadline);
   if (!open) return tl::unexpected(open.error());
@@ -91,7 +136,7 @@ ClientResult<Response> ClusterClient::first_append(Request& request, Duration pa
     after = chosen_.get();
     auto response = ask(at, request, deadline - dialer_->now());
     const auto* const failed = response ? std::get_if<Failed>(&response->body) : nullptr;
-    if (failed == nullptr || !failed->is_too_old) return response;
+    if (failed == nullptr || !failed->is_too_old || !failed->position) return response;
     chosen_.note(failed->position, dialer_->now());
   }
   return tl::unexpected(

@@ -63,6 +63,29 @@ class ClusterClient {
                                       IdempotencyKey key,
                                       std::optional<Position> after);
 
+  // Has the cluster's service (docs/program/services.md) apply `command`, and returns its answer.
+  // The client repeats the command as often as necessary, and it is applied once.  After kUnknown
+  // it may have been applied, or may still be until this client's next command is.  After any other
+  // error it was not.  Without `key`, the client numbers its commands itself.
+  ClientResult<Answered> submit(std::string command, Duration patience, IdempotencyKey key = {});
+
+  // Repeats a command that has failed with kUnknown, with Failed::key and Failed::after of that
+  // error.  Fails with Failed::is_too_old if the service no longer knows what became of it.
+  ClientResult<Answered> submit_again(std::string command,
+                                      Duration patience,
+                                      IdempotencyKey key,
+                                      std::optional<Position> after);
+
+  // Returns the service's answer to `question`.  The first overload tries the members in turn; the
+  // second asks only the member or listener at `at`, once.
+  ClientResult<Answered> query(std::string question,
+                               Duration patience,
+                               Consistency consistency = Consistency::kLinearizable);
+  ClientResult<Answered> query(const Address& at,
+                               std::string question,
+                               Duration patience,
+                               Consistency consistency = Consistency::kLinearizable);
+
   // Asks the coordinator to finish the writes in flight and to step down in favour of `to`. Returns
   // the new coordinator.  After kUnknown the hand-over may have happened; repeating it is harmless.
   ClientResult<NodeId> hand_over(NodeId to, Duration patience);
@@ -155,7 +178,13 @@ class ClusterClient {
   // `attempt(call)` makes one attempt at the target of the route.
   template <typename Answer, typename Attempt>
   ClientResult<Answer> retry(WriteCall call, const Attempt& attempt);
-  ClientResult<Response> first_append(Request& request, Duration patience);
+  // `Body` is AppendRequest or SubmitRequest.
+  template <typename Answer, typename Body>
+  ClientResult<Answer> write_once(Body body, Duration patience);
+  // `after` is the field of `request`.
+  ClientResult<Response> first_attempt(const Request& request,
+                                       std::optional<Position>& after,
+                                       Duration patience);
   ClientResult<Channel*> channel(const Address& at, Instant deadline);
   // Returns the id of the member at that address, or 0 if no member is known there.
   NodeId member_at(const Address& at) const;
@@ -187,6 +216,8 @@ class ClusterClient {
 
   std::optional<Ahead> ahead_;
   std::uint64_t last_id_ = 0;
+  // The key of the last command that submit() has numbered.
+  IdempotencyKey session_;
   // The highest version of a list that was adopted.
   std::uint64_t list_version_ = 0;
 };

@@ -101,6 +101,8 @@ struct Failed {
   bool is_too_old = false;
   // For kUnknown, from the client library: pass this position when the append is repeated.
   std::optional<Position> after{};
+  // For kUnknown, from ClusterClient::submit(): pass this key too.
+  IdempotencyKey key{};
 
   bool operator==(const Failed&) const = default;
 };
@@ -237,6 +239,28 @@ struct RetentionRequest {
   RoleTable roles{};
 };
 
+// Has a command applied by the cluster's service (docs/program/services.md).  The reply is
+// Answered.
+struct SubmitRequest {
+  Payload command;
+  // A client has one command at a time, with rising sequence numbers.  A repeat gets the answer of
+  // the first application.  A command without a key is applied each time that it arrives.
+  IdempotencyKey key;
+  // Like AppendRequest::after.  Without it, the key protects only until its session expires.
+  std::optional<Position> after = std::nullopt;
+};
+
+enum class Consistency : std::uint8_t {
+  kLinearizable,  // the answer includes every command that was answered before the call
+  kStale,         // the machine answers from the state that it has, even without a quorum
+};
+
+// Asks the service on any member or listener a question.  The reply is Answered.
+struct QueryRequest {
+  std::string question;
+  Consistency consistency = Consistency::kLinearizable;
+};
+
 struct Request {
   // Chosen by the client, unique on its connection; the reply has the same id.
   std::uint64_t id = 0;
@@ -254,10 +278,12 @@ struct Request {
                KickListenerRequest,
                ResetUpstreamsRequest,
                FindRequest,
-               RetentionRequest>
+               RetentionRequest,
+               SubmitRequest,
+               QueryRequest>
       body;
-  // Applies to appends and truncations.  If true, a member that is not the coordinator forwards the
-  // request to the coordinator instead of refusing it.
+  // Applies to writes.  If true, a member that is not the coordinator forwards the request to the
+  // coordinator instead of refusing it.
   bool forward = false;
   // The identity of the client.  It is not sent; the receiving member fills it in.  Null means that
   // the member itself made the request.
@@ -274,6 +300,21 @@ inline std::size_t appends_in(const Request& request) {
   const auto* const append = std::get_if<AppendRequest>(&request.body);
   return append == nullptr ? 0 : append->count();
 }
+
+// Like appends_in(), but a command for a service counts too.
+inline std::size_t entries_in(const Request& request) {
+  return std::holds_alternative<SubmitRequest>(request.body) ? 1 : appends_in(request);
+}
+
+// The answer of a service.
+struct Answered {
+  // The position at which the command was applied.  For a query, that of the last command before
+  // it, or 0.
+  Position position;
+  std::string answer;
+
+  bool operator==(const Answered&) const = default;
+};
 
 struct Written {
   Position position;
@@ -348,6 +389,20 @@ struct DiskStatus {
   bool operator==(const DiskStatus&) const = default;
 };
 
+// The state of the service that runs on a machine.
+struct ServiceStatus {
+  // The first position that is not applied.
+  Position next;
+  // False while the service restores a snapshot, or applies what its log had at the start.
+  bool is_ready = false;
+  // The position and the size of the latest snapshot; both are 0 if there is none.
+  Position snapshot;
+  std::uint64_t snapshot_bytes = 0;
+  std::uint64_t sessions = 0;
+
+  bool operator==(const ServiceStatus&) const = default;
+};
+
 struct MemberStatus {
   NodeId member;
   Status status = Status::kEmpty;
@@ -391,6 +446,8 @@ struct MemberStatus {
   std::uint64_t learned_above = 0;
   // Every stored entry has been checked, or written, within this time.  Unset without a scrub.
   std::optional<Duration> scrub_age{};
+  // Unset if the machine runs no service.
+  std::optional<ServiceStatus> service{};
 
   bool operator==(const MemberStatus&) const = default;
 };
@@ -512,7 +569,8 @@ struct Response {
                Branch,
                Found,
                RetentionReport,
-               Appended>
+               Appended,
+               Answered>
       body;
 };
 

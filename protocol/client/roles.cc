@@ -19,6 +19,10 @@ struct RoleFor {
 
   Needed operator()(const FindRequest&) const { return Role::kRead; }
 
+  Needed operator()(const SubmitRequest&) const { return Role::kAppend; }
+
+  Needed operator()(const QueryRequest&) const { return Role::kRead; }
+
   // Clients find their way by these three.
   Needed operator()(const StatusRequest&) const { return std::nullopt; }
 

@@ -7,6 +7,8 @@ namespace holdfast::protocol_client {
 namespace {
 
 bool has_key(const Request& request) {
+  if (const auto* const submit = std::get_if<SubmitRequest>(&request.body))
+    return submit->key != IdempotencyKey{};
   const auto* const append = std::get_if<AppendRequest>(&request.body);
   return append != nullptr && append->key != IdempotencyKey{};
 }
@@ -17,10 +19,14 @@ WriteCall::WriteCall(Route& route, const Request& request, Instant deadline)
     : route_(route),
       deadline_(deadline),
       keyed_(has_key(request)),
+      is_query_(std::holds_alternative<QueryRequest>(request.body)),
       is_retention_(std::holds_alternative<RetentionRequest>(request.body)) {}
 
 Duration WriteCall::patience(Instant now) const {
   const Duration left = deadline_ - now;
+  // A slow query starts over at each machine, so each attempt gets more time.
+  if (is_query_)
+    return std::min(left, route_.options().silence * static_cast<std::int64_t>(attempts_ + 1));
   return keyed_ ? std::min(left, route_.options().silence) : left;
 }
 
@@ -29,7 +35,8 @@ ClientResult<Instant> WriteCall::on_failure(Failed failed, Instant now, Random& 
   // coordinator itself has answered.
   const bool is_repeatable =
       keyed_ || (is_retention_ && failed.kind == ErrorKind::kUnknown && !route_.forwards());
-  if (failed.kind == ErrorKind::kBroken) failed.kind = ErrorKind::kUnknown;
+  if (failed.kind == ErrorKind::kBroken)
+    failed.kind = is_query_ ? ErrorKind::kUnreachable : ErrorKind::kUnknown;
   if (failed.kind == ErrorKind::kUnknown) unknown_ = failed;
   const bool again =
       is_temporary_error(failed.kind) || (is_repeatable && failed.kind == ErrorKind::kUnknown);

@@ -35,9 +35,10 @@ class WriteCall {
  private:
   Route& route_;
   const Instant deadline_;
-  // True for an append with an idempotency key, which may be sent again even if its outcome is
-  // unknown.
+  // True for an append or a command with an idempotency key, which may be sent again even if its
+  // outcome is unknown.
   const bool keyed_;
+  const bool is_query_;
   const bool is_retention_;
   std::size_t attempts_ = 0;
   std::optional<Failed> unknown_;

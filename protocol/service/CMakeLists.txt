@@ -4,10 +4,14 @@ holdfast_layer(service
     clock_readings.h disk_gauge.h dispatcher.h follow_members.h forwarder.h batch_policy.h leadership.h
     quorum_clock.h request_handler.h restore/restore.h retention_keeper.h server.h shutdown.h stamp_search.h waiting_reads.h
     wanted_members.h wanted_retention.h
+    replicated/records.h replicated/replicator.h replicated/service_class.h replicated/service_state.h
+    replicated/service_worker.h replicated/sessions.h replicated/snapshot_streams.h replicated/spool.h
   SOURCES address_guard.cc admission.cc append_batcher.cc ballast_keeper.cc client_connection.cc client_connections.cc
     clock_readings.cc disk_gauge.cc dispatcher.cc follow_members.cc forwarder.cc leadership.cc
     quorum_clock.cc request_handler.cc restore/restore.cc retention_keeper.cc server.cc shutdown.cc stamp_search.cc waiting_reads.cc
-    wanted_members.cc wanted_retention.cc
+    service_requests.cc wanted_members.cc wanted_retention.cc
+    replicated/records.cc replicated/replicator.cc replicated/replicator_lead.cc replicated/service_state.cc
+    replicated/sessions.cc replicated/spool.cc
   DEPS protocol calls link)
 
 holdfast_rest_is_for_developers()

@@ -61,7 +61,8 @@ void Admission::handle(Request request, Reply reply) {
   if (request.peer != nullptr && !request.peer->is_member) request.client = request.peer->name;
   if (!role_for(request)) reply = with_digest(std::move(reply));
   auto refusal = refusal_of(request);
-  if (!refusal && std::holds_alternative<ReadRequest>(request.body))
+  if (!refusal && (std::holds_alternative<ReadRequest>(request.body) ||
+                   std::holds_alternative<QueryRequest>(request.body)))
     reply = checked_again(request, std::move(reply));
   // The handler checks the log's roles again, which must not undo the exception above.
   if (!refusal && !machine_.has_tls && log_has_roles()) {

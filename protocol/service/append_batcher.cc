@@ -10,7 +10,7 @@ AppendBatcher::AppendBatcher(Loop& loop, std::function<void()> wait_ended)
 
 void AppendBatcher::add(PendingRequest append) {
   if (batch_.empty()) oldest_arrival_ = loop_.now();
-  entries_ += appends_in(append.request);
+  entries_ += entries_in(append.request);
   batch_.push_back(std::move(append));
 }
 

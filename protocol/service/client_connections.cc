@@ -197,12 +197,13 @@ Verdict ClientConnections::admit(std::uint64_t number, const std::optional<Hello
 
 bool ClientConnections::has_place_for(Caller& caller, const Request& request) {
   if (caller.has_written()) return true;
-  if (std::holds_alternative<AppendRequest>(request.body)) {
+  if (entries_in(request) > 0) {
     caller.wrote();
     readers_.erase(caller.number());
     return true;
   }
   const bool reads = std::holds_alternative<ReadRequest>(request.body) ||
+                     std::holds_alternative<QueryRequest>(request.body) ||
                      std::holds_alternative<CatchupRequest>(request.body);
   if (!reads || readers_.contains(caller.number())) return true;
   if (readers_.size() >= options_.connections_max - options_.connections_max / 8) return false;

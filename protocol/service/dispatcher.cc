@@ -6,6 +6,7 @@
 
 #include "protocol/client/health.h"
 #include "protocol/link/hello.h"
+#include "protocol/service/replicated/replicator.h"
 
 namespace holdfast::protocol_service {
 
@@ -123,7 +124,7 @@ void Dispatcher::enqueue(PendingRequest pending) {
                                  .text = "too many requests in progress on this member; retry"}});
   }
   ++requests_;
-  if (std::holds_alternative<AppendRequest>(pending.request.body)) {
+  if (entries_in(pending.request) > 0) {
     batcher_.add(std::move(pending));
   } else {
     queued_.push_back(std::move(pending));
@@ -140,6 +141,19 @@ void Dispatcher::on_time() {
   if (!batcher_.empty()) set_turn();
 }
 
+std::optional<EntryTime> Dispatcher::entry_time() const {
+  return time_source_ ? time_source_() : EntryTime{wall_ms()};
+}
+
+void Dispatcher::serve(Replicator& service, Journal& journal) {
+  handler_.leave_log_to(&service);
+  const auto time = [this]() -> std::optional<EntryTime> {
+    if (handler_.refuses_appends(wanted_bytes())) return std::nullopt;
+    return has_times() ? entry_time() : EntryTime{};
+  };
+  service.surround({time, [this] { return handler_.pinned(); }, &journal});
+}
+
 void Dispatcher::set_turn() {
   if (std::exchange(turn_set_, true)) return;
   loop_.defer([this, self = std::weak_ptr<Dispatcher*>(self_)] {
@@ -150,7 +164,7 @@ void Dispatcher::set_turn() {
 void Dispatcher::end_turn() {
   turn_set_ = false;
   std::vector<PendingRequest> all = std::exchange(queued_, {});
-  const std::optional<EntryTime> time = time_source_ ? time_source_() : EntryTime{wall_ms()};
+  const std::optional<EntryTime> time = entry_time();
   const bool waits_for_time = !time && node_.coordinating() && has_times();
   if (!waits_for_time) {
     std::vector<PendingRequest> appends = batcher_.take_batch();
@@ -169,7 +183,7 @@ void Dispatcher::begin_all(std::vector<PendingRequest> all, std::optional<EntryT
   const std::uint64_t now_ms = time && !time->is_unsure ? time->ms : wall_ms();
   const EntryTime of_entry = time.value_or(EntryTime{StartingRequest::kTimeUnknown});
   for (PendingRequest& one : all) {
-    const std::size_t entries = appends_in(one.request);
+    const std::size_t entries = entries_in(one.request);
     const bool append = entries > 0;
     starting.push_back({.request = std::move(one.request),
                         .deadline = {},

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "protocol/client/messages.h"
+#include "protocol/link/journal.h"
 #include "protocol/link/loop.h"
 #include "protocol/node.h"
 #include "protocol/service/append_batcher.h"
@@ -90,6 +91,11 @@ class Dispatcher {
   // Must be called when this member has learned a position.  It may be called inside a step.
   void on_learned() { waiting_reads_.on_learned(); }
 
+  // See the functions of Server (server.h) with these names.
+  void serve(Replicator& service, Journal& journal);
+
+  void leave_log_to_state_machine() { handler_.leave_log_to(nullptr); }
+
   MemberStatus status() const { return handler_.status(); }
 
   ListOfMembers members() const { return handler_.members(); }
@@ -117,6 +123,7 @@ class Dispatcher {
  private:
   bool is_learned(Position p) const;
   void enqueue(PendingRequest pending);
+  std::optional<EntryTime> entry_time() const;
   void set_turn();
   void end_turn();
   void begin_all(std::vector<PendingRequest> all, std::optional<EntryTime> time);

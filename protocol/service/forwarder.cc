@@ -17,8 +17,7 @@ constexpr int kPauseParts = 8;
 constexpr int kCallingTimeouts = 3;
 
 bool is_write(const Request& request) {
-  return std::holds_alternative<AppendRequest>(request.body) ||
-         std::holds_alternative<TruncateRequest>(request.body) ||
+  return entries_in(request) > 0 || std::holds_alternative<TruncateRequest>(request.body) ||
          std::holds_alternative<RetentionRequest>(request.body);
 }
 

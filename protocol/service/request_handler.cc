@@ -9,6 +9,7 @@
 #include "protocol/client/roles.h"
 #include "protocol/link/address.h"
 #include "protocol/link/units.h"
+#include "protocol/service/replicated/replicator.h"
 #include "protocol/service/wanted_members.h"
 #include "protocol/service/wanted_retention.h"
 
@@ -228,8 +229,9 @@ void RequestHandler::begin(std::vector<StartingRequest> starting) {
   for (std::size_t i = 0; i < all->size(); ++i) {
     node_.scheduler().spawn([this, all, i] {
       const StartingRequest one = std::move((*all)[i]);
-      Answer answered =
-          std::visit([&](const auto& body) { return answer(body, one); }, one.request.body);
+      const auto answer_body = [&](const auto& body) { return answer(body, one); };
+      auto refusal = has_program_ ? refusal_by_program(one.request) : std::nullopt;
+      Answer answered = refusal ? std::move(*refusal) : std::visit(answer_body, one.request.body);
       // Who asks the wrong member, or one that was left out, may have an old list.
       auto* const failed = std::get_if<Failed>(&answered);
       if (failed != nullptr && node_.members().list()) failed->members = members().members;
@@ -240,8 +242,8 @@ void RequestHandler::begin(std::vector<StartingRequest> starting) {
 
 // --- writes
 
-template <typename Write>
-RequestHandler::Answer RequestHandler::write(const StartingRequest& starting, const Write& write) {
+RequestHandler::Answer RequestHandler::write(
+    const StartingRequest& starting, const std::function<WriteResult(Log::Writer&)>& write) {
   while (true) {
     if (auto failed = leadership_.lead(starting.deadline)) return std::move(*failed);
     // An election may have brought a newer list than the one that admitted the request.
@@ -255,17 +257,11 @@ RequestHandler::Answer RequestHandler::write(const StartingRequest& starting, co
   }
 }
 
-RequestHandler::Answer RequestHandler::answer(const AppendRequest& request,
-                                              const StartingRequest& starting) {
-  const Instant deadline = starting.deadline;
-  // Refused before an election is run for it.
-  const std::size_t bytes_max = node_.options().entry_bytes_max;
-  if (request.more.empty() && request.entry->size() > bytes_max)
-    return too_large(request.entry->size(), bytes_max);
+std::optional<Failed> RequestHandler::refusal_of_entry(const StartingRequest& starting) {
   // As it was when the request came: a recording holds no other.
   const auto wanted = host_.wanted_bytes();
   // Only the coordinator's disk counts; any other member says who that is.
-  if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
+  if (auto failed = leadership_.lead(starting.deadline)) return failed;
   if (refuses_appends(wanted)) {
     const Retention kept = retention();
     const Retention::Hold* const hold = kept.lowest_hold();
@@ -284,10 +280,19 @@ RequestHandler::Answer RequestHandler::answer(const AppendRequest& request,
     return Failed{.kind = ErrorKind::kNotReady,
                   .text = "nothing written: this member has only just been elected; retry"};
   }
+  return std::nullopt;
+}
+
+RequestHandler::Answer RequestHandler::answer(const AppendRequest& request,
+                                              const StartingRequest& starting) {
+  // Refused before an election is run for it.
+  const std::size_t bytes_max = node_.options().entry_bytes_max;
+  if (request.more.empty() && request.entry->size() > bytes_max)
+    return too_large(request.entry->size(), bytes_max);
+  if (auto failed = refusal_of_entry(starting)) return std::move(*failed);
   std::vector<AppendOutcome> outcomes;
   Answer refusal = write(starting, [&](Log::Writer& writer) {
-    outcomes = append_all(
-        node_, writer, request, {knows_time ? starting.wall_ms : 0, starting.is_time_unsure});
+    outcomes = append_all(node_, writer, request, starting.entry_time());
     return outcomes.empty() ? WriteResult{Outcome::kFailed, Failure::kNotElected, {}}
                             : WriteResult{Outcome::kOk, Failure::kNone, {}};
   });
@@ -326,6 +331,13 @@ std::optional<Failed> RequestHandler::refusal_of_truncation(Position to) const {
   const auto refuse = [](const std::string& why) {
     return Failed{.kind = ErrorKind::kBadTruncate, .text = "nothing written: " + why};
   };
+  if (has_program_ && service_ == nullptr)
+    return refuse("the state machine inside this member truncates the log itself");
+  if (service_ != nullptr && to > service_->needs_from()) {
+    return refuse("the service needs the positions from " +
+                  std::to_string(service_->needs_from().value) +
+                  " on, and truncates the log itself after each snapshot");
+  }
   const Retention kept = retention();
   if (const Retention::Hold* const hold = kept.lowest_hold(); hold != nullptr && hold->from < to) {
     return refuse("the reader " + hold->name + " holds the positions from " +
@@ -548,6 +560,7 @@ MemberStatus RequestHandler::status() const {
   }
   for (const Interval& run : image.learned_intervals())
     if (run.first > status.begin) status.learned_above += run.last.value - run.first.value + 1;
+  if (service_ != nullptr) status.service = service_->status();
   if (host_.describe) host_.describe(status);
   return status;
 }
@@ -626,6 +639,10 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
   if (auto refusal = refusal_of_truncation(report->keep_from)) return std::move(*refusal);
   Answer written = answer(TruncateRequest{report->keep_from}, starting);
   return std::holds_alternative<Failed>(written) ? written : std::move(*report);
+}
+
+std::optional<Position> RequestHandler::pinned() const {
+  return host_.wanted_bytes() ? std::nullopt : pins_.lowest(node_.scheduler().now());
 }
 
 RequestHandler::Answer RequestHandler::pin(const Retention::Hold& wanted, Instant deadline) {

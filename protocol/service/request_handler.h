@@ -18,6 +18,8 @@
 
 namespace holdfast::protocol_service {
 
+class Replicator;
+
 // A request that has not started yet, and the function that takes its response.
 struct PendingRequest {
   Request request;
@@ -37,6 +39,8 @@ struct StartingRequest {
   std::uint64_t wall_ms = 0;
   // For an append: see EntryTime (protocol/model/action.h).
   bool is_time_unsure = false;
+
+  EntryTime entry_time() const { return {wall_ms == kTimeUnknown ? 0 : wall_ms, is_time_unsure}; }
 };
 
 class RequestHandler {
@@ -88,6 +92,21 @@ class RequestHandler {
   // True if new entries of this log are stamped with a time.
   bool has_times() const { return node_.members().list() || node_.image().last_stamp(); }
 
+  // True if appends must be refused for lack of disk space.  Requires: this member is the
+  // coordinator.
+  bool refuses_appends(std::optional<std::uint64_t> wanted_bytes) const;
+
+  // The lowest position that a running backup has yet to copy.  Appends matter more than a backup,
+  // so there is none while the disk is low.
+  std::optional<Position> pinned() const;
+
+  // From now on a program inside the member writes the log: `service`, or a StateMachine if that is
+  // null.
+  void leave_log_to(Replicator* service) {
+    has_program_ = true;
+    service_ = service;
+  }
+
  private:
   using Answer = decltype(Response::body);
 
@@ -111,12 +130,15 @@ class RequestHandler {
   Answer answer(const KickListenerRequest& request, Instant deadline);
   Answer answer(const ResetUpstreamsRequest& request, Instant deadline);
 
-  // True if appends must be refused for lack of disk space.  Requires: this member is the
-  // coordinator.
-  bool refuses_appends(std::optional<std::uint64_t> wanted_bytes) const;
+  // service_requests.cc
+  Answer answer(const SubmitRequest& request, const StartingRequest& starting);
+  Answer answer(const QueryRequest& request, Instant deadline);
+  std::optional<Failed> refusal_by_program(const Request& request) const;
 
-  template <typename Write>
-  Answer write(const StartingRequest& starting, const Write& write);
+  // Waits for a coordinator.  Returns nothing if that is this member, and it can take a new entry.
+  std::optional<Failed> refusal_of_entry(const StartingRequest& starting);
+  Answer write(const StartingRequest& starting,
+               const std::function<WriteResult(Log::Writer&)>& write);
   Answer read(Position from, Position to);
 
   // Returns the present member list.  Founders without an address in the list get the one from the
@@ -139,6 +161,8 @@ class RequestHandler {
   std::size_t reads_ = 0;
   BackupPins pins_;
   LostBytes lost_bytes_;
+  bool has_program_ = false;
+  Replicator* service_ = nullptr;
 };
 
 }  // namespace holdfast::protocol_service

@@ -100,6 +100,13 @@ class Server {
   // Checks the disk now, and periodically from now on.  Call it once.
   void watch_disk() { disk_.begin(); }
 
+  // Call one of these two before the first request if a program inside the member writes the log.
+  // Clients can then no longer append, set limits, or truncate what that program needs.  `service`
+  // gets their commands and queries, and must live until the node's fibers have ended.
+  void serve(Replicator& service) { dispatcher_.serve(service, host_.journal); }
+
+  void leave_log_to_state_machine() { dispatcher_.leave_log_to_state_machine(); }
+
   // Handles a client's request, and calls `reply` once.  Must not be called inside a step of the
   // node.
   void handle(Request request, Reply reply);

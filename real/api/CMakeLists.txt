@@ -72,7 +72,7 @@ endfunction()
 set(public_headers client.h)
 holdfast_api(client LAYER real_calls)
 if(HOLDFAST_HAS_MEMBER)
-  list(APPEND public_headers member.h log.h)
+  list(APPEND public_headers member.h log.h service.h)
   holdfast_api(member LAYER real_member LIBS holdfast_client)
   # A function with a large frame then touches it page by page, and cannot skip the guard below a fiber's stack.
   target_compile_options(holdfast_member INTERFACE $<$<COMPILE_LANGUAGE:C,CXX>:-fstack-clash-protection>)

@@ -27,6 +27,8 @@ using real::choose_reader;
 
 // Arguments and results of calls.
 using real::Address;
+using real::Answered;
+using real::Consistency;
 using real::Entries;
 using real::ErrorKind;
 using real::Failed;

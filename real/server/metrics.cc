@@ -57,7 +57,7 @@ double seconds(Duration time) {
 }
 
 // By the alternatives of Request::body.
-constexpr std::array<const char*, 13> kRequests{"append",
+constexpr std::array<const char*, 15> kRequests{"append",
                                                 "read",
                                                 "truncate",
                                                 "status",
@@ -69,7 +69,9 @@ constexpr std::array<const char*, 13> kRequests{"append",
                                                 "kick_listener",
                                                 "reset_upstreams",
                                                 "find",
-                                                "retention"};
+                                                "retention",
+                                                "submit",
+                                                "query"};
 static_assert(kRequests.size() == std::variant_size_v<decltype(Request::body)>);
 
 constexpr std::array<Status, 4> kStatuses{

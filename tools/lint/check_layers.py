@@ -42,7 +42,7 @@ ALLOWED = {
     "real/server": ["protocol/env", MODEL, "real/wire", "real/trace", "real/ports", "real/client", "real/config", "real/disk",
                     "real/record", "real/member", "real/service", SERVICE],
     # What programs of others include.
-    "real/api": ["protocol/fiber", "protocol", "real/client", "real/config", "real/member"],
+    "real/api": [SERVICE, "protocol/fiber", "protocol", "real/client", "real/config", "real/member"],
 }
 
 # All of real/ stands on the ports of connections, and what knows clients on their protocol.

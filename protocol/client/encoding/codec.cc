@@ -8,6 +8,7 @@
 
 #include "protocol/client/encoding/fields.h"
 #include "protocol/client/encoding/page_run.h"
+#include "protocol/client/encoding/service_fields.h"
 #include "protocol/model/access_codec.h"
 
 namespace holdfast::protocol_client {
@@ -282,6 +283,7 @@ void print(const MemberStatus& in, client::Response& out) {
   if (in.out_of_touch) status.set_out_of_touch(true);
   for (const NodeId id : in.unheard)
     status.add_unheard(id.value);
+  if (in.service) print_service(*in.service, *status.mutable_service());
   if (!in.disk) return;
   client::DiskStatus& disk = *status.mutable_disk();
   disk.set_free_bytes(in.disk->free_bytes);
@@ -519,6 +521,7 @@ bool parse(const client::MemberStatus& in, Response& out) {
   for (const std::uint32_t id : in.unheard())
     status.unheard.push_back(NodeId{static_cast<std::uint8_t>(id)});
   if (in.has_disk() && !parse(in.disk(), status)) return false;
+  if (in.has_service() && !parse_service(in.service(), status)) return false;
   out.body = std::move(status);
   return true;
 }
@@ -539,9 +542,12 @@ bool parse_body(client::Request& in, Request& out) {
   const int carried = in.has_append() + in.has_read() + in.has_truncate() + in.has_status() +
                       in.has_catchup() + in.has_hand_over() + in.has_members() +
                       in.has_change_members() + in.has_listeners() + in.has_kick_listener() +
-                      in.has_reset_upstreams() + in.has_find() + in.has_retention();
+                      in.has_reset_upstreams() + in.has_find() + in.has_retention() +
+                      in.has_submit() + in.has_query();
   if (carried != 1) return false;
   if (in.has_append()) return parse(*in.mutable_append(), out);
+  if (in.has_submit()) return parse_service(*in.mutable_submit(), out);
+  if (in.has_query()) return parse_service(in.query(), out);
   if (in.has_read()) return parse(in.read(), out);
   if (in.has_truncate()) return parse(in.truncate(), out);
   if (in.has_status()) {
@@ -569,11 +575,13 @@ bool parse_body(client::Request& in, Request& out) {
 bool parse_body(client::Response& in, Response& out) {
   const int carried = in.has_failed() + in.has_written() + in.has_entries() + in.has_status() +
                       in.has_caught_up() + in.has_handed_over() + in.has_member_list() +
-                      in.has_branch() + in.has_found() + in.has_retention() + in.has_appended();
+                      in.has_branch() + in.has_found() + in.has_retention() + in.has_appended() +
+                      in.has_answered();
   if (carried != 1) return false;
   if (in.has_failed()) return parse(in.failed(), out);
   if (in.has_written()) return parse(in.written(), out);
   if (in.has_appended()) return parse(in.appended(), out);
+  if (in.has_answered()) return parse_service(in.answered(), out);
   if (in.has_entries()) return parse(*in.mutable_entries(), out);
   if (in.has_status()) return parse(in.status(), out);
   if (in.has_handed_over()) return parse(in.handed_over(), out);
@@ -588,6 +596,7 @@ bool parse_body(client::Response& in, Response& out) {
 }
 
 bool needs_ages_version(const Request& request) {
+  if (request.body.index() >= Request{.body = SubmitRequest{}}.body.index()) return true;
   if (const auto* const append = std::get_if<AppendRequest>(&request.body))
     return !append->more.empty();
   if (const auto* const change = std::get_if<ChangeMembersRequest>(&request.body))
@@ -605,6 +614,7 @@ void leave_out_version_5(client::Response& message) {
     status.clear_scrub_age_ms();
     status.clear_learned_above();
     status.clear_roles_digest();
+    status.clear_service();
   } else if (message.has_member_list()) {
     message.mutable_member_list()->clear_format();
   } else if (message.has_branch()) {

@@ -8,6 +8,7 @@ namespace {
 
 bool is_change(const decltype(Request::body)& body) {
   return std::holds_alternative<AppendRequest>(body) ||
+         std::holds_alternative<SubmitRequest>(body) ||
          std::holds_alternative<TruncateRequest>(body) ||
          std::holds_alternative<RetentionRequest>(body) ||
          std::holds_alternative<ChangeMembersRequest>(body);

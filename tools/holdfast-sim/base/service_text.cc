@@ -137,6 +137,24 @@ void put_body(const protocol_client::FindRequest& body, ServiceMessage& out) {
   out.text = fmt::format("find the first entry since Unix time {} ms", body.since_ms);
 }
 
+void put_body(const protocol_client::SubmitRequest& body, ServiceMessage& out) {
+  out.purpose = ServiceMessage::Purpose::kWrite;
+  out.text = fmt::format("submit command {} of client {}", body.key.sequence, body.key.client);
+  out.details = fmt::format(", {} bytes", body.command->size());
+  if (body.after) out.details += fmt::format(", after {}", body.after->value);
+}
+
+void put_body(const protocol_client::QueryRequest& body, ServiceMessage& out) {
+  out.text = body.consistency == protocol_client::Consistency::kStale ? "stale query" : "query";
+  out.details = fmt::format(", {} bytes", body.question.size());
+}
+
+void put_body(const protocol_client::Answered& body, ServiceMessage& out) {
+  out.text = fmt::format("answered at position {}", body.position.value);
+  out.details = fmt::format(", {} bytes", body.answer.size());
+  out.positions = Interval{body.position, body.position};
+}
+
 std::string retention_text(const protocol_client::RetentionRequest& body) {
   using Change = protocol_client::RetentionRequest::Purpose;
   switch (body.purpose) {

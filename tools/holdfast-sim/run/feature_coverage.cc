@@ -161,6 +161,11 @@ struct RequestVariants {
 
   Names operator()(const protocol_client::FindRequest&) const { return {"request find"}; }
 
+  // The simulation of a service counts these two itself.
+  Names operator()(const protocol_client::SubmitRequest&) const { return {}; }
+
+  Names operator()(const protocol_client::QueryRequest&) const { return {}; }
+
   Names operator()(const protocol_client::StatusRequest&) const { return {"request status"}; }
 
   Names operator()(const protocol_client::HandOverRequest&) const { return {"request hand-over"}; }

@@ -1,0 +1,63 @@
+#pragma once
+
+// The encoding of the messages for a replicated service.
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "protocol/client/encoding/fields.h"
+
+namespace holdfast::protocol_client::fields {
+
+inline void print(const SubmitRequest& in, client::Request& out) {
+  HOLDFAST_REQUIRE(in.command != nullptr);
+  client::SubmitRequest& submit = *out.mutable_submit();
+  submit.set_command(*in.command);
+  set_key(in.key, submit);
+  if (in.after) submit.set_after(in.after->value);
+}
+
+inline bool parse_service(client::SubmitRequest& in, Request& out) {
+  out.body = SubmitRequest{std::make_shared<const std::string>(std::move(*in.mutable_command())),
+                           key_of(in),
+                           in.has_after() ? std::optional(Position{in.after()}) : std::nullopt};
+  return whole(in) && is_position(in.after());
+}
+
+inline void print(const QueryRequest& in, client::Request& out) {
+  out.mutable_query()->set_question(in.question);
+  if (in.consistency == Consistency::kStale) out.mutable_query()->set_stale(true);
+}
+
+inline bool parse_service(const client::QueryRequest& in, Request& out) {
+  out.body =
+      QueryRequest{in.question(), in.stale() ? Consistency::kStale : Consistency::kLinearizable};
+  return whole(in);
+}
+
+inline void print(const Answered& in, client::Response& out) {
+  out.mutable_answered()->set_position(in.position.value);
+  out.mutable_answered()->set_answer(in.answer);
+}
+
+inline bool parse_service(const client::Answered& in, Response& out) {
+  out.body = Answered{Position{in.position()}, in.answer()};
+  return whole(in) && is_position(in.position());
+}
+
+inline void print_service(const ServiceStatus& in, client::ServiceStatus& out) {
+  out.set_next(in.next.value);
+  out.set_ready(in.is_ready);
+  out.set_snapshot(in.snapshot.value);
+  out.set_snapshot_bytes(in.snapshot_bytes);
+  out.set_sessions(in.sessions);
+}
+
+inline bool parse_service(const client::ServiceStatus& in, MemberStatus& out) {
+  out.service = ServiceStatus{
+      Position{in.next()}, in.ready(), Position{in.snapshot()}, in.snapshot_bytes(), in.sessions()};
+  return whole(in) && is_position(in.next()) && is_position(in.snapshot());
+}
+
+}  // namespace holdfast::protocol_client::fields

@@ -1,0 +1,293 @@
+// The work of every machine: following the log, restoring, and answering.
+
+#include "protocol/service/replicated/replicator.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "protocol/env/hash.h"
+
+namespace holdfast::protocol_service {
+namespace {
+
+using RecordKind = ServiceRecord::Kind;
+
+// What an entry takes in the log besides its bytes, roughly.
+constexpr std::uint64_t kStoredOverheadBytes = 32;
+
+// Counts a call among those that wait, also until a cancelled fiber unwinds through it.
+class WaitingCall {
+ public:
+  WaitingCall(std::multiset<Position>& all, Position since) : all_(all), own_(all.insert(since)) {}
+
+  ~WaitingCall() { all_.erase(own_); }
+
+  WaitingCall(const WaitingCall&) = delete;
+  WaitingCall& operator=(const WaitingCall&) = delete;
+
+ private:
+  std::multiset<Position>& all_;
+  const std::multiset<Position>::iterator own_;
+};
+
+tl::unexpected<Failed> query_failure(ErrorKind kind, std::string text) {
+  return tl::unexpected(Failed{.kind = kind, .text = std::move(text)});
+}
+
+}  // namespace
+
+Replicator::Replicator(Host& host,
+                       ServiceType type,
+                       const ReplicatorSettings& settings,
+                       OwnFiles* queue)
+    : host_(host),
+      settings_(settings),
+      has_tick_(type.has_tick),
+      worker_({std::move(type), settings.sessions}, settings.spool_memory_bytes, queue),
+      follower_(host.node()),
+      advanced_(host.scheduler()),
+      ready_after_(host.log().reader().learned().value_or(Position{})) {}
+
+void Replicator::fail(const std::string& why, std::string_view next) {
+  say(Level::kError, "service_failed", {{"why", why}, {"next", std::string(next)}});
+  host_.stop(why);
+}
+
+void Replicator::say(Level level, std::string_view event, const Journal::Fields& fields) const {
+  if (surroundings_.journal != nullptr) surroundings_.journal->say(level, event, fields);
+}
+
+void Replicator::run() {
+  work([](ServiceWorkspace& workspace) { return workspace.state.reset(); });
+  while (true) {
+    Follower::Batch batch = follower_.next();
+    if (batch.kind == Follower::Kind::kTruncated) {
+      begin_search(batch.next);
+    } else if (is_searching_) {
+      search(batch);
+    } else {
+      follow(std::move(batch));
+    }
+    advanced_.notify_all();
+    // The fiber that appended the pieces cannot wait for this job if it was cancelled.
+    if (is_writing_snapshot_ || !std::exchange(has_spooled_, false)) continue;
+    work([](ServiceWorkspace& workspace) {
+      workspace.outgoing = Spool();
+      return StateResult<>();
+    });
+  }
+}
+
+ServiceRecord Replicator::read(const Entry& entry) {
+  const ServiceRecord record = decode_service_record(*entry.bytes);
+  if (record.kind == RecordKind::kUnreadable) {
+    fail("the entry at position " + std::to_string(entry.position.value) +
+             " has a format that this release does not know",
+         "build the service with the release of holdfast that the other members have");
+  }
+  if (record.kind == RecordKind::kForeign && !std::exchange(has_warned_of_foreign_entry_, true)) {
+    say(Level::kWarning,
+        "service_skips_entry",
+        {{"position", std::to_string(entry.position.value)},
+         {"why", "a client appended it through a member that does not run the service"},
+         {"next", "run the service's program on every member"}});
+  }
+  return record;
+}
+
+// Notes a record in unfinished_.  Returns true for the end of a snapshot that lacks nothing.
+bool Replicator::completes_snapshot(const ServiceRecord& record, Position position) {
+  if (record.kind == RecordKind::kMark) unfinished_ = {position, {}, history_, command_bytes_};
+  if (!unfinished_) return false;
+  if (record.kind == RecordKind::kPiece)
+    unfinished_->sum.add(record.bytes.size(), hash_bytes(record.bytes));
+  return record.kind == RecordKind::kEnd && record.mark == unfinished_->mark &&
+         unfinished_->sum == PieceSum{record.size, record.checksum};
+}
+
+void Replicator::follow(Follower::Batch batch) {
+  std::vector<Entry> commands;
+  for (Entry& entry : batch.entries) {
+    const ServiceRecord record = read(entry);
+    if (record.kind == RecordKind::kCommand || record.kind == RecordKind::kTick) {
+      history_ = mix(history_, entry.position.value);
+      command_bytes_ += entry.bytes->size() + kStoredOverheadBytes;
+      commands.push_back(std::move(entry));
+    } else if (completes_snapshot(record, entry.position)) {
+      // A rescue has dropped a command that the snapshot includes.
+      if (record.history != unfinished_->history) return begin_search(record.mark);
+      snapshot_ = *std::exchange(unfinished_, std::nullopt);
+    } else if (record.kind == RecordKind::kMark && is_writing_snapshot_ && !saved_) {
+      apply(std::exchange(commands, {}), entry.position);
+      save();
+    }
+  }
+  apply(std::move(commands), batch.next);
+}
+
+void Replicator::apply(std::vector<Entry> commands, Position next) {
+  if (!commands.empty()) {
+    using Results = std::map<Position, CommandResult>;
+    auto done =
+        work([commands = std::move(commands)](
+                 ServiceWorkspace& workspace) -> StateResult<std::pair<Results, std::size_t>> {
+          Results results;
+          for (const Entry& entry : commands) {
+            auto result = workspace.state.apply(
+                decode_service_record(*entry.bytes), entry.position, entry.stamp.time_ms);
+            if (!result) return tl::unexpected(result.error());
+            results.emplace_hint(results.end(), entry.position, std::move(*result));
+          }
+          return std::pair(std::move(results), workspace.state.sessions());
+        });
+    sessions_ = done->second;
+    if (!waiting_since_.empty()) results_.merge(done->first);
+  }
+  applied_ = next;
+  const Position wanted = waiting_since_.empty() ? applied_ : *waiting_since_.begin();
+  results_.erase(results_.begin(), results_.lower_bound(wanted));
+}
+
+void Replicator::save() {
+  const std::size_t entry_bytes = host_.node().options().entry_bytes_max;
+  const std::size_t room = std::max(entry_bytes, kRecordOverheadBytes + 1) - kRecordOverheadBytes;
+  has_spooled_ = true;
+  saved_ = *work([snapshot = *unfinished_, piece_bytes = std::min(settings_.piece_bytes, room)](
+                     ServiceWorkspace& workspace) mutable {
+    Spool& spool = workspace.outgoing = Spool(workspace.place);
+    SpoolSink sink(spool, piece_bytes);
+    return workspace.state.save(sink).map([&] {
+      sink.finish();
+      snapshot.sum = spool.sum();
+      return Saved{snapshot, spool.pieces(), spool.error()};
+    });
+  });
+}
+
+void Replicator::begin_search(Position from) {
+  is_searching_ = true;
+  unfinished_.reset();
+  applied_ = std::min(applied_, from);
+  follower_.seek(from);
+}
+
+void Replicator::search(const Follower::Batch& batch) {
+  for (const Entry& entry : batch.entries) {
+    const ServiceRecord record = read(entry);
+    if (completes_snapshot(record, entry.position)) return restore(record);
+    const bool begins = record.kind == RecordKind::kMark;
+    if (!begins && (record.kind != RecordKind::kPiece || !unfinished_)) continue;
+    const auto error =
+        work([begins, owner = entry.bytes, piece = record.bytes](ServiceWorkspace& workspace) {
+          if (begins) workspace.incoming = Spool(workspace.place);
+          if (!begins) workspace.incoming.add(piece);
+          return StateResult<std::string>(workspace.incoming.error());
+        });
+    if (!error->empty()) fail(*error, "free space there or repair the disk, and start again");
+  }
+}
+
+void Replicator::restore(const ServiceRecord& end) {
+  sessions_ = *work([mark = end.mark](ServiceWorkspace& workspace) {
+    Spool spool = std::exchange(workspace.incoming, {});
+    SpoolSource source(spool);
+    return workspace.state.restore(source)
+        .map([&] { return workspace.state.sessions(); })
+        .map_error([&](const std::string& why) {
+          return "with the snapshot at position " + std::to_string(mark.value) + ", " + why;
+        });
+  });
+  snapshot_ = *std::exchange(unfinished_, std::nullopt);
+  history_ = end.history;
+  is_searching_ = false;
+  ready_after_ = std::max(ready_after_, follower_.position().previous());
+  applied_ = end.mark;
+  follower_.seek(applied_);
+  host_.note("restored the snapshot at position " + std::to_string(end.mark.value));
+  say(Level::kInfo,
+      "snapshot_restored",
+      {{"position", std::to_string(end.mark.value)}, {"bytes", std::to_string(end.size)}});
+}
+
+bool Replicator::await_applied(Position position, Instant deadline) {
+  return advanced_.await_until(deadline, [&] { return applied_ > position; });
+}
+
+Replicator::Submitted Replicator::submit(Log::Writer& writer,
+                                         const ServiceRecord& command,
+                                         EntryTime time,
+                                         Instant deadline) {
+  // The command may be applied before its append returns.
+  const WaitingCall waiting(waiting_since_, applied_);
+  Submitted submitted{writer.append_timed(time, encode_service_record(command))};
+  if (!submitted.written.ok() || !await_applied(submitted.written.position, deadline))
+    return submitted;
+  if (auto result = results_.extract(submitted.written.position))
+    submitted.result = std::move(result.mapped());
+  host_.moment("before_answer");
+  return submitted;
+}
+
+tl::expected<Answered, Failed> Replicator::query(const QueryRequest& request, Instant deadline) {
+  Position wanted = ready_after_;
+  if (request.consistency == Consistency::kLinearizable) {
+    const auto upto = host_.log().reader().barrier(deadline - host_.scheduler().now());
+    if (!upto) {
+      return query_failure(
+          ErrorKind::kDeadline,
+          "this machine cannot confirm that it is current: " + upto.error().text());
+    }
+    wanted = upto->value_or(Position{});
+  }
+  if (!await_applied(wanted, deadline)) {
+    return query_failure(ErrorKind::kNotReady,
+                         "the service on this machine has not applied position " +
+                             std::to_string(wanted.value) + " yet; retry");
+  }
+  return *work([question = request.question](ServiceWorkspace& workspace) {
+    using Result = tl::expected<Answered, Failed>;
+    auto answer = workspace.state.query(question);
+    return StateResult<Result>(
+        tl::in_place,
+        answer ? Result(Answered{workspace.state.last_command(), std::move(*answer)})
+               : query_failure(ErrorKind::kBadRequest, "the service's " + answer.error()));
+  });
+}
+
+bool Replicator::is_overloaded() const {
+  return host_.node().image().first_missing(Position{}) > applied_ + settings_.backlog_max;
+}
+
+ServiceStatus Replicator::status() const {
+  return {.next = applied_,
+          .is_ready = !is_searching_ && applied_ > ready_after_,
+          .snapshot = snapshot_.mark,
+          .snapshot_bytes = snapshot_.sum.size,
+          .sessions = sessions_};
+}
+
+std::string Replicator::digest() const {
+  std::string out;
+  const auto add = [&](std::initializer_list<std::uint64_t> numbers) {
+    for (const std::uint64_t number : numbers)
+      put_varint(number, out);
+  };
+  add({applied_.value, ready_after_.value, follower_.position().value, history_, command_bytes_});
+  add({is_searching_, has_taken_over_, is_writing_snapshot_, has_spooled_});
+  for (const auto& one : {std::optional(snapshot_),
+                          unfinished_,
+                          saved_ ? std::optional(saved_->snapshot) : std::nullopt}) {
+    add({one.has_value()});
+    if (one) add({one->mark.value, one->sum.checksum, one->history, one->command_bytes});
+  }
+  add({waiting_since_.size()});
+  for (const Position since : waiting_since_)
+    add({since.value});
+  for (const auto& [position, result] : results_) {
+    add({position.value, static_cast<std::uint64_t>(result.kind), result.position.value});
+    add({result.answer ? hash_bytes(*result.answer) : 0});
+  }
+  return out;
+}
+
+}  // namespace holdfast::protocol_service

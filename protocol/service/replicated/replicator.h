@@ -1,0 +1,178 @@
+#pragma once
+
+// Runs a service (service_class.h) on a member or listener: applies the commands of the log, finds
+// and restores a snapshot after a truncation, and at the coordinator ticks, writes snapshots and
+// truncates.  ADR 0025 has the design and says why it is safe.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "protocol/client/messages.h"
+#include "protocol/follower.h"
+#include "protocol/host.h"
+#include "protocol/link/journal.h"
+#include "protocol/service/replicated/service_worker.h"
+
+namespace holdfast::protocol_service {
+
+struct ReplicatorSettings {
+  ServiceOptions options = {};
+  SessionLimits sessions = {};
+  // A piece is smaller if the limit on entries demands it.
+  std::size_t piece_bytes = 512 << 10;
+  std::uint64_t spool_memory_bytes = 8 << 20;
+  // Commands are refused while this many learned positions wait to be applied.
+  std::uint64_t backlog_max = 16'384;
+  // How often the coordinator looks whether a snapshot or a truncation is due, and how long it
+  // waits after a snapshot has failed.
+  Duration check_interval = Duration::milliseconds(100);
+  Duration retry_interval = Duration::seconds(10);
+  // If false, only calls of compact() and tick() start that work.
+  bool is_automatic = true;
+};
+
+// Call the functions that may wait on a fiber of the member.
+class Replicator final : public StateMachine {
+ public:
+  // What the member's server adds (Server::serve()).
+  struct Surroundings {
+    // Returns the time for a new entry, or nullopt while none should be appended.
+    std::function<std::optional<EntryTime>()> time = [] { return EntryTime{}; };
+    // Returns the lowest position that a running backup has yet to copy.
+    std::function<std::optional<Position>()> pinned = [] { return std::nullopt; };
+    Journal* journal = nullptr;
+  };
+
+  // `queue` is that of ServiceWorker.
+  Replicator(Host& host, ServiceType type, const ReplicatorSettings& settings, OwnFiles* queue);
+
+  void surround(Surroundings surroundings) { surroundings_ = std::move(surroundings); }
+
+  void run() override;
+  void lead() override;
+
+  struct Submitted {
+    WriteResult written;
+    // Unset if the write has failed, or this machine has not applied it by the deadline.
+    std::optional<CommandResult> result = {};
+  };
+
+  // Appends a command, and waits until it is applied.
+  Submitted submit(Log::Writer& writer,
+                   const ServiceRecord& command,
+                   EntryTime time,
+                   Instant deadline);
+
+  // An exception of the service's query() is an error of kind kBadRequest.  Other errors are
+  // temporary.
+  tl::expected<Answered, Failed> query(const QueryRequest& request, Instant deadline);
+
+  // compact() writes a snapshot and truncates the log; tick() calls the service's tick(), and waits
+  // until its commands are applied.  Both return false unless they got that far.
+  bool compact();
+  bool tick();
+
+  // The log must keep this position and all later ones.
+  Position needs_from() const { return snapshot_.mark; }
+
+  bool is_overloaded() const;
+
+  ServiceStatus status() const;
+
+  // For the model checker: all state besides that of the workspace.
+  std::string digest() const;
+
+  const ServiceWorker& worker() const { return worker_; }
+
+ private:
+  // A snapshot in the log, as far as this machine has read it.
+  struct Snapshot {
+    Position mark = {};
+    PieceSum sum = {};
+    // The values of history_ and command_bytes_ at the mark.
+    std::uint64_t history = 0;
+    std::uint64_t command_bytes = 0;
+  };
+
+  // A snapshot in ServiceWorkspace::outgoing.
+  struct Saved {
+    Snapshot snapshot;
+    std::size_t pieces = 0;
+    std::string error = {};
+  };
+
+  // replicator.cc
+  template <typename Job>
+  auto work(Job job);
+  [[noreturn]] void fail(const std::string& why, std::string_view next);
+  void say(Level level, std::string_view event, const Journal::Fields& fields) const;
+  ServiceRecord read(const Entry& entry);
+  bool completes_snapshot(const ServiceRecord& record, Position position);
+  void follow(Follower::Batch batch);
+  void apply(std::vector<Entry> commands, Position next);
+  void save();
+  void begin_search(Position from);
+  void search(const Follower::Batch& batch);
+  void restore(const ServiceRecord& end);
+  bool await_applied(Position position, Instant deadline);
+
+  // replicator_lead.cc
+  void take_over();
+  bool may_lead() const;
+  bool write_snapshot();
+  std::string append_pieces(Log::Writer& writer, const Saved& saved);
+  std::optional<Position> append(Log::Writer& writer, const ServiceRecord& record);
+  bool truncate();
+
+  Host& host_;
+  const ReplicatorSettings settings_;
+  const bool has_tick_;
+  Surroundings surroundings_;
+  ServiceWorker worker_;
+  Follower follower_;
+  // Notified after each batch of the log.
+  Event advanced_;
+
+  // The first position that is not applied.
+  Position applied_;
+  // The service answers stale queries once it has applied this position.
+  Position ready_after_;
+  // A digest of the positions of all commands, and the size of those since this machine's start.
+  std::uint64_t history_ = 0;
+  std::uint64_t command_bytes_ = 0;
+  std::size_t sessions_ = 0;
+  // The latest whole snapshot, and the one whose end has not come yet.
+  Snapshot snapshot_;
+  std::optional<Snapshot> unfinished_;
+  // True while this machine looks for a snapshot, and applies nothing.
+  bool is_searching_ = false;
+  bool has_warned_of_foreign_entry_ = false;
+
+  // For each call of submit() that waits, applied_ at its start; and the results that they may
+  // want.
+  std::multiset<Position> waiting_since_;
+  std::map<Position, CommandResult> results_;
+
+  bool has_taken_over_ = false;
+  // True while write_snapshot() runs.  The state is then saved at the next mark.
+  bool is_writing_snapshot_ = false;
+  std::optional<Saved> saved_;
+  // True if ServiceWorkspace::outgoing is not empty.
+  bool has_spooled_ = false;
+};
+
+// Runs a job of the worker.  Stops the member if the service has failed.
+template <typename Job>
+auto Replicator::work(Job job) {
+  auto result = worker_.run(std::move(job));
+  if (!result) fail(result.error(), "correct the service's program, and start it again");
+  return result;
+}
+
+}  // namespace holdfast::protocol_service

@@ -1,0 +1,21 @@
+#pragma once
+
+// The public header for a replicated service: a plain class with apply(), query(), save() and
+// restore() (docs/program/services.md).  Link the program with holdfast::serve.
+//
+//   int main(int argc, char** argv) { return holdfast::serve<Ledger>(argc, argv); }
+
+#include "protocol/service/replicated/service_class.h"
+
+namespace holdfast {
+
+// Runs holdfastd, with its command line, and with a service inside.  Returns its exit code.
+int serve(int argc, char** argv, const ServiceType& type, const ServiceOptions& options = {});
+
+// The same for the class T, whose objects are constructed as T(arguments...).
+template <ServiceClass T, typename... Arguments>
+int serve(int argc, char** argv, const ServiceOptions& options = {}, Arguments... arguments) {
+  return serve(argc, argv, service_type<T>(arguments...), options);
+}
+
+}  // namespace holdfast
