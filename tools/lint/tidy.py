@@ -240,9 +240,10 @@ def _dead_files(tree):
             folder = p.rsplit("/", 1)[0] if "/" in p else ""
             lists[folder] = lists.get(folder, "") + tree.read(p)
     included = {name[1:-1] for source in tree.sources for _, name in source.includes if name[0] == '"'}
-    # Examples and the programs of releases are built outside the tree, so they include their own headers by name.
+    # These programs are also built outside the tree, so they include their own headers by name.
     included |= {f"{source.path.rpartition('/')[0]}/{name[1:-1]}" for source in tree.sources
-                 if source.path.startswith(("tools/examples/", "tools/promises/"))
+                 if source.path.startswith(("tools/examples/", "tools/promises/",
+                                            "tools/tests/kv/store/"))
                  for _, name in source.includes}
     for_tests = test_headers(tree)
 

@@ -119,8 +119,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
   set_tests_properties(linking_part_built PROPERTIES LABELS long TIMEOUT 3600)
 endif()
 
-# The store of the examples, with the headers that its users have; and the judge of its clients' history.
-add_executable(example_kv ${PROJECT_SOURCE_DIR}/tools/examples/kv/main.cc)
+# A store with planted bugs, with the headers that users have; and the judge of its clients' history.
+add_executable(example_kv kv/store/main.cc)
 target_link_libraries(example_kv PRIVATE holdfast::member holdfast_warnings)
 add_executable(check_history kv/check_history.cc)
 target_link_libraries(check_history PRIVATE holdfast::testing_definition holdfast_warnings)
@@ -175,8 +175,8 @@ foreach(case passes finds refuses)
   set_tests_properties(own_protocol_${case} PROPERTIES LABELS sim ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR})
 endforeach()
 
-# The example's simulation, built as users build it.
-add_executable(kv_store_test ${PROJECT_SOURCE_DIR}/tools/examples/kv/store_test.cc)
+# The simulation of that store, built as users build theirs.
+add_executable(kv_store_test kv/store/store_test.cc)
 target_link_libraries(kv_store_test PRIVATE holdfast::testing holdfast_warnings)
 set_target_properties(kv_store_test PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
 set(cases bugs recipes refusals)

@@ -156,7 +156,7 @@ if(TARGET holdfast::testing)
                                       holdfast::protocol)
   set_target_properties(mixed PROPERTIES INCLUDE_DIRECTORIES "")
   add_executable(store_test EXCLUDE_FROM_ALL
-                 ${holdfast_SOURCE_DIR}/tools/examples/kv/store_test.cc)
+                 ${holdfast_SOURCE_DIR}/tools/tests/kv/store/store_test.cc)
   target_link_libraries(store_test PRIVATE holdfast::testing)
 endif()
 """

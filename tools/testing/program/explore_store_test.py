@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The model checker on tools/examples/kv: explore_store_test.py PROGRAM bugs|exhausts"""
+"""The model checker on tools/tests/kv/store: explore_store_test.py PROGRAM bugs|exhausts"""
 
 import json
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The store of tools/examples/kv as three processes: processes_test.py BIN-FOLDER KV CHECK-HISTORY
+"""The store of kv/store as three processes: processes_test.py BIN-FOLDER KV CHECK-HISTORY
 
 Under load its coordinator is killed and comes back from its snapshot file; then another member
 loses its disk and comes back from a snapshot in the log.  What the clients were told passes the

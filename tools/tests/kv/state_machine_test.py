@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The simulation of tools/examples/kv, as its user runs it: state_machine_test.py PROGRAM CASE
+"""The simulation of tools/tests/kv/store, as its user runs it: state_machine_test.py PROGRAM CASE
 
 The case `installed` builds a program of its own, from the build folder that PROGRAM lies in."""
 
@@ -13,7 +13,7 @@ import subprocess
 import sim_testing
 from sim_testing import call, check, expect_exit, play
 
-EXAMPLE = pathlib.Path(__file__).resolve().parents[2] / "examples" / "kv"
+STORE = pathlib.Path(__file__).resolve().parent / "store"
 BUGS = ("applied_twice", "read_without_barrier", "truncation_ignored")
 
 
@@ -128,7 +128,7 @@ def refusals(folder):
 
 
 def installed(folder):
-    """A copy of the example, with nothing but the installed package."""
+    """A copy of the store, with nothing but the installed package."""
 
     def run(*command, code=0, **how):
         done = subprocess.run(
@@ -152,7 +152,7 @@ def installed(folder):
         "--prefix",
         "installed",
     )
-    shutil.copytree(EXAMPLE, folder / "kv")
+    shutil.copytree(STORE, folder / "kv")
     run(
         "cmake",
         "-S",

@@ -1,6 +1,6 @@
 #pragma once
 
-// A replicated key-value store, as an example for your own state machine.
+// A replicated key-value store on StateMachine, with which the tests try holdfast::testing.
 //
 // The state is a function of the log.  Every member applies the entries in order, so each is a hot
 // standby that serves reads; the coordinator (the leader) appends the writes.  There are two kinds
@@ -10,8 +10,7 @@
 //   compact()   appends a snapshot to the log and then truncates the entries that it covers, so a
 //               member that has lost its disk or is far behind can recover from the log alone.
 //
-// The lines that test `bug_` insert deliberate bugs for the simulator to find.  Remove them when
-// you copy this file.
+// The lines that test `bug_` insert deliberate bugs for the simulator to find.
 
 #include <algorithm>
 #include <array>
