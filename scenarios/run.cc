@@ -676,6 +676,7 @@ class Run {
     result.counters = world_.counters();
     result.points = cluster_.points();
     result.operations = state_machines_ ? state_machines_->calls() : cluster_.operations();
+    if (state_machines_) result.calls = state_machines_->call_counts();
     result.violations = verdict.violations();
     result.exit_code = verdict.exit_code();
     if (!verdict.clean()) {

@@ -41,6 +41,8 @@ struct RunResult {
   sim::WorldCounters counters;
   PointCounts points{};
   std::uint64_t operations = 0;
+  // StateMachines::call_counts(), if the run tested a user's state machine.
+  std::vector<CallCount> calls;
   // The violations, in the order in which they were found.
   std::vector<properties::Violation> violations;
   // 0 if nothing was violated.  Otherwise the code of the most serious kind of violation: 10

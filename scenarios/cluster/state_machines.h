@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "protocol/host.h"
 
@@ -46,6 +47,10 @@ class StateMachines : public sim::Observer {
   virtual void finish() = 0;
 
   virtual std::uint64_t calls() const = 0;
+
+  // Returns a count for each kind of call, also for a kind that this run did not make.  The
+  // simulator adds the counts of all seeds by name, and objects to a kind that never succeeded.
+  virtual std::vector<CallCount> call_counts() const = 0;
 
   // Returns a readable timeline of the run's calls and faults, for the failure report.  Requires: a
   // violation of a property has been reported.

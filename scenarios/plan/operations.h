@@ -128,6 +128,15 @@ struct Operation {
   bool operator==(const Operation&) const = default;
 };
 
+// How often one kind of call to a user's state machine ended in each way, as its clients saw it.
+// The attempts of a call count as one call.
+struct CallCount {
+  std::string name;
+  std::uint64_t ok = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t unknown = 0;
+};
+
 // Formats an operation, for example as "append at=1500ms node=2 arg=3" or "change at=2s node=1
 // members=1,2,4".
 std::string to_string(const Operation& operation);

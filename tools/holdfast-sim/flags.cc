@@ -20,6 +20,7 @@ constexpr unsigned kJobsMax = 256;
 void choose_scenario(Choice& choice, const std::string& flag, const std::string& text) {
   if (const scenarios::Subject* const subject = find_subject(choice.subjects, text)) {
     choice.subject = subject;
+    choice.is_first_of_several = false;
     choice.scenario = find_scenario(*subject, text);
     return;
   }

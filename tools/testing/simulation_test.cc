@@ -16,6 +16,7 @@
 namespace holdfast::testing {
 namespace {
 
+using ::testing::ContainsRegex;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
@@ -110,6 +111,17 @@ class Plays : public ::testing::Test {
 
 TEST_F(Plays, ACorrectMachinePasses) {
   EXPECT_TRUE(holds(simulation(), 30));
+}
+
+TEST_F(Plays, ACallThatNeverSucceedsFailsOnceThereAreEnoughSeeds) {
+  const auto list = simulation().call(
+      "compact", To::kCoordinator, [](List&, Call& call) { call.outcome = Outcome::kFailed; });
+  EXPECT_TRUE(holds(list, 2));
+  const Result result = play_seeds(list, 20);
+  EXPECT_FALSE(result);
+  EXPECT_THAT(result.text, HasSubstr("the call 'compact' never succeeded in 20 seeds"));
+  EXPECT_THAT(result.text, ContainsRegex("call compact +0 ok, [1-9][0-9]* failed"));
+  EXPECT_THAT(result.text, ContainsRegex("call append +[1-9][0-9]* ok"));
 }
 
 TEST_F(Plays, AFailureIsShrunkToldAndReplayed) {

@@ -42,7 +42,11 @@ RunPlan draw(const Choice& choice, std::uint64_t seed) {
 
 Choice default_choice(scenarios::Subjects subjects) {
   const scenarios::Subject* const first = subjects.front();
-  return {.scenario = &first->scenarios().front(), .subject = first, .subjects = subjects};
+  return {.scenario = &first->scenarios().front(),
+          .subject = first,
+          .subjects = subjects,
+          .is_first_of_several =
+              subjects.size() > 1 && first->kind() == scenarios::Subject::Kind::kStateMachine};
 }
 
 tl::expected<RunPlan, std::string> plan_of(const Choice& choice, std::uint64_t seed) {

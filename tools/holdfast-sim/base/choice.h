@@ -39,6 +39,9 @@ struct Choice {
   const scenarios::Subject* subject = &scenarios::log_subject();
   // All subjects of the program.  A plan file, which stores a plan, may belong to any of them.
   scenarios::Subjects subjects = {};
+  // True if the program has several simulations of state machines, and `scenario` is the first one
+  // only because the user named none.
+  bool is_first_of_several = false;
 };
 
 // Returns the default scenario of a program with these subjects.

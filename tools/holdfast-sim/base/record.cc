@@ -84,7 +84,15 @@ void each_field(Stream& stream, F& found) {
   stream.text(found.check);
 }
 
-// The same for a record, but its violations.
+template <typename Stream, typename Count>
+void each_field_of_count(Stream& stream, Count& count) {
+  stream.text(count.name);
+  stream.plain(count.ok);
+  stream.plain(count.failed);
+  stream.plain(count.unknown);
+}
+
+// The same for a record, but its lists.
 template <typename Stream, typename Record>
 void each_field_of_record(Stream& stream, Record& record) {
   stream.plain(record.index);
@@ -161,6 +169,7 @@ SeedRecord record_of(std::uint64_t index, std::uint64_t seed, const scenarios::R
   record.figures.operations = result.operations;
   record.figures.counters = result.counters;
   record.figures.points = result.points;
+  record.calls = result.calls;
   record.note = result.note;
   record.story = result.story;
   record.found = found_of(result.violations);
@@ -219,6 +228,9 @@ std::string save(const SeedRecord& record) {
   writer.plain(record.found.size());
   for (const ViolationRecord& found : record.found)
     each_field(writer, found);
+  writer.plain(record.calls.size());
+  for (const scenarios::CallCount& count : record.calls)
+    each_field_of_count(writer, count);
   return writer.take();
 }
 
@@ -230,6 +242,9 @@ std::optional<SeedRecord> load(std::string_view bytes) {
   reader.plain(count);
   for (std::size_t i = 0; i < count && reader.good(); ++i)
     each_field(reader, record.found.emplace_back());
+  reader.plain(count);
+  for (std::size_t i = 0; i < count && reader.good(); ++i)
+    each_field_of_count(reader, record.calls.emplace_back());
   if (!reader.done()) return std::nullopt;
   return record;
 }

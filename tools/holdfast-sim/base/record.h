@@ -23,7 +23,7 @@ inline constexpr int kExitNotDeterministic = 13;
 // The command did not finish: seeds are missing or undecided, or a limit ended a search.
 inline constexpr int kExitUnfinished = 14;
 // No run failed, but a required coverage point (a marker on a rare path of the code) was never
-// reached, or a required kind of fault was never injected.
+// reached, a required kind of fault was never injected, or a kind of call never succeeded.
 inline constexpr int kExitPoints = 15;
 // The command `calibrate`, which tests the model checker on published models, did not find the
 // published number of states.
@@ -74,6 +74,7 @@ struct SeedRecord {
   std::uint64_t seed = 0;
   RunFigures figures;
   std::vector<ViolationRecord> found;
+  std::vector<scenarios::CallCount> calls;
   // For a run that neither passed nor failed, for example because it reached its limit of events,
   // this text gives the reason.  After a liveness failure, it says what each member is waiting for.
   std::string note;

@@ -432,6 +432,10 @@ int explore_command(const Explorables& subjects, const ExploreCommand& command) 
   ExploreCommand each = command;
   const auto subject = find_explorable(subjects, each.settings.name);
   if (!subject) return usage(subject.error());
+  if (command.settings.name.empty() && subjects.size() > 1 &&
+      (*subject)->info().unnamed == ExplorableInfo::Default::kFirst) {
+    print_text("only the first simulation is explored; `explore --list` names the others\n");
+  }
   const std::vector<ModelSettings> searches = (*subject)->searches(each.settings);
   if (searches.size() > 1 && !command.resume.empty()) {
     each.settings = searches.front();

@@ -206,7 +206,8 @@ int exit_code_of(const Merged& merged) {
                    merged.contradictions.empty() ? kExitPassed : kExitNotDeterministic);
   if (code != kExitPassed) return code;
   const bool is_complete = merged.account.seeds == merged.asked;
-  return is_complete && why_untested(merged).empty() ? kExitPassed : kExitUnfinished;
+  if (!is_complete || !why_untested(merged).empty()) return kExitUnfinished;
+  return calls_without_success(merged.account).empty() ? kExitPassed : kExitPoints;
 }
 
 std::string why_untested(const Merged& merged) {

@@ -46,7 +46,7 @@ tl::expected<Merged, std::string> merge(const std::vector<std::string>& folders)
 
 // Returns the exit code of the most serious failure (10 to 13, see
 // tools/holdfast-sim/base/record.h).  Without a failure, returns 14 if seeds are missing or too
-// many are undecided, and otherwise 0.
+// many are undecided, 15 if a kind of call never succeeded, and otherwise 0.
 int exit_code_of(const Merged& merged);
 
 // Applies why_untested() of tools/holdfast-sim/run/summary.h to the seeds of all shards.

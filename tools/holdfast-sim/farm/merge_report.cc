@@ -25,6 +25,7 @@ std::vector<Notes> notes_of(const Merged& merged) {
       {Level::kNotice, "", "counted once", merged.overlapping}};
   if (const std::string untested = why_untested(merged); !untested.empty())
     all.push_back({Level::kError, "", "tested too little", {untested}});
+  all.push_back({Level::kError, "", "untested calls", calls_without_success(merged.account)});
   std::erase_if(all, [](const Notes& notes) { return notes.lines.empty(); });
   for (Notes& notes : all)
     notes.topic = "sweep: " + notes.title;

@@ -236,6 +236,7 @@ class Loop {
     gates_.add(record.telling);
     const std::uint64_t fingerprint = record.figures.fingerprint;
     figures_.add(record.figures);
+    account_.add(record.calls);
     fingerprint_.fold(record.seed);
     fingerprint_.fold(fingerprint);
     account_.digest += mix(record.seed, fingerprint);
@@ -349,6 +350,8 @@ void print_banner(const Campaign& campaign, std::string_view seeds) {
              seeds,
              campaign.jobs,
              campaign.jobs == 1 ? "" : "s");
+  if (campaign.choice.is_first_of_several)
+    print_text("only the first simulation is played; `list --names` names the others\n");
   std::fflush(stdout);
 }
 

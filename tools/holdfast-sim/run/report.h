@@ -51,6 +51,9 @@ std::string to_text(const Rows& rows);
 // neither passed nor failed, for example because it reached its limit of events.
 std::string outcome_text(const Summary& account);
 
+// Returns a row for each kind of call to a user's state machine, with the counts of its outcomes.
+Rows call_rows(const Summary& account);
+
 // Returns the statistics of the summary, except for the counts of seeds.  `real_time` is the label
 // for the row with the elapsed real time.
 Rows figures_of(const Summary& account, std::string_view real_time);

@@ -44,7 +44,7 @@ std::string seeds_line(const Summary& account) {
   }
   for (const auto& [reason, count] : account.undecided_reasons)
     text += fmt::format("    undecided: {} of them because {}\n", grouped(count), reason);
-  return text;
+  return text + to_text(call_rows(account));
 }
 
 std::string faults_text(const Summary& account) {
@@ -146,7 +146,7 @@ std::string failure_text(const FailedSeed& failed,
 std::string to_text(const Rows& rows) {
   std::string text;
   for (const auto& [name, value] : rows)
-    text += fmt::format("  {:<21}{}\n", name, value);
+    text += fmt::format("  {:<20} {}\n", name, value);
   return text;
 }
 
@@ -155,6 +155,17 @@ std::string outcome_text(const Summary& account) {
                      grouped(account.passed),
                      grouped(account.failed),
                      grouped(account.undecided));
+}
+
+Rows call_rows(const Summary& account) {
+  Rows rows;
+  for (const auto& [name, ok, failed, unknown] : account.calls) {
+    rows.emplace_back(
+        "call " + name,
+        fmt::format(
+            "{} ok, {} failed, {} unknown", grouped(ok), grouped(failed), grouped(unknown)));
+  }
+  return rows;
 }
 
 Rows figures_of(const Summary& account, std::string_view real_time) {

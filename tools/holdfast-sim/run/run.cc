@@ -214,11 +214,15 @@ class FailureReporter {
   std::map<FailureName, std::uint64_t> first_seeds_;
 };
 
+// Says when the JSON and JUnit files are written.
+enum class Overwrite : std::uint8_t { kAlways, kAfterFailure };
+
 // One execution of the command: it plays the saved plan files and the seeds, and reports on them.
 class Session {
  public:
-  explicit Session(const RunCommand& command)
+  Session(const RunCommand& command, Overwrite overwrite)
       : command_(command),
+        overwrite_(overwrite),
         campaign_(command.campaign),
         guide_(campaign_.choice),
         failures_(command) {
@@ -350,6 +354,7 @@ class Session {
     if (command_.gate_faults)
       text += section("faults", strikes_.missed(*choice.scenario, choice.profile));
     if (command_.gate_features) text += section("calls and pairs of features", features_.missed());
+    if (account.exit_code() == kExitPassed) text += bulleted(calls_without_success(account), "");
     return text;
   }
 
@@ -389,7 +394,10 @@ class Session {
                         .exit_code = code};
     for (const std::string& note : all.stale)
       print_text("{}\n", note);
-    std::string problem = publish(report_of(all), command_.files);
+    ReportFiles files = command_.files;
+    if (code == kExitPassed && overwrite_ == Overwrite::kAfterFailure)
+      files.json = files.junit = "";
+    std::string problem = publish(report_of(all), files);
     if (problem.empty() && !command_.html.empty()) problem = draw_first(account.failures);
     return complain("run", problem, code);
   }
@@ -416,6 +424,7 @@ class Session {
   }
 
   const RunCommand& command_;
+  const Overwrite overwrite_;
   Campaign campaign_;
   Guide guide_;
   FailureReporter failures_;
@@ -428,14 +437,31 @@ class Session {
   Played played_;
 };
 
-}  // namespace
-
-int run_command(const RunCommand& command) {
-  Session session(command);
+int run_scenario(const RunCommand& command, Overwrite overwrite) {
+  Session session(command, overwrite);
   if (const std::string problem = session.prepare(); !problem.empty()) {
     return complain("run", problem);
   }
   return session.run();
+}
+
+}  // namespace
+
+int run_command(const RunCommand& command) {
+  if (!command.campaign.choice.is_first_of_several)
+    return run_scenario(command, Overwrite::kAlways);
+  RunCommand each = command;
+  Choice& choice = each.campaign.choice;
+  choice.is_first_of_several = false;
+  Overwrite overwrite = Overwrite::kAlways;
+  for (const scenarios::Subject* const subject : choice.subjects) {
+    choice.subject = subject;
+    choice.scenario = &subject->scenarios().front();
+    if (const int code = run_scenario(each, overwrite); code != kExitPassed) return code;
+    overwrite = Overwrite::kAfterFailure;
+    each.first.clear();
+  }
+  return kExitPassed;
 }
 
 }  // namespace holdfast::tools

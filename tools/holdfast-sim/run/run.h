@@ -50,6 +50,9 @@ struct RunCommand {
 };
 
 // Implements the command `run`: plays the seeds and prints the summary.  Returns the exit code.
+//
+// If a program has several simulations and none is named, plays them in turn until one does not
+// pass.  The JSON and JUnit files then describe that one, or else the first.
 int run_command(const RunCommand& command);
 
 // The result of the command `run`.

@@ -167,6 +167,8 @@ Rows rows_of(const RunResult& result) {
                          grouped(account.failed),
                          grouped(account.quarantined),
                          grouped(account.undecided))}};
+  for (auto& row : call_rows(account))
+    rows.push_back(std::move(row));
   if (result.guide != nullptr) rows.emplace_back("steering", result.guide->summary());
   if (!result.past.empty()) rows.emplace_back("saved plan files", past_text(result.past));
   rows.emplace_back("simulated time", seconds_text(account.simulated_ns));
@@ -191,6 +193,12 @@ Report report_of(const RunResult& result) {
                            .lines = result.stale}},
                 .unreached = suspect_points(result.seeds.account),
                 .json = json_of(result)};
+  if (result.exit_code == kExitPoints) {
+    report.notes.push_back({.level = Notes::Level::kError,
+                            .topic = "calls",
+                            .title = "Tested too little",
+                            .lines = calls_without_success(result.seeds.account)});
+  }
   for (const PastRun& run : result.past) {
     const std::string who = "past capsule " + run.capsule.name;
     const std::string replay = campaign.program + " replay " + shell_word(run.capsule.path);

@@ -133,6 +133,11 @@ class Soak {
       print_text("{}, which is a failure\n", untested);
       code = kExitUnfinished;
     }
+    if (const auto calls = calls_without_success(result.account);
+        code == kExitPassed && !calls.empty()) {
+      print_text("{}", bulleted(calls, ""));
+      code = kExitPoints;
+    }
     return complain("soak", problem_, code);
   }
 

@@ -109,6 +109,7 @@ Summary& Summary::operator+=(const Summary& other) {
   digest += other.digest;
   for (const TableField& field : kTables)
     tools::add(this->*field.member, other.*field.member);
+  add(other.calls);
   tools::add(faults_over_budget, other.faults_over_budget);
   tools::add(faults_without_target, other.faults_without_target);
   for (const auto& [what, count] : other.classes) {
@@ -157,6 +158,16 @@ void Summary::add(const RunFigures& sums) {
   *this += more;
 }
 
+void Summary::add(const std::vector<scenarios::CallCount>& more) {
+  for (const scenarios::CallCount& count : more) {
+    auto sum = std::ranges::find(calls, count.name, &scenarios::CallCount::name);
+    if (sum == calls.end()) sum = calls.insert(sum, {.name = count.name});
+    sum->ok += count.ok;
+    sum->failed += count.failed;
+    sum->unknown += count.unknown;
+  }
+}
+
 int Summary::exit_code() const {
   int code = kExitPassed;
   for (const auto& [what, count] : classes)
@@ -185,6 +196,22 @@ std::string why_untested(const Summary& account,
   return fmt::format("{} of {} seeds are undecided", account.undecided, account.seeds);
 }
 
+std::vector<std::string> calls_without_success(const Summary& account) {
+  constexpr std::uint64_t kSeedsMin = 20;
+  std::vector<std::string> messages;
+  for (const scenarios::CallCount& count : account.calls) {
+    if (count.ok != 0 || account.seeds < kSeedsMin) continue;
+    messages.push_back(fmt::format(
+        "the call '{}' never succeeded in {} seeds, so it is untested; {}",
+        count.name,
+        account.seeds,
+        count.failed + count.unknown == 0
+            ? "no client made it, so use longer runs or more seeds"
+            : "see why with `replay SEED --trace`, and give it the outcome kOk when it works"));
+  }
+  return messages;
+}
+
 void to_json(Json& json, const Summary& account) {
   json = Json::object();
   for (const NumberField& field : kNumbers)
@@ -192,6 +219,8 @@ void to_json(Json& json, const Summary& account) {
   json["digest"] = hex16(account.digest);
   for (const TableField& field : kTables)
     json[field.name] = counts_json(account.*field.member);
+  for (const auto& [name, ok, failed, unknown] : account.calls)
+    json["calls"].push_back({{"name", name}, {"ok", ok}, {"failed", failed}, {"unknown", unknown}});
 }
 
 void from_json(const Json& json, Summary& account) {
@@ -201,6 +230,12 @@ void from_json(const Json& json, Summary& account) {
   for (const TableField& field : kTables)
     for (const auto& [name, count] : json.at(field.name).items())
       (account.*field.member).emplace_back(name, count.get<std::uint64_t>());
+  for (const Json& row : json.value("calls", Json::array())) {
+    account.calls.push_back({.name = row.at("name").get<std::string>(),
+                             .ok = row.at("ok").get<std::uint64_t>(),
+                             .failed = row.at("failed").get<std::uint64_t>(),
+                             .unknown = row.at("unknown").get<std::uint64_t>()});
+  }
 }
 
 std::uint64_t number_from(const Json& json, int base) {

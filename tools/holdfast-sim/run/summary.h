@@ -116,6 +116,8 @@ struct Summary {
   Counts faults_over_budget;
   Counts faults_without_target;
   Counts points;
+  // The calls to a user's state machine, by kind.
+  std::vector<scenarios::CallCount> calls;
   // The number of failures in each class, without the quarantined ones.
   std::map<FailureClass, ClassCount> classes;
   // The failures that are reported in detail: the first ones of each class, and a few quarantined
@@ -128,6 +130,8 @@ struct Summary {
   // passed and failed seeds.
   void add(const RunFigures& sums);
 
+  void add(const std::vector<scenarios::CallCount>& more);
+
   // Returns the exit code of the most serious failure that is not quarantined, or 0 if there is
   // none.
   int exit_code() const;
@@ -138,6 +142,10 @@ struct Summary {
 std::string why_untested(const Summary& account,
                          const scenarios::Subject& subject,
                          sim::Profile profile);
+
+// Returns one message for each kind of call that never succeeded.  A few seeds may miss a success
+// by chance, so the result is empty for fewer than 20 seeds.
+std::vector<std::string> calls_without_success(const Summary& account);
 
 // Convert a summary to and from JSON, without `classes` and `failures`.  from_json() throws
 // nlohmann::json's exceptions if a field is missing or has the wrong type.

@@ -172,6 +172,20 @@ const History& Clients::history() {
   return history_;
 }
 
+std::vector<scenarios::CallCount> Clients::counts() const {
+  std::vector<scenarios::CallCount> counts;
+  for (const CallKind& kind : definition_.calls) {
+    scenarios::CallCount& count = counts.emplace_back(scenarios::CallCount{.name = kind.name});
+    for (const Call& call : history_) {
+      if (call.name != kind.name) continue;
+      ++(call.outcome == Outcome::kOk       ? count.ok
+         : call.outcome == Outcome::kFailed ? count.failed
+                                            : count.unknown);
+    }
+  }
+  return counts;
+}
+
 std::uint64_t Clients::latest_at(NodeId member,
                                  const std::string& name,
                                  const std::string& key) const {

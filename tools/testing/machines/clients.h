@@ -8,6 +8,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "scenarios/cluster/cluster.h"
 #include "tools/testing/definition/definition.h"
@@ -55,6 +56,9 @@ class Clients {
   const History& history();
 
   std::uint64_t calls() const { return history_.size(); }
+
+  // Returns the outcomes in the history, for each kind of call.
+  std::vector<scenarios::CallCount> counts() const;
 
   // Returns the number of the latest call with this name and key at `member`, or at any member if
   // `member` is 0.  Returns 0 if there is no such call.

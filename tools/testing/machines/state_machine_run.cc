@@ -113,6 +113,8 @@ class StateMachineRun final : public scenarios::StateMachines {
 
   std::uint64_t calls() const override { return clients_->calls(); }
 
+  std::vector<scenarios::CallCount> call_counts() const override { return clients_->counts(); }
+
   std::string story() const override {
     const properties::Violation& first = cluster_->judge_set().verdict().violations().front();
     const Instant seen = Instant() + Duration::nanoseconds(first.time_ns);

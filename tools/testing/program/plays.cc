@@ -21,6 +21,7 @@
 #include "tools/holdfast-sim/explain/plan_runner.h"
 #include "tools/holdfast-sim/explain/replay.h"
 #include "tools/holdfast-sim/explain/shrink.h"
+#include "tools/holdfast-sim/run/report.h"
 #include "tools/testing/program/simulations.h"
 
 namespace holdfast::testing {
@@ -99,7 +100,7 @@ Result explain(const tools::Choice& choice, const SeedRecord& record) {
 
 struct Tally {
   std::optional<SeedRecord> failed;
-  std::uint64_t undecided = 0;
+  tools::Summary account;
   std::string why_undecided;
 };
 
@@ -117,14 +118,32 @@ Tally play_until_failure(const tools::Choice& choice, std::uint64_t first, std::
   while (!pool.over() && !tally.failed) {
     auto record = pool.next(Duration::milliseconds(100));
     if (!record) continue;
+    ++tally.account.seeds;
+    tally.account.add(record->calls);
     if (record->failed()) {
       tally.failed = std::move(record);
     } else if (record->figures.outcome == RunOutcome::kUndecided) {
-      ++tally.undecided;
+      ++tally.account.undecided;
       tally.why_undecided = record->note;
     }
   }
   return tally;
+}
+
+// The result of seeds of which none has failed.
+Result sum_up(const Tally& tally) {
+  const tools::Summary& account = tally.account;
+  const std::vector<std::string> untested = calls_without_success(account);
+  std::string text = fmt::format("{} seeds passed\n", account.seeds - account.undecided);
+  if (account.undecided != 0) {
+    text += fmt::format("{} of {} seeds are undecided: {}\n",
+                        account.undecided,
+                        account.seeds,
+                        tally.why_undecided);
+  }
+  text += tools::to_text(call_rows(account)) + tools::bulleted(untested, "");
+  return {.passed = account.undecided * 2 <= account.seeds && untested.empty(),
+          .text = tools::printable(text)};
 }
 
 // The simulation that a file is of; empty: it does not say.
@@ -158,12 +177,7 @@ Result play_seeds(const Definition& simulation, std::uint64_t seeds) {
   return with(simulation, [&](const Simulated&, scenarios::Subjects subjects) -> Result {
     const tools::Choice choice = tools::default_choice(subjects);
     const Tally tally = play_until_failure(choice, first, seeds);
-    if (tally.failed) return explain(choice, *tally.failed);
-    if (tally.undecided == 0)
-      return {.passed = true, .text = fmt::format("{} seeds passed", seeds)};
-    return {.passed = tally.undecided * 2 <= seeds,
-            .text = fmt::format(
-                "{} of {} seeds are undecided: {}", tally.undecided, seeds, tally.why_undecided)};
+    return tally.failed ? explain(choice, *tally.failed) : sum_up(tally);
   });
 }
 

@@ -30,7 +30,8 @@ std::ostream& operator<<(std::ostream& out, const Result& result);
 
 // Plays the seeds from 1 to `seeds` on all processor cores, and plays every twentieth seed twice to
 // check determinism.  The first failure is minimised, and saved in the folder holdfast-failures as
-// a plan file and an HTML page.
+// a plan file and an HTML page.  The result also fails if more than half of the seeds are
+// undecided, or if a kind of call never succeeded in 20 or more seeds.
 //
 // Environment variables override this: HOLDFAST_SEEDS sets the number of seeds, HOLDFAST_SEED sets
 // the first seed, and HOLDFAST_REPLAY names a plan file of this simulation to play instead.

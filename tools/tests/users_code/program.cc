@@ -112,7 +112,13 @@ int run_simulation(int argc, char** argv) {
     return "";
   });
   simulation.digest([](const Machine& machine) { return machine.has_acted() ? "acted" : ""; });
-  return main_of(argc, argv, {simulation});
+  if (variable("DEED") != "second") return main_of(argc, argv, {simulation});
+  Simulation<Machine> second("second");
+  second.call("refuse", To::kAnyMember, [](Machine& /*machine*/, Call& call) {
+    call.outcome = holdfast::Outcome::kFailed;
+  });
+  second.always("plain", [](const auto& /*machines*/) { return ""; });
+  return main_of(argc, argv, {simulation, second});
 }
 
 class Process final : public holdfast::testing::ProtocolProcess {

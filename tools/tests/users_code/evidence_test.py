@@ -1,0 +1,49 @@
+#!/usr/bin/env python3
+"""No run passes without having tested: evidence_test.py PROGRAM CASE, with program.cc"""
+
+import json
+import os
+import re
+
+from sim_testing import call, check, expect_exit, play
+
+
+def environment(deed):
+    return {**os.environ, "RUNS_AS": "simulation", "DEED": deed, "GITHUB_ACTIONS": ""}
+
+
+def counts(folder):
+    """The program's second simulation has a call that always fails."""
+    def run(*arguments):
+        return call(*arguments, cwd=folder, env=environment("second"))
+
+    def report():
+        return json.loads((folder / "run.json").read_text())
+
+    files = ("--json", "run.json", "--junit", "run.xml")
+    expect_exit(few := run("run", "--seed", 1, "--seeds", 2, *files), 0)
+    check(re.search(r"call act +[1-9]\d* ok.*call refuse +0 ok, [1-9]", few.stdout, re.S),
+          "both simulations are played, and their calls are counted", few)
+    check(report()["scenario"] == "deeds", "without a failure, the report is about the first")
+
+    expect_exit(many := run("run", "--seed", 1, "--seeds", 20, *files), 15)
+    said = "never succeeded in 20 seeds"
+    check(f"'refuse' {said}" in many.stdout, "the call is named", many)
+    [count] = report()["totals"]["calls"]
+    check(count["name"] == "refuse" and count["ok"] == 0 < count["failed"], f"JSON: {count}")
+    check(said in (folder / "run.xml").read_text(), "JUnit has a failure")
+
+    for shard in ("0/2", "1/2"):
+        expect_exit(run("sweep", "--scenario", "second", "--shard", shard, "--out", "sweep",
+                        "--seeds", 20), 0)
+    expect_exit(merged := run("merge", "sweep"), 15)
+    check(said in merged.stdout, "the counts of shards add up", merged)
+
+    for command in (("sweep", "--shard", "0/1", "--out", "first", "--seeds", 1),
+                    ("explore", "--budget", "act=1")):
+        expect_exit(first := run(*command), 0)
+        check("only the first simulation" in first.stdout, f"{command[0]} says so", first)
+
+
+if __name__ == "__main__":
+    play({case.__name__: case for case in (counts,)})
