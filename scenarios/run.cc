@@ -76,6 +76,8 @@ class Run {
       if (state_machines_) state_machines_->finish();
       if (!objected()) for_each_node(all_members(), [&](NodeId id) { cluster_.audit(id); });
       cluster_.judge_set().finish();
+      if (state_machines_ && !state_machines_->why_undecided().empty())
+        undecided(state_machines_->why_undecided());
     }
     if (!state_machines_ && !has_chosen()) undecided("no entry was chosen");
     if (hooks_.at_end) hooks_.at_end(cluster_);

@@ -29,8 +29,8 @@ enum class RunOutcome : std::uint8_t {
   kPassed,
   kViolated,
   // The run neither passed nor failed: it reached its limit of events before its end, the
-  // injected faults exceeded what the log promises to survive, or no entry was chosen in a run
-  // without phase 2.
+  // injected faults exceeded what the log promises to survive, no entry was chosen in a run
+  // without phase 2, or a check of a user's state machine could not decide.
   kUndecided,
 };
 

@@ -46,6 +46,10 @@ class StateMachines : public sim::Observer {
   // Checks the history of calls.  Called at the end of the run.
   virtual void finish() = 0;
 
+  // After finish(): why a check could not decide, or an empty string.  The summary of many seeds
+  // groups them by the first line, so details belong on further lines.
+  virtual std::string why_undecided() const = 0;
+
   virtual std::uint64_t calls() const = 0;
 
   // Returns a count for each kind of call, also for a kind that this run did not make.  The

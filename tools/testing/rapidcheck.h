@@ -5,6 +5,7 @@
 //
 //   RC_GTEST_PROP(Store, KeepsItsPromises, ()) {
 //     const Result result = play_lines(simulation, *any_lines(simulation));
+//     RC_PRE(!result.is_undecided);
 //     if (!result) RC_FAIL(result.text);
 //   }
 //

@@ -124,6 +124,43 @@ TEST_F(Plays, ACallThatNeverSucceedsFailsOnceThereAreEnoughSeeds) {
   EXPECT_THAT(result.text, ContainsRegex("call append +[1-9][0-9]* ok"));
 }
 
+TEST_F(Plays, AFewUndecidedSeedsPassAndManyDoNot) {
+  const auto undecided_one_in = [](std::size_t count) {
+    const auto find = [count](const History& history) -> std::optional<Objection> {
+      if (history.size() % count != 0) return std::nullopt;
+      return Objection::undecided("the history is too long");
+    };
+    return simulation().check({.name = "own", .statement = "it holds", .find = find});
+  };
+  const Result few = play_seeds(undecided_one_in(6), 24);
+  EXPECT_TRUE(few) << few;
+  EXPECT_THAT(few.text, HasSubstr("undecided: the check own cannot decide"));
+  const Result many = play_seeds(undecided_one_in(1), 4);
+  EXPECT_FALSE(many);
+  EXPECT_THAT(many.text, HasSubstr("4 of 4 seeds are undecided"));
+  EXPECT_THAT(many.text, HasSubstr("the history is too long"));
+  EXPECT_EQ(many.file, "");
+  EXPECT_TRUE(play_lines(undecided_one_in(1), {}).is_undecided);
+}
+
+TEST_F(Plays, CallsWaitForTheirTurn) {
+  const auto slow = [](List& list, Call& call) {
+    list.host().scheduler().sleep_for(Duration::milliseconds(20));
+    call.outcome = Outcome::kOk;
+  };
+  const auto find = [](const History& history) -> std::optional<Objection> {
+    if (history.at(2).name != "slow") return Objection{"a call is missing"};
+    if (history[2].called < history[0].returned) return Objection{"three calls overlap"};
+    if (history[1].called > history[0].returned) return Objection{"no calls overlap"};
+    return std::nullopt;
+  };
+  auto list = simulation().call("slow", To::kAnyMember, slow);
+  list.check({.name = "two", .statement = "two calls overlap", .find = find});
+  const std::vector<std::string> lines(3, "operation ask at=600ms node=1 call=slow");
+  EXPECT_THAT(play_lines(list, lines).text, HasSubstr("three calls overlap"));
+  EXPECT_TRUE(holds(play_lines(list.calls_at_a_time(2), lines)));
+}
+
 TEST_F(Plays, AFailureIsShrunkToldAndReplayed) {
   const auto forgetful = simulation([](List& list, Call& call) {
     call.outcome = list.append(call.input, {});  // a repeated write is appended again

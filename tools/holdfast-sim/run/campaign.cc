@@ -246,7 +246,10 @@ class Loop {
       fail(std::move(record));
     } else if (record.figures.outcome == scenarios::RunOutcome::kUndecided) {
       ++account_.undecided;
-      add(account_.undecided_reasons, {{record.note, 1}});
+      const std::size_t details =
+          campaign_.seeds.count == 1 ? std::string::npos : record.note.find('\n');
+      const char* const hint = details == std::string::npos ? "" : " (run --verbose says why)";
+      add(account_.undecided_reasons, {{record.note.substr(0, details) + hint, 1}});
       // The result of a single seed is printed anyway.
       if (campaign_.names_undecided && campaign_.seeds.count > 1) {
         line_.emplace();

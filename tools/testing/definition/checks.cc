@@ -1,6 +1,7 @@
 #include "tools/testing/definition/checks.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <string_view>
 #include <utility>
@@ -73,17 +74,23 @@ std::string named(const Call& call) {
 // --- linearizable
 
 // The write in which an answer differs from a possible one: the latest that is missing, or else
-// the latest that is too much.
+// the latest that is too much.  Several writes may have the same input, so one that can have taken
+// effect before the answer is preferred, and above all one that must have.
 const Call* write_at_odds(const Calls& calls, const Call& wrong, const Call& possible) {
-  const Call* surplus = nullptr;
-  for (auto at = calls.rbegin(); at != calls.rend(); ++at) {
-    if ((*at)->role != Role::kWrite) continue;
-    const std::size_t is = occurrences(**at, wrong);
-    const std::size_t should = occurrences(**at, possible);
-    if (is < should) return *at;
-    if (is > should && surplus == nullptr) surplus = *at;
+  const Call* best = nullptr;
+  std::array<bool, 3> best_rank{};
+  for (const Call* write : calls) {
+    if (write->role != Role::kWrite) continue;
+    const std::size_t is = occurrences(*write, wrong);
+    const std::size_t should = occurrences(*write, possible);
+    const std::array rank{write->outcome != Outcome::kFailed && write->called <= wrong.returned,
+                          is < should,
+                          write->outcome == Outcome::kOk && write->returned < wrong.called};
+    if (is == should || rank < best_rank) continue;
+    best = write;
+    best_rank = rank;
   }
-  return surplus;
+  return best;
 }
 
 // The last call with that role to be answered before `call` began.
@@ -140,10 +147,11 @@ Objection explain(const Calls& calls, const Verdict& verdict) {
 
 Objection undecided(const Calls& calls) {
   const auto unknown = std::ranges::count(calls, Outcome::kUnknown, &Call::outcome);
-  return {"cannot decide whether the " + std::to_string(calls.size()) + " calls on key " +
-          in_quotes(calls.front()->key) + ", " + std::to_string(unknown) +
-          " of them with an unknown outcome, are linearizable: they have too many possible "
-          "orders. Use more keys, more reads between the writes, or fewer calls at a time"};
+  return Objection::undecided(
+      "cannot decide whether the " + std::to_string(calls.size()) + " calls on key " +
+      in_quotes(calls.front()->key) + ", " + std::to_string(unknown) +
+      " of them with an unknown outcome, are linearizable: they have too many possible "
+      "orders. Use more keys(), or fewer calls_at_a_time()");
 }
 
 // --- sightings

@@ -24,9 +24,9 @@ std::string list_model(std::string& value, const Call& call);
 
 // Checks that every call appears to take effect at one instant between its start and its end, with
 // the output that `model` gives.  A write with an unknown outcome may take effect at any time after
-// its start, or never.  If there are too many possible orders to try, the check fails and says that
-// it cannot decide.  With the two models above, the check needs to try far fewer orders than with
-// any other model.
+// its start, or never.  If there are too many possible orders to try, the check is undecided
+// (Objection::is_undecided).  With the two models above, the check needs to try far fewer orders
+// than with any other model.
 Check linearizable(Model model);
 
 // A function that counts how many times the effect of `write` appears in the output of `read`.

@@ -216,6 +216,17 @@ TEST(Linearizable, GivesUpInWords) {
   const auto objection = linearizable(mixed_model).find(history);
   ASSERT_TRUE(objection);
   EXPECT_THAT(objection->text, HasSubstr("cannot decide whether the 15 calls"));
+  EXPECT_TRUE(objection->is_undecided);
+}
+
+TEST(Linearizable, DoesNotBlameALaterWriteOfTheSameValue) {
+  const auto objection = ask(linearizable(register_model), R"(
+      1 put write a 1 10 20 ok x ""
+      2 get read a 2 30 40 ok "" ""
+      3 put write a 1 50 60 ok x "")");
+  ASSERT_TRUE(objection);
+  EXPECT_THAT(objection->calls, ElementsAre(2, 1));
+  EXPECT_FALSE(objection->is_undecided);
 }
 
 TEST(ExactlyOnce, ObjectsToAWriteThatShowsTwiceOrFailed) {

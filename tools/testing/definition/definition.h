@@ -82,6 +82,8 @@ struct Definition {
   // Returns all state of an instance that affects its future behaviour.  Only the model checker
   // needs this.
   std::function<std::string(const StateMachine&)> digest = {};
+  // See Simulation::calls_at_a_time().  0 means no limit.
+  std::size_t calls_at_a_time = 0;
 };
 
 }  // namespace holdfast::testing

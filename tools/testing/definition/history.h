@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "protocol/env/hash.h"
@@ -74,12 +75,19 @@ struct Call {
 // The calls of a run, sorted by number.
 using History = std::vector<Call>;
 
-// A violation that a check has found.
+// A violation that a check has found, or the reason why the check cannot decide.
 struct Objection {
   // A sentence that describes the violation, including the values involved.
   std::string text;
   // The numbers of the calls that demonstrate the violation.
   std::vector<std::uint64_t> calls = {};
+  // True if the check cannot tell whether the property holds.  Such a run neither passes nor fails,
+  // and a test fails only if many of its runs are undecided.
+  bool is_undecided = false;
+
+  static Objection undecided(std::string why) {
+    return {.text = std::move(why), .is_undecided = true};
+  }
 };
 
 // The source location at which a test declares a check.

@@ -92,6 +92,14 @@ class Simulation {
     return *this;
   }
 
+  // Limits the calls in progress; further calls wait for their turn.  Fewer calls at a time leave
+  // linearizable() fewer orders to try.  The default, 0, means no limit.  The limit does not apply
+  // to the final calls of a run, or to the model checker.
+  Simulation& calls_at_a_time(std::size_t most) {
+    definition_.calls_at_a_time = most;
+    return *this;
+  }
+
   // Leaves out a category of faults that the state machine is not meant to survive.
   Simulation& without(Faults faults) {
     definition_.without.push_back(faults);

@@ -31,12 +31,32 @@ Clients::Clients(const Definition& definition,
 void Clients::ask(const scenarios::Operation& operation) {
   const auto kind = std::ranges::find(definition_.calls, operation.call, &CallKind::name);
   HOLDFAST_REQUIRE(kind != definition_.calls.end(), operation.call);
-  send(wishes_.emplace_back(
+  waiting_.push_back(&wishes_.emplace_back(
       PendingCall{.kind = &*kind,
                   .key = operation.key,
                   .first_member = operation.node,
                   .arg = operation.arg,
                   .attempts_left = kind->role == Role::kWrite ? kAttemptsOfWrite : 1}));
+  start_waiting();
+}
+
+void Clients::start_waiting() {
+  const std::size_t most = definition_.calls_at_a_time;
+  while (!waiting_.empty() && (most == 0 || in_progress_ < most)) {
+    PendingCall& wish = *waiting_.front();
+    waiting_.pop_front();
+    wish.is_in_progress = true;
+    ++in_progress_;
+    send(wish);
+  }
+}
+
+// The client makes no further attempt.
+void Clients::finish(PendingCall& wish) {
+  if (!std::exchange(wish.is_in_progress, false)) return;
+  --in_progress_;
+  sim::World& world = cluster_.world();
+  if (!waiting_.empty()) world.at(world.now(), [this] { start_waiting(); });
 }
 
 void Clients::ask_last(const CallKind& kind,
@@ -63,13 +83,14 @@ void Clients::send(PendingCall& wish) {
   if (machine_of_(member) == nullptr) return repeat(wish);
   // A member that stands still finds the call when it goes on.
   sim::World& world = cluster_.world();
+  wish.sent_to = member;
   world.at(world.now(), member, [this, &wish, member] {
     cluster_.node(member)->act([&] { begin(wish, member); });
   });
 }
 
 void Clients::repeat(PendingCall& wish) {
-  if (wish.attempts_left == 0) return;
+  if (wish.attempts_left == 0) return finish(wish);
   sim::World& world = cluster_.world();
   world.at(world.now() + kPauses[(wish.arg & kPauseBits) >> 2], [this, &wish] { send(wish); });
 }
@@ -80,6 +101,7 @@ Instant Clients::stamp() {
 }
 
 void Clients::begin(PendingCall& wish, NodeId member) {
+  wish.sent_to = {};
   const bool is_first = wish.number == 0;
   if (is_first) wish.number = history_.size() + 1;
   const CallKind& kind = *wish.kind;
@@ -151,11 +173,13 @@ void Clients::end(Attempt& attempt) {
   const auto travel = static_cast<std::int64_t>(hash_bytes(call.output) % 100'000);
   world.at(world.now() + Duration::nanoseconds(travel), [this, &attempt, is_acknowledged] {
     if (attempt.wish.done) attempt.wish.done(attempt.call);
-    if (!is_acknowledged) repeat(attempt.wish);
+    is_acknowledged ? finish(attempt.wish) : repeat(attempt.wish);
   });
 }
 
 void Clients::on_death(NodeId member) {
+  for (PendingCall& wish : wishes_)
+    if (wish.sent_to == member) finish(wish);
   for (Attempt& attempt : attempts_) {
     if (attempt.is_over || attempt.call.member != member) continue;
     attempt.call.outcome = Outcome::kUnknown;

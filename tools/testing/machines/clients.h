@@ -39,7 +39,8 @@ class Clients {
           MachineOf machine_of);
 
   // Makes a client perform the call that `operation` describes.  Nothing happens if the client
-  // finds no running member.  Call this only while no member's code is running.
+  // finds no running member.  The call waits while Definition::calls_at_a_time are in progress.
+  // Call this only while no member's code is running.
   void ask(const scenarios::Operation& operation);
 
   // Like ask(), for one of the final calls that check liveness after the faults have ended.  The
@@ -80,6 +81,10 @@ class Clients {
     // True if an earlier attempt may have taken effect.
     bool is_open = false;
     bool has_lost_answer = false;
+    // True while the call counts against Definition::calls_at_a_time.
+    bool is_in_progress = false;
+    // The member to which an attempt is on its way, or 0.
+    NodeId sent_to = {};
   };
 
   struct Attempt {
@@ -90,6 +95,8 @@ class Clients {
     bool is_over = false;
   };
 
+  void start_waiting();
+  void finish(PendingCall& wish);
   void send(PendingCall& wish);
   void repeat(PendingCall& wish);
   NodeId member_for(const PendingCall& wish) const;
@@ -105,6 +112,8 @@ class Clients {
   // These are deques because fibers and scheduled events hold references to their elements.
   std::deque<PendingCall> wishes_;
   std::deque<Attempt> attempts_;
+  std::deque<PendingCall*> waiting_;
+  std::size_t in_progress_ = 0;
   History history_;
   Instant stamped_;
 };

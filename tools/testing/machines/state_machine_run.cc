@@ -106,10 +106,16 @@ class StateMachineRun final : public scenarios::StateMachines {
     for (const Check& check : definition_.checks) {
       auto objection = check.find(history);
       if (!objection) continue;
+      if (objection->is_undecided) {
+        why_undecided_ = fmt::format("the check {} cannot decide\n{}", check.name, objection->text);
+        continue;
+      }
       if (shown_.empty()) shown_.insert(objection->calls.begin(), objection->calls.end());
       object(check.name, NodeId{}, std::move(objection->text), check.site);
     }
   }
+
+  std::string why_undecided() const override { return why_undecided_; }
 
   std::uint64_t calls() const override { return clients_->calls(); }
 
@@ -222,6 +228,7 @@ class StateMachineRun final : public scenarios::StateMachines {
   std::map<std::string_view, Voice*> voices_;
   std::set<std::string_view> objected_;
   Instant objected_at_;
+  std::string why_undecided_;
   // Who has stopped without a reason in this event, and the objection to it.
   std::optional<std::pair<NodeId, std::string>> stopped_;
   // The calls that show the first violation.

@@ -66,8 +66,10 @@ Result play_plan(const RunPlan& plan, const std::optional<scenarios::Recording>&
   if (!record) return failure("interrupted");
   const std::string compared = recorded ? tools::compared_with(*recorded, *record) : "";
   if (record->failed()) return failure(account_of(*record, record->exit_code()) + compared);
-  if (record->figures.outcome == RunOutcome::kUndecided)
-    return failure("the run is undecided: " + record->note);
+  if (record->figures.outcome == RunOutcome::kUndecided) {
+    return {.text = tools::printable("the run is undecided: " + record->note),
+            .is_undecided = true};
+  }
   return {.passed = true, .text = "passed\n" + compared};
 }
 

@@ -22,6 +22,8 @@ struct Result {
   // settings, faults and calls of a run, so that the run can be replayed.  Empty if none was
   // written.
   std::string file = {};
+  // True if play_file() or play_lines() has not passed only because its run is undecided.
+  bool is_undecided = false;
 
   explicit operator bool() const { return passed; }
 };

@@ -45,5 +45,18 @@ def counts(folder):
         check("only the first simulation" in first.stdout, f"{command[0]} says so", first)
 
 
+def undecided(folder):
+    """A check that never decides."""
+    def run(*arguments):
+        return call(*arguments, cwd=folder, env=environment("undecided"))
+
+    expect_exit(one := run("run", "--seed", 1), 0)
+    check("cannot decide\nit has " in one.stdout, "one seed has the check's words", one)
+    expect_exit(many := run("run", "--seed", 1, "--seeds", 10), 14)
+    check("10 of them because the check own cannot decide" in many.stdout, "one reason", many)
+    check(not list(folder.iterdir()), "nothing is shrunk or saved")
+    expect_exit(run("explore", "--budget", "act=1"), 14)
+
+
 if __name__ == "__main__":
-    play({case.__name__: case for case in (counts,)})
+    play({case.__name__: case for case in (counts, undecided)})

@@ -112,6 +112,12 @@ int run_simulation(int argc, char** argv) {
     return "";
   });
   simulation.digest([](const Machine& machine) { return machine.has_acted() ? "acted" : ""; });
+  if (variable("DEED") == "undecided") {
+    const auto find = [](const History& history) {
+      return Objection::undecided("it has " + std::to_string(history.size()) + " calls");
+    };
+    simulation.check({.name = "own", .statement = "the history is short", .find = find});
+  }
   if (variable("DEED") != "second") return main_of(argc, argv, {simulation});
   Simulation<Machine> second("second");
   second.call("refuse", To::kAnyMember, [](Machine& /*machine*/, Call& call) {

@@ -294,9 +294,12 @@ std::string Oracle::check_history(const std::string& calls) const {
   const testing::History history = Ledger(calls).history(setup_);
   for (const testing::Check& check : setup_.definition->checks) {
     const std::optional<testing::Objection> objection = check.find(history);
-    if (objection) return verdict->second = fmt::format("{}: {}", check.name, objection->text);
+    if (!objection) continue;
+    verdict->second = fmt::format(
+        "{}{}: {}", objection->is_undecided ? kUnmodelled : "", check.name, objection->text);
+    if (!objection->is_undecided) break;
   }
-  return {};
+  return verdict->second;
 }
 
 std::string Oracle::check_instances(const Memory& memory) const {
