@@ -122,9 +122,11 @@ bool parse_field(std::string_view field, Operation& operation, std::string& erro
     operation.node = NodeId{static_cast<std::uint8_t>(*number)};
     return true;
   }
-  if (name == "arg") {
-    if (!number || *number > 1'000'000) return wrong("arg= must be a number up to 1000000");
-    operation.arg = static_cast<std::uint32_t>(*number);
+  if (name == "arg" || name == "client") {
+    if (!number || *number > 1'000'000)
+      return wrong(name == "arg" ? "arg= must be a number up to 1000000"
+                                 : "client= must be a number up to 1000000");
+    (name == "arg" ? operation.arg : operation.client) = static_cast<std::uint32_t>(*number);
     return true;
   }
   return wrong("no such field; an operation has at=, node= and arg= or members=");
@@ -239,6 +241,7 @@ std::string to_string(const Operation& operation) {
          " node=" + std::to_string(operation.node.value) +
          (operation.call.empty() ? "" : " call=" + operation.call) +
          (operation.key.empty() ? "" : " key=" + operation.key) +
+         (operation.client == 0 ? "" : " client=" + std::to_string(operation.client)) +
          (operation.kind == OperationKind::kChange ? " members=" + sim::to_string(operation.members)
                                                    : " arg=" + std::to_string(operation.arg));
 }
@@ -283,8 +286,9 @@ std::optional<Operation> parse_operation(std::string_view line, std::string& err
     return std::nullopt;
   }
   const bool asks = operation.kind == OperationKind::kAsk;
-  if (operation.call.empty() == asks || (!asks && !operation.key.empty())) {
-    error = "call= and key= belong to ask, and ask needs call=: say which call is made";
+  if (operation.call.empty() == asks ||
+      (!asks && (!operation.key.empty() || operation.client != 0))) {
+    error = "call=, key= and client= belong to ask, and ask needs call=: say which call is made";
     return std::nullopt;
   }
   return operation;

@@ -124,6 +124,9 @@ struct Operation {
   // The name of the call and its key, both without spaces.  Used only by kAsk.
   std::string call = {};
   std::string key = {};
+  // Used only by kAsk.  Writes with the same number come from one client, if that client is free.
+  // With 0, the call has a client of its own.
+  std::uint32_t client = 0;
 
   bool operator==(const Operation&) const = default;
 };

@@ -32,8 +32,10 @@ inline rc::Gen<int> any_number(int begin, int end) {
 inline rc::Gen<std::string> any_call(const Definition& simulation) {
   std::vector<std::string> calls;
   for (const CallKind& kind : simulation.calls) {
-    for (const std::string& key : simulation.keys)
-      calls.push_back("call=" + kind.name + (kind.role == Role::kOther ? "" : " key=" + key));
+    for (const std::string& key : simulation.keys) {
+      calls.push_back("call=" + kind.name + (kind.role == Role::kOther ? "" : " key=" + key) +
+                      (kind.role == Role::kWrite ? " client=1" : ""));
+    }
   }
   return rc::gen::apply(
       [](const std::string& call, int at, int member, int arg) {

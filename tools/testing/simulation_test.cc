@@ -161,6 +161,27 @@ TEST_F(Plays, CallsWaitForTheirTurn) {
   EXPECT_TRUE(holds(play_lines(list.calls_at_a_time(2), lines)));
 }
 
+TEST_F(Plays, AClientNumbersItsWritesUnlessItIsBusyOrTheLineNamesNone) {
+  const auto find = [](const History& history) {
+    std::string ids;
+    for (const Call& call : history)
+      ids += std::to_string(call.id().client) + "." + std::to_string(call.id().sequence) + " ";
+    return Objection{ids};
+  };
+  const auto list = simulation().check({.name = "ids", .statement = "shows ids", .find = find});
+  const auto write = [](const std::string& rest) {
+    return "operation ask node=1 call=append key=a " + rest;
+  };
+  EXPECT_THAT(play_lines(list,
+                         {write("at=600ms client=7"),
+                          write("at=600ms client=7"),
+                          write("at=700ms"),
+                          write("at=800ms"),
+                          write("at=900ms client=7")})
+                  .text,
+              HasSubstr("1.1 2.1 3.1 4.1 1.2 "));
+}
+
 TEST_F(Plays, AFailureIsShrunkToldAndReplayed) {
   const auto forgetful = simulation([](List& list, Call& call) {
     call.outcome = list.append(call.input, {});  // a repeated write is appended again

@@ -39,8 +39,12 @@ struct Call {
   std::string input = {};
 
   // Returns an idempotency key that is the same for all attempts of this call, and differs from
-  // that of every other call.
-  IdempotencyKey id() const { return {.client = number, .sequence = 1}; }
+  // that of every other call.  Writes may share its `client`.  Such a client counts `sequence` up
+  // from 1, and makes its next write only after the previous one was acknowledged.  But a copy of
+  // an earlier write may still arrive late.  To make further keys for one call, use `number`.
+  IdempotencyKey id() const {
+    return given_id == IdempotencyKey{} ? IdempotencyKey{number, 1} : given_id;
+  }
 
   // Returns a pseudo-random number below `bound`.  The sequence is the same in every attempt and in
   // every replay.
@@ -70,6 +74,7 @@ struct Call {
 
   std::uint64_t seed = 0;
   std::uint64_t draws = 0;
+  IdempotencyKey given_id = {};
 };
 
 // The calls of a run, sorted by number.

@@ -38,7 +38,8 @@ class Simulation {
 
   // Adds a call that changes a key.  Clients send it to the coordinator (the leader).  If its
   // outcome is not kOk, the client may retry it with the same Call::id(), at any time and at
-  // another member.
+  // another member.  A copy of an acknowledged write may also arrive after the client's later
+  // writes.
   Simulation& write(std::string name, Body body) {
     return add(std::move(name), Role::kWrite, To::kCoordinator, std::move(body));
   }

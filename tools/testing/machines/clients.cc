@@ -36,7 +36,8 @@ void Clients::ask(const scenarios::Operation& operation) {
                   .key = operation.key,
                   .first_member = operation.node,
                   .arg = operation.arg,
-                  .attempts_left = kind->role == Role::kWrite ? kAttemptsOfWrite : 1}));
+                  .attempts_left = kind->role == Role::kWrite ? kAttemptsOfWrite : 1,
+                  .client = kind->role == Role::kWrite ? operation.client : 0}));
   start_waiting();
 }
 
@@ -47,6 +48,7 @@ void Clients::start_waiting() {
     waiting_.pop_front();
     wish.is_in_progress = true;
     ++in_progress_;
+    if (wish.client != 0 && std::exchange(writers_[wish.client].is_busy, true)) wish.client = 0;
     send(wish);
   }
 }
@@ -57,6 +59,31 @@ void Clients::finish(PendingCall& wish) {
   --in_progress_;
   sim::World& world = cluster_.world();
   if (!waiting_.empty()) world.at(world.now(), [this] { start_waiting(); });
+  if (wish.client != 0) release_client(wish);
+}
+
+void Clients::release_client(const PendingCall& wish) {
+  Writer& writer = writers_.at(wish.client);
+  writer.is_busy = false;
+  if (wish.number == 0) return;
+  // The write may still take effect, or leave a gap in the sequence.  So a new client takes over.
+  if (!wish.is_acknowledged) return writer.writes.clear();
+  const bool may_repeat = std::ranges::count(definition_.without, Faults::kNetwork) == 0;
+  if (may_repeat && (wish.arg & kRepeatsOldWrite) != 0 && !writer.writes.empty()) {
+    const std::size_t old = wish.arg / (2 * kRepeatsOldWrite) % writer.writes.size();
+    PendingCall& copy = wishes_.emplace_back(*writer.writes[old]);
+    copy.is_late_copy = true;
+    copy.attempts_left = 1;
+    repeat(copy);
+  }
+  writer.writes.push_back(&wish);
+}
+
+// A client's id is the number of its first call, so no two calls have the same key.
+IdempotencyKey Clients::next_id(const PendingCall& wish) const {
+  if (wish.client == 0 || writers_.at(wish.client).writes.empty()) return {wish.number, 1};
+  const IdempotencyKey last = writers_.at(wish.client).writes.back()->id;
+  return {last.client, last.sequence + 1};
 }
 
 void Clients::ask_last(const CallKind& kind,
@@ -103,7 +130,10 @@ Instant Clients::stamp() {
 void Clients::begin(PendingCall& wish, NodeId member) {
   wish.sent_to = {};
   const bool is_first = wish.number == 0;
-  if (is_first) wish.number = history_.size() + 1;
+  if (is_first) {
+    wish.number = history_.size() + 1;
+    wish.id = next_id(wish);
+  }
   const CallKind& kind = *wish.kind;
   Call call{.number = wish.number,
             .name = kind.name,
@@ -112,19 +142,25 @@ void Clients::begin(PendingCall& wish, NodeId member) {
             .input = kind.role == Role::kWrite ? fmt::format("<{}>", wish.number) : "",
             .member = member,
             .called = is_first ? stamp() : history_[wish.number - 1].called,
-            .seed = wish.arg};
+            .seed = wish.arg,
+            .given_id = wish.id};
   // An attempt that failed does not speak for this one.
   history_.resize(std::max<std::size_t>(history_.size(), wish.number));
-  history_[wish.number - 1] = call;
+  if (!wish.is_late_copy) history_[wish.number - 1] = call;
   Node& node = *cluster_.node(member);
   node.ports().tracer.record(EventKind::kAsked, {call.number}, question_of(call));
+  std::string attempt_text = wish.is_late_copy ? " again, late," : is_first ? "" : " again";
+  if (is_first && wish.id.sequence > 1) {
+    attempt_text =
+        fmt::format(", write {} of the client of call {},", wish.id.sequence, wish.id.client);
+  }
   const std::size_t line =
       story_.add_call(cluster_.world().now(),
                       call.number,
                       wish.done != nullptr,
                       fmt::format("call {}{} at member {}{}: ",
                                   call.number,
-                                  is_first ? "" : " again",
+                                  attempt_text,
                                   member.value,
                                   node.coordinating() ? " (coordinator)" : ""));
   Attempt& attempt = attempts_.emplace_back(Attempt{wish, std::move(call), line});
@@ -140,6 +176,7 @@ void Clients::begin(PendingCall& wish, NodeId member) {
 
 // What the body has made of the question.
 void Clients::keep(const Attempt& attempt) {
+  if (attempt.wish.is_late_copy) return;
   Call& kept = history_[attempt.wish.number - 1];
   kept.key = attempt.call.key;
   kept.input = attempt.call.input;
@@ -160,9 +197,10 @@ void Clients::end(Attempt& attempt) {
                             question_of(call),
                             answer_of(call),
                             is_lost ? ", but the answer is lost" : ""));
+  if (wish.is_late_copy) return;
   Call& kept = history_[wish.number - 1];
-  const bool is_acknowledged = call.outcome == Outcome::kOk && !is_lost;
-  if (is_acknowledged || !wish.is_open) {
+  wish.is_acknowledged = call.outcome == Outcome::kOk && !is_lost;
+  if (wish.is_acknowledged || !wish.is_open) {
     kept.outcome = call.outcome;
     kept.output = call.output;
     kept.returned = stamp();
@@ -171,9 +209,9 @@ void Clients::end(Attempt& attempt) {
   // have different fingerprints, and part here.
   sim::World& world = cluster_.world();
   const auto travel = static_cast<std::int64_t>(hash_bytes(call.output) % 100'000);
-  world.at(world.now() + Duration::nanoseconds(travel), [this, &attempt, is_acknowledged] {
+  world.at(world.now() + Duration::nanoseconds(travel), [this, &attempt] {
     if (attempt.wish.done) attempt.wish.done(attempt.call);
-    is_acknowledged ? finish(attempt.wish) : repeat(attempt.wish);
+    attempt.wish.is_acknowledged ? finish(attempt.wish) : repeat(attempt.wish);
   });
 }
 

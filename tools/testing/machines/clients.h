@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,7 +18,7 @@
 namespace holdfast::testing {
 
 // A run's list of operations (scenarios/plan/run_plan.h) includes operations of the kind `ask`,
-// each of which makes a client perform a call.  The two constants below are bit masks for the field
+// each of which makes a client perform a call.  The constants below are bit masks for the field
 // `arg` of such an operation.  `arg` also seeds the call's random numbers (Call::draw()).  An `arg`
 // of 1 gives the simplest behaviour: no answer is lost, and a write is retried after the shortest
 // pause.
@@ -26,6 +27,10 @@ namespace holdfast::testing {
 // client can still retry the call.
 inline constexpr std::uint32_t kAnswerArrives = 3;
 inline constexpr std::uint32_t kPauseBits = 12;  // Selects the pause before a retry.
+// If this bit is set, a copy of one of the client's earlier writes arrives after this write has
+// been acknowledged.  Nobody hears the answer to that copy.  The higher bits select the write.  The
+// copy is a fault of the network, so without(Faults::kNetwork) leaves it out.
+inline constexpr std::uint32_t kRepeatsOldWrite = 16;
 
 class Clients {
  public:
@@ -85,6 +90,19 @@ class Clients {
     bool is_in_progress = false;
     // The member to which an attempt is on its way, or 0.
     NodeId sent_to = {};
+    // Operation::client, or 0 if the call has a client of its own.
+    std::uint32_t client = 0;
+    IdempotencyKey id = {};
+    bool is_acknowledged = false;
+    // True for a copy of an acknowledged write, which leaves the history as it is.
+    bool is_late_copy = false;
+  };
+
+  // A client that makes several writes.
+  struct Writer {
+    bool is_busy = false;
+    // Its writes so far, all of which were acknowledged.
+    std::vector<const PendingCall*> writes;
   };
 
   struct Attempt {
@@ -97,6 +115,8 @@ class Clients {
 
   void start_waiting();
   void finish(PendingCall& wish);
+  void release_client(const PendingCall& wish);
+  IdempotencyKey next_id(const PendingCall& wish) const;
   void send(PendingCall& wish);
   void repeat(PendingCall& wish);
   NodeId member_for(const PendingCall& wish) const;
@@ -114,6 +134,7 @@ class Clients {
   std::deque<Attempt> attempts_;
   std::deque<PendingCall*> waiting_;
   std::size_t in_progress_ = 0;
+  std::map<std::uint32_t, Writer> writers_;
   History history_;
   Instant stamped_;
 };

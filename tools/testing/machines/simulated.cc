@@ -200,6 +200,7 @@ void Simulated::draw_calls(RunPlan& plan) const {
   }
   const Duration first = std::min(kFirstCall, world.length / 4);
   const Duration apart = ms(sim::log_uniform(key.draw(0), 25, 150));
+  const std::int64_t writers = sim::uniform(key.draw(1), 1, 3);
   Duration at = first;
   for (std::uint64_t i = 1; at < world.length; ++i) {
     const KeyedRandom one = key.at(i);
@@ -207,12 +208,14 @@ void Simulated::draw_calls(RunPlan& plan) const {
     auto arg = static_cast<std::uint32_t>(sim::below(one.draw(1), 1'000'000));
     if (!survives(Faults::kNetwork) || sim::chance(one.draw(2), 400'000)) arg |= 1;
     const std::string& which = definition_.keys[sim::below(one.draw(3), definition_.keys.size())];
+    const auto client = static_cast<std::uint32_t>(sim::uniform(one.draw(7), 1, writers));
     plan.operations.push_back({.at = at,
                                .node = any_member(world, one.draw(4)),
                                .kind = OperationKind::kAsk,
                                .arg = arg,
                                .call = kind.name,
-                               .key = kind.role == Role::kOther ? "" : which});
+                               .key = kind.role == Role::kOther ? "" : which,
+                               .client = kind.role == Role::kWrite ? client : 0});
     const Duration gap = sim::chance(one.draw(5), 450'000) ? ms(8) : apart * 2;
     at = at + sim::uniform(one.draw(6), Duration::microseconds(1), gap);
   }

@@ -48,7 +48,7 @@ Result play_file(const Definition& simulation, const std::string& path);
 //   fault crash_lost at=1100ms for=50ms target=coordinator
 //
 // The first line sends the call `append` to member 1.  The second crashes the leader for 50 ms,
-// with the loss of its unsynced writes.
+// with the loss of its unsynced writes.  Writes with the same `client=N` come from one client.
 Result play_lines(const Definition& simulation, const std::vector<std::string>& lines);
 
 }  // namespace holdfast::testing

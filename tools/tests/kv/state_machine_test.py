@@ -14,7 +14,8 @@ import sim_testing
 from sim_testing import call, check, expect_exit, play
 
 STORE = pathlib.Path(__file__).resolve().parent / "store"
-BUGS = ("applied_twice", "read_without_barrier", "truncation_ignored")
+BUGS = ("applied_twice", "read_without_barrier", "truncation_ignored", "later_writes_dropped",
+        "old_write_repeated")
 
 
 def with_bug(name):

@@ -43,9 +43,11 @@ enum class Bug : std::uint8_t {
   kTruncatesTooFar,     // the truncation removes one position that is not in the snapshot
   kSnapshotWithoutIds,  // a snapshot forgets which writes were applied
   kAcknowledgesEarly,   // a write is acknowledged before its append has completed
+  kLaterWritesDropped,  // only the first write of each client is applied
+  kOldWriteRepeated,    // only a repetition of a client's latest write is recognized
 };
 
-inline constexpr std::array<std::pair<Bug, std::string_view>, 10> kBugs = {{
+inline constexpr std::array<std::pair<Bug, std::string_view>, 12> kBugs = {{
     {Bug::kAppliedTwice, "applied_twice"},
     {Bug::kReadWithoutBarrier, "read_without_barrier"},
     {Bug::kTruncationIgnored, "truncation_ignored"},
@@ -56,6 +58,8 @@ inline constexpr std::array<std::pair<Bug, std::string_view>, 10> kBugs = {{
     {Bug::kTruncatesTooFar, "truncates_too_far"},
     {Bug::kSnapshotWithoutIds, "snapshot_without_ids"},
     {Bug::kAcknowledgesEarly, "acknowledges_early"},
+    {Bug::kLaterWritesDropped, "later_writes_dropped"},
+    {Bug::kOldWriteRepeated, "old_write_repeated"},
 }};
 
 // Entries and snapshots are sequences of fields.  A number is encoded like "12 ", and a string as
@@ -294,7 +298,10 @@ class Store final : public holdfast::StateMachine {
     // entry, so the state must keep the ids too.
     if (entry.key != IdempotencyKey{}) {
       const auto [last, is_new] = sequences_.try_emplace(entry.key.client, entry.key.sequence);
-      if (!is_new && entry.key.sequence <= last->second) return;
+      bool is_known = entry.key.sequence <= last->second;
+      if (bug_ == Bug::kLaterWritesDropped) is_known = true;
+      if (bug_ == Bug::kOldWriteRepeated) is_known = entry.key.sequence == last->second;
+      if (!is_new && is_known) return;
       last->second = entry.key.sequence;
     }
     if (kind == kPut) values_[key].clear();
