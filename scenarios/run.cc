@@ -76,6 +76,8 @@ class Run {
       if (state_machines_) state_machines_->finish();
       if (!objected()) for_each_node(all_members(), [&](NodeId id) { cluster_.audit(id); });
       cluster_.judge_set().finish();
+      if (state_machines_ && !state_machines_->why_undecided().empty())
+        undecided(state_machines_->why_undecided());
     }
     if (!state_machines_ && !has_chosen()) undecided("no entry was chosen");
     if (hooks_.at_end) hooks_.at_end(cluster_);
@@ -676,6 +678,7 @@ class Run {
     result.counters = world_.counters();
     result.points = cluster_.points();
     result.operations = state_machines_ ? state_machines_->calls() : cluster_.operations();
+    if (state_machines_) result.calls = state_machines_->call_counts();
     result.violations = verdict.violations();
     result.exit_code = verdict.exit_code();
     if (!verdict.clean()) {

@@ -29,8 +29,8 @@ enum class RunOutcome : std::uint8_t {
   kPassed,
   kViolated,
   // The run neither passed nor failed: it reached its limit of events before its end, the
-  // injected faults exceeded what the log promises to survive, or no entry was chosen in a run
-  // without phase 2.
+  // injected faults exceeded what the log promises to survive, no entry was chosen in a run
+  // without phase 2, or a check of a user's state machine could not decide.
   kUndecided,
 };
 
@@ -41,6 +41,8 @@ struct RunResult {
   sim::WorldCounters counters;
   PointCounts points{};
   std::uint64_t operations = 0;
+  // StateMachines::call_counts(), if the run tested a user's state machine.
+  std::vector<CallCount> calls;
   // The violations, in the order in which they were found.
   std::vector<properties::Violation> violations;
   // 0 if nothing was violated.  Otherwise the code of the most serious kind of violation: 10

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "protocol/host.h"
 
@@ -45,7 +46,15 @@ class StateMachines : public sim::Observer {
   // Checks the history of calls.  Called at the end of the run.
   virtual void finish() = 0;
 
+  // After finish(): why a check could not decide, or an empty string.  The summary of many seeds
+  // groups them by the first line, so details belong on further lines.
+  virtual std::string why_undecided() const = 0;
+
   virtual std::uint64_t calls() const = 0;
+
+  // Returns a count for each kind of call, also for a kind that this run did not make.  The
+  // simulator adds the counts of all seeds by name, and objects to a kind that never succeeded.
+  virtual std::vector<CallCount> call_counts() const = 0;
 
   // Returns a readable timeline of the run's calls and faults, for the failure report.  Requires: a
   // violation of a property has been reported.

@@ -124,8 +124,20 @@ struct Operation {
   // The name of the call and its key, both without spaces.  Used only by kAsk.
   std::string call = {};
   std::string key = {};
+  // Used only by kAsk.  Writes with the same number come from one client, if that client is free.
+  // With 0, the call has a client of its own.
+  std::uint32_t client = 0;
 
   bool operator==(const Operation&) const = default;
+};
+
+// How often one kind of call to a user's state machine ended in each way, as its clients saw it.
+// The attempts of a call count as one call.
+struct CallCount {
+  std::string name;
+  std::uint64_t ok = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t unknown = 0;
 };
 
 // Formats an operation, for example as "append at=1500ms node=2 arg=3" or "change at=2s node=1

@@ -16,6 +16,7 @@
 namespace holdfast::testing {
 namespace {
 
+using ::testing::ContainsRegex;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
@@ -110,6 +111,75 @@ class Plays : public ::testing::Test {
 
 TEST_F(Plays, ACorrectMachinePasses) {
   EXPECT_TRUE(holds(simulation(), 30));
+}
+
+TEST_F(Plays, ACallThatNeverSucceedsFailsOnceThereAreEnoughSeeds) {
+  const auto list = simulation().call(
+      "compact", To::kCoordinator, [](List&, Call& call) { call.outcome = Outcome::kFailed; });
+  EXPECT_TRUE(holds(list, 2));
+  const Result result = play_seeds(list, 20);
+  EXPECT_FALSE(result);
+  EXPECT_THAT(result.text, HasSubstr("the call 'compact' never succeeded in 20 seeds"));
+  EXPECT_THAT(result.text, ContainsRegex("call compact +0 ok, [1-9][0-9]* failed"));
+  EXPECT_THAT(result.text, ContainsRegex("call append +[1-9][0-9]* ok"));
+}
+
+TEST_F(Plays, AFewUndecidedSeedsPassAndManyDoNot) {
+  const auto undecided_one_in = [](std::size_t count) {
+    const auto find = [count](const History& history) -> std::optional<Objection> {
+      if (history.size() % count != 0) return std::nullopt;
+      return Objection::undecided("the history is too long");
+    };
+    return simulation().check({.name = "own", .statement = "it holds", .find = find});
+  };
+  const Result few = play_seeds(undecided_one_in(6), 24);
+  EXPECT_TRUE(few) << few;
+  EXPECT_THAT(few.text, HasSubstr("undecided: the check own cannot decide"));
+  const Result many = play_seeds(undecided_one_in(1), 4);
+  EXPECT_FALSE(many);
+  EXPECT_THAT(many.text, HasSubstr("4 of 4 seeds are undecided"));
+  EXPECT_THAT(many.text, HasSubstr("the history is too long"));
+  EXPECT_EQ(many.file, "");
+  EXPECT_TRUE(play_lines(undecided_one_in(1), {}).is_undecided);
+}
+
+TEST_F(Plays, CallsWaitForTheirTurn) {
+  const auto slow = [](List& list, Call& call) {
+    list.host().scheduler().sleep_for(Duration::milliseconds(20));
+    call.outcome = Outcome::kOk;
+  };
+  const auto find = [](const History& history) -> std::optional<Objection> {
+    if (history.at(2).name != "slow") return Objection{"a call is missing"};
+    if (history[2].called < history[0].returned) return Objection{"three calls overlap"};
+    if (history[1].called > history[0].returned) return Objection{"no calls overlap"};
+    return std::nullopt;
+  };
+  auto list = simulation().call("slow", To::kAnyMember, slow);
+  list.check({.name = "two", .statement = "two calls overlap", .find = find});
+  const std::vector<std::string> lines(3, "operation ask at=600ms node=1 call=slow");
+  EXPECT_THAT(play_lines(list, lines).text, HasSubstr("three calls overlap"));
+  EXPECT_TRUE(holds(play_lines(list.calls_at_a_time(2), lines)));
+}
+
+TEST_F(Plays, AClientNumbersItsWritesUnlessItIsBusyOrTheLineNamesNone) {
+  const auto find = [](const History& history) {
+    std::string ids;
+    for (const Call& call : history)
+      ids += std::to_string(call.id().client) + "." + std::to_string(call.id().sequence) + " ";
+    return Objection{ids};
+  };
+  const auto list = simulation().check({.name = "ids", .statement = "shows ids", .find = find});
+  const auto write = [](const std::string& rest) {
+    return "operation ask node=1 call=append key=a " + rest;
+  };
+  EXPECT_THAT(play_lines(list,
+                         {write("at=600ms client=7"),
+                          write("at=600ms client=7"),
+                          write("at=700ms"),
+                          write("at=800ms"),
+                          write("at=900ms client=7")})
+                  .text,
+              HasSubstr("1.1 2.1 3.1 4.1 1.2 "));
 }
 
 TEST_F(Plays, AFailureIsShrunkToldAndReplayed) {

@@ -236,6 +236,7 @@ class Loop {
     gates_.add(record.telling);
     const std::uint64_t fingerprint = record.figures.fingerprint;
     figures_.add(record.figures);
+    account_.add(record.calls);
     fingerprint_.fold(record.seed);
     fingerprint_.fold(fingerprint);
     account_.digest += mix(record.seed, fingerprint);
@@ -245,7 +246,10 @@ class Loop {
       fail(std::move(record));
     } else if (record.figures.outcome == scenarios::RunOutcome::kUndecided) {
       ++account_.undecided;
-      add(account_.undecided_reasons, {{record.note, 1}});
+      const std::size_t details =
+          campaign_.seeds.count == 1 ? std::string::npos : record.note.find('\n');
+      const char* const hint = details == std::string::npos ? "" : " (run --verbose says why)";
+      add(account_.undecided_reasons, {{record.note.substr(0, details) + hint, 1}});
       // The result of a single seed is printed anyway.
       if (campaign_.names_undecided && campaign_.seeds.count > 1) {
         line_.emplace();
@@ -349,6 +353,8 @@ void print_banner(const Campaign& campaign, std::string_view seeds) {
              seeds,
              campaign.jobs,
              campaign.jobs == 1 ? "" : "s");
+  if (campaign.choice.is_first_of_several)
+    print_text("only the first simulation is played; `list --names` names the others\n");
   std::fflush(stdout);
 }
 

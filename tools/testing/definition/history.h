@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "protocol/env/hash.h"
@@ -38,8 +39,12 @@ struct Call {
   std::string input = {};
 
   // Returns an idempotency key that is the same for all attempts of this call, and differs from
-  // that of every other call.
-  IdempotencyKey id() const { return {.client = number, .sequence = 1}; }
+  // that of every other call.  Writes may share its `client`.  Such a client counts `sequence` up
+  // from 1, and makes its next write only after the previous one was acknowledged.  But a copy of
+  // an earlier write may still arrive late.  To make further keys for one call, use `number`.
+  IdempotencyKey id() const {
+    return given_id == IdempotencyKey{} ? IdempotencyKey{number, 1} : given_id;
+  }
 
   // Returns a pseudo-random number below `bound`.  The sequence is the same in every attempt and in
   // every replay.
@@ -69,17 +74,25 @@ struct Call {
 
   std::uint64_t seed = 0;
   std::uint64_t draws = 0;
+  IdempotencyKey given_id = {};
 };
 
 // The calls of a run, sorted by number.
 using History = std::vector<Call>;
 
-// A violation that a check has found.
+// A violation that a check has found, or the reason why the check cannot decide.
 struct Objection {
   // A sentence that describes the violation, including the values involved.
   std::string text;
   // The numbers of the calls that demonstrate the violation.
   std::vector<std::uint64_t> calls = {};
+  // True if the check cannot tell whether the property holds.  Such a run neither passes nor fails,
+  // and a test fails only if many of its runs are undecided.
+  bool is_undecided = false;
+
+  static Objection undecided(std::string why) {
+    return {.text = std::move(why), .is_undecided = true};
+  }
 };
 
 // The source location at which a test declares a check.

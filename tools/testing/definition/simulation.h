@@ -38,7 +38,8 @@ class Simulation {
 
   // Adds a call that changes a key.  Clients send it to the coordinator (the leader).  If its
   // outcome is not kOk, the client may retry it with the same Call::id(), at any time and at
-  // another member.
+  // another member.  A copy of an acknowledged write may also arrive after the client's later
+  // writes.
   Simulation& write(std::string name, Body body) {
     return add(std::move(name), Role::kWrite, To::kCoordinator, std::move(body));
   }
@@ -89,6 +90,14 @@ class Simulation {
     definition_.applied = [applied = std::move(applied)](const StateMachine& machine) {
       return applied(static_cast<const Machine&>(machine));
     };
+    return *this;
+  }
+
+  // Limits the calls in progress; further calls wait for their turn.  Fewer calls at a time leave
+  // linearizable() fewer orders to try.  The default, 0, means no limit.  The limit does not apply
+  // to the final calls of a run, or to the model checker.
+  Simulation& calls_at_a_time(std::size_t most) {
+    definition_.calls_at_a_time = most;
     return *this;
   }
 

@@ -6,8 +6,10 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "scenarios/cluster/cluster.h"
 #include "tools/testing/definition/definition.h"
@@ -16,7 +18,7 @@
 namespace holdfast::testing {
 
 // A run's list of operations (scenarios/plan/run_plan.h) includes operations of the kind `ask`,
-// each of which makes a client perform a call.  The two constants below are bit masks for the field
+// each of which makes a client perform a call.  The constants below are bit masks for the field
 // `arg` of such an operation.  `arg` also seeds the call's random numbers (Call::draw()).  An `arg`
 // of 1 gives the simplest behaviour: no answer is lost, and a write is retried after the shortest
 // pause.
@@ -25,6 +27,10 @@ namespace holdfast::testing {
 // client can still retry the call.
 inline constexpr std::uint32_t kAnswerArrives = 3;
 inline constexpr std::uint32_t kPauseBits = 12;  // Selects the pause before a retry.
+// If this bit is set, a copy of one of the client's earlier writes arrives after this write has
+// been acknowledged.  Nobody hears the answer to that copy.  The higher bits select the write.  The
+// copy is a fault of the network, so without(Faults::kNetwork) leaves it out.
+inline constexpr std::uint32_t kRepeatsOldWrite = 16;
 
 class Clients {
  public:
@@ -38,7 +44,8 @@ class Clients {
           MachineOf machine_of);
 
   // Makes a client perform the call that `operation` describes.  Nothing happens if the client
-  // finds no running member.  Call this only while no member's code is running.
+  // finds no running member.  The call waits while Definition::calls_at_a_time are in progress.
+  // Call this only while no member's code is running.
   void ask(const scenarios::Operation& operation);
 
   // Like ask(), for one of the final calls that check liveness after the faults have ended.  The
@@ -55,6 +62,9 @@ class Clients {
   const History& history();
 
   std::uint64_t calls() const { return history_.size(); }
+
+  // Returns the outcomes in the history, for each kind of call.
+  std::vector<scenarios::CallCount> counts() const;
 
   // Returns the number of the latest call with this name and key at `member`, or at any member if
   // `member` is 0.  Returns 0 if there is no such call.
@@ -76,6 +86,23 @@ class Clients {
     // True if an earlier attempt may have taken effect.
     bool is_open = false;
     bool has_lost_answer = false;
+    // True while the call counts against Definition::calls_at_a_time.
+    bool is_in_progress = false;
+    // The member to which an attempt is on its way, or 0.
+    NodeId sent_to = {};
+    // Operation::client, or 0 if the call has a client of its own.
+    std::uint32_t client = 0;
+    IdempotencyKey id = {};
+    bool is_acknowledged = false;
+    // True for a copy of an acknowledged write, which leaves the history as it is.
+    bool is_late_copy = false;
+  };
+
+  // A client that makes several writes.
+  struct Writer {
+    bool is_busy = false;
+    // Its writes so far, all of which were acknowledged.
+    std::vector<const PendingCall*> writes;
   };
 
   struct Attempt {
@@ -86,6 +113,10 @@ class Clients {
     bool is_over = false;
   };
 
+  void start_waiting();
+  void finish(PendingCall& wish);
+  void release_client(const PendingCall& wish);
+  IdempotencyKey next_id(const PendingCall& wish) const;
   void send(PendingCall& wish);
   void repeat(PendingCall& wish);
   NodeId member_for(const PendingCall& wish) const;
@@ -101,6 +132,9 @@ class Clients {
   // These are deques because fibers and scheduled events hold references to their elements.
   std::deque<PendingCall> wishes_;
   std::deque<Attempt> attempts_;
+  std::deque<PendingCall*> waiting_;
+  std::size_t in_progress_ = 0;
+  std::map<std::uint32_t, Writer> writers_;
   History history_;
   Instant stamped_;
 };
