@@ -187,6 +187,7 @@ class Run {
   }
 
   void make_last_calls() {
+    if (cluster_.clients()) heal(all_members() | NodeSet::of(cluster_.clients()->machine()));
     state_machines_->begin_last_calls(core_);
     const auto over = [&] { return state_machines_->last_calls_are_over(); };
     if (!run_until(over, plan_.events_max))

@@ -11,7 +11,7 @@ set(member_layers fiber codec replica paxos recovery members protocol store_file
 set(rest_layers real_client real_service real_backup real_server)
 # What holdfast::testing links.  Of their headers, others get only those that <holdfast/testing/...> includes.
 set(testing_layers sim_disk sim_plan sim_network sim explore facts safety_judges client_judges liveness_judges properties
-  rpc sim_backups run_plan catalog cluster scenarios script calibration log_explore testing_definition testing_machines testing_checker protocols tool_common
+  rpc sim_backups run_plan catalog cluster scenarios script calibration log_explore testing_definition testing_machines testing_services testing_checker protocols tool_common
   sim_base sim_picture sim_explore sim_explain sim_run sim_farm sim_recorded sim_cli sim_commands sim_own)
 foreach(component client member rest testing)
   string(TOUPPER ${component} name)

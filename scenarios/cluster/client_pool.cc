@@ -46,11 +46,16 @@ ClientPool::ClientPool(const Ports& ports, StackPool& stacks, ClientCalls::Host 
       rpc_(calls_),
       operator_(calls_, rpc_, [this] { return is_closed_; }),
       last_commands_(calls_, rpc_, operator_) {
-  scheduler_.use_small_stacks();
+  if (!host_.has_service) scheduler_.use_small_stacks();
 }
 
 void ClientPool::start() {
-  scheduler_.spawn([this] { probe(); });
+  if (!host_.has_service) scheduler_.spawn([this] { probe(); });
+  end_step();
+}
+
+void ClientPool::start_client(const std::function<void(ClientCalls&)>& body) {
+  scheduler_.spawn([this, body] { body(calls_); });
   end_step();
 }
 

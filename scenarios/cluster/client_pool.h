@@ -37,6 +37,8 @@ class ClientPool final : public Process {
     // The functions of Conditions (conditions.h) with these names.
     std::function<std::optional<Position>()> overdue;
     std::function<Duration()> reachable_for;
+    // If true, there is no probe, and clients may run users' code.
+    bool has_service = false;
   };
 
   // The references must outlive the pool.
@@ -52,6 +54,8 @@ class ClientPool final : public Process {
   // Starts the clients that perform `operation`.  Must be called as a step (one run of an event
   // handler) of this process.
   void perform(const Operation& operation);
+  // The same for a client that runs `body`.
+  void start_client(const std::function<void(ClientCalls&)>& body);
   // Makes the probe, and the readers (the clients that keep reading new entries), stop after their
   // current round of requests.
   void close();

@@ -203,6 +203,7 @@ class Cluster::Member final : public Process {
     follow_members();
     cluster_.on_ready(id_);
     if (host_) host_->ready();
+    if (host_ && server_) cluster_.state_machines_->connect(*host_, server_->server());
   }
 
   void on_term(bool begins) {
@@ -322,19 +323,20 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
   for (int i = 0; i < founders && options_.auto_initialise == AutoInitialise::kOff; ++i)
     initialise(sim::node_at(static_cast<unsigned>(i)));
   if (options_.clients.on != 0) {
-    clients_.emplace(ClusterClients::Host{
-        .world = *world_,
-        .options = options_,
-        .judge_set = judge_set_,
-        .notebook = notebook_,
-        .stacks = stacks_,
-        .members = nodes_,
-        .membership = membership_,
-        .faults = faults_,
-        .restored = restored_ ? &*restored_ : nullptr,
-        .node = [this](NodeId id) { return node(id); },
-        .server = [this](NodeId id) { return machine(id).server; },
-        .coordinators = [this] { return with_role(sim::Role::kCoordinator); }});
+    clients_.emplace(
+        ClusterClients::Host{.world = *world_,
+                             .options = options_,
+                             .judge_set = judge_set_,
+                             .notebook = notebook_,
+                             .stacks = stacks_,
+                             .members = nodes_,
+                             .membership = membership_,
+                             .faults = faults_,
+                             .restored = restored_ ? &*restored_ : nullptr,
+                             .node = [this](NodeId id) { return node(id); },
+                             .server = [this](NodeId id) { return machine(id).server; },
+                             .coordinators = [this] { return with_role(sim::Role::kCoordinator); },
+                             .has_service = state_machines_ != nullptr});
   }
   if (options_.stand_in_at != Duration() && !clients_)
     world_->at(Instant() + options_.stand_in_at, [this] { run_stand_in(NodeId{1}, true); });

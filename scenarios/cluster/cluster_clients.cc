@@ -74,7 +74,7 @@ ClusterClients::ClusterClients(Host host)
     : host_(std::move(host)),
       world_(host_.world),
       judge_set_(host_.judge_set) {
-  if (judge_set_.available() != nullptr) {
+  if (judge_set_.available() != nullptr && !host_.has_service) {
     conditions_.emplace(
         judge_set_,
         host_.options.clients.bound,
@@ -284,7 +284,8 @@ std::unique_ptr<Process> ClusterClients::boot(const Ports& ports, std::uint64_t 
           .reachable_for =
               [this] {
                 return conditions_ ? conditions_->reachable_for(world_.now()) : Duration();
-              }});
+              },
+          .has_service = host_.has_service});
   client_pool_ = client_pool.get();
   if (faults_have_ended()) client_pool->close();
   return client_pool;
@@ -448,6 +449,11 @@ void ClusterClients::run_last_commands(std::function<void(LastFailure)> done) {
   // This is the lowest id that was never used, so the coordinator must choose it by itself.
   if (newcomer != NodeId{} && host_.server(newcomer) != nullptr) host_.server(newcomer)->hide_id();
   world_.step(machine(), [&] { client_pool_->run_last_commands(newcomer, std::move(done)); });
+}
+
+void ClusterClients::start(const std::function<void(ClientCalls&)>& client) {
+  if (!world_.up(machine()) || world_.paused(machine())) return;
+  world_.step(machine(), [&] { client_pool_->start_client(client); });
 }
 
 void ClusterClients::perform(const Operation& operation) {

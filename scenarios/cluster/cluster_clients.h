@@ -31,6 +31,7 @@
 
 namespace holdfast::scenarios {
 
+class ClientCalls;
 class ClientPool;
 class SimServer;
 class SimServerPorts;
@@ -61,6 +62,8 @@ class ClusterClients {
     std::function<SimServer*(NodeId)> server;
     // Returns the members that currently act as coordinators (leaders).
     std::function<std::vector<NodeId>()> coordinators;
+    // True if the members run a user's service, and so take no appends.
+    bool has_service = false;
   };
 
   // Must be called before any machine of the world boots.
@@ -81,6 +84,9 @@ class ClusterClients {
   // Performs an operation on the clients, or on a member's server.  Does nothing if the machine in
   // question is down or paused.
   void perform(const Operation& operation);
+
+  // Runs `client` on a fiber of the clients' machine, unless that is down or paused.
+  void start(const std::function<void(ClientCalls&)>& client);
 
   const AddressBook& addresses() const { return addresses_; }
 

@@ -133,6 +133,8 @@ class SimServer final : private protocol_link::Journal,
   // Takes a call of the gRPC API.
   void accept_rpc(const std::shared_ptr<RpcExchange>& exchange) { rpc_.accept(exchange); }
 
+  protocol_service::Server& server() { return server_; }
+
   void on_term() { server_.on_term(); }
 
   // Updates the connections to other members so that they match the node's current member list.

@@ -15,6 +15,10 @@
 
 #include "scenarios/plan/run_plan.h"
 
+namespace holdfast::protocol_service {
+class Server;
+}  // namespace holdfast::protocol_service
+
 namespace holdfast::scenarios {
 
 class Cluster;
@@ -27,6 +31,9 @@ class StateMachines : public sim::Observer {
   // (protocol/host.h).  May be called before begin().  on_life() reports when the member's process
   // ends.
   virtual std::unique_ptr<Host> create_host(NodeId id, Node& node, Files& files) = 0;
+
+  // In a run with clients: called when a member's state machine has been created.
+  virtual void connect(Host&, protocol_service::Server&) {}
 
   // Called before the first event of the simulated world.
   virtual void begin(Cluster& cluster) = 0;

@@ -92,6 +92,21 @@ void visit_clients(Options& o, Visit& visit) {
               100'000,
               "the log is restored from a backup of so many entries; 0: it begins empty"),
         o.restored_entries);
+  const auto of_service = [&](std::string_view name, std::string_view help, auto& value) {
+    visit(count(name, 0, 1 << 30, help), value);
+  };
+  of_service("class.snapshot_after_bytes",
+             "commands before a service's snapshot; 0: as in production",
+             o.snapshot_after_bytes);
+  of_service(
+      "class.piece_bytes", "size of a snapshot's pieces; 0: as in production", o.piece_bytes);
+  of_service("class.spool_memory_bytes",
+             "part of a snapshot that stays in memory; 0: as in production",
+             o.spool_memory_bytes);
+  of_service("class.sessions", "clients that a service remembers; 0: as in production", o.sessions);
+  of_service("class.backlog_max",
+             "positions that may wait to be applied; 0: as in production",
+             o.backlog_max);
 }
 
 // The catalogue of members (protocol/replica/options.cc).

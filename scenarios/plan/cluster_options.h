@@ -53,6 +53,14 @@ struct ClientSettings {
   // simulator checks that appends succeed and that status reports are correct.  The clients'
   // timeouts are fractions of this time.
   Duration bound = Duration::seconds(3);
+
+  // For the test of a user's service: the fields of ReplicatorSettings
+  // (protocol/service/replicated/replicator.h).  0 leaves the value of production.
+  std::int64_t snapshot_after_bytes = 0;
+  std::int64_t piece_bytes = 0;
+  std::int64_t spool_memory_bytes = 0;
+  std::int64_t sessions = 0;
+  std::int64_t backlog_max = 0;
 };
 
 // The options that all members share, with defaults for simulation, and the other settings of the

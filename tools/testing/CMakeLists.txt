@@ -1,13 +1,15 @@
 # The library holdfast::testing.  Users include these headers as <holdfast/testing/...>.
 set(public gtest.h protocol.h rapidcheck.h simulation.h)
 # What those include, beside the layer testing_definition.
-list(APPEND public program/plays.h program/program.h program/protocol_program.h protocols/protocol.h)
+list(APPEND public program/plays.h program/program.h program/protocol_program.h protocols/protocol.h
+  services/simulation.h)
 list(TRANSFORM public PREPEND tools/testing/)
 set_property(GLOBAL PROPERTY HOLDFAST_TESTING_HEADERS ${public} sim/plan/faults.h sim/plan/role.h sim/plan/topology.h)
 
 add_subdirectory(definition)
 add_subdirectory(machines)
 add_subdirectory(machines/explore)
+add_subdirectory(services)
 add_subdirectory(protocols)
 add_subdirectory(program)
 

@@ -1,7 +1,11 @@
 #pragma once
 
-// The header to include for testing your own state machine under simulated faults.  Link with
-// holdfast::testing, and see docs/test/state-machines.md.
+// The header to include for testing your own service (docs/test/services.md) or state machine
+// (docs/test/state-machines.md) under simulated faults.  Link with holdfast::testing.
+//
+//   Simulation<Ledger> bank("bank");
+//   bank.client("transfer", [](Session& s) { s.submit("transfer 1 2 57"); });
+//   return main_of(argc, argv, {bank});
 //
 //   Simulation<Store> store("store");
 //   store.write("put", [](Store& s, Call& call) { call.outcome = s.put(call.key, call.input); })
@@ -10,9 +14,11 @@
 //   return main_of(argc, argv, {store});
 
 #include "real/api/log.h"
+#include "real/api/service.h"
 
 #include "tools/testing/definition/checks.h"
 #include "tools/testing/definition/history_text.h"
 #include "tools/testing/definition/simulation.h"
 #include "tools/testing/program/plays.h"
 #include "tools/testing/program/program.h"
+#include "tools/testing/services/simulation.h"

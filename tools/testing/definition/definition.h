@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -66,6 +67,8 @@ struct Invariant {
   Site site = {};
 };
 
+struct ServiceDefinition;
+
 struct Definition {
   std::string name;
   Host::Make make;
@@ -82,6 +85,10 @@ struct Definition {
   // Returns all state of an instance that affects its future behaviour.  Only the model checker
   // needs this.
   std::function<std::string(const StateMachine&)> digest = {};
+  // Set for the test of a plain class (tools/testing/services/).  The fields above then describe
+  // how the model checker runs it, and `violation` returns what an instance has found wrong.
+  std::shared_ptr<const ServiceDefinition> service = {};
+  std::function<std::string(const StateMachine&)> violation = {};
   // See Simulation::calls_at_a_time().  0 means no limit.
   std::size_t calls_at_a_time = 0;
 };

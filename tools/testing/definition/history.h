@@ -75,6 +75,8 @@ struct Call {
   std::uint64_t seed = 0;
   std::uint64_t draws = 0;
   IdempotencyKey given_id = {};
+  // True if the model checker has started this attempt as a `retry`.
+  bool is_retry = false;
 };
 
 // The calls of a run, sorted by number.

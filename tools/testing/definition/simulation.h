@@ -14,8 +14,11 @@
 
 namespace holdfast::testing {
 
-template <std::derived_from<StateMachine> Machine>
+// The test of a class that is not a StateMachine is in tools/testing/services/simulation.h.
+template <typename Machine>
 class Simulation {
+  static_assert(std::derived_from<Machine, StateMachine>);
+
  public:
   // A function that performs a call on the state machine, and sets the call's outcome and output.
   // It runs on a fiber of a member, so it may wait.

@@ -90,8 +90,8 @@ std::string validate(const Definition& definition) {
 Simulated::Simulated(const Definition& definition,
                      MakeDeterminismGuard make_determinism_guard,
                      std::uint64_t code_digest)
-    : definition_(definition),
-      properties_(properties_of(definition)),
+    : properties_(properties_of(definition)),
+      definition_(definition),
       make_determinism_guard_(std::move(make_determinism_guard)),
       code_digest_(code_digest),
       summary_("calls:") {
@@ -250,22 +250,30 @@ std::string Simulated::validate(const RunPlan& plan) const {
     return "a state machine needs log.elector 1, log.newcomers 0, service.on 0 and the default "
            "profile";
   }
-  for (const sim::Fault& fault : plan.faults) {
-    if (fault.kind == sim::FaultKind::kPhase)
-      return "a phase would append to the state machine's log; use freeze, or another style";
-  }
   for (const Operation& operation : plan.operations) {
     if (const std::string problem = validate(operation); !problem.empty())
       return to_string(operation) + ": " + problem;
   }
+  return validate_faults(plan);
+}
+
+std::string Simulated::validate_faults(const RunPlan& plan) const {
+  for (const sim::Fault& fault : plan.faults) {
+    if (fault.kind == sim::FaultKind::kPhase)
+      return "a phase would append to the state machine's log; use freeze, or another style";
+  }
   return "";
+}
+
+std::unique_ptr<scenarios::StateMachines> Simulated::make_run(
+    const RunPlan&, std::unique_ptr<DeterminismGuard> guard) const {
+  return make_state_machines(definition_, properties_, std::move(guard));
 }
 
 scenarios::RunResult Simulated::run(const RunPlan& plan,
                                     StackPool& stacks,
                                     const scenarios::RunHooks& hooks) const {
-  const auto state_machines =
-      make_state_machines(definition_, properties_, make_determinism_guard_(definition_));
+  const auto state_machines = make_run(plan, make_determinism_guard_(definition_));
   return run_cluster(plan, stacks, hooks, {.state_machines = state_machines.get()});
 }
 

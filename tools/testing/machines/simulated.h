@@ -20,7 +20,7 @@ namespace holdfast::testing {
 // it.
 std::string validate(const Definition& definition);
 
-class Simulated final : public scenarios::LogSubject {
+class Simulated : public scenarios::LogSubject {
  public:
   using MakeDeterminismGuard = std::function<std::unique_ptr<DeterminismGuard>(const Definition&)>;
 
@@ -33,7 +33,7 @@ class Simulated final : public scenarios::LogSubject {
 
   // Returns a plan with three members and no faults or calls, which runs long enough to elect a
   // coordinator (a leader).
-  scenarios::RunPlan quiet_plan() const;
+  virtual scenarios::RunPlan quiet_plan() const;
 
   Kind kind() const override { return Kind::kStateMachine; }
 
@@ -54,8 +54,17 @@ class Simulated final : public scenarios::LogSubject {
 
   const Definition& definition() const { return definition_; }
 
- private:
+ protected:
   bool survives(Faults faults) const;
+  std::string validate_faults(const scenarios::RunPlan& plan) const;
+
+  // Creates the code on the members and the clients for one run.
+  virtual std::unique_ptr<scenarios::StateMachines> make_run(
+      const scenarios::RunPlan& plan, std::unique_ptr<DeterminismGuard> guard) const;
+
+  std::vector<properties::PropertyInfo> properties_;
+
+ private:
   void draw_items(scenarios::RunPlan& plan) const;
   void draw_schedule(sim::WorldOptions& world) const;
   void draw_calls(scenarios::RunPlan& plan) const;
@@ -63,7 +72,6 @@ class Simulated final : public scenarios::LogSubject {
   std::string validate(const scenarios::Operation& operation) const;
 
   const Definition& definition_;
-  const std::vector<properties::PropertyInfo> properties_;
   const MakeDeterminismGuard make_determinism_guard_;
   const std::uint64_t code_digest_;
   std::string summary_;

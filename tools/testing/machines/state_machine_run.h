@@ -8,19 +8,10 @@
 #include <vector>
 
 #include "properties/facts/judge.h"
-#include "scenarios/cluster/state_machines.h"
 #include "tools/testing/definition/definition.h"
+#include "tools/testing/machines/hosted_run.h"
 
 namespace holdfast::testing {
-
-// Watches the user's code from outside the simulation for behaviour that would make the run
-// non-deterministic.  One guard exists for the duration of each run.
-class DeterminismGuard {
- public:
-  virtual ~DeterminismGuard() = default;
-
-  virtual void after_event() = 0;
-};
 
 // Returns the properties that are checked for `definition`.  Their names are views of strings in
 // `definition`, which must outlive them.

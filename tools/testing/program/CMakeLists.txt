@@ -4,7 +4,7 @@ holdfast_layer(sim_own APART PARSED tool
     protocol_program.h protocol_subject.h simulations.h stack.h
   SOURCES explore_machine.cc explore_protocol.cc explore_report.cc guard.cc plays.cc program.cc
     protocol_program.cc protocol_subject.cc simulations.cc stack.cc
-  DEPS sim_commands testing_machines testing_checker protocols
+  DEPS sim_commands testing_machines testing_services testing_checker protocols
   LIBS fmt::fmt nlohmann_json::nlohmann_json ${CMAKE_DL_LIBS})
 
 holdfast_rest_is_for_developers()

@@ -5,6 +5,7 @@
 
 #include "tools/common/build.h"
 #include "tools/testing/program/guard.h"
+#include "tools/testing/services/simulated_service.h"
 
 namespace holdfast::tools {
 
@@ -20,10 +21,15 @@ tl::expected<std::vector<std::unique_ptr<testing::Simulated>>, std::string> subj
   std::vector<std::unique_ptr<testing::Simulated>> subjects;
   std::set<std::string> names;
   for (const testing::Definition* const definition : definitions) {
-    if (std::string problem = validate(*definition); !problem.empty()) return Error(problem);
+    const std::string problem =
+        definition->service != nullptr ? validate_service(*definition) : validate(*definition);
+    if (!problem.empty()) return Error(problem);
     if (!names.insert(definition->name).second)
       return Error("two simulations are named \"" + definition->name + "\"; rename one");
-    subjects.push_back(std::make_unique<testing::Simulated>(*definition, guard_of, digest));
+    subjects.push_back(
+        definition->service != nullptr
+            ? std::make_unique<testing::SimulatedService>(*definition, guard_of, digest)
+            : std::make_unique<testing::Simulated>(*definition, guard_of, digest));
   }
   return subjects;
 }

@@ -250,6 +250,9 @@ class NodeFactory::Member final : public explore::Actor,
     } catch (const std::exception& error) {
       wrong(fmt::format("no_exception: {} throws: {}", subject(), error.what()));
     }
+    if (machine() != nullptr && definition_.violation) {
+      if (const std::string found = definition_.violation(*machine()); !found.empty()) wrong(found);
+    }
     tell_calls();
     tell_applied();
     if (!files_.unmodelled().empty()) unmodelled(files_.unmodelled());
@@ -293,6 +296,7 @@ class NodeFactory::Member final : public explore::Actor,
     const auto open = calls_.insert(calls_.end(), {setup_.call_of(number), {}});
     testing::Call& call = open->call;
     call.member = node_.options().self;
+    call.is_retry = attempt != 0;
     open->told = call.input;
     setup_.kind_of(setup_.place_of(number)).body(*host_.machine(), call);
     tell_calls();

@@ -1,0 +1,88 @@
+#pragma once
+
+// In tests, the library runs a CheckedService in place of the user's object.  It passes each call
+// to three objects of the user's class, and compares them:
+//
+//   the served one   gets the calls of production;
+//   the model        gets every command from the first on, and is never restored or queried;
+//   a copy           is restored from the model before each call.
+//
+// Its snapshots include all commands, from which a restore builds the model again.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "tools/testing/services/saved_values.h"
+#include "tools/testing/services/simulation.h"
+
+namespace holdfast::testing {
+
+inline constexpr std::string_view kDeterministic = "deterministic";
+inline constexpr std::string_view kRestores = "restore_undoes_save";
+inline constexpr std::string_view kReadsOnly = "reads_only";
+inline constexpr std::string_view kExactlyOnce = "exactly_once";
+inline constexpr std::string_view kLinearizable = "linearizable";
+inline constexpr std::string_view kExpected = "clients_expect";
+
+// A request or an answer of a CheckedService: a user's bytes behind two numbers.  For a request
+// these are its client and its sequence number; one with the client 0 does not reach the user's
+// class.  For an answer, `first` is the number of commands that are applied.
+struct Tagged {
+  std::uint64_t first = 0;
+  std::uint64_t second = 0;
+  std::string bytes = {};
+
+  std::string encode() const;
+  static Tagged decode(std::string_view encoded);
+};
+
+class CheckedService final : public ServiceObject {
+ public:
+  struct Observer {
+    std::function<void(std::string_view property, std::string text, Site site)> object;
+    // Called after each command, which is the last of `commands`.
+    std::function<void(const AppliedCommands& commands)> applied = {};
+    // If true, a command's time does not come from the log.  Each tick then lets a day pass.
+    bool invents_time = false;
+  };
+
+  // Both must outlive this object.
+  CheckedService(const ServiceDefinition& service, const Observer& observer);
+
+  std::string apply(const Command& command) override;
+  std::string query(std::string_view question) const override;
+  void save(Sink& out) const override;
+  void restore(Source& in) override;
+  void tick(Leader& leader) override;
+
+  const AppliedCommands& commands() const { return commands_; }
+
+ private:
+  // What a call has answered, and the state that it has left.
+  struct Effect {
+    std::string answer;
+    SavedValues state = {};
+  };
+
+  std::unique_ptr<ServiceObject> copy_of_model() const;
+  bool differ(std::string_view property,
+              const std::string& how,
+              const Effect& one,
+              const Effect& other) const;
+  std::uint64_t invented_time(bool is_from_tick) const;
+
+  const ServiceDefinition& service_;
+  const Observer& observer_;
+  std::unique_ptr<ServiceObject> served_;
+  std::unique_ptr<ServiceObject> model_;
+  AppliedCommands commands_;
+  bool was_restored_ = false;
+};
+
+ServiceType checked_type(const ServiceDefinition& service,
+                         const CheckedService::Observer& observer);
+
+}  // namespace holdfast::testing

@@ -1,0 +1,155 @@
+#include "tools/testing/services/simulated_service.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/plan/keyed_random.h"
+
+#include "tools/testing/services/client_session.h"
+#include "tools/testing/services/service_run.h"
+
+namespace holdfast::testing {
+namespace {
+
+// The operator's commands, each with the share of runs that have it, in percent.
+constexpr std::pair<scenarios::OperationKind, std::int64_t> kOperatorCommands[] = {
+    {scenarios::OperationKind::kMemberAdd, 40},
+    {scenarios::OperationKind::kMemberReplace, 60},
+    {scenarios::OperationKind::kMemberRemove, 30},
+    {scenarios::OperationKind::kHandOver, 25},
+    {scenarios::OperationKind::kStop, 25},
+    {scenarios::OperationKind::kHold, 20},
+    {scenarios::OperationKind::kRelease, 20},
+    {scenarios::OperationKind::kCallTruncate, 25},
+    {scenarios::OperationKind::kBackup, 30},
+};
+
+void draw_operator(scenarios::RunPlan& plan) {
+  using Kind = scenarios::OperationKind;
+  const std::int64_t machines = members_in(plan.world, plan.cluster);
+  const std::int64_t founders = machines - plan.cluster.newcomers;
+  for (const auto& [kind, percent] : kOperatorCommands) {
+    const auto key =
+        sim::KeyedRandom(plan.world.seed).at("operator").at(static_cast<std::uint64_t>(kind));
+    const bool joins = kind == Kind::kMemberAdd || kind == Kind::kMemberReplace;
+    if (founders == machines && (joins || kind == Kind::kMemberRemove)) continue;
+    if (!sim::chance(key.draw(0), percent * 10'000)) continue;
+    for (std::int64_t i = joins ? 1 : sim::uniform(key.draw(1), 1, 3); i > 0; --i) {
+      const sim::KeyedRandom one = key.at(static_cast<std::uint64_t>(i));
+      const std::int64_t node = sim::uniform(one.draw(0), joins ? founders + 1 : 1, machines);
+      const std::int64_t arg =
+          kind == Kind::kMemberAdd ? 1 : sim::uniform(one.draw(1), 1, founders);
+      plan.operations.push_back(
+          {.at = sim::uniform(one.draw(2), plan.world.length / 8, plan.world.length * 7 / 8),
+           .node = NodeId{static_cast<std::uint8_t>(node)},
+           .kind = kind,
+           .arg = static_cast<std::uint32_t>(arg)});
+    }
+  }
+}
+
+}  // namespace
+
+std::string validate_service(const Definition& definition) {
+  const ServiceDefinition& service = *definition.service;
+  const std::string prefix = "simulation " + in_quotes(definition.name) + ": ";
+  if (service.clients.empty()) return prefix + "it has no clients; add one with client()";
+  // The names of clients and of the library's own calls share one table of outcomes.
+  Definition named{.name = definition.name, .calls = definition.calls};
+  for (const char* const counted : {"submit", "query", "stale_query", "restore"})
+    named.calls.push_back({counted});
+  for (const properties::PropertyInfo& info : properties_of(service)) {
+    if (info.name != kRecovers && info.name != kKeepsRunning && info.name != "standbys_agree")
+      named.checks.push_back({std::string(info.name)});
+  }
+  return testing::validate(named);
+}
+
+SimulatedService::SimulatedService(const Definition& definition,
+                                   MakeDeterminismGuard make_determinism_guard,
+                                   std::uint64_t code_digest)
+    : Simulated(definition, std::move(make_determinism_guard), code_digest) {
+  properties_ = properties_of(*definition.service);
+}
+
+scenarios::RunPlan SimulatedService::quiet_plan() const {
+  scenarios::RunPlan plan = Simulated::quiet_plan();
+  plan.world.nodes = 4;
+  plan.world.quorum = 3;
+  plan.cluster.clients.on = 1;
+  plan.cluster.first_format = kFormat3;
+  plan.cluster.chosen_interval = plan.cluster.recovery_pause = Duration::milliseconds(100);
+  return plan;
+}
+
+scenarios::RunPlan SimulatedService::draw(const scenarios::Scenario& scenario,
+                                          std::uint64_t seed,
+                                          sim::Profile profile) const {
+  scenarios::RunPlan plan = Simulated::draw(scenario, seed, profile);
+  const sim::KeyedRandom key = sim::KeyedRandom(seed).at("service");
+  const auto sometimes =
+      [&](std::string_view name, std::int64_t percent, std::int64_t from, std::int64_t to) {
+        const bool is_set = sim::chance(key.at(name).draw(0), percent * 10'000);
+        return is_set ? sim::log_uniform(key.at(name).draw(1), from, to) : 0;
+      };
+  plan.cluster.newcomers = sometimes("newcomers", 50, 1, 2);
+  plan.world.broken_disks_max = plan.world.nodes + plan.cluster.newcomers;
+  plan.world.nodes += plan.cluster.newcomers + 1;
+  plan.world.quorum = plan.world.nodes / 2 + 1;
+  scenarios::ClientSettings& settings = plan.cluster.clients;
+  settings.snapshot_after_bytes = sometimes("snapshots", 60, 16, 1024);
+  settings.piece_bytes = sometimes("pieces", 70, 128, 4096);
+  settings.spool_memory_bytes = sometimes("spool", 60, 1, 2048);
+  settings.sessions = sometimes("sessions", 30, 1, 8);
+  settings.backlog_max = sometimes("backlog", 20, 2, 32);
+  redraw(plan, plan);
+  return plan;
+}
+
+void SimulatedService::redraw(const scenarios::RunPlan& drawn, scenarios::RunPlan& plan) const {
+  using scenarios::Operation;
+  Simulated::redraw(drawn, plan);
+  std::erase_if(plan.operations, [&](const Operation& operation) {
+    return operation.kind == scenarios::OperationKind::kAsk && operation.call == kTickCall;
+  });
+  const auto machines = static_cast<unsigned>(members_in(plan.world, plan.cluster));
+  for (Operation& operation : plan.operations) {
+    operation.node = sim::node_at(sim::index_of(operation.node) % machines);
+    operation.key.clear();
+    operation.client = 0;
+  }
+  draw_operator(plan);
+  std::ranges::stable_sort(plan.operations, {}, &Operation::at);
+}
+
+std::string SimulatedService::validate(const scenarios::RunPlan& plan) const {
+  using Kind = scenarios::OperationKind;
+  const scenarios::ClusterOptions& cluster = plan.cluster;
+  if (cluster.clients.on == 0 || cluster.first_format != kFormat3 || cluster.first_position != 0 ||
+      cluster.clients.restored_entries != 0 || plan.world.profile != sim::Profile::kDefault) {
+    return "a service needs service.on 1, an empty log in format 3, and the default profile";
+  }
+  for (const scenarios::Operation& operation : plan.operations) {
+    const bool is_known =
+        operation.kind == Kind::kAsk
+            ? std::ranges::count(definition().calls, operation.call, &CallKind::name) != 0
+            : operation.kind == Kind::kStrike ||
+                  std::ranges::any_of(kOperatorCommands, [&](const auto& known) {
+                    return known.first == operation.kind;
+                  });
+    if (!is_known) {
+      return to_string(operation) +
+             ": with a service, use ask with the name of a client or with call=snapshot, strike, "
+             "or a command that its seeds have";
+    }
+  }
+  return validate_faults(plan);
+}
+
+std::unique_ptr<scenarios::StateMachines> SimulatedService::make_run(
+    const scenarios::RunPlan& plan, std::unique_ptr<DeterminismGuard> guard) const {
+  return make_service_run(
+      *definition().service, plan.cluster.clients, properties_, std::move(guard));
+}
+
+}  // namespace holdfast::testing
