@@ -1,16 +1,29 @@
+#include <array>
+#include <atomic>
 #include <chrono>
+#include <condition_variable>
+#include <csignal>
 #include <cstdlib>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
+#include <map>
+#include <mutex>
 #include <random>
 #include <thread>
 
+#include <fcntl.h>
 #include <gmock/gmock.h>
+#include <poll.h>
 #include <rapidcheck/gtest.h>
+#include <sys/socket.h>
+#include <threads.h>
+#include <unistd.h>
 
 #include "protocol/follower.h"
 
 #include "tools/testing/gtest.h"
+#include "tools/testing/program/system_calls.h"
 #include "tools/testing/rapidcheck.h"
 
 namespace holdfast::testing {
@@ -255,6 +268,127 @@ TEST_F(Plays, WhatLeavesTheWorldIsToldInWords) {
               HasSubstr("sleeps in real time"));
   EXPECT_THAT(text_after([](List&) { std::random_device()(); }), HasSubstr("no seed decides"));
   EXPECT_THAT(text_after([](List&) { std::ofstream("file") << 1; }), HasSubstr("a real file"));
+}
+
+using Deeds = std::map<std::string, std::function<void()>>;
+
+void expect_said(const Deeds& deeds, const std::string& words) {
+  for (const auto& [name, deed] : deeds) {
+    const std::string text = text_after([&deed = deed](List&) { deed(); });
+    EXPECT_THAT(text, HasSubstr(words)) << name;
+  }
+}
+
+template <typename Value>
+void use(Value value) {
+  [[maybe_unused]] const volatile Value used = value;
+}
+
+// These tests ask for no lines, since addr2line takes most of their time.
+class PlaysWithoutLines : public Plays {
+ protected:
+  PlaysWithoutLines() { ::setenv("PATH", "", 1); }
+
+  ~PlaysWithoutLines() override { ::setenv("PATH", path_.c_str(), 1); }
+
+ private:
+  const std::string path_ = std::getenv("PATH");
+};
+
+TEST_F(PlaysWithoutLines, EachWayToTimeChanceAndThreadsIsNoticed) {
+  timespec time{};
+  thrd_t thread{};
+  char byte = 0;
+  expect_said({{"timespec_get", [&] { use(std::timespec_get(&time, TIME_UTC)); }},
+               {"clock", [] { use(std::clock()); }}},
+              "real clock");
+  expect_said({{"clock_nanosleep", [&] { ::clock_nanosleep(CLOCK_MONOTONIC, 0, &time, nullptr); }},
+               {"poll", [] { ::poll(nullptr, 0, -1); }}},
+              "sleeps in real time");
+  expect_said({{"random", [] { use(::random()); }},
+               {"drand48", [] { use(::drand48()); }},
+               {"arc4random", [] { use(::arc4random()); }},
+               {"getentropy", [&] { use(::getentropy(&byte, 1)); }},
+               {"urandom", [&] { std::ifstream("/dev/urandom").get(byte); }}},
+              "no seed decides");
+  const auto idle = [](void*) { return 0; };
+  expect_said({{"thrd_create", [&] { ::thrd_create(&thread, idle, nullptr); }}}, "starts a thread");
+  expect_said({{"system", [] { use(std::system("true")); }}}, "starts a process");
+  expect_said({{"socket", [] { ::socket(AF_UNIX, SOCK_STREAM, 0); }}}, "opens a socket");
+}
+
+TEST_F(PlaysWithoutLines, RealFilesMayBeReadAndStayAsTheyAre) {
+  std::ofstream("kept") << "text";
+  std::string pattern = "madeXXXXXX";
+  expect_said({{"creat", [] { ::creat("made", 0600); }},
+               {"openat", [] { ::openat(AT_FDCWD, "kept", O_RDONLY | O_TRUNC); }},
+               {"create_directory", [] { std::filesystem::create_directory("made"); }},
+               {"rename", [] { std::filesystem::rename("kept", "made"); }},
+               {"remove", [] { std::filesystem::remove("kept"); }}},
+              "a real file");
+  // Its first call may be the one for a random name.
+  expect_said({{"mkstemp", [&] { use(::mkstemp(pattern.data())); }}}, "The state machine ");
+  EXPECT_EQ(std::distance(std::filesystem::directory_iterator("."), {}), 1);
+  const auto read = [] {
+    std::string text;
+    if (!(std::ifstream("kept") >> text) || text != "text") std::abort();
+  };
+  expect_said({{"read", read}}, "passed");
+}
+
+TEST_F(PlaysWithoutLines, EachWayToEndTheProcessFails) {
+  expect_said({{"exit", [] { std::exit(0); }},
+               {"quick_exit", [] { std::quick_exit(0); }},
+               {"SIGKILL", [] { std::raise(SIGKILL); }},
+               {"SIGTERM", [] { ::kill(::getpid(), SIGTERM); }}},
+              "ends the process");
+  expect_said({{"abort", [] { std::abort(); }}, {"trap", [] { __builtin_trap(); }}}, "has aborted");
+}
+
+TEST_F(PlaysWithoutLines, EachWayToBlockFails) {
+  const auto wait = [] {
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable().wait(lock, [] { return false; });
+  };
+  const auto read = [] {
+    std::array<int, 2> ends{};
+    if (char byte = 0; ::pipe(ends.data()) == 0) use(::read(ends[0], &byte, 1));
+  };
+  expect_said({{"condition variable", wait}, {"read", read}}, "A step is blocked");
+}
+
+TEST_F(Plays, AnExitAndAnExceptionAreShownByTheirLines) {
+  const auto here = [](int line) {
+    return HasSubstr("simulation_test.cc:" + std::to_string(line));
+  };
+  EXPECT_THAT(text_after([](List&) { ::_exit(0); }), here(__LINE__));
+  const std::string thrown = text_after([](List&) { throw std::runtime_error("no funds"); });
+  EXPECT_THAT(thrown, here(__LINE__ - 1));
+  EXPECT_THAT(thrown, HasSubstr("no funds"));
+}
+
+// A thread that waits for a processor is in the same state as one that has a processor.
+TEST(Waits, AThreadThatCanRunIsNotBlocked) {
+  std::atomic<pid_t> id = 0;
+  std::atomic<bool> spins = true;
+  std::mutex mutex;
+  std::unique_lock held(mutex);
+  std::thread thread([&] {
+    id = ::gettid();
+    while (spins)
+      std::this_thread::yield();
+    const std::lock_guard lock(mutex);
+  });
+  while (id == 0)
+    std::this_thread::yield();
+  for (int i = 0; i < 100; ++i)
+    EXPECT_EQ(tools::wait_of(id), tools::Wait::kNone);
+  spins = false;
+  while (tools::wait_of(id) != tools::Wait::kLock)
+    std::this_thread::yield();
+  held.unlock();
+  thread.join();
 }
 
 TEST_F(Plays, TheRealClockCanBeAllowed) {

@@ -27,6 +27,7 @@ namespace {
 constexpr unsigned kJobsMax = 1024;
 // Of what a worker wrote before it died, the end is kept.
 constexpr std::size_t kLastWordsMax = 16'384;
+constexpr std::int64_t kGraceNs = 1'000'000'000;
 
 std::int64_t now_ns() {
   return std::chrono::steady_clock::now().time_since_epoch().count();
@@ -223,7 +224,7 @@ void Pool::stop() {
 
 void Pool::interrupt() {
   shared_->stopped = true;
-  shared_->interrupted = true;
+  if (!shared_->interrupted.exchange(true)) interrupted_ns_ = now_ns();
 }
 
 std::optional<SeedRecord> Pool::pop() {
@@ -320,9 +321,10 @@ void Pool::ended(Worker& worker) {
   ::close(worker.results);
   worker.results = -1;
   worker.buffer.clear();
-  if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return;
   Shared::Slot& slot = shared_->slots[worker.number];
   const std::uint64_t current = slot.current.exchange(0);
+  if (WIFEXITED(status) && WEXITSTATUS(status) == 0 && current == 0) return;
+  if (worker.killed && shared_->interrupted) return;
   std::string how = "it ended with exit status " + std::to_string(WEXITSTATUS(status));
   if (worker.killed) {
     how = fmt::format("it did not end within {} s and was killed",
@@ -351,7 +353,9 @@ std::string Pool::last_words(const Worker& worker) const {
 }
 
 void Pool::kill_the_stuck() {
-  const std::int64_t latest = now_ns() - options_.patience.ns();
+  // An interrupted run ends by itself, unless it is in a step that does not end.
+  const bool is_overdue = shared_->interrupted && now_ns() - interrupted_ns_ > kGraceNs;
+  const std::int64_t latest = now_ns() - (is_overdue ? 0 : options_.patience.ns());
   for (const auto& worker : workers_) {
     const Shared::Slot& slot = shared_->slots[worker->number];
     if (worker->results < 0 || worker->killed || slot.current == 0 || slot.began_ns > latest) {

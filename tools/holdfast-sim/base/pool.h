@@ -90,7 +90,8 @@ class Pool {
   // Starts no more runs.  Runs in progress finish and are reported.
   void stop();
 
-  // Ends the runs in progress immediately, without reporting them.
+  // Ends the runs in progress without reporting them.  A worker whose run has not ended after a
+  // second is killed.
   void interrupt();
 
  private:
@@ -115,6 +116,7 @@ class Pool {
   std::vector<std::unique_ptr<Worker>> workers_;
   std::map<std::uint64_t, SeedRecord> arrived_;
   std::uint64_t next_index_ = 0;
+  std::int64_t interrupted_ns_ = 0;
 };
 
 // Returns run hooks that pass a run's violations to `dispatcher`, and end the run when `dispatcher`

@@ -1,5 +1,6 @@
 #include "tools/holdfast-sim/base/pool.h"
 
+#include <array>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -122,6 +123,37 @@ TEST(Pool, KillsARunThatDoesNotEnd) {
   const auto records = all_of(pool);
   ASSERT_THAT(indexes_of(records), ElementsAre(0, 1, 2));
   EXPECT_THAT(records[1].crash, HasSubstr("did not end within 1 s"));
+}
+
+TEST(Pool, ARunThatExitsWithZeroIsACrash) {
+  Pool pool(
+      {.count = 3, .jobs = 1},
+      [](std::uint64_t index, Pool::Dispatcher&) {
+        if (index == 1) ::_exit(0);
+        return plain(index);
+      },
+      buried);
+  const auto records = all_of(pool);
+  ASSERT_THAT(indexes_of(records), ElementsAre(0, 1, 2));
+  EXPECT_THAT(records[1].crash, HasSubstr("exit status 0"));
+}
+
+TEST(Pool, InterruptEndsARunThatIsBlocked) {
+  std::array<int, 2> began{};
+  ASSERT_EQ(::pipe(began.data()), 0);
+  Pool pool(
+      {},
+      [&](std::uint64_t index, Pool::Dispatcher&) {
+        if (::write(began[1], "x", 1) == 1) ::pause();
+        return plain(index);
+      },
+      buried);
+  char byte = 0;
+  ASSERT_EQ(::read(began[0], &byte, 1), 1);
+  pool.interrupt();
+  EXPECT_THAT(all_of(pool), SizeIs(0));
+  for (const int end : began)
+    ::close(end);
 }
 
 TEST(Pool, StopLetsRunsEnd) {

@@ -16,6 +16,7 @@
 
 #include "real/trace/stack_overflow.h"
 
+#include "tools/holdfast-sim/base/pool.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/record.h"
 
@@ -29,6 +30,24 @@ ExploreGuard* active_guard = nullptr;
 void set_processor_timer(int seconds) {
   const itimerval timer{.it_interval = {seconds, 0}, .it_value = {seconds, 0}};
   ::setitimer(ITIMER_VIRTUAL, &timer, nullptr);
+}
+
+// Raises SIGALRM after every so many seconds of real time; 0 stops the timer.
+void set_real_timer(int seconds) {
+  const itimerval timer{.it_interval = {seconds, 0}, .it_value = {seconds, 0}};
+  ::setitimer(ITIMER_REAL, &timer, nullptr);
+}
+
+// A process that is only starved does not go to sleep, while a blocked one does so after each
+// signal.
+bool has_slept_since(std::int64_t& sleeps) {
+  rusage usage{};
+  ::getrusage(RUSAGE_SELF, &usage);
+  return std::exchange(sleeps, usage.ru_nvcsw) != usage.ru_nvcsw;
+}
+
+void abort_if_guarded() {
+  if (active_guard != nullptr && active_guard->activity().is_in_code) std::abort();
 }
 
 int wait_for(pid_t child) {
@@ -109,9 +128,13 @@ ExploreGuard::ExploreGuard(std::string title, const std::function<void(const Dea
     if (handlers_before_[i].sa_handler == SIG_DFL) ::sigaction(kSignals[i], &action, nullptr);
   }
   set_processor_timer(1);
+  // A process also sleeps at each stop in a debugger.
+  if (!is_debugged()) set_real_timer(1);
+  std::atexit(abort_if_guarded);
 }
 
 ExploreGuard::~ExploreGuard() {
+  set_real_timer(0);
   set_processor_timer(0);
   for (std::size_t i = 0; i < kSignals.size(); ++i)
     ::sigaction(kSignals[i], &handlers_before_[i], nullptr);
@@ -125,20 +148,23 @@ ExploreGuard::~ExploreGuard() {
 void ExploreGuard::on_signal(int signal, siginfo_t* info, void* context) {
   ExploreGuard& guard = *active_guard;
   explore::Activity& activity = guard.activity_;
-  if (signal == SIGVTALRM) {
-    if (!activity.is_in_code) return;
+  const bool is_tick = signal == SIGVTALRM || (signal == SIGALRM && !guard.is_dying_);
+  if (is_tick) {
+    if (!activity.is_in_code || (signal == SIGALRM && !has_slept_since(guard.sleeps_))) return;
     activity.seconds_in_code = activity.seconds_in_code + 1;
     if (activity.seconds_in_code < kHangSeconds) return;
   }
   if (std::exchange(guard.is_dying_, true)) std::_Exit(kExitCrash);
   set_processor_timer(0);
   ::alarm(kHangSeconds);
-  const std::string violation =
-      signal == SIGVTALRM
-          ? fmt::format("no_hang: the code of a member has run for {} seconds without waiting",
-                        kHangSeconds)
-          : "no_abort: the code of a member does not return";
-  const bool overflows = signal != SIGVTALRM && real::is_stack_overflow(*info, context);
+  std::string violation = "no_abort: the code of a member does not return";
+  if (signal == SIGVTALRM) {
+    violation = fmt::format("no_hang: the code of a member has run for {} seconds without waiting",
+                            kHangSeconds);
+  } else if (is_tick) {
+    violation = "no_hang: the code of a member blocks its thread, as on a mutex or a read";
+  }
+  const bool overflows = !is_tick && real::is_stack_overflow(*info, context);
   print_text("violation: {}\n  {}\n{}",
              guard.title_,
              violation,
@@ -170,6 +196,8 @@ bool kills_a_process(const std::function<void()>& code) {
   const rlimit no_core_file{};
   ::setrlimit(RLIMIT_CORE, &no_core_file);
   set_processor_timer(ExploreGuard::kHangSeconds / 4);
+  ::alarm(ExploreGuard::kHangSeconds);
+  std::atexit([] { std::_Exit(kExitCrash); });
   code();
   std::_Exit(0);
 }

@@ -10,6 +10,7 @@
 
 #include <array>
 #include <csignal>
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
@@ -35,7 +36,7 @@ struct Death {
 class ExploreGuard {
  public:
   // The explored code counts as hanging if one call into it takes this many seconds of processor
-  // time.
+  // time, or sleeps for as long.
   static constexpr int kHangSeconds = 10;
 
   ExploreGuard(std::string title, const std::function<void(const Death&)>& report);
@@ -61,6 +62,7 @@ class ExploreGuard {
   pid_t reporter_ = -1;
   int pipe_ = -1;
   bool is_dying_ = false;
+  std::int64_t sleeps_ = 0;
 };
 
 // Runs `code` in a child process whose output is discarded.  Returns true if the code crashed or

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include "tools/holdfast-sim/base/record.h"
 
@@ -39,6 +40,22 @@ TEST(ExploreGuard, HandsTheEventsOfACrashToTheReport) {
                 ::testing::ExitedWithCode(kExitCrash),
                 "no_abort: .*; member 2; 4 none; 0 bytes");
   }
+}
+
+TEST(ExploreGuard, ReportsCodeThatExitsOrSleeps) {
+  const auto under_guard = [](const std::function<void()>& code) {
+    ExploreGuard guard("running, append=1", tell_death);
+    guard.activity().is_in_code = true;
+    guard.activity().events = [] { return std::vector<explore::FoundEvent>(); };
+    code();
+  };
+  const auto sleep_between_ticks = [] {
+    while (::usleep(1000) <= 0)
+      std::raise(SIGALRM);
+  };
+  EXPECT_EXIT(under_guard([] { std::exit(0); }), ::testing::ExitedWithCode(kExitCrash), "no_abort");
+  EXPECT_EXIT(
+      under_guard(sleep_between_ticks), ::testing::ExitedWithCode(kExitCrash), "blocks its");
 }
 
 TEST(ExploreGuard, CountsOnlyTheTimeOfTheExploredCode) {

@@ -264,9 +264,13 @@ std::string Simulated::validate(const RunPlan& plan) const {
 scenarios::RunResult Simulated::run(const RunPlan& plan,
                                     StackPool& stacks,
                                     const scenarios::RunHooks& hooks) const {
-  const auto state_machines =
-      make_state_machines(definition_, properties_, make_determinism_guard_(definition_));
-  return run_cluster(plan, stacks, hooks, {.state_machines = state_machines.get()});
+  auto owned_guard = make_determinism_guard_(definition_);
+  DeterminismGuard& guard = *owned_guard;
+  const auto state_machines = make_state_machines(definition_, properties_, std::move(owned_guard));
+  scenarios::RunResult result;
+  guard.watch(
+      [&] { result = run_cluster(plan, stacks, hooks, {.state_machines = state_machines.get()}); });
+  return result;
 }
 
 }  // namespace holdfast::testing

@@ -104,6 +104,7 @@ class StateMachineRun final : public scenarios::StateMachines {
   void finish() override {
     const History& history = clients_->history();
     for (const Check& check : definition_.checks) {
+      if (determinism_guard_) determinism_guard_->before_check(definition_.keys.size());
       auto objection = check.find(history);
       if (!objection) continue;
       if (objection->is_undecided) {

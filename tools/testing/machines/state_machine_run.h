@@ -3,6 +3,7 @@
 // Runs a user's state machine on the members of one simulated run, and checks the properties that
 // the user has declared.
 
+#include <functional>
 #include <memory>
 #include <span>
 #include <vector>
@@ -19,7 +20,14 @@ class DeterminismGuard {
  public:
   virtual ~DeterminismGuard() = default;
 
+  // Calls `run` under the guard, possibly on another thread, and returns when it has ended.  Call
+  // this once.  The other functions are called from within `run`.
+  virtual void watch(const std::function<void()>& run) = 0;
+
   virtual void after_event() = 0;
+
+  // A check of the history may compute for longer than a step, since it searches each key.
+  virtual void before_check(std::size_t keys) = 0;
 };
 
 // Returns the properties that are checked for `definition`.  Their names are views of strings in

@@ -1,113 +1,399 @@
 #include "tools/testing/program/guard.h"
 
 #include <array>
+#include <atomic>
+#include <cerrno>
 #include <csignal>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
+#include <ctime>
+#include <exception>
 #include <string_view>
+#include <typeinfo>
+#include <utility>
 
+#include <cxxabi.h>
 #include <dlfcn.h>
-#include <fcntl.h>
-#include <sys/time.h>
+#include <poll.h>
+#include <pthread.h>
+#include <sys/eventfd.h>
 #include <unistd.h>
+
+#include "protocol/env/check.h"
+
+#include "protocol/fiber/fiber.h"
 
 #include "real/trace/stack_overflow.h"
 
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/testing/program/stack.h"
+#include "tools/testing/program/system_calls.h"
+
+// NOLINTNEXTLINE(readability-identifier-naming, bugprone-reserved-identifier): the sanitizer's name
+extern "C" __attribute__((weak)) int __asan_report_present();
 
 namespace holdfast::tools {
 namespace {
 
 // Of processor time, which a busy machine and a debugger do not use up.
-constexpr int kStepSecondsMax = 4;
+constexpr std::int64_t kStepSecondsMax = 4;
+// The run's thread is looked at so often.  It is blocked if so many looks in a row find it asleep.
+// No other thread can release a lock, but input may really be on its way.
+constexpr int kLookMs = 50;
+constexpr int kLooksAtLock = 4;
+constexpr int kLooksAtOther = 40;
+// A thread that has not stopped after so many looks has blocked the signal, or is starved.
+constexpr int kLooksForStack = 200;
 
-struct Watch {
-  bool is_on = false;
-  GuardOptions options;
-  volatile std::sig_atomic_t seconds_in_step = 0;
+// Stops the run's thread, which then records its stack.
+constexpr int kStopSignal = SIGSYS;
+constexpr std::array kHandledSignals{
+    kStopSignal, SIGSEGV, SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGTRAP};
+
+// Returns why the code may not do that, or null if it may.
+const char* objection_to(Escape escape, const GuardOptions& options) {
+  const auto either = [&](const char* to_machine, const char* to_protocol) {
+    return options.is_protocol ? to_protocol : to_machine;
+  };
+  switch (escape) {
+    case Escape::kClock:
+      if (options.allows_clock) return nullptr;
+      return either(
+          "The state machine reads the real clock, so this run could not be replayed.  Use "
+          "host.scheduler().now(),\nor Simulation::allow_real_clock() if nothing depends on the "
+          "time.\n",
+          "The protocol reads the real clock, so this run could not be replayed.  Use "
+          "ports().clock,\nor set Protocol::may_read_real_clock if nothing depends on the time.\n");
+    case Escape::kRandom:
+      return either(
+          "The state machine draws a number that no seed decides.  Use "
+          "host.node().ports().random, or Call::draw().\n",
+          "The protocol draws a number that no seed decides.  Use ports().random.\n");
+    case Escape::kSleep:
+      return either(
+          "The state machine sleeps in real time, or polls, which stops its member.  Use "
+          "host.scheduler().sleep_for().\n",
+          nullptr);
+    case Escape::kThread:
+      return either(
+          "The state machine starts a thread, whose order no seed decides.  Use "
+          "host.scheduler().spawn(),\nor host.files().run() for work that blocks.\n",
+          "The protocol starts a thread, whose order no seed decides.  Use ports().disk for work "
+          "that blocks.\n");
+    case Escape::kProcess:
+      return either(
+          "The state machine starts a process, which the simulated world does not have.  Start it "
+          "outside\nthe class.\n",
+          nullptr);
+    case Escape::kSocket:
+      return either(
+          "The state machine opens a socket, which the simulated world does not have.  Keep "
+          "sockets outside\nthe class, and give it their requests as calls.\n",
+          nullptr);
+    case Escape::kFile:
+      return either(
+          "The state machine writes or removes a real file, which no simulated crash can damage.  "
+          "Use host.files().\n",
+          nullptr);
+    case Escape::kSignal:
+    case Escape::kExit:
+      return either(
+          "The state machine ends the process or sends a signal.  To stop its member, use "
+          "host.stop().\n",
+          "The protocol ends the process or sends a signal.  To report a bug, throw an "
+          "exception.\n");
+  }
+  HOLDFAST_UNREACHABLE("kind of escape");
+}
+
+const char* objection_to_loop(const GuardOptions& options) {
+  if (options.is_protocol) {
+    return "A step does not end: a process or a judge has run for seconds, and nothing else can "
+           "happen until it\nreturns.  To wait, set an alarm and return.\n";
+  }
+  return "A step does not end: a fiber or a check has run for seconds without waiting, and nothing "
+         "else can happen\nuntil it waits.  Every loop needs a wait that really waits, such as "
+         "Follower::next() or Scheduler::sleep_for().\n";
+}
+
+const char* objection_to_wait(Wait wait, const GuardOptions& options) {
+  if (options.is_protocol) {
+    return "A step is blocked: it waits for a lock or for input, and nothing else can happen until "
+           "it returns.\nTo wait, set an alarm and return.\n";
+  }
+  if (wait == Wait::kLock) {
+    return "A step is blocked: it waits for a mutex, a condition variable or a future.  All fibers "
+           "share one thread,\nso no other fiber can release it.  Hold no mutex across a wait, and "
+           "wait with holdfast::Event.\n";
+  }
+  return "A step is blocked: it waits in a system call, which stops its member.  Keep input "
+         "outside "
+         "the class,\nand give it to the class as calls.\n";
+}
+
+std::string_view text_of_fault(const siginfo_t& info, const void* context) {
+  if (real::is_stack_overflow(info, context)) return real::kStackOverflowText;
+  if (info.si_signo == SIGSEGV || info.si_signo == SIGBUS)
+    return "The code under test has used a bad address.\n";
+  if (info.si_signo == SIGFPE) return "The code under test has divided by zero.\n";
+  return "The process has aborted.\n";
+}
+
+// A sanitizer that reports an error starts a process, waits for it, and exits.
+bool is_sanitizer_reporting() {
+  return __asan_report_present != nullptr && __asan_report_present() != 0;
+}
+
+void say(std::string_view text) {
+  if (::write(STDERR_FILENO, text.data(), text.size()) < 0) return;
+}
+
+class Guard;
+
+// Set on the thread of a run.  Functions of the C library and signal handlers have no other way to
+// the guard.
+thread_local Guard* guard_here = nullptr;
+
+class Guard final : public testing::DeterminismGuard {
+ public:
+  explicit Guard(const GuardOptions& options) : options_(options) {}
+
+  void watch(const std::function<void()>& run) override;
+
+  void after_event() override { steps_.store(++steps_here_, std::memory_order_relaxed); }
+
+  void before_check(std::size_t keys) override {
+    seconds_max_ = kStepSecondsMax * static_cast<std::int64_t>(keys + 1);
+    after_event();
+  }
+
+  bool forbids_clock() const { return !options_.allows_clock; }
+
+  // On the run's thread: does not return if the code may not do that.
+  void refuse(Escape escape) {
+    if (const char* const text = objection_to(escape, options_)) stop(text, 0);
+  }
+
+  // On the run's thread.  An exception is passed on from its fiber before anything notices that it
+  // is not caught, so its stack has to be recorded here.
+  void on_throw(const std::type_info* type) {
+    if (*type == typeid(Cancelled)) return;
+    thrown_type_ = type;
+    thrown_at_ = this_stack();
+  }
+
+ private:
+  enum class State : std::uint8_t { kRunning, kStopped, kEnded };
+
+  // What the watching thread remembers of the present step.
+  struct Step {
+    std::uint64_t number = 0;
+    std::int64_t began_ns = 0;
+    int looks_asleep = 0;
+  };
+
+  static void* thread_main(void* guard);
+  static void on_signal(int signal, siginfo_t* info, void* context);
+  [[noreturn]] static void on_terminate();
+  [[noreturn]] void stop(std::string_view text, int signal);
+  void enter(State state);
+
+  void start_thread();
+  void supervise();
+  void answer_call();
+  void look(Step& step, Wait wait);
+  void object(const char* text);
+  [[noreturn]] void report(std::string_view text) const;
+
+  const GuardOptions options_;
+  const std::function<void()>* run_ = nullptr;
+  pthread_t thread_{};
+  // Wakes the watching thread.
+  int wake_ = -1;
+  std::terminate_handler terminate_before_ = nullptr;
+
+  // Written by the run's thread.
+  std::atomic<State> state_ = State::kRunning;
+  std::atomic<pid_t> thread_id_ = 0;
+  std::atomic<int> listener_ = -1;
+  std::atomic<std::uint64_t> steps_ = 0;
+  std::atomic<std::int64_t> seconds_max_ = kStepSecondsMax;
+  std::uint64_t steps_here_ = 0;
+  const std::type_info* thrown_type_ = nullptr;
+  Stack thrown_at_;
+  bool is_uncaught_ = false;
+  // Valid in State::kStopped.  The process dies of `signal_`, unless that is 0.
+  std::string_view stop_text_;
+  Stack stopped_at_;
+  int signal_ = 0;
+
+  // Written by the watching thread, before it sends kStopSignal.
+  std::atomic<const char*> objection_ = nullptr;
 };
 
-// Functions of the C library and signal handlers have no other way to it.
-thread_local Watch watch;
+// --- the run's thread
 
-void tell(std::string_view text) {
-  watch.is_on = false;
-  if (::write(STDERR_FILENO, text.data(), text.size()) >= 0) print_stack();
-}
-
-[[noreturn]] void refuse(std::string_view text) {
-  tell(text);
-  ::_exit(kExitCrash);
-}
-
-void on_second(int /*signal*/, siginfo_t* /*info*/, void* /*context*/) {
-  if (!watch.is_on) return;
-  watch.seconds_in_step = watch.seconds_in_step + 1;
-  if (watch.seconds_in_step < kStepSecondsMax) return;
-  if (watch.options.is_protocol) {
-    refuse(
-        "A step does not end: a process or a judge has run for seconds, and nothing else can "
-        "happen until it\nreturns.  To wait, set an alarm and return.\n");
+void* Guard::thread_main(void* guard) {
+  Guard& self = *static_cast<Guard*>(guard);
+  real::use_signal_stack();
+  self.thread_id_ = ::gettid();
+  self.listener_ = hold_system_calls();
+  static bool has_warned = false;
+  if (self.listener_ < 0 && !std::exchange(has_warned, true)) {
+    std::fprintf(stderr,
+                 "seccomp: %s.  Threads, sleeps, sockets and real files are not noticed; use Linux "
+                 "5.5 or later,\noutside of an emulator or a sandbox.\n",
+                 std::strerror(errno));
   }
-  refuse(
-      "A step does not end: a fiber or a check has run for seconds without waiting, and nothing "
-      "else can happen\nuntil it waits.  Every loop needs a wait that really waits, such as "
-      "Follower::next() or Scheduler::sleep_for().\n");
+  self.enter(State::kRunning);
+  guard_here = &self;
+  (*self.run_)();
+  guard_here = nullptr;
+  self.enter(State::kEnded);
+  return nullptr;
 }
 
-void on_fault(int signal, siginfo_t* info, void* context) {
-  if (real::is_stack_overflow(*info, context)) {
-    tell(real::kStackOverflowText);
-  } else {
-    tell(signal == SIGSEGV ? "The code under test has used a bad address.\n"
-                           : "The process has aborted.\n");
+void Guard::enter(State state) {
+  state_ = state;
+  ::eventfd_write(wake_, 1);
+}
+
+// This thread may not start addr2line or exit, so the watching thread does the rest.
+void Guard::stop(std::string_view text, int signal) {
+  guard_here = nullptr;
+  stop_text_ = is_uncaught_ ? "Nothing catches the exception that is thrown here.\n" : text;
+  stopped_at_ = is_uncaught_ ? thrown_at_ : this_stack();
+  signal_ = signal;
+  enter(State::kStopped);
+  while (true)
+    ::pause();
+}
+
+void Guard::on_signal(int signal, siginfo_t* info, void* context) {
+  if (Guard* const guard = guard_here) {
+    if (const char* const text = guard->objection_) guard->stop(text, 0);
+    guard->stop(text_of_fault(*info, context), signal);
   }
+  // The run's thread has stopped or ended just before the signal came.
+  if (signal == kStopSignal) return;
   ::signal(signal, SIG_DFL);
   ::raise(signal);
 }
 
-class Guard final : public testing::DeterminismGuard {
- public:
-  explicit Guard(const GuardOptions& options) {
-    prepare_stack();
-    real::use_signal_stack();
-    for (Handled& each : handled_) {
-      struct sigaction action {};
+void Guard::on_terminate() {
+  if (Guard* const guard = guard_here) {
+    const std::type_info* const type = abi::__cxa_current_exception_type();
+    guard->is_uncaught_ = type != nullptr && type == guard->thrown_type_;
+    if (guard->terminate_before_ != nullptr) guard->terminate_before_();
+  }
+  std::abort();
+}
 
-      action.sa_sigaction = each.signal == SIGVTALRM ? on_second : on_fault;
-      action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESTART;
-      ::sigaction(each.signal, nullptr, &each.before);
-      // A sanitizer says more about a fault.
-      const bool is_taken = each.signal != SIGVTALRM && each.before.sa_handler != SIG_DFL;
-      if (!is_taken) ::sigaction(each.signal, &action, nullptr);
+// --- the watching thread
+
+void Guard::watch(const std::function<void()>& run) {
+  // Loads the code that unwinds stacks, which a signal handler could not do.
+  this_stack();
+  std::array<struct sigaction, kHandledSignals.size()> before{};
+
+  struct sigaction action {};
+
+  action.sa_sigaction = on_signal;
+  action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESTART;
+  for (std::size_t i = 0; i < before.size(); ++i) {
+    ::sigaction(kHandledSignals[i], nullptr, &before[i]);
+    // A sanitizer says more about a fault.
+    if (before[i].sa_handler == SIG_DFL || kHandledSignals[i] == kStopSignal)
+      ::sigaction(kHandledSignals[i], &action, nullptr);
+  }
+  terminate_before_ = std::set_terminate(on_terminate);
+  run_ = &run;
+  wake_ = ::eventfd(0, EFD_CLOEXEC);
+  HOLDFAST_CHECK(wake_ >= 0, errno);
+  start_thread();
+  supervise();
+  // Nobody answers any more, so a held call of the ending thread must fail.
+  if (listener_ >= 0) ::close(listener_);
+  ::pthread_join(thread_, nullptr);
+  ::close(wake_);
+  std::set_terminate(terminate_before_);
+  for (std::size_t i = 0; i < before.size(); ++i)
+    ::sigaction(kHandledSignals[i], &before[i], nullptr);
+}
+
+// Checks and protocols run on the thread's own stack, which is like that of a fiber.
+void Guard::start_thread() {
+  pthread_attr_t attributes;
+  ::pthread_attr_init(&attributes);
+  ::pthread_attr_setstacksize(&attributes, 8 << 20);
+  ::pthread_attr_setguardsize(&attributes, 1 << 20);
+  const int error = ::pthread_create(&thread_, &attributes, thread_main, this);
+  HOLDFAST_CHECK(error == 0, error);
+  ::pthread_attr_destroy(&attributes);
+}
+
+void Guard::supervise() {
+  Step step;
+  int looks_for_stack = 0;
+  while (state_ == State::kRunning && looks_for_stack < kLooksForStack) {
+    std::array<pollfd, 2> sources{{{wake_, POLLIN, 0}, {listener_, POLLIN, 0}}};
+    const bool is_quiet = ::poll(sources.data(), sources.size(), kLookMs) == 0;
+    eventfd_t wakes = 0;
+    if (sources[0].revents != 0) ::eventfd_read(wake_, &wakes);
+    if ((sources[1].revents & POLLIN) != 0) answer_call();
+    if ((sources[1].revents & POLLHUP) != 0 && state_ == State::kRunning)
+      report("The code under test has ended its thread.  Return from the function instead.\n");
+    if (objection_ != nullptr) {
+      ++looks_for_stack;
+    } else if (state_ == State::kRunning && !is_sanitizer_reporting()) {
+      look(step, is_quiet ? wait_of(thread_id_) : Wait::kNone);
     }
-    const itimerval each_second{.it_interval = {1, 0}, .it_value = {1, 0}};
-    ::setitimer(ITIMER_VIRTUAL, &each_second, &timer_before_);
-    watch.seconds_in_step = 0;
-    watch.options = options;
-    watch.is_on = true;
   }
+  if (state_ == State::kStopped) report(stop_text_);
+  if (const char* const text = objection_) report(text);
+}
 
-  ~Guard() override {
-    watch.is_on = false;
-    ::setitimer(ITIMER_VIRTUAL, &timer_before_, nullptr);
-    for (const Handled& each : handled_)
-      ::sigaction(each.signal, &each.before, nullptr);
+void Guard::answer_call() {
+  const auto call = receive_call(listener_, thread_id_);
+  if (!call) return;
+  const char* const text = call->escape ? objection_to(*call->escape, options_) : nullptr;
+  if (text == nullptr || is_sanitizer_reporting()) return allow_call(listener_, *call);
+  object(text);
+  // The C library blocks signals while it starts a thread, so the call has to return.
+  deny_call(listener_, *call);
+}
+
+void Guard::look(Step& step, Wait wait) {
+  clockid_t clock{};
+  timespec used{};
+  if (::pthread_getcpuclockid(thread_, &clock) != 0 || ::clock_gettime(clock, &used) != 0) return;
+  const std::int64_t used_ns = used.tv_sec * 1'000'000'000 + used.tv_nsec;
+  if (const std::uint64_t number = steps_; number != step.number) step = {number, used_ns};
+  step.looks_asleep = wait == Wait::kNone ? 0 : step.looks_asleep + 1;
+  if (step.looks_asleep >= (wait == Wait::kLock ? kLooksAtLock : kLooksAtOther))
+    object(objection_to_wait(wait, options_));
+  if (used_ns - step.began_ns >= seconds_max_ * 1'000'000'000) object(objection_to_loop(options_));
+}
+
+void Guard::object(const char* text) {
+  if (objection_ != nullptr) return;
+  objection_ = text;
+  ::pthread_kill(thread_, kStopSignal);
+}
+
+void Guard::report(std::string_view text) const {
+  say(text);
+  if (state_ != State::kStopped) ::_exit(kExitCrash);
+  print_stack(stopped_at_);
+  if (signal_ != 0) {
+    ::signal(signal_, SIG_DFL);
+    ::raise(signal_);
   }
+  ::_exit(kExitCrash);
+}
 
-  void after_event() override { watch.seconds_in_step = 0; }
-
- private:
-  struct Handled {
-    int signal = 0;
-
-    struct sigaction before {};
-  };
-
-  std::array<Handled, 3> handled_{{{SIGVTALRM}, {SIGSEGV}, {SIGABRT}}};
-  itimerval timer_before_{};
-};
+// --- functions of the C and C++ libraries
 
 // The definition that ours hides: a sanitizer's, or the library's.
 void* hidden(const char* name) {
@@ -125,59 +411,16 @@ bool is_allocator(void* caller) {
 }
 
 void before_clock(void* caller) {
-  if (!watch.is_on || watch.options.allows_clock || is_allocator(caller)) return;
-  if (watch.options.is_protocol) {
-    refuse(
-        "The protocol reads the real clock, so this run could not be replayed.  Use "
-        "ports().clock,\nor set Protocol::may_read_real_clock if nothing depends on the time.\n");
-  }
-  refuse(
-      "The state machine reads the real clock, so this run could not be replayed.  Use "
-      "host.scheduler().now(),\nor Simulation::allow_real_clock() if nothing depends on the "
-      "time.\n");
+  if (guard_here != nullptr && guard_here->forbids_clock() && !is_allocator(caller))
+    guard_here->refuse(Escape::kClock);
 }
 
-void before_sleep() {
-  if (!watch.is_on || watch.options.is_protocol) return;
-  refuse(
-      "The state machine sleeps in real time, which stops its member.  Use "
-      "host.scheduler().sleep_for().\n");
+void before(Escape escape) {
+  if (guard_here != nullptr) guard_here->refuse(escape);
 }
 
-void before_thread() {
-  if (!watch.is_on) return;
-  if (watch.options.is_protocol) {
-    refuse(
-        "The protocol starts a thread, whose order no seed decides.  Use ports().disk for work "
-        "that blocks.\n");
-  }
-  refuse(
-      "The state machine starts a thread, whose order no seed decides.  Use "
-      "host.scheduler().spawn(),\nor host.files().run() for work that blocks.\n");
-}
-
-void before_chance() {
-  if (!watch.is_on) return;
-  if (watch.options.is_protocol) {
-    refuse("The protocol draws a number that no seed decides.  Use ports().random.\n");
-  }
-  refuse(
-      "The state machine draws a number that no seed decides.  Use "
-      "host.node().ports().random, or Call::draw().\n");
-}
-
-void before_socket() {
-  if (!watch.is_on || watch.options.is_protocol) return;
-  refuse(
-      "The state machine opens a socket, which the simulated world does not have.  Keep sockets "
-      "outside\nthe class, and give it their requests as calls.\n");
-}
-
-void before_file(bool writes) {
-  if (!watch.is_on || !writes || watch.options.is_protocol) return;
-  refuse(
-      "The state machine writes a real file, which no simulated crash can damage.  Use "
-      "host.files().\n");
+void before_throw(const std::type_info* type) {
+  if (guard_here != nullptr) guard_here->on_throw(type);
 }
 
 }  // namespace
@@ -187,9 +430,9 @@ std::unique_ptr<testing::DeterminismGuard> make_guard(const GuardOptions& option
 }
 
 // Defines the function that the linker knows as `symbol`, under another name, since headers declare
-// it in several ways.
+// it in several ways.  The definition is weak, so that it gives way to a static library's.
 #define HOLDFAST_GUARDED(name, symbol, before, Result, parameters, arguments)   \
-  Result name parameters __asm__(symbol);                                       \
+  [[gnu::weak]] Result name parameters __asm__(symbol);                         \
   Result name parameters {                                                      \
     before;                                                                     \
     static const auto next = reinterpret_cast<decltype(&name)>(hidden(symbol)); \
@@ -203,29 +446,21 @@ HOLDFAST_GUARDED(guarded_clock_gettime, "clock_gettime", before_clock(HOLDFAST_C
 HOLDFAST_GUARDED(guarded_gettimeofday, "gettimeofday", before_clock(HOLDFAST_CALLER), int,
                  (void* time, void* zone), (time, zone))
 HOLDFAST_GUARDED(guarded_time, "time", before_clock(HOLDFAST_CALLER), long, (void* time), (time))
-HOLDFAST_GUARDED(guarded_nanosleep, "nanosleep", before_sleep(), int,
-                 (const void* time, void* left), (time, left))
-HOLDFAST_GUARDED(guarded_usleep, "usleep", before_sleep(), int, (unsigned time), (time))
-HOLDFAST_GUARDED(guarded_sleep, "sleep", before_sleep(), unsigned, (unsigned time), (time))
-HOLDFAST_GUARDED(guarded_pthread_create, "pthread_create", before_thread(), int,
-                 (void* thread, const void* how, void* (*body)(void*), void* argument),
-                 (thread, how, body, argument))
-HOLDFAST_GUARDED(guarded_rand, "rand", before_chance(), int, (), ())
-HOLDFAST_GUARDED(guarded_getrandom, "getrandom", before_chance(), long,
-                 (void* bytes, std::size_t size, unsigned flags), (bytes, size, flags))
-HOLDFAST_GUARDED(guarded_random_device, "_ZNSt13random_device9_M_getvalEv", before_chance(),
+HOLDFAST_GUARDED(guarded_timespec_get, "timespec_get", before_clock(HOLDFAST_CALLER), int,
+                 (void* time, int base), (time, base))
+HOLDFAST_GUARDED(guarded_clock, "clock", before_clock(HOLDFAST_CALLER), long, (), ())
+HOLDFAST_GUARDED(guarded_rand, "rand", before(Escape::kRandom), int, (), ())
+HOLDFAST_GUARDED(guarded_random, "random", before(Escape::kRandom), long, (), ())
+HOLDFAST_GUARDED(guarded_drand48, "drand48", before(Escape::kRandom), double, (), ())
+HOLDFAST_GUARDED(guarded_lrand48, "lrand48", before(Escape::kRandom), long, (), ())
+HOLDFAST_GUARDED(guarded_mrand48, "mrand48", before(Escape::kRandom), long, (), ())
+HOLDFAST_GUARDED(guarded_random_device, "_ZNSt13random_device9_M_getvalEv", before(Escape::kRandom),
                  unsigned, (void* device), (device))
-HOLDFAST_GUARDED(guarded_socket, "socket", before_socket(), int,
-                 (int domain, int type, int protocol), (domain, type, protocol))
-HOLDFAST_GUARDED(guarded_fopen, "fopen", before_file(std::strpbrk(mode, "wa+") != nullptr), void*,
-                 (const char* path, const char* mode), (path, mode))
-HOLDFAST_GUARDED(guarded_fopen64, "fopen64", before_file(std::strpbrk(mode, "wa+") != nullptr),
-                 void*, (const char* path, const char* mode), (path, mode))
-// On Linux a variable argument that is an integer is passed like a fixed one.
-HOLDFAST_GUARDED(guarded_open, "open", before_file((flags & O_ACCMODE) != O_RDONLY), int,
-                 (const char* path, int flags, unsigned mode), (path, flags, mode))
-HOLDFAST_GUARDED(guarded_open64, "open64", before_file((flags & O_ACCMODE) != O_RDONLY), int,
-                 (const char* path, int flags, unsigned mode), (path, flags, mode))
+// exit() would destroy static objects before it makes its system call.
+HOLDFAST_GUARDED(guarded_exit, "exit", before(Escape::kExit), void, (int code), (code))
+HOLDFAST_GUARDED(guarded_throw, "__cxa_throw", before_throw(type), void,
+                 (void* object, const std::type_info* type, void (*destroy)(void*)),
+                 (object, type, destroy))
 // clang-format on
 
 }  // namespace holdfast::tools

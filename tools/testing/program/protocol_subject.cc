@@ -21,20 +21,20 @@ constexpr std::string_view kReference = "docs/test/protocols.md";
 // Of a longer timeline, only the end is shown.
 constexpr std::size_t kLinesShown = 60;
 
-// Keeps a guard for as long as it lives, and tells it about each event of the world.
+// Tells a guard about each event of the world.
 class GuardedEvents final : public sim::EventSink {
  public:
-  GuardedEvents(const testing::Protocol& protocol, sim::EventSink* next)
-      : guard_(make_guard({.allows_clock = protocol.may_read_real_clock, .is_protocol = true})),
+  GuardedEvents(testing::DeterminismGuard& guard, sim::EventSink* next)
+      : guard_(guard),
         next_(next) {}
 
   void on_world_event(const sim::EventRecord& record) override {
-    guard_->after_event();
+    guard_.after_event();
     if (next_ != nullptr) next_->on_world_event(record);
   }
 
  private:
-  const std::unique_ptr<testing::DeterminismGuard> guard_;
+  testing::DeterminismGuard& guard_;
   sim::EventSink* const next_;
 };
 
@@ -43,9 +43,13 @@ user::RunSummary play_guarded(const testing::Protocol& protocol,
                               user::Telling telling,
                               scenarios::RunHooks hooks) {
   const user::Variant variant{protocol, {plan.switches.begin(), plan.switches.end()}};
-  GuardedEvents events(protocol, hooks.events);
+  const auto guard =
+      make_guard({.allows_clock = protocol.may_read_real_clock, .is_protocol = true});
+  GuardedEvents events(*guard, hooks.events);
   hooks.events = &events;
-  return user::play(variant, plan, telling, hooks);
+  user::RunSummary summary;
+  guard->watch([&] { summary = user::play(variant, plan, telling, hooks); });
+  return summary;
 }
 
 // The last line shows the violation.

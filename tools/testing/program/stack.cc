@@ -17,10 +17,10 @@
 namespace holdfast::tools {
 namespace {
 
-constexpr int kFramesMax = 32;
+constexpr int kFramesMax = Stack().frames.size();
 constexpr int kLinesMax = 8;
 
-// Nothing here allocates: a signal may have interrupted malloc.
+// Nothing here allocates: the thread of the run may have stopped inside malloc.
 using Word = std::array<char, 32>;
 
 void say(std::string_view text) {
@@ -99,14 +99,14 @@ std::string_view output_of(const char* const* arguments, char* buffer, std::size
 
 }  // namespace
 
-void prepare_stack() {
-  void* frame = nullptr;
-  ::backtrace(&frame, 1);
+Stack this_stack() {
+  Stack stack;
+  stack.count = ::backtrace(stack.frames.data(), kFramesMax);
+  return stack;
 }
 
-void print_stack() {
-  std::array<void*, kFramesMax> frames{};
-  const int count = ::backtrace(frames.data(), kFramesMax);
+void print_stack(const Stack& stack) {
+  const auto& [frames, count] = stack;
   Word program{};
   std::snprintf(program.data(), program.size(), "/proc/%d/exe", static_cast<int>(::getpid()));
   std::array<Word, kFramesMax> words{};
@@ -118,7 +118,6 @@ void print_stack() {
     std::snprintf(words[i].data(), words[i].size(), "%#jx", static_cast<std::uintmax_t>(address));
     arguments[used++] = words[i].data();
   }
-  // The stack may be nearly full, and the process is about to end.
   static std::array<char, 1 << 17> buffer;
   if (print_lines(output_of(arguments.data(), buffer.data(), buffer.size())) > 0) return;
   say("  for files and lines, compile with -g and install addr2line (binutils)\n");

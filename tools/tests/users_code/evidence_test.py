@@ -3,6 +3,7 @@
 
 import json
 import os
+import pathlib
 import re
 
 from sim_testing import call, check, expect_exit, play
@@ -58,5 +59,19 @@ def undecided(folder):
     expect_exit(run("explore", "--budget", "act=1"), 14)
 
 
+def mutex(folder):
+    """A lock that is held across a wait fails its seed at its line, and so does the seed's file."""
+    source = pathlib.Path(__file__).with_name("program.cc").read_text()
+    line = source[:source.index("lock(mutex)")].count("\n") + 1
+    env = environment("mutex")
+    found = call("run", "--seed", 1, "--seeds", 5, "--no-shrink", "--jobs", 1, cwd=folder, env=env)
+    expect_exit(found, 10)
+    file = re.findall(r"plan file: (\S+)", found.stdout)[0]
+    expect_exit(again := call("replay", file, cwd=folder, env=env), 10)
+    for result in (found, again):
+        check("waits for a mutex" in result.stdout and f"program.cc:{line}" in result.stdout,
+              "the cause and the line are named", result)
+
+
 if __name__ == "__main__":
-    play({case.__name__: case for case in (counts, undecided)})
+    play({case.__name__: case for case in (counts, undecided, mutex)})

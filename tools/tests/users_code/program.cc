@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <ctime>
 #include <memory>
+#include <mutex>
 #include <regex>
 #include <string>
 #include <string_view>
@@ -72,6 +73,11 @@ class Machine final : public holdfast::StateMachine {
   bool act() {
     has_acted_ = true;
     host_.note(kAwkward);
+    if (variable("DEED") == "mutex") {
+      static std::mutex mutex;
+      const std::lock_guard lock(mutex);
+      host_.scheduler().sleep_for(holdfast::Duration::milliseconds(500));
+    }
     if (variable("DEED") != "job") {
       do_deed();
       return true;
