@@ -9,6 +9,7 @@
 // Other threads access the state machine through call().
 
 #include <concepts>
+#include <exception>
 #include <functional>
 #include <future>
 #include <memory>
@@ -18,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/fiber/fiber.h"
 #include "protocol/host.h"
 
 #include "real/member/member.h"
@@ -90,24 +92,45 @@ class HostedMember final : public HostedMemberBase {
 
   // Runs `body(machine)` on a fiber once the log is open, and waits for its result.  Call it from
   // any thread except the member's own.  Returns nullopt if the member ended first, in which case
-  // `body` may have run in part.
+  // `body` may have run in part.  If `body` throws, call() throws that exception, and the member
+  // goes on.
   template <typename Function, typename Result = std::invoke_result_t<const Function&, Machine&>>
-  std::optional<Result> call(const Function& body) {
+
+  requires(!std::is_void_v<Result>) std::optional<Result> call(const Function& body) {
     // Delivers the result in its destructor, so the caller also wakes up if the fiber is unwound or
     // never starts.
     struct Answer {
-      ~Answer() { promise.set_value(std::move(result)); }
+      ~Answer() { error ? promise.set_exception(error) : promise.set_value(std::move(result)); }
 
       std::promise<std::optional<Result>> promise;
       std::optional<Result> result;
+      std::exception_ptr error;
     };
 
     auto answer = std::make_shared<Answer>();
     auto future = answer->promise.get_future();
     post([answer = std::move(answer), &body](StateMachine& machine) {
-      answer->result.emplace(body(static_cast<Machine&>(machine)));
+      try {
+        answer->result.emplace(body(static_cast<Machine&>(machine)));
+      } catch (const Cancelled&) {
+        throw;
+      } catch (...) {  // lint: allow(catch-all) carried over to the caller's thread
+        answer->error = std::current_exception();
+      }
     });
     return future.get();
+  }
+
+  // The same for a `body` that returns nothing.  Returns false if the member ended first.
+  template <typename Function>
+  requires std::is_void_v<std::invoke_result_t<const Function&, Machine&>>
+
+  bool call(const Function& body) {
+    const auto with_result = [&body](Machine& machine) {
+      body(machine);
+      return true;
+    };
+    return call(with_result).has_value();
   }
 
  private:

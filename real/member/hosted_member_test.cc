@@ -1,6 +1,7 @@
 #include "real/member/hosted_member.h"
 
 #include <atomic>
+#include <stdexcept>
 #include <string>
 #include <thread>
 
@@ -121,6 +122,23 @@ TEST_F(HostedMemberTest, EndsAfterARunningJobAndReleasesItsCallers) {
   EXPECT_EQ(hosted->call(waits), std::nullopt);
   hosted.reset();
   EXPECT_EQ(diary_, "job ended;unwound;destroyed;");
+}
+
+TEST_F(HostedMemberTest, AnExceptionReachesTheCallerAndABodyNeedsNoResult) {
+  const auto hosted = open();
+  bool is_done = false;
+  const auto throws = [](Scribe&) -> int { throw std::out_of_range("no such account"); };
+  const auto writes = [](Scribe& s) { s.diary += "called;"; };
+  std::thread caller([&] {
+    EXPECT_THROW(hosted->call(throws), std::out_of_range);
+    EXPECT_TRUE(hosted->call(writes));
+    hosted->member().loop().post([&] { is_done = true; });
+  });
+  hosted->member().run_until([&] { return is_done; });
+  EXPECT_EQ(diary_, "called;");
+  EXPECT_EQ(hosted->end(), ExitCode::kDone);
+  caller.join();
+  EXPECT_FALSE(hosted->call(writes));
 }
 
 TEST_F(HostedMemberTest, AMachineThatStopsEndsTheRun) {
