@@ -81,6 +81,8 @@ holdfast_pkg_config(client "calls a cluster of the replicated log holdfast"
 holdfast_pkg_config(member "a member of the replicated log holdfast, inside a program"
   LAYERS ${member_layers} REQUIRES "holdfast-client = ${PROJECT_VERSION}" protobuf-lite fmt LIBS -lleveldb -lboost_context
   FLAGS -fstack-clash-protection)
+holdfast_pkg_config(testing "tests state machines and protocols in the simulator of holdfast"
+  LAYERS ${testing_layers} REQUIRES "holdfast-member = ${PROJECT_VERSION}" LIBS -ldl)
 
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/examples/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libholdfast-dev/examples COMPONENT dev)
 install(FILES ${from}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libholdfast-dev COMPONENT dev)

@@ -73,6 +73,9 @@ foreach(header IN LISTS headers)
     cmake_path(RELATIVE_PATH there BASE_DIRECTORY ${folder})
     string(REPLACE "${include}" "#include \"${there}\"" content "${content}")
   endforeach()
+  # No warnings of a user's flags, as with CMake's targets.  pkg-config cannot say -isystem: for /usr/include, that
+  # would change the order of the compiler's own folders.
+  string(REPLACE "#pragma once\n" "#pragma once\n#pragma GCC system_header\n" content "${content}")
   if(copy MATCHES "^holdfast/detail/")
     string(PREPEND content "// No API by this path: include <holdfast/client.h>, <holdfast/member.h> or <holdfast/log.h>.\n")
     foreach(old_path IN LISTS old_paths_of_${header})

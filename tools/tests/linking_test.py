@@ -251,6 +251,12 @@ def by_pkg_config(prefix: pathlib.Path, compiler: str,
     run(compiler, "-std=c++20", "-fsyntax-only", source / "mixed.cc",
         source / "old_names.cc", "-I", prefix / "include/holdfast",
         *flags("--cflags", "holdfast-member"))
+    store = pathlib.Path(__file__).resolve().parent / "kv/store/store_test.cc"
+    run(compiler, "-std=c++20", "-Wall", "-Wextra", "-Werror", store,
+        "-include", "holdfast/client.h", "-include", "holdfast/member.h",
+        "-o", folder / "plain/store_test",
+        *flags("--static", "--cflags", "--libs", "holdfast-testing"))
+    run(folder / "plain/store_test", "run", "--seed", 1, cwd=folder)
 
 
 def test_installed(build: pathlib.Path, compiler: str,
