@@ -273,8 +273,13 @@ std::unique_ptr<scenarios::StateMachines> Simulated::make_run(
 scenarios::RunResult Simulated::run(const RunPlan& plan,
                                     StackPool& stacks,
                                     const scenarios::RunHooks& hooks) const {
-  const auto state_machines = make_run(plan, make_determinism_guard_(definition_));
-  return run_cluster(plan, stacks, hooks, {.state_machines = state_machines.get()});
+  auto owned_guard = make_determinism_guard_(definition_);
+  DeterminismGuard& guard = *owned_guard;
+  const auto state_machines = make_run(plan, std::move(owned_guard));
+  scenarios::RunResult result;
+  guard.watch(
+      [&] { result = run_cluster(plan, stacks, hooks, {.state_machines = state_machines.get()}); });
+  return result;
 }
 
 }  // namespace holdfast::testing
