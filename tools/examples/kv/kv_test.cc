@@ -1,0 +1,48 @@
+// The store's simulation.
+
+#include "kv.h"
+
+#include <algorithm>
+
+#include <holdfast/testing/simulation.h>
+
+using namespace holdfast::testing;
+
+namespace {
+
+// Adds a mark to one value by compare-and-set, and reads it again after a conflict.
+void increment(Session& s) {
+  while (true) {
+    const std::string item = s.query("marks");
+    if (s.submit("cas marks " + item + "|").starts_with("ok")) return;
+  }
+}
+
+void put_and_delete(Session& s) {
+  const std::string key = "key" + std::to_string(s.number());
+  const std::string version = s.submit("put " + key + " two words").substr(3);
+  s.expect(s.query(key) == version + " two words", "a value is there once it was put");
+  s.submit("delete " + key);
+  s.expect(s.query(key) == "0 ", "a deleted key is missing");
+}
+
+// The n-th compare-and-set that succeeds writes n marks.
+bool loses_no_update(const AppliedCommands& commands) {
+  std::ptrdiff_t marks = 0;
+  return std::ranges::all_of(commands, [&](const AppliedCommand& command) {
+    return !command.bytes.starts_with("cas") || !command.answer.starts_with("ok") ||
+           std::ranges::count(command.bytes, '|') == ++marks;
+  });
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  Simulation<Store> kv("kv");
+  kv.client("increment", increment).client("put_and_delete", put_and_delete);
+  kv.client("mistype", [](Session& s) {
+    s.expect(s.submit("cas key one").starts_with("error"), "a bad command is refused");
+  });
+  kv.check("no_lost_update", loses_no_update);
+  return main_of(argc, argv, {kv});
+}

@@ -1,0 +1,5 @@
+#include "kv.h"
+
+int main(int argc, char** argv) {
+  return holdfast::serve<Store>(argc, argv);
+}

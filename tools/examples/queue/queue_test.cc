@@ -1,0 +1,46 @@
+// The queue's simulation.
+
+#include "queue.h"
+
+#include <holdfast/testing/simulation.h>
+
+using namespace holdfast::testing;
+
+namespace {
+
+// Returns "JOB TOKEN" of a claim's answer.
+std::string lease_of(const std::string& answer) {
+  return answer.substr(0, answer.rfind(' '));
+}
+
+// Some workers take longer than their lease.
+void work(Session& s) {
+  s.submit("add job" + std::to_string(s.number()));
+  const std::string claimed = s.submit("claim 200");
+  if (claimed == "none") return;
+  s.sleep_for(holdfast::Duration::milliseconds(static_cast<std::int64_t>(s.draw(600))));
+  s.submit("finish " + lease_of(claimed));
+}
+
+// Only the latest lease of a job can finish it, and a finished job is never leased again.
+bool fences(const AppliedCommands& commands) {
+  std::map<std::string, std::string> latest;
+  for (const AppliedCommand& command : commands) {
+    const bool claims = command.bytes.starts_with("claim") && command.answer != "none";
+    if (!claims && !(command.bytes.starts_with("finish") && command.answer == "ok")) continue;
+    const std::string lease = claims ? lease_of(command.answer) : command.bytes.substr(7);
+    std::string& of_job = latest[lease.substr(0, lease.find(' '))];
+    if (claims ? of_job == "finished" : of_job != lease) return false;
+    of_job = claims ? lease : "finished";
+  }
+  return true;
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  Simulation<Queue> queue("queue");
+  queue.client("work", work).client("watch", [](Session& s) { s.stale_query(""); });
+  queue.check("fenced", fences);
+  return main_of(argc, argv, {queue});
+}

@@ -1,0 +1,5 @@
+#include "tickets.h"
+
+int main(int argc, char** argv) {
+  return holdfast::serve<Tickets>(argc, argv);
+}

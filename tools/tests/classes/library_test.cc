@@ -1,0 +1,60 @@
+// The library's own code for services under all faults.  The mutants service_* of
+// properties/mutants must fail here.
+
+#include <gtest/gtest.h>
+
+#include "tools/testing/gtest.h"
+
+namespace holdfast::testing {
+namespace {
+
+// Every command shows in all later answers, and ticks go on while clients write.
+struct Chain {
+  std::uint64_t digest = 0;
+  std::uint64_t since_tick = 0;
+
+  std::string apply(const Command& command) {
+    digest = mix(digest, hash_bytes(command.bytes) + command.time_ms);
+    since_tick = command.is_from_tick ? 0 : since_tick + 1;
+    return query("");
+  }
+
+  std::string query(std::string_view) const { return std::to_string(digest % 10'000); }
+
+  void tick(Leader& leader) const {
+    if (since_tick > 2) leader.submit("tick");
+  }
+
+  void save(Sink& out) const { out.write(digest, since_tick); }
+
+  void restore(Source& in) { in.read(digest, since_tick); }
+};
+
+TEST(ServiceLibrary, KeepsItsPromisesUnderAllFaults) {
+  Simulation<Chain> chain("chain");
+  chain.client("write", [](Session& s) {
+    for (std::uint64_t left = 1 + s.draw(3); left > 0; --left)
+      s.submit("write " + std::to_string(s.number()));
+    s.query("");
+  });
+  chain.client("read", [](Session& s) { s.draw(3) == 0 ? s.stale_query("") : s.query(""); });
+  EXPECT_TRUE(holds(chain, 400));
+}
+
+TEST(ServiceLibrary, RefusesATestWithoutClientsOrWithTakenNames) {
+  Simulation<Chain> chain("chain");
+  EXPECT_THAT(play_seeds(chain, 1).text, ::testing::HasSubstr("add one with client()"));
+  chain.client("snapshot", [](Session&) {});
+  EXPECT_THAT(play_seeds(chain, 1).text, ::testing::HasSubstr("named \"snapshot\" already"));
+}
+
+TEST(ServiceLibrary, ObjectsToClientsThatNeverSubmit) {
+  Simulation<Chain> chain("chain");
+  chain.client("read", [](Session& s) { s.query(""); });
+  const Result result = play_seeds(chain, 20);
+  EXPECT_FALSE(result.passed);
+  EXPECT_THAT(result.text, ::testing::HasSubstr("submit"));
+}
+
+}  // namespace
+}  // namespace holdfast::testing

@@ -1,0 +1,127 @@
+// Bugs that the author of a service can still make.  Each must be found, with a short timeline.
+
+#include <chrono>
+#include <map>
+#include <random>
+#include <regex>
+#include <sstream>
+
+#include <gtest/gtest.h>
+
+#include "tools/testing/gtest.h"
+
+namespace holdfast::testing {
+namespace {
+
+enum class Bug : std::uint8_t {
+  kNone,
+  kReadsClock,
+  kDrawsRandom,
+  kStaticCounter,
+  kFieldNotSaved,
+  kFieldsSwapped,
+  kFieldNotRestored,
+  kQueryChanges,
+  kStaleCache,
+  kTickChanges,
+  kThrows,
+  kOverdraws,
+  kChecksOutsideTheLog,
+};
+
+class Stock {
+ public:
+  explicit Stock(Bug bug) : bug_(bug) {}
+
+  std::string apply(const Command& command) {
+    static std::uint64_t all_orders = 0;
+    if (bug_ == Bug::kReadsClock)
+      updated_ = std::chrono::system_clock::now().time_since_epoch().count();
+    if (bug_ == Bug::kDrawsRandom) updated_ = std::random_device()();
+    if (command.is_from_tick) return std::to_string(items_ += 20);
+    std::int64_t wanted = 0;
+    if (bug_ == Bug::kThrows) wanted = std::stoi(std::string(command.bytes));
+    if (!(std::istringstream(std::string(command.bytes)) >> wanted)) return "error";
+    if (wanted > items_ && bug_ != Bug::kOverdraws) return "short";
+    items_ -= wanted;
+    return "order " + std::to_string(bug_ == Bug::kStaticCounter ? ++all_orders : ++orders_);
+  }
+
+  std::string query(std::string_view) const {
+    if (bug_ == Bug::kQueryChanges) ++updated_;
+    if (bug_ != Bug::kStaleCache || cache_.empty()) cache_ = std::to_string(items_);
+    return cache_;
+  }
+
+  void tick(Leader& leader) {
+    if (items_ >= 5) return;
+    bug_ == Bug::kTickChanges ? void(items_ += 20) : leader.submit("refill");
+  }
+
+  void save(Sink& out) const {
+    out.write(items_, updated_);
+    if (bug_ != Bug::kFieldNotSaved) out.write(orders_);
+  }
+
+  void restore(Source& in) {
+    bug_ == Bug::kFieldsSwapped ? in.read(updated_, items_) : in.read(items_, updated_);
+    if (bug_ != Bug::kFieldNotSaved && bug_ != Bug::kFieldNotRestored) in.read(orders_);
+  }
+
+  std::int64_t items() const { return items_; }
+
+ private:
+  Bug bug_;
+  std::int64_t items_ = 10;
+  mutable std::int64_t updated_ = 0;
+  std::uint64_t orders_ = 0;
+  mutable std::string cache_;
+};
+
+Result play_stock(Bug bug, std::uint64_t seeds) {
+  Simulation<Stock> stock("stock", bug);
+  stock.client("order", [bug](Session& s) {
+    const std::int64_t wanted = 1 + static_cast<std::int64_t>(s.draw(8));
+    const bool is_enough = std::stoi(s.query("")) >= wanted;
+    const std::string answer = s.submit(std::to_string(wanted));
+    if (bug == Bug::kChecksOutsideTheLog)
+      s.expect(!is_enough || answer != "short", "it was enough");
+  });
+  stock.client("mistype", [](Session& s) { s.submit("some"); });
+  stock.always("never_negative", [](const Stock& state) { return state.items() >= 0; });
+  return play_seeds(stock, seeds);
+}
+
+TEST(UsersBugs, TheCorrectClassPasses) {
+  EXPECT_TRUE(holds(play_stock(Bug::kNone, 40)));
+}
+
+class UsersBug : public ::testing::TestWithParam<std::pair<Bug, const char*>> {};
+
+TEST_P(UsersBug, IsFoundWithAShortTimeline) {
+  const Result result = play_stock(GetParam().first, 100);
+  ASSERT_FALSE(result.passed);
+  EXPECT_THAT(result.text, ::testing::HasSubstr(GetParam().second));
+  const std::regex line(R"(\d\.\d{6}s [ *] )");
+  const std::sregex_iterator first(result.text.begin(), result.text.end(), line);
+  EXPECT_LE(std::distance(first, {}), 10) << result.text;
+}
+
+INSTANTIATE_TEST_SUITE_P(All,
+                         UsersBug,
+                         ::testing::Values(std::pair(Bug::kReadsClock, "clock"),
+                                           std::pair(Bug::kDrawsRandom, "random"),
+                                           std::pair(Bug::kStaticCounter, "deterministic"),
+                                           std::pair(Bug::kFieldNotSaved, "restore_undoes_save"),
+                                           std::pair(Bug::kFieldsSwapped, "restore_undoes_save"),
+                                           std::pair(Bug::kFieldNotRestored,
+                                                     "reads only 2 of the 3 values"),
+                                           std::pair(Bug::kQueryChanges, "reads_only"),
+                                           std::pair(Bug::kStaleCache, "to the query"),
+                                           std::pair(Bug::kTickChanges, "before and after tick()"),
+                                           std::pair(Bug::kThrows, "apply() failed: stoi"),
+                                           std::pair(Bug::kOverdraws, "never_negative"),
+                                           std::pair(Bug::kChecksOutsideTheLog, "it was enough")));
+
+}  // namespace
+}  // namespace holdfast::testing
