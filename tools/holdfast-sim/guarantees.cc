@@ -5,6 +5,9 @@ namespace {
 
 constexpr std::string_view kNoBackups = "seeds keep backups in memory, not in files";
 constexpr std::string_view kNoCommands = "seeds do not run this command";
+constexpr std::string_view kOwnSeeds = "services have seeds of their own, which the test plays";
+constexpr std::string_view kServiceSeeds =
+    "classes_test ServiceLibrary.KeepsItsPromisesUnderAllFaults";
 constexpr std::string_view kNoTls = "seeds do not run TLS";
 
 // The test sim_guarantees checks that all names in this table exist.
@@ -510,6 +513,48 @@ constexpr Guarantee kGuarantees[] = {
      .test = "service_test "
              "Dispatcher.the_upgrade_is_not_finished_while_a_member_runs_the_first_release",
      .why_no_seed = "runs with an earlier release have no clients"},
+
+    // Services
+    {.statement = "A service applies a command once, however often it is repeated.",
+     .page = "docs/program/services.md#clients",
+     .mutant = "service_snapshot_without_ids",
+     .test = kServiceSeeds,
+     .why_no_seed = kOwnSeeds},
+    {.statement = "A repeat whose session has expired is not applied.",
+     .page = "docs/program/services.md#clients",
+     .mutant = "service_expired_session_is_new",
+     .test = kServiceSeeds,
+     .why_no_seed = kOwnSeeds},
+    {.statement = "A client gets the answer of its own command.",
+     .page = "docs/program/services.md#clients",
+     .mutant = "service_acknowledges_early",
+     .test = kServiceSeeds,
+     .why_no_seed = kOwnSeeds},
+    {.statement = "A query includes every command that was answered before it.",
+     .page = "docs/program/services.md#clients",
+     .mutant = "service_read_without_barrier",
+     .test = kServiceSeeds,
+     .why_no_seed = kOwnSeeds},
+    {.statement = "A machine that has missed truncated commands gets the same state.",
+     .page = "docs/program/services.md#snapshots",
+     .mutant = "service_truncation_ignored",
+     .test = kServiceSeeds,
+     .why_no_seed = kOwnSeeds},
+    {.statement = "A service writes snapshots, and truncates its log.",
+     .page = "docs/program/services.md#snapshots",
+     .mutant = "service_never_compacts",
+     .test = kServiceSeeds,
+     .why_no_seed = kOwnSeeds},
+    {.statement = "No truncation removes what the latest snapshot needs.",
+     .page = "docs/program/services.md#limits",
+     .mutant = "service_operator_truncates_snapshot",
+     .test = kServiceSeeds,
+     .why_no_seed = kOwnSeeds},
+    {.statement = "A service truncates nothing that a hold keeps.",
+     .page = "docs/operate/services.md",
+     .mutant = "service_ignores_holds",
+     .test = kServiceSeeds,
+     .why_no_seed = kOwnSeeds},
 };
 
 }  // namespace

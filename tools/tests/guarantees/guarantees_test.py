@@ -35,7 +35,7 @@ def ctest_names():
 def googletest_cases():
     return {
         f"{suite}.{case}"
-        for folder in ("protocol", "real", "scenarios", "storage")
+        for folder in ("protocol", "real", "scenarios", "storage", "tools/tests")
         for file in (ROOT / folder).rglob("*_test.cc")
         for suite, case in re.findall(r"^TEST(?:_F)?\((\w+),\s*(\w+)\)", file.read_text(), re.M)
     }
