@@ -61,8 +61,8 @@ def type_block(shell, block):
         print(f"$ {command}")
 
 
-def follow(shell, page, source):
-    """Types the console blocks, and finds the C++ in `source`.  Returns the text of the page."""
+def follow(shell, page, *sources):
+    """Types the console blocks, and finds the C++ in `sources`.  Returns the text of the page."""
     text = (ROOT / page).read_text()
     blocks = blocks_of(text)
     check(2 * len(blocks) == text.count("```") > 0, "every block of the page was found")
@@ -70,8 +70,9 @@ def follow(shell, page, source):
         if language == "console":
             type_block(shell, block)
         elif language == "cpp":
-            code = re.sub(r"(?m)^ +", "", (ROOT / source).read_text())
-            check(re.sub(r"(?m)^ +", "", block) in code, f"{source} has these lines:\n{block}")
+            code = re.sub(r"(?m)^ +", "", "".join((ROOT / one).read_text() for one in sources))
+            for part in re.sub(r"(?m)^ +", "", block).split("\n\n"):
+                check(part in code, f"one of {sources} has these lines:\n{part}")
         else:
             check(language == "sh", f"the test knows what to do with this block:\n{block}")
     return text
@@ -91,7 +92,8 @@ def first_simulation():
 
 def readme():
     with fresh_clone() as shell:
-        text = follow(shell, "README.md", "tools/tests/first_steps/readme_program.cc")
+        text = follow(shell, "README.md", "tools/tests/first_steps/readme_program.cc",
+                      "tools/examples/tickets/tickets.h", "tools/examples/tickets/main.cc")
         named = set(re.findall(r"(?:^|`|\$ )(\./dev [a-z][a-z ]*[a-z])", text, re.M))
         named = {command.split("  ")[0] for command in named}
         typed = {f"./dev {words}" for words in ("sim", "sim canary", "test", "cluster", "help")}

@@ -1,0 +1,37 @@
+#!/usr/bin/env python3
+"""Follows docs/start/first-service.md on an installation: first_service_test.py BUILD COMPILER"""
+
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+
+from page_testing import ROOT, blocks_of, check, commands_of, new_shell
+
+EXAMPLE = ROOT / "tools/examples/tickets"
+
+
+def main():
+    build, compiler = sys.argv[1:]
+    text = (ROOT / "docs/start/first-service.md").read_text()
+    blocks = blocks_of(text)
+    check(2 * len(blocks) == text.count("```") > 0, "every block of the page was found")
+    with tempfile.TemporaryDirectory(prefix="holdfast-installed-") as prefix:
+        subprocess.run(["cmake", "--install", build, "--component", "dev", "--prefix", prefix],
+                       stdout=subprocess.DEVNULL, check=True)
+        with new_shell(pathlib.Path(build) / "bin") as shell:
+            shell.must(f"export CMAKE_PREFIX_PATH={prefix} CXX={compiler}")
+            for before, language, block in blocks:
+                if language == "console":
+                    for command, shown in commands_of(block):
+                        print(f"$ {command}", flush=True)
+                        shell.must(command, shown)
+                    continue
+                name = re.fullmatch(r"Save this as `(.+)`:", before)[1]
+                check(block == (EXAMPLE / name).read_text(), f"{name} is that of the example")
+                shell.save(name, block)
+
+
+if __name__ == "__main__":
+    main()
