@@ -103,6 +103,7 @@ class StateMachineRun final : public HostedRun {
 
   const Definition& definition_;
   std::optional<Clients> clients_;
+  std::string why_undecided_;
   std::vector<Instance> instances_;
   // By Applied::next.
   std::map<Position, Sighting> states_;

@@ -123,7 +123,7 @@ void SimulatedService::redraw(const scenarios::RunPlan& drawn, scenarios::RunPla
 }
 
 std::string SimulatedService::validate(const scenarios::RunPlan& plan) const {
-  using Kind = scenarios::OperationKind;
+  using scenarios::OperationKind;
   const scenarios::ClusterOptions& cluster = plan.cluster;
   if (cluster.clients.on == 0 || cluster.first_format != kFormat3 || cluster.first_position != 0 ||
       cluster.clients.restored_entries != 0 || plan.world.profile != sim::Profile::kDefault) {
@@ -131,9 +131,9 @@ std::string SimulatedService::validate(const scenarios::RunPlan& plan) const {
   }
   for (const scenarios::Operation& operation : plan.operations) {
     const bool is_known =
-        operation.kind == Kind::kAsk
+        operation.kind == OperationKind::kAsk
             ? std::ranges::count(definition().calls, operation.call, &CallKind::name) != 0
-            : operation.kind == Kind::kStrike ||
+            : operation.kind == OperationKind::kStrike ||
                   std::ranges::any_of(kOperatorCommands, [&](const auto& known) {
                     return known.first == operation.kind;
                   });
