@@ -166,6 +166,7 @@ void Replicator::save() {
 
 void Replicator::begin_search(Position from) {
   is_searching_ = true;
+  searched_ = from;
   unfinished_.reset();
   applied_ = std::min(applied_, from);
   follower_.seek(from);
@@ -185,6 +186,7 @@ void Replicator::search(const Follower::Batch& batch) {
         });
     if (!error->empty()) fail(*error, "free space there or repair the disk, and start again");
   }
+  searched_ = batch.next;
 }
 
 void Replicator::restore(const ServiceRecord& end) {
@@ -273,7 +275,7 @@ std::string Replicator::digest() const {
       put_varint(number, out);
   };
   add({applied_.value, ready_after_.value, follower_.position().value, history_, command_bytes_});
-  add({is_searching_, has_taken_over_, is_writing_snapshot_, has_spooled_});
+  add({is_searching_, searched_.value, has_taken_over_, is_writing_snapshot_, has_spooled_});
   for (const auto& one : {std::optional(snapshot_),
                           unfinished_,
                           saved_ ? std::optional(saved_->snapshot) : std::nullopt}) {

@@ -150,8 +150,10 @@ class Replicator final : public StateMachine {
   // The latest whole snapshot, and the one whose end has not come yet.
   Snapshot snapshot_;
   std::optional<Snapshot> unfinished_;
-  // True while this machine looks for a snapshot, and applies nothing.
+  // True while this machine looks for a snapshot, and applies nothing.  It has found none below
+  // `searched_`.
   bool is_searching_ = false;
+  Position searched_;
   bool has_warned_of_foreign_entry_ = false;
 
   // For each call of submit() that waits, applied_ at its start; and the results that they may

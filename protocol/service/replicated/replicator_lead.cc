@@ -55,7 +55,7 @@ void Replicator::take_over() {
   const Position end = image.first_missing(Position{});
   // A coordinator has the whole log, so a search that has read all of it has failed.
   const auto lacks_snapshot = [&] {
-    return is_searching_ && follower_.position() >= end && image.begin().position == begin;
+    return is_searching_ && searched_ >= end && image.begin().position == begin;
   };
   advanced_.await([&] { return (!is_searching_ && applied_ >= end) || lacks_snapshot(); });
   if (is_searching_) {

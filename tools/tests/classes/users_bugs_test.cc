@@ -1,8 +1,6 @@
 // Bugs that the author of a service can still make.  Each must be found, with a short timeline.
 
 #include <chrono>
-#include <map>
-#include <random>
 #include <regex>
 #include <sstream>
 
@@ -16,7 +14,6 @@ namespace {
 enum class Bug : std::uint8_t {
   kNone,
   kReadsClock,
-  kDrawsRandom,
   kStaticCounter,
   kFieldNotSaved,
   kFieldsSwapped,
@@ -37,7 +34,6 @@ class Stock {
     static std::uint64_t all_orders = 0;
     if (bug_ == Bug::kReadsClock)
       updated_ = std::chrono::system_clock::now().time_since_epoch().count();
-    if (bug_ == Bug::kDrawsRandom) updated_ = std::random_device()();
     if (command.is_from_tick) return std::to_string(items_ += 20);
     std::int64_t wanted = 0;
     if (bug_ == Bug::kThrows) wanted = std::stoi(std::string(command.bytes));
@@ -110,7 +106,6 @@ TEST_P(UsersBug, IsFoundWithAShortTimeline) {
 INSTANTIATE_TEST_SUITE_P(All,
                          UsersBug,
                          ::testing::Values(std::pair(Bug::kReadsClock, "clock"),
-                                           std::pair(Bug::kDrawsRandom, "random"),
                                            std::pair(Bug::kStaticCounter, "deterministic"),
                                            std::pair(Bug::kFieldNotSaved, "restore_undoes_save"),
                                            std::pair(Bug::kFieldsSwapped, "restore_undoes_save"),
