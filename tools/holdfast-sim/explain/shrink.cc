@@ -120,7 +120,10 @@ std::string story_of(const Shrunk& shrunk) {
 }
 
 bool shows_log_events(const Shrunk& shrunk) {
-  const bool of_the_log = !properties::impact_of(shrunk.name.property).empty();
+  // A user's check may have the name of a property of the log, as exactly_once() has.
+  const std::string& check = shrunk.name.check;
+  const bool of_the_log = !properties::impact_of(shrunk.name.property).empty() &&
+                          (check.starts_with("properties/") || check.starts_with("scenarios/"));
   return !shrunk.events.empty() && (of_the_log || shrunk.record.story.empty());
 }
 
