@@ -30,7 +30,7 @@
 #include "tools/testing/program/stack.h"
 #include "tools/testing/program/system_calls.h"
 
-// NOLINTNEXTLINE(readability-identifier-naming, bugprone-reserved-identifier): the sanitizer's name
+// NOLINTNEXTLINE(readability-identifier-naming): the sanitizer's name
 extern "C" __attribute__((weak)) int __asan_report_present();
 
 namespace holdfast::tools {
