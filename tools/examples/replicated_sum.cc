@@ -20,7 +20,7 @@ namespace {
 using namespace holdfast;
 
 // What is replicated: a function of the whole log, so that it needs no file of its own.  For state
-// that outlives truncation see kv/store.h.
+// that outlives truncation, write a service like tickets/tickets.h.
 class Sum final : public StateMachine {
  public:
   Sum(Host& host, std::uint64_t last) : host_(host), last_(last) {}

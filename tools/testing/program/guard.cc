@@ -51,14 +51,29 @@ constexpr int kStopSignal = SIGSYS;
 constexpr std::array kHandledSignals{
     kStopSignal, SIGSEGV, SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGTRAP};
 
+// A service has no Host, so the advice for state machines would not work.
+const char* objection_to_service(Escape escape) {
+  if (escape == Escape::kClock) {
+    return "The service or a client reads the real clock, which differs between machines.  Use "
+           "Command::time_ms,\nor Simulation::allow_real_clock() if nothing depends on the time.\n";
+  }
+  if (escape == Escape::kRandom) {
+    return "The service or a client draws a random number, which differs between machines.  Let "
+           "the client\nput the number into its command, with Session::draw().\n";
+  }
+  return "The service or a client sleeps, ends the process, or uses a thread, a process, a socket "
+         "or a file.\nA service may only compute; a client waits with Session::sleep_for().\n";
+}
+
 // Returns why the code may not do that, or null if it may.
 const char* objection_to(Escape escape, const GuardOptions& options) {
   const auto either = [&](const char* to_machine, const char* to_protocol) {
     return options.is_protocol ? to_protocol : to_machine;
   };
+  if (escape == Escape::kClock && options.allows_clock) return nullptr;
+  if (options.is_service) return objection_to_service(escape);
   switch (escape) {
     case Escape::kClock:
-      if (options.allows_clock) return nullptr;
       return either(
           "The state machine reads the real clock, so this run could not be replayed.  Use "
           "host.scheduler().now(),\nor Simulation::allow_real_clock() if nothing depends on the "
@@ -108,6 +123,8 @@ const char* objection_to(Escape escape, const GuardOptions& options) {
 }
 
 const char* objection_to_loop(const GuardOptions& options) {
+  if (options.is_service)
+    return "A call of the service, a client or a condition has run for seconds.  End its loop.\n";
   if (options.is_protocol) {
     return "A step does not end: a process or a judge has run for seconds, and nothing else can "
            "happen until it\nreturns.  To wait, set an alarm and return.\n";
@@ -118,6 +135,10 @@ const char* objection_to_loop(const GuardOptions& options) {
 }
 
 const char* objection_to_wait(Wait wait, const GuardOptions& options) {
+  if (options.is_service) {
+    return "The service or a client waits for a lock or for input.  Neither needs a lock, because "
+           "only one of\nthem runs at a time.\n";
+  }
   if (options.is_protocol) {
     return "A step is blocked: it waits for a lock or for input, and nothing else can happen until "
            "it returns.\nTo wait, set an alarm and return.\n";

@@ -23,6 +23,8 @@ struct GuardOptions {
   // machine on holdfast's log.  The guard then lets the code sleep and use real files, sockets and
   // processes, and the guard's error messages refer to the API for protocols.
   bool is_protocol = false;
+  // True for a plain class (docs/test/services.md), which gets other advice.
+  bool is_service = false;
 };
 
 std::unique_ptr<testing::DeterminismGuard> make_guard(const GuardOptions& options);

@@ -16,7 +16,8 @@ tl::expected<std::vector<std::unique_ptr<testing::Simulated>>, std::string> subj
   // A test program may call this function for each of thousands of runs.
   static const std::uint64_t digest = program_digest();
   const auto guard_of = [](const testing::Definition& definition) {
-    return make_guard({.allows_clock = definition.may_read_real_clock});
+    return make_guard({.allows_clock = definition.may_read_real_clock,
+                       .is_service = definition.service != nullptr});
   };
   std::vector<std::unique_ptr<testing::Simulated>> subjects;
   std::set<std::string> names;

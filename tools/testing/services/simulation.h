@@ -113,6 +113,11 @@ requires(!std::derived_from<Service, StateMachine>) class Simulation<Service> {
     return changed();
   }
 
+  // The same with the name client1, client2, and so on.
+  Simulation& client(std::function<void(Session&)> body, Site site = Site::here()) {
+    return client("client" + std::to_string(service_.clients.size() + 1), std::move(body), site);
+  }
+
   // Adds a condition on the state, which must hold after every command.
   Simulation& always(std::string name,
                      std::function<bool(const Service&)> holds,

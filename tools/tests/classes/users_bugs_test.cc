@@ -83,7 +83,7 @@ Result play_stock(Bug bug, std::uint64_t seeds) {
     if (bug == Bug::kChecksOutsideTheLog)
       s.expect(!is_enough || answer != "short", "it was enough");
   });
-  stock.client("mistype", [](Session& s) { s.submit("some"); });
+  stock.client([](Session& s) { s.submit("some"); });
   stock.always("never_negative", [](const Stock& state) { return state.items() >= 0; });
   return play_seeds(stock, seeds);
 }
@@ -105,7 +105,7 @@ TEST_P(UsersBug, IsFoundWithAShortTimeline) {
 
 INSTANTIATE_TEST_SUITE_P(All,
                          UsersBug,
-                         ::testing::Values(std::pair(Bug::kReadsClock, "clock"),
+                         ::testing::Values(std::pair(Bug::kReadsClock, "Use Command::time_ms"),
                                            std::pair(Bug::kStaticCounter, "deterministic"),
                                            std::pair(Bug::kFieldNotSaved, "restore_undoes_save"),
                                            std::pair(Bug::kFieldsSwapped, "restore_undoes_save"),
