@@ -1,6 +1,8 @@
 // Bugs that the author of a service can still make.  Each must be found, with a short timeline.
 
+#include <array>
 #include <chrono>
+#include <cstdlib>
 #include <regex>
 #include <sstream>
 
@@ -74,7 +76,7 @@ class Stock {
   mutable std::string cache_;
 };
 
-Result play_stock(Bug bug, std::uint64_t seeds) {
+Simulation<Stock> stock_with(Bug bug) {
   Simulation<Stock> stock("stock", bug);
   stock.client("order", [bug](Session& s) {
     const std::int64_t wanted = 1 + static_cast<std::int64_t>(s.draw(8));
@@ -85,17 +87,33 @@ Result play_stock(Bug bug, std::uint64_t seeds) {
   });
   stock.client([](Session& s) { s.submit("some"); });
   stock.always("never_negative", [](const Stock& state) { return state.items() >= 0; });
-  return play_seeds(stock, seeds);
+  return stock;
 }
 
 TEST(UsersBugs, TheCorrectClassPasses) {
-  EXPECT_TRUE(holds(play_stock(Bug::kNone, 40)));
+  EXPECT_TRUE(holds(stock_with(Bug::kNone), 40));
+}
+
+// Exits as the user's test program would.
+void explore_stock(Bug bug, const char* after, const char* budget) {
+  const Simulation<Stock> stock = stock_with(bug);
+  std::array words{"stock_test", "explore", "--audit", "--after", after, "--budget", budget};
+  std::exit(main_of(words.size(), const_cast<char**>(words.data()), {stock}));
+}
+
+TEST(UsersBugs, TheModelCheckerFindsThemToo) {
+  using ::testing::ExitedWithCode;
+  EXPECT_EXIT(
+      explore_stock(Bug::kNone, "order,snapshot", "crash=1,barrier=1"), ExitedWithCode(0), "");
+  EXPECT_EXIT(explore_stock(Bug::kFieldNotSaved, "order", "order=1"), ExitedWithCode(12), "");
+  EXPECT_EXIT(
+      explore_stock(Bug::kChecksOutsideTheLog, "barrier", "order=3"), ExitedWithCode(12), "");
 }
 
 class UsersBug : public ::testing::TestWithParam<std::pair<Bug, const char*>> {};
 
 TEST_P(UsersBug, IsFoundWithAShortTimeline) {
-  const Result result = play_stock(GetParam().first, 100);
+  const Result result = play_seeds(stock_with(GetParam().first), 100);
   ASSERT_FALSE(result.passed);
   EXPECT_THAT(result.text, ::testing::HasSubstr(GetParam().second));
   const std::regex line(R"(\d\.\d{6}s [ *] )");
