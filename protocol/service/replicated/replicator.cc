@@ -7,6 +7,8 @@
 
 #include "protocol/env/hash.h"
 
+#include "protocol/link/terminal_text.h"
+
 namespace holdfast::protocol_service {
 namespace {
 
@@ -30,8 +32,9 @@ class WaitingCall {
   const std::multiset<Position>::iterator own_;
 };
 
-tl::unexpected<Failed> query_failure(ErrorKind kind, std::string text) {
-  return tl::unexpected(Failed{.kind = kind, .text = std::move(text)});
+// An exception may quote a client's bytes, while gRPC takes only a short text in UTF-8.
+tl::unexpected<Failed> query_failure(ErrorKind kind, std::string_view text) {
+  return tl::unexpected(Failed{.kind = kind, .text = terminal_text(text.substr(0, 500))});
 }
 
 }  // namespace
