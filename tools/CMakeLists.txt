@@ -7,12 +7,14 @@ add_subdirectory(source_hash)
 add_subdirectory(common)
 add_subdirectory(holdfast-sim)
 add_subdirectory(testing)
+if(HOLDFAST_HAS_SERVE)
+  add_subdirectory(holdfastd)
+endif()
 if(NOT HOLDFAST_DAEMON)
   return()
 endif()
 
 add_subdirectory(holdfast)
-add_subdirectory(holdfastd)
 
 # What man(1) and the shells know of them.
 set(manual ${PROJECT_BINARY_DIR}/manual)

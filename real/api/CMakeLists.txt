@@ -1,5 +1,6 @@
 # What programs of others include and link: <holdfast/client.h> by holdfast::client, <holdfast/member.h> and
-# <holdfast/log.h> by holdfast::member, <holdfast/testing/...> by holdfast::testing.
+# <holdfast/log.h> by holdfast::member, <holdfast/service.h> by holdfast::serve, <holdfast/testing/...> by
+# holdfast::testing.
 #
 # Our sources include each other by paths from the root, such as "protocol/model/types.h", which a program may have as
 # well.  So others get copies, all below holdfast/, that include each other by where they lie (StageHeaders.cmake).
@@ -11,9 +12,12 @@ set(member_layers fiber codec replica paxos recovery members protocol store_file
 set(rest_layers real_client real_service real_backup real_server)
 # What holdfast::testing links.  Of their headers, others get only those that <holdfast/testing/...> includes.
 set(testing_layers sim_disk sim_plan sim_network sim explore facts safety_judges client_judges liveness_judges properties
-  rpc sim_backups run_plan catalog cluster scenarios script calibration log_explore testing_definition testing_machines testing_services testing_checker protocols tool_common
+  sim_backups run_plan catalog cluster scenarios script calibration log_explore testing_definition testing_machines testing_services testing_checker protocols
   sim_base sim_picture sim_explore sim_explain sim_run sim_farm sim_recorded sim_cli sim_commands sim_own)
-foreach(component client member rest testing)
+# What holdfast::serve links besides the rest, and what both of these link.
+set(serve_layers real_grpc daemon)
+set(shared_layers rpc tool_common)
+foreach(component client member rest shared serve testing)
   string(TOUPPER ${component} name)
   set_property(GLOBAL PROPERTY HOLDFAST_${name}_LAYERS ${${component}_layers})
 endforeach()
@@ -76,6 +80,9 @@ if(HOLDFAST_HAS_MEMBER)
   holdfast_api(member LAYER real_member LIBS holdfast_client)
   # A function with a large frame then touches it page by page, and cannot skip the guard below a fiber's stack.
   target_compile_options(holdfast_member INTERFACE $<$<COMPILE_LANGUAGE:C,CXX>:-fstack-clash-protection>)
+endif()
+if(HOLDFAST_HAS_SERVE)
+  holdfast_api(serve LAYER daemon LIBS holdfast_member)
 endif()
 if(HOLDFAST_HAS_TESTING)
   holdfast_api(testing LAYER sim_own LIBS holdfast_member)

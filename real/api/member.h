@@ -34,4 +34,10 @@ using real::load_config;
 using real::Journal;
 using real::TextJournal;
 
+// Makes a HostedMember serve client_address, http_address and grpc_address as holdfastd does,
+// except for clients' appends, truncations and limits.  Link the program with holdfast::serve.
+//
+//   holdfast::HostedMember<MyStateMachine>::open(holdfast::operator_ports, *config, journal);
+real::OpenedPorts operator_ports(const Config& config, Journal& journal, Member& member);
+
 }  // namespace holdfast

@@ -9,7 +9,9 @@
 
 namespace holdfast {
 
-// Runs holdfastd, with its command line, and with a service inside.  Returns its exit code.
+// Runs holdfastd, with its command line, and with a service inside.  Returns its exit code.  If
+// a function of the service still runs a second after the member has ended, the process exits with
+// that code instead, and runs no destructors.
 int serve(int argc, char** argv, const ServiceType& type, const ServiceOptions& options = {});
 
 // The same for the class T, whose objects are constructed as T(arguments...).

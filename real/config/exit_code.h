@@ -19,6 +19,7 @@ enum class ExitCode : int {
   kStorage = 10,   // the disk failed
   kDiskFull = 11,  // the disk is full
   kConflict = 12,  // this member and another disagree on a chosen value
+  kService = 14,   // the service inside this member has failed
 };
 
 ExitCode exit_code_of(StoreError::Kind kind);

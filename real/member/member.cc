@@ -24,6 +24,17 @@ namespace {
 // Events that are shown when storage failed; a flight record has more.
 constexpr std::size_t kLastEvents = 20;
 
+// A large snapshot fills the cache of entries, and the queues for a slow disk or member.  A write
+// needs several times the memory of its entries.  These limits keep the sum below 300 MB.
+constexpr std::size_t kServiceUnwrittenBytes = 16 << 20;
+constexpr std::size_t kServiceQueueBytes = 64 << 20;
+
+NodeOptions node_options(const Config& config, const MemberExtras& extras) {
+  NodeOptions options = config.member_options();
+  if (extras.runs_service) options.unwritten_bytes_max = kServiceUnwrittenBytes;
+  return options;
+}
+
 }  // namespace
 
 Certificates::Source certificate_source(const Config& config) {
@@ -103,19 +114,23 @@ tl::expected<std::unique_ptr<Member>, ExitCode> Member::open(const Config& confi
   Resources resources{.security = std::move(*security),
                       .directory = std::move(*directory),
                       .recording = std::move(recording)};
-  return std::unique_ptr<Member>(new Member(own, journal, std::move(resources), extras.clock_rate));
+  return std::unique_ptr<Member>(new Member(own, journal, std::move(resources), extras));
 }
 
-Member::Member(const Config& config, Journal& journal, Resources resources, ClockRate clock_rate)
+Member::Member(const Config& config,
+               Journal& journal,
+               Resources resources,
+               const MemberExtras& extras)
     : config_(config),
       journal_(journal),
+      runs_service_(extras.runs_service),
       security_(std::move(resources.security)),
       directory_(std::move(resources.directory)),
       flight_(directory_.path()),
       recording_(std::move(resources.recording)),
-      machine_(loop_, journal_, machine_options(clock_rate)),
+      machine_(loop_, journal_, machine_options(extras.clock_rate)),
       store_(make_store(directory_, config_)),
-      node_(config.member_options(), ports(), store(), node_callbacks()) {
+      node_(node_options(config, extras), ports(), store(), node_callbacks()) {
   node_.log().take_time_from(wall_clock_ms);
 }
 
@@ -177,7 +192,8 @@ MachineOptions Member::machine_options(ClockRate clock_rate) {
     options.network.members.push_back({config_.self->id, config_.self->reached.address});
   }
   options.network.limits.frame_bytes_max = config_.member_frame_bytes_max();
-  options.network.limits.queue_bytes_max = config_.member_queue_bytes_max();
+  options.network.limits.queue_bytes_max =
+      runs_service_ ? kServiceQueueBytes : config_.member_queue_bytes_max();
   options.network.listen = config_.self->listen.address;
   options.network.tls = security_.members;
   options.network.kind_of = frame_kind;
@@ -246,14 +262,17 @@ ExitCode Member::end() {
     machine_.halt();
     node_.scheduler().shut_down();
     if (const auto taken = take_other_founders(); !taken) failure_ = taken.error();
-    if (failure_) say_failure();
+    if (failure_ && outcome() != ExitCode::kService) say_failure();
     flight_.end(static_cast<int>(outcome()));
   }
   return outcome();
 }
 
 ExitCode Member::outcome() const {
-  return failure_ ? exit_code_of(failure_->kind) : ExitCode::kDone;
+  if (!failure_) return ExitCode::kDone;
+  const bool has_service_failed =
+      runs_service_ && failure_->text.starts_with("the state machine stopped");
+  return has_service_failed ? ExitCode::kService : exit_code_of(failure_->kind);
 }
 
 void Member::act(const std::function<void()>& body) {

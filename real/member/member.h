@@ -49,7 +49,7 @@ tl::expected<Security, std::string> load_security(const Config& config);
 void say_warnings(const Config& config, Journal& journal);
 void say_warnings(const Certificates& certificates, Journal& journal);
 
-// Options for debugging and tests.
+// Options for the daemon, debugging and tests.
 struct MemberExtras {
   // If `recording_file` is not empty, the run is recorded in that new file
   // (real/record/recording.h), and `build` identifies the program in the recording.  What the
@@ -57,6 +57,9 @@ struct MemberExtras {
   std::string recording_file = {};
   Build build = {};
   ClockRate clock_rate = {};
+  // If true, Host::stop() ends the member with ExitCode::kService, and its caller logs the cause.
+  // The member also keeps fewer entries in memory.
+  bool runs_service = false;
 };
 
 class FoundersInquiry;
@@ -151,7 +154,7 @@ class Member {
     std::unique_ptr<Recording> recording;
   };
 
-  Member(const Config& config, Journal& journal, Resources resources, ClockRate clock_rate);
+  Member(const Config& config, Journal& journal, Resources resources, const MemberExtras& extras);
 
   TraceHead trace_head() const;
   MachineOptions machine_options(ClockRate clock_rate);
@@ -173,6 +176,7 @@ class Member {
 
   const Config config_;
   Journal& journal_;
+  const bool runs_service_;
   const Security security_;
   DataDirectory directory_;
   FlightRecord flight_;

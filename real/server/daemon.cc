@@ -25,6 +25,7 @@
 #include "real/server/certificate_keeper.h"
 #include "real/server/http_pages.h"
 #include "real/server/metrics.h"
+#include "real/server/service_runner.h"
 #include "real/server/status_poller.h"
 #include "real/server/systemd.h"
 #include "real/server/watchdog.h"
@@ -92,20 +93,15 @@ bool have_same_tls(const Config& one, const Config& other) {
 }
 
 // One life of a member, with everything around it.
-class Daemon {
+class Daemon final : public MemberPorts {
  public:
-  // What is given outlives it.  Requires: the signals are held back.
-  Daemon(const Config& config,
-         const DaemonOptions& options,
-         Journal& journal,
-         const Signals& signals,
-         Member& member)
+  // The references outlive it.
+  Daemon(const Config& config, DaemonOptions options, Journal& journal, Member& member)
       : config_(config),
-        options_(options),
+        options_(std::move(options)),
         journal_(journal),
-        signals_(signals),
         member_(member),
-        metrics_(config.cluster_name, config.self->id, options.extras.build),
+        metrics_(config.cluster_name, config.self->id, options_.extras.build),
         certificates_(
             member.loop(), journal, member.security(), [this] { server_.update_fitness(); }),
         ballast_(config.self->data_directory + "/ballast", journal_),
@@ -123,36 +119,67 @@ class Daemon {
                 .survey = [this] { return surveyor_.look(); }}),
         watchdog_(member.loop()) {}
 
-  ~Daemon() {
-    signals_.hold_back();
+  ~Daemon() override {
     client_port_.close();
     if (endpoint_ != nullptr) endpoint_->close();
     member_.end();
+    if (options_.service != nullptr) options_.service->detach();
   }
 
-  ExitCode run() {
-    member_.node().scheduler().use_small_stacks();
-    member_.loop().catch_signals(Signals::kNumbers, [this](int number) {
-      if (number == SIGHUP) return reload();
-      signal_ = number;
-    });
-    if (const auto opened = client_port_.open(); !opened) return address_failed(opened.error());
-    if (const auto opened = open_http_port(); !opened) return address_failed(opened.error());
-    if (const auto opened = open_endpoint(); !opened) return address_failed(opened.error());
+  tl::expected<void, ExitCode> open() {
+    const auto opened =
+        client_port_.open().and_then([this] { return open_http_port(); }).and_then([this] {
+          return open_endpoint();
+        });
+    if (!opened) {
+      journal_.say(Level::kError, "cannot_listen", {{"why", opened.error()}});
+      return tl::unexpected(ExitCode::kAddress);
+    }
     // The store may need what the ballast takes.
     server_.watch_disk();
-    if (const auto booted = member_.boot(callbacks()); !booted) return booted.error();
+    return {};
+  }
+
+  Server& server() { return server_; }
+
+  // The whole life of a member that has this process to itself.  The signals are held back before
+  // and after.
+  ExitCode run_alone(const Signals& signals) {
+    member_.node().scheduler().use_small_stacks();
+    catch_signals();
+    if (const auto opened = open(); !opened) return opened.error();
+    Member::Callbacks all = callbacks();
+    if (options_.service != nullptr)
+      all = with_host(all, options_.service->attach(member_, server_, state_folder(config_)));
+    if (const auto booted = member_.boot(all); !booted) return booted.error();
     member_.flight().catch_crashes();
-    signals_.take();
-    member_.run_until([this] { return signal_ || first_start_.needs_restart(); });
-    if (!member_.failed() && signal_) wind_down();
+    signals.take();
+    run_until_stopped();
+    signals.hold_back();
     return member_.end();
   }
 
-  bool restarts_for_first_start() const { return first_start_.needs_restart() && !signal_; }
+  void run() override {
+    catch_signals();
+    run_until_stopped();
+  }
 
- private:
-  Member::Callbacks callbacks() {
+  bool end_for_restart(Config& config) override {
+    if (member_.end() != ExitCode::kDone) return false;
+    if (const auto id = member_.invited()) {
+      config.give_id(*id);
+      return true;
+    }
+    if (!first_start_.needs_restart() || signal_) return false;
+    journal_.say(
+        Level::kInfo,
+        "first_start_allowed",
+        {{"next", "the log begins once `holdfast init --running` has run at every member"}});
+    config.node.auto_initialise = AutoInitialise::kOn;
+    return true;
+  }
+
+  Member::Callbacks callbacks() override {
     return {.ready = [this] { on_ready(); },
             .elected = [this] { server_.on_term(); },
             .lost = [this] { server_.on_term(); },
@@ -164,6 +191,19 @@ class Daemon {
             .watch_jobs = [this](Lane lane,
                                  Duration waited,
                                  Duration ran) { metrics_.job_ended(lane, waited, ran); }};
+  }
+
+ private:
+  void catch_signals() {
+    member_.loop().catch_signals(Signals::kNumbers, [this](int number) {
+      if (number == SIGHUP) return reload();
+      signal_ = number;
+    });
+  }
+
+  void run_until_stopped() {
+    member_.run_until([this] { return signal_ || first_start_.needs_restart(); });
+    if (!member_.failed() && signal_) wind_down();
   }
 
   Server::Host server_host() {
@@ -367,15 +407,9 @@ class Daemon {
     member_.run_until([this] { return server_.has_shut_down(); });
   }
 
-  ExitCode address_failed(const std::string& why) {
-    journal_.say(Level::kError, "cannot_listen", {{"why", why}});
-    return ExitCode::kAddress;
-  }
-
   const Config& config_;
-  const DaemonOptions& options_;
+  const DaemonOptions options_;
   Journal& journal_;
-  const Signals& signals_;
   Member& member_;
   std::optional<int> signal_;
   Metrics metrics_;
@@ -404,46 +438,41 @@ void raise_limits(Journal& journal) {
                {"next", "raise the hard limit of open files (LimitNOFILE=, ulimit -Hn)"}});
 }
 
-// How a member starts again within its process.
-struct Restart {
-  NodeId id;
-  AutoInitialise auto_initialise;
-};
-
-// Runs the member that `config` is for.  Returns the exit code unless it has to start again.
-tl::expected<Restart, ExitCode> run_member(const Config& config,
-                                           Journal& journal,
-                                           const Signals& signals,
-                                           const DaemonOptions& options) {
+// Runs the member that `config` is for.  Returns the exit code, unless it has to start again with
+// the changed `config`.
+std::optional<ExitCode> run_member(Config& config,
+                                   Journal& journal,
+                                   const Signals& signals,
+                                   const DaemonOptions& options) {
   const auto member = Member::open(config, journal, options.extras);
-  if (!member) return tl::unexpected(member.error());
+  if (!member) return member.error();
   if (options.trace_file.empty()) {
     (*member)->machine().tracer().shorten_runs();
   } else {
     if (const auto traced = (*member)->trace_to(options.trace_file); !traced) {
       journal.say(Level::kError, "cannot_trace", {{"why", traced.error()}});
-      return tl::unexpected(ExitCode::kUsage);
+      return ExitCode::kUsage;
     }
   }
-  if (!pause_in_crash_loop((*member)->flight(), signals, journal)) {
-    return tl::unexpected((*member)->end());
-  }
-  const auto daemon = std::make_unique<Daemon>(config, options, journal, signals, **member);
-  const ExitCode code = daemon->run();
-  if (const auto id = (*member)->invited(); id && code == ExitCode::kDone)
-    return Restart{*id, config.node.auto_initialise};
-  if (daemon->restarts_for_first_start() && code == ExitCode::kDone) {
-    journal.say(
-        Level::kInfo,
-        "first_start_allowed",
-        {{"next", "the log begins once `holdfast init --running` has run at every member"}});
-    return Restart{config.self->id, AutoInitialise::kOn};
-  }
+  if (!pause_in_crash_loop((*member)->flight(), signals, journal)) return (*member)->end();
+  const auto daemon = std::make_unique<Daemon>(config, options, journal, **member);
+  const ExitCode code = daemon->run_alone(signals);
+  if (code == ExitCode::kDone && daemon->end_for_restart(config)) return std::nullopt;
   journal.say(Level::kInfo, "ended", {{"exit_code", std::to_string(static_cast<int>(code))}});
-  return tl::unexpected(code);
+  return code;
 }
 
 }  // namespace
+
+OpenedPorts open_operator_ports(const Config& config,
+                                Journal& journal,
+                                Member& member,
+                                const DaemonOptions& options) {
+  auto daemon = std::make_unique<Daemon>(config, options, journal, member);
+  daemon->server().leave_log_to_state_machine();
+  if (const auto opened = daemon->open(); !opened) return tl::unexpected(opened.error());
+  return daemon;
+}
 
 ExitCode run_daemon(const Config& config, Journal& journal, const DaemonOptions& options) {
   // From its first word on it ends cleanly.
@@ -459,10 +488,7 @@ ExitCode run_daemon(const Config& config, Journal& journal, const DaemonOptions&
          {"member", own.self->id == NodeId{} ? "none" : std::to_string(int{own.self->id.value})},
          {"data_directory", own.self->data_directory}});
     raise_limits(journal);
-    const auto next = run_member(own, journal, signals, of_boot);
-    if (!next) return next.error();
-    own.give_id(next->id);
-    own.node.auto_initialise = next->auto_initialise;
+    if (const auto code = run_member(own, journal, signals, of_boot)) return *code;
     // Files of a life are never written over.
     const std::string suffix = "." + std::to_string(boots);
     if (!options.trace_file.empty()) of_boot.trace_file = options.trace_file + suffix;

@@ -35,12 +35,10 @@ install(FILES ${from}/example.toml DESTINATION /etc/holdfast COMPONENT system EX
 set(libraries ${CMAKE_INSTALL_LIBDIR}/holdfast)
 set(config ${CMAKE_INSTALL_LIBDIR}/cmake/holdfast)
 set(include ${CMAKE_INSTALL_INCLUDEDIR})
-get_property(client_layers GLOBAL PROPERTY HOLDFAST_CLIENT_LAYERS)
-get_property(member_layers GLOBAL PROPERTY HOLDFAST_MEMBER_LAYERS)
-get_property(rest_layers GLOBAL PROPERTY HOLDFAST_REST_LAYERS)
-get_property(testing_layers GLOBAL PROPERTY HOLDFAST_TESTING_LAYERS)
 set_target_properties(holdfast_fiber PROPERTIES HOLDFAST_BOOST_VERSION ${Boost_VERSION} EXPORT_PROPERTIES HOLDFAST_BOOST_VERSION)
-foreach(component client member rest testing)
+foreach(component client member rest shared serve testing)
+  string(TOUPPER ${component} name)
+  get_property(${component}_layers GLOBAL PROPERTY HOLDFAST_${name}_LAYERS)
   set(layers ${${component}_layers})
   list(TRANSFORM layers PREPEND holdfast_)
   install(TARGETS ${layers} EXPORT holdfast_${component} COMPONENT dev
@@ -81,8 +79,11 @@ holdfast_pkg_config(client "calls a cluster of the replicated log holdfast"
 holdfast_pkg_config(member "a member of the replicated log holdfast, inside a program"
   LAYERS ${member_layers} REQUIRES "holdfast-client = ${PROJECT_VERSION}" protobuf-lite fmt LIBS -lleveldb -lboost_context
   FLAGS -fstack-clash-protection)
+holdfast_pkg_config(serve "the daemon of the replicated log holdfast, with a program's service inside"
+  LAYERS ${rest_layers} ${shared_layers} ${serve_layers} REQUIRES "holdfast-member = ${PROJECT_VERSION}" grpc++ protobuf zlib
+  LIBS -lprometheus-cpp-core)
 holdfast_pkg_config(testing "tests state machines and protocols in the simulator of holdfast"
-  LAYERS ${testing_layers} REQUIRES "holdfast-member = ${PROJECT_VERSION}" LIBS -ldl)
+  LAYERS ${shared_layers} ${testing_layers} REQUIRES "holdfast-member = ${PROJECT_VERSION}" LIBS -ldl)
 
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/examples/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libholdfast-dev/examples COMPONENT dev)
 install(FILES ${from}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libholdfast-dev COMPONENT dev)
@@ -127,6 +128,8 @@ A client of the log, a member of it that runs inside a program,
 and a simulator that tests what is built on it.")
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS "${needed}")
+# Only holdfast::serve needs these.
+set(CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS "libgrpc++-dev, protobuf-compiler-grpc, zlib1g-dev")
 set(CPACK_DEBIAN_DEV_PACKAGE_SHLIBDEPS OFF)
 set(CPACK_PACKAGE_DIRECTORY ${PROJECT_BINARY_DIR}/package)
 include(CPack)

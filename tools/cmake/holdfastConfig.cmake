@@ -1,25 +1,30 @@
-# find_package(holdfast COMPONENTS client member testing): the targets holdfast::client, holdfast::member and
-# holdfast::testing, with what each of them links (Debian's packages, tools/packages.txt).  Without components there is
-# all that is installed.
+# find_package(holdfast COMPONENTS client member serve testing): the targets holdfast::client, holdfast::member,
+# holdfast::serve and holdfast::testing, with what each of them links (Debian's packages, tools/packages.txt).  Without
+# components there is all but holdfast::serve, which needs gRPC.
 include(CMakeFindDependencyMacro)
 include(${CMAKE_CURRENT_LIST_DIR}/holdfastFind.cmake)
 
-set(holdfast_parts client member testing)
+set(holdfast_parts client member serve testing)
 foreach(part IN LISTS holdfast_FIND_COMPONENTS)
   if(NOT part IN_LIST holdfast_parts)
     set(holdfast_FOUND FALSE)
-    set(holdfast_NOT_FOUND_MESSAGE "holdfast has no component \"${part}\"; there are client, member and testing")
+    set(holdfast_NOT_FOUND_MESSAGE "holdfast has no component \"${part}\"; there are client, member, serve and testing")
     return()
   endif()
 endforeach()
-if(NOT holdfast_FIND_COMPONENTS)
-  list(APPEND holdfast_parts rest)
-elseif(NOT testing IN_LIST holdfast_FIND_COMPONENTS)
-  list(REMOVE_ITEM holdfast_parts testing)
-  if(NOT member IN_LIST holdfast_FIND_COMPONENTS)
-    set(holdfast_parts client)
-  endif()
+set(holdfast_parts ${holdfast_FIND_COMPONENTS})
+if(NOT holdfast_parts)
+  set(holdfast_parts testing rest)
 endif()
+if(serve IN_LIST holdfast_parts)
+  list(PREPEND holdfast_parts member rest shared)
+endif()
+if(testing IN_LIST holdfast_parts)
+  list(PREPEND holdfast_parts member shared)
+endif()
+# Each part comes after those that it links.
+list(PREPEND holdfast_parts client)
+list(REMOVE_DUPLICATES holdfast_parts)
 
 find_dependency(Threads)
 holdfast_find_protobuf()
@@ -46,6 +51,10 @@ if(rest IN_LIST holdfast_parts)
   find_dependency(prometheus-cpp CONFIG)
   # Not linked any more, but programs for release 0.1 may have its target from here.
   find_package(tomlplusplus CONFIG QUIET)
+endif()
+if(serve IN_LIST holdfast_parts)
+  find_dependency(gRPC CONFIG)
+  find_dependency(ZLIB)
 endif()
 
 foreach(part IN LISTS holdfast_parts)

@@ -1,4 +1,12 @@
-# The daemon, which is real/server with a command line.
-add_executable(holdfastd main.cc)
-target_link_libraries(holdfastd PRIVATE holdfast::tool_common holdfast::real_server holdfast::real_grpc holdfast_warnings)
-holdfast_include_parsed(holdfastd tool)
+# The daemon, which is real/server with a command line.  holdfast::serve is the same library.
+holdfast_layer(daemon APART PARSED tool
+  HEADERS command_line.h
+  SOURCES command_line.cc serve.cc
+  DEPS tool_common real_server real_grpc
+  LIBS $<BUILD_INTERFACE:CLI11::CLI11>)
+
+if(HOLDFAST_DAEMON)
+  add_executable(holdfastd main.cc)
+  target_link_libraries(holdfastd PRIVATE holdfast::daemon holdfast_warnings)
+  holdfast_include_parsed(holdfastd tool)
+endif()

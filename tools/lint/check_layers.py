@@ -39,7 +39,7 @@ ALLOWED = {
     "real/service/grpc": ["protocol/env", "real/wire", "real/ports", "real/client", "real/config", "real/service", SERVICE],
     "real/backup": [*_PROTOCOL, "storage", "real/wire", "real/ports", "real/client", "real/config",
                     "real/disk", "real/member", SERVICE],
-    "real/server": ["protocol/env", MODEL, "real/wire", "real/trace", "real/ports", "real/client", "real/config", "real/disk",
+    "real/server": ["protocol/env", MODEL, "protocol", "real/wire", "real/trace", "real/ports", "real/client", "real/config", "real/disk",
                     "real/record", "real/member", "real/service", SERVICE],
     # What programs of others include.
     "real/api": [SERVICE, "protocol/fiber", "protocol", "real/client", "real/config", "real/member"],

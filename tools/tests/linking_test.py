@@ -63,6 +63,17 @@ bool is_member(const holdfast::Config& config) {
 }
 """
 
+SERVICE = r"""
+#include <holdfast/service.h>
+struct Echo {
+  std::string apply(const holdfast::Command&) { return ""; }
+  std::string query(std::string_view) const { return ""; }
+  void save(holdfast::Sink&) const {}
+  void restore(holdfast::Source&) {}
+};
+int main(int argc, char** argv) { return holdfast::serve<Echo>(argc, argv); }
+"""
+
 # Old paths beside new ones, in both orders.
 MIXED = r"""
 #include "protocol/log.h"
@@ -132,6 +143,9 @@ if(PART STREQUAL "client")
   target_link_libraries(client PRIVATE holdfast::client)
   add_library(plugin MODULE plugin.cc)
   target_link_libraries(plugin PRIVATE holdfast::client)
+elseif(PART STREQUAL "serve")
+  add_executable(service service.cc)
+  target_link_libraries(service PRIVATE holdfast::serve)
 else()
   add_library(member OBJECT member.cc)
   target_link_libraries(member PRIVATE holdfast::member)
@@ -158,6 +172,8 @@ if(TARGET holdfast::testing)
   add_executable(store_test EXCLUDE_FROM_ALL
                  ${holdfast_SOURCE_DIR}/tools/tests/kv/store/store_test.cc)
   target_link_libraries(store_test PRIVATE holdfast::testing)
+  add_executable(service EXCLUDE_FROM_ALL service.cc)
+  target_link_libraries(service PRIVATE holdfast::serve)
 endif()
 """
 
@@ -203,11 +219,16 @@ def install(build: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
     return prefix.rename(folder / "moved")
 
 
+def check_service(program: pathlib.Path) -> None:
+    said = run(program, "--version")
+    check(said.startswith("service with holdfast"), f"the service: {said}")
+
+
 def by_cmake(prefix: pathlib.Path, compiler: str,
              folder: pathlib.Path) -> None:
     source = write(folder / "user", {
         "CMakeLists.txt": INSTALLED, "client.cc": CLIENT, "plugin.cc": PLUGIN,
-        "member.cc": MEMBER, **CLASHING})
+        "member.cc": MEMBER, "service.cc": SERVICE, **CLASHING})
 
     def configure(part: str, *arguments: str) -> list[object]:
         return ["cmake", "-S", source, "-B", folder / part, "-G", "Ninja",
@@ -224,8 +245,13 @@ def by_cmake(prefix: pathlib.Path, compiler: str,
     said = plugin.open_client(b"none").decode() + "\n"
     check(said == SAID, f"the plugin's answer: {said}")
 
-    run(*configure("member"))
+    run(*configure("member", "-DCMAKE_DISABLE_FIND_PACKAGE_gRPC=ON",
+                   "-DCMAKE_DISABLE_FIND_PACKAGE_prometheus-cpp=ON"))
     run("ninja", "-C", folder / "member")
+
+    run(*configure("serve"))
+    run("ninja", "-C", folder / "serve")
+    check_service(folder / "serve/service")
 
     refused = call(*configure("listener"))
     check(refused.returncode != 0 and 'no component "listener"'
@@ -247,6 +273,10 @@ def by_pkg_config(prefix: pathlib.Path, compiler: str,
         *flags("--static", "--cflags", "--libs", "holdfast-client"))
     said = run(program, cwd=folder)
     check(said == SAID, f"the answer of a client by pkg-config: {said}")
+    # by_cmake() has compiled it.
+    run(compiler, *folder.glob("serve/**/service.cc.o"), "-o",
+        source / "service", *flags("--libs", "holdfast-serve"))
+    check_service(source / "service")
     # The folder that programs for release 0.1 name by hand.
     run(compiler, "-std=c++20", "-fsyntax-only", source / "mixed.cc",
         source / "old_names.cc", "-I", prefix / "include/holdfast",
@@ -289,7 +319,8 @@ def targets(build: pathlib.Path) -> set[str]:
 def configure_part(compiler: str, folder: pathlib.Path) -> pathlib.Path:
     text = PART.replace("@REPOSITORY@", str(repository(folder / "origin")))
     write(folder / "user", {"CMakeLists.txt": text, "client.cc": CLIENT,
-                            "mixed/mixed.cc": MIXED, **CLASHING})
+                            "mixed/mixed.cc": MIXED, "service.cc": SERVICE,
+                            **CLASHING})
     build = folder / "build"
     write(build, {".cmake/api/v1/query/codemodel-v2": ""})
     launcher = shutil.which("ccache")
@@ -312,7 +343,7 @@ def test_part(_: pathlib.Path, compiler: str, folder: pathlib.Path) -> None:
     names = [test["name"] for test in tests]
     check(names == ["users"], f"the project has its own tests only: {names}")
     foreign = {name for name in targets(build) if not re.match(
-        r"holdfast|client$|mixed$|store_test$|"
+        r"holdfast|client$|mixed$|store_test$|service$|"
         "(Experimental|Nightly|Continuous)", name)}
     check(not foreign, f"its names are its own: {foreign}")
     rules = (build / "_deps/holdfast-build/cmake_install.cmake").read_text()
@@ -330,7 +361,8 @@ def test_part(_: pathlib.Path, compiler: str, folder: pathlib.Path) -> None:
 def test_part_built(_: pathlib.Path, compiler: str,
                     folder: pathlib.Path) -> None:
     build = configure_part(compiler, folder)
-    run("ninja", "-C", build, "client", "mixed", "store_test")
+    run("ninja", "-C", build, "client", "mixed", "store_test", "service")
+    check_service(build / "service")
     said = run(build / "client", cwd=folder)
     check(said == SAID, f"the client's answer: {said}")
     run(build / "mixed")

@@ -24,4 +24,4 @@ if(TARGET absl::log_initialize)
   # Without NDEBUG, Abseil's headers call a function that its release builds lack.  Our own checks do not depend on it.
   target_compile_definitions(holdfast_real_grpc PRIVATE NDEBUG)
 endif()
-target_include_directories(holdfast_real_grpc SYSTEM PUBLIC ${generated})
+target_include_directories(holdfast_real_grpc SYSTEM PUBLIC $<BUILD_INTERFACE:${generated}>)

@@ -1,0 +1,187 @@
+#include "tools/holdfastd/command_line.h"
+
+#include <cmath>
+#include <cstdio>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <CLI/CLI.hpp>
+#include <signal.h>
+
+#include "protocol/link/terminal_text.h"
+
+#include "real/config/config.h"
+#include "real/config/exit_code.h"
+#include "real/config/folder.h"
+#include "real/config/text_journal.h"
+#include "real/config/tunables.h"
+#include "real/member/data_directory.h"
+#include "real/server/daemon.h"
+#include "real/server/preflight.h"
+#include "real/service/grpc/grpc_endpoint.h"
+
+#include "tools/common/build.h"
+#include "tools/common/files.h"
+#include "tools/common/manual.h"
+
+namespace holdfast::tools {
+namespace {
+
+using real::ExitCode;
+
+constexpr const char* kFooter =
+    "SIGTERM and SIGINT end it cleanly; SIGHUP reloads certificates, roles and the log\n"
+    "level.  Log lines go to stderr.\n"
+    "Exit codes: 0 ended by a signal, 2 bad usage or configuration, 3 damaged directory, 4\n"
+    "directory of another member, 5 directory in use, 9 cannot listen, 10 the disk failed, 11\n"
+    "the disk is full, 12 its log differs from the other members' logs";
+
+int exit_with(ExitCode code) {
+  return static_cast<int>(code);
+}
+
+// Names and paths in `text` may hold any bytes.
+void complain(const std::string& name, const std::string& text) {
+  std::fprintf(stderr, "%s\n", real::terminal_text(name + ": " + text).c_str());
+}
+
+// None: it has printed what is wrong.
+std::optional<real::Config> load_member(const std::string& name, const std::string& place) {
+  const auto file = real::member_configuration_at(place);
+  if (!file) {
+    complain(name, file.error());
+    return std::nullopt;
+  }
+  auto config = real::load_config(*file);
+  if (!config) {
+    for (const auto& error : config.error())
+      complain(name, error.to_text());
+    return std::nullopt;
+  }
+  if (config->self) return std::move(*config);
+  complain(name,
+           *file +
+               ": has no [member] table, so it is a client's configuration; to run "
+               "a member, add [member] with id and data_directory");
+  return std::nullopt;
+}
+
+int check(const std::string& name, const real::Config& config) {
+  const auto looked = real::check_before_start(config);
+  if (!looked) {
+    complain(name, looked.error().text);
+    return exit_with(looked.error().code);
+  }
+  for (const std::string& warning : real::warnings_before_start(config))
+    complain(name, "warning: " + warning);
+  const int id = config.self->id.value;
+  const std::string line = config.file + ": " +
+                           (id == 0 ? "a machine without an id" : "member " + std::to_string(id)) +
+                           " of cluster " + config.cluster_name + "; " + *looked;
+  std::puts(real::terminal_text(line).c_str());
+  return exit_with(std::fflush(stdout) == 0 ? ExitCode::kDone : ExitCode::kStorage);
+}
+
+int run(const real::Config& config, real::DaemonOptions options) {
+  // A connection that ends while it is written to is an error of that connection only.
+  ::signal(SIGPIPE, SIG_IGN);
+  // A file that may not grow (ulimit -f) is an error of the disk like others.
+  ::signal(SIGXFSZ, SIG_IGN);
+  real::TextJournal journal(stderr, config.logging);
+  options.open_door = real::open_grpc_endpoint;
+  options.reread = [&](const auto& now) { journal.set_level(now.logging.lowest); };
+  return exit_with(real::run_daemon(config, journal, options));
+}
+
+void add_help(CLI::App& app, const real::ServiceRunner* service) {
+  const std::string& name = app.get_name();
+  app.description(name + ": one member of a holdfast " + (service == nullptr ? "log" : "service"));
+  app.set_version_flag("--version",
+                       version_line(service == nullptr ? name : name + " with holdfast"));
+  app.footer(std::string(kFooter) + (service == nullptr ? "" : ", 14 the service failed") +
+             ".\ndocs/reference/exit-codes.md says what to do.");
+  if (service != nullptr) return;
+  add_manual(
+      app,
+      {.section = 8,
+       .description =
+           "Runs the member that the configuration describes, until a signal ends it or its disk "
+           "fails.  The unit holdfastd@NAME runs the member of /etc/holdfast/NAME.toml.",
+       .see_also = "holdfast(1), /usr/share/doc/holdfast/operate/deploy.md, "
+                   "/etc/holdfast/example.toml",
+       .examples = {
+           {"See whether the member would start, also while it runs:",
+            "runuser -u holdfast -- holdfastd --check --config /etc/holdfast/orders.toml"},
+           {"Read changed certificates and roles:", "systemctl reload holdfastd@orders"}}});
+}
+
+}  // namespace
+
+real::Build this_build() {
+  return {.version = version(), .core = hex16(source_hash())};
+}
+
+int daemon_main(int argc, char** argv, const std::string& name, real::ServiceRunner* service) {
+  open_standard_files();
+  CLI::App app("", name);
+  add_help(app, service);
+  std::string file;
+  app.add_option("--config", file, "The member's configuration (docs/reference/configuration.md)")
+      ->required();
+  real::DaemonOptions options{.extras = {.build = this_build(), .runs_service = service != nullptr},
+                              .service = service};
+  bool only_check = false;
+  app.add_flag("--check",
+               only_check,
+               "Only check the configuration, the certificates and the directory; exit code 0: the "
+               "member can start with them");
+  app.add_flag_callback(
+         "--settings",
+         [] {
+           std::fputs(real::tunables_text().c_str(), stdout);
+           throw CLI::Success();
+         },
+         "Only print all [tunables] that the configuration may have, with ranges and defaults")
+      ->trigger_on_parse();
+  app.add_option("--trace",
+                 options.trace_file,
+                 "Write every event of this run to a new file, for holdfast-sim judge");
+  bool verifies = false;
+  app.add_flag("--verify",
+               verifies,
+               "Check every stored entry before the member starts; slow for a long log");
+  CLI::Option* const record = app.add_option(
+      "--record",
+      options.extras.recording_file,
+      "Write the member's inputs and actions to a new file, for holdfast-sim replay");
+  // The empty group hides the option.
+  if (service != nullptr) record->group("");
+  double clock_rate = 1;
+  app.add_option(
+      "--clock-rate",
+      clock_rate,
+      "Speed of the member's clock relative to the machine's, to test clock drift: 0.1 to 10");
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::ParseError& error) {
+    return app.exit(error) == 0 ? 0 : exit_with(ExitCode::kUsage);
+  }
+  if (service != nullptr && record->count() != 0) {
+    complain(name,
+             "--record: holdfast-sim cannot replay a member that runs a service; use --trace");
+    return exit_with(ExitCode::kUsage);
+  }
+  options.extras.clock_rate.permille =
+      std::isfinite(clock_rate) ? std::llround(clock_rate * 1000) : 0;
+  if (!options.extras.clock_rate.is_valid()) {
+    complain(name, "--clock-rate: must be 0.1 to 10");
+    return exit_with(ExitCode::kUsage);
+  }
+  auto config = load_member(name, file);
+  if (!config) return exit_with(ExitCode::kUsage);
+  config->verifies_at_start = verifies;
+  return only_check ? check(name, real::with_given_id(*config)) : run(*config, std::move(options));
+}
+
+}  // namespace holdfast::tools

@@ -1,0 +1,22 @@
+#pragma once
+
+// The command line of holdfastd, and of every program that calls holdfast::serve().
+
+#include <string>
+
+#include "real/record/recording.h"
+
+namespace holdfast::real {
+class ServiceRunner;
+}
+
+namespace holdfast::tools {
+
+// Does what the command line says, and returns the exit code.  Help and messages call the program
+// `name`.  `service` is null for a plain log.
+int daemon_main(int argc, char** argv, const std::string& name, real::ServiceRunner* service);
+
+// Returns the release and the source hash that a member reports.
+real::Build this_build();
+
+}  // namespace holdfast::tools

@@ -1,0 +1,37 @@
+// The public functions of the library holdfast::serve.
+
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <string>
+
+#include "real/api/member.h"
+#include "real/api/service.h"
+#include "real/server/daemon.h"
+#include "real/server/service_runner.h"
+#include "real/service/grpc/grpc_endpoint.h"
+
+#include "tools/holdfastd/command_line.h"
+
+namespace holdfast {
+
+int serve(int argc, char** argv, const ServiceType& type, const ServiceOptions& options) {
+  const std::string name = std::filesystem::path(argc > 0 ? argv[0] : "service").filename();
+  real::ServiceRunner runner(type, options);
+  const int code = tools::daemon_main(argc, argv, name, &runner);
+  if (runner.await_idle(Duration::seconds(1))) return code;
+  // The log has all state, so the running call is of no use.  A return from main() would destroy
+  // static objects that the call may still use.
+  std::fflush(nullptr);
+  std::_Exit(code);
+}
+
+real::OpenedPorts operator_ports(const Config& config, Journal& journal, Member& member) {
+  return real::open_operator_ports(
+      config,
+      journal,
+      member,
+      {.open_door = real::open_grpc_endpoint, .extras = {.build = tools::this_build()}});
+}
+
+}  // namespace holdfast
