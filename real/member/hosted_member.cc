@@ -4,6 +4,7 @@
 #include <string>
 
 #include "real/disk/machine_files.h"
+#include "real/member/data_directory.h"
 
 namespace holdfast::real {
 
@@ -13,7 +14,8 @@ HostedMemberBase::~HostedMemberBase() {
 
 tl::expected<void, ExitCode> HostedMemberBase::start(const Config& config,
                                                      Journal& journal,
-                                                     Host::Make make) {
+                                                     Host::Make make,
+                                                     OpenPorts open_ports) {
   if (!config.self) {
     journal.say(Level::kError,
                 "not_a_member",
@@ -21,26 +23,53 @@ tl::expected<void, ExitCode> HostedMemberBase::start(const Config& config,
                  {"next", "use the configuration of a member, not that of a client"}});
     return tl::unexpected(ExitCode::kUsage);
   }
-  auto opened = Member::open(config, journal);
+  config_ = with_given_id(config);
+  journal_ = &journal;
+  make_ = std::move(make);
+  open_ports_ = open_ports;
+  return boot();
+}
+
+tl::expected<void, ExitCode> HostedMemberBase::boot() {
+  auto opened = Member::open(config_, *journal_);
   if (!opened) return tl::unexpected(opened.error());
-  member_ = std::move(*opened);
-  // Inside the log's folder, so that it never outlives the log that it was computed from.  Release
-  // 0.1 also passes over it there, while it refuses a data directory with a name that it does not
-  // know.
-  const std::string folder = config.self->data_directory + "/log/state";
-  host_.emplace(member_->node(), machine_files(), folder, std::move(make));
-  return member_->boot({.ready =
-                            [this] {
-                              host_->ready();
-                              spawn_posted();
-                            },
-                        .elected = [this] { host_->elected(); },
-                        .lost = [this] { host_->lost(); }});
+  {
+    const std::lock_guard lock(mutex_);
+    member_ = std::move(*opened);
+  }
+  host_.emplace(member_->node(), machine_files(), state_folder(config_), make_);
+  Member::Callbacks callbacks;
+  if (open_ports_ != nullptr) {
+    auto ports = open_ports_(config_, *journal_, *member_);
+    if (!ports) return tl::unexpected(ports.error());
+    ports_ = std::move(*ports);
+    callbacks = ports_->callbacks();
+  }
+  callbacks.ready = [this, of_ports = callbacks.ready] {
+    if (of_ports) of_ports();
+    spawn_posted();
+  };
+  return member_->boot(with_host(callbacks, *host_));
 }
 
 ExitCode HostedMemberBase::run() {
-  member_->loop().catch_signals({SIGTERM, SIGINT}, [this](int) { is_signalled_ = true; });
-  member_->run_until([this] { return is_signalled_; });
+  if (ports_ == nullptr) {
+    member_->loop().catch_signals({SIGTERM, SIGINT}, [this](int) { is_signalled_ = true; });
+    member_->run_until([this] { return is_signalled_; });
+    return end();
+  }
+  for (ports_->run(); ports_->end_for_restart(config_); ports_->run()) {
+    ports_ = nullptr;
+    host_.reset();
+    {
+      const std::lock_guard lock(mutex_);
+      member_ = nullptr;
+    }
+    if (const auto booted = boot(); !booted) {
+      end();
+      return booted.error();
+    }
+  }
   return end();
 }
 
@@ -53,7 +82,8 @@ ExitCode HostedMemberBase::end() {
     has_ended_ = true;
     never_begun.swap(posted_);
   }
-  return member_->end();
+  ports_ = nullptr;
+  return member_ == nullptr ? ExitCode::kDone : member_->end();
 }
 
 void HostedMemberBase::post(Body body) {
@@ -61,7 +91,7 @@ void HostedMemberBase::post(Body body) {
   if (has_ended_) return;
   posted_.push_back(std::move(body));
   // Those that come before the loop gets to it begin in the same step, and so share a commit.
-  if (posted_.size() > 1) return;
+  if (posted_.size() > 1 || member_ == nullptr) return;
   member_->loop().post([this] { member_->act([this] { spawn_posted(); }); });
 }
 

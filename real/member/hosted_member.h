@@ -23,6 +23,7 @@
 #include "protocol/host.h"
 
 #include "real/member/member.h"
+#include "real/member/member_ports.h"
 
 namespace holdfast::real {
 
@@ -37,7 +38,9 @@ class HostedMemberBase {
   HostedMemberBase& operator=(const HostedMemberBase&) = delete;
 
   // Runs the member until SIGTERM or SIGINT arrives or Member::run_until() returns, and then calls
-  // end().
+  // end().  A member with the operator's ports behaves like holdfastd: it hands over before it
+  // ends, reloads at SIGHUP, and starts again when it joins the cluster.  That replaces member()
+  // and the state machine, and ends the calls of call() that have begun.
   ExitCode run();
 
   // Stops the member like Member::end(), and also releases the threads that are waiting in call().
@@ -52,15 +55,23 @@ class HostedMemberBase {
 
   HostedMemberBase() = default;
 
-  tl::expected<void, ExitCode> start(const Config& config, Journal& journal, Host::Make make);
+  tl::expected<void, ExitCode> start(const Config& config,
+                                     Journal& journal,
+                                     Host::Make make,
+                                     OpenPorts open_ports = nullptr);
 
   // Queues `body` to run on a fiber of the member.  May be called from any thread.  `body` is
   // destroyed after it has returned, or when the member ends.
   void post(Body body);
 
  private:
+  tl::expected<void, ExitCode> boot();
   void spawn_posted();
 
+  Config config_;
+  Journal* journal_ = nullptr;
+  Host::Make make_;
+  OpenPorts open_ports_ = nullptr;
   std::mutex mutex_;
   std::vector<Body> posted_;
   bool has_ended_ = false;
@@ -69,6 +80,7 @@ class HostedMemberBase {
   // Declared after `member_`, so that it is destroyed first.  The Host, which runs the state
   // machine, uses the member's Node.
   std::optional<Host> host_;
+  std::unique_ptr<MemberPorts> ports_;
 };
 
 // A member with a state machine of the type `Machine`.  The state machine's files are in the folder
@@ -82,10 +94,21 @@ class HostedMember final : public HostedMemberBase {
   static tl::expected<std::unique_ptr<HostedMember>, ExitCode> open(const Config& config,
                                                                     Journal& journal,
                                                                     Arguments... arguments) {
+    return open(OpenPorts{}, config, journal, arguments...);
+  }
+
+  // The same, for a member that also serves the operator's ports.  Pass holdfast::operator_ports
+  // (<holdfast/member.h>).
+  template <typename... Arguments>
+  static tl::expected<std::unique_ptr<HostedMember>, ExitCode> open(OpenPorts ports,
+                                                                    const Config& config,
+                                                                    Journal& journal,
+                                                                    Arguments... arguments) {
     std::unique_ptr<HostedMember> hosted(new HostedMember());
-    const auto started = hosted->start(config, journal, [arguments...](Host& host) {
+    const auto make = [arguments...](Host& host) {
       return std::make_unique<Machine>(host, arguments...);
-    });
+    };
+    const auto started = hosted->start(config, journal, make, ports);
     if (!started) return tl::unexpected(started.error());
     return hosted;
   }
