@@ -61,14 +61,28 @@ grpc::StatusCode code_of(ErrorKind kind) {
   return grpc::StatusCode::INTERNAL;
 }
 
+// `Write` is AppendRequest or SubmitRequest.
+template <typename Write, typename In>
+Write keyed_write(std::string&& bytes, const In& in) {
+  return {std::make_shared<const std::string>(std::move(bytes)),
+          {.client = in.key().client(), .sequence = in.key().sequence()},
+          in.has_after() ? std::optional(Position{std::min(in.after(), Position::max().value)})
+                         : std::nullopt};
+}
+
 }  // namespace
 
 AppendRequest request_of(v1::AppendRequest&& in) {
-  return {.entry = std::make_shared<const std::string>(std::move(*in.mutable_entry())),
-          .key = {.client = in.key().client(), .sequence = in.key().sequence()},
-          .after = in.has_after()
-                       ? std::optional(Position{std::min(in.after(), Position::max().value)})
-                       : std::nullopt};
+  return keyed_write<AppendRequest>(std::move(*in.mutable_entry()), in);
+}
+
+SubmitRequest request_of(v1::SubmitRequest&& in) {
+  return keyed_write<SubmitRequest>(std::move(*in.mutable_command()), in);
+}
+
+QueryRequest request_of(v1::QueryRequest&& in) {
+  return {std::move(*in.mutable_question()),
+          in.stale() ? Consistency::kStale : Consistency::kLinearizable};
 }
 
 void fill(v1::Failure& out, const Failed& failed, const Config& config) {
@@ -111,6 +125,13 @@ void fill(v1::StatusResponse& out, const MemberStatus& status, const Config& con
   out.set_cluster(config.cluster);
   out.set_age_ms(static_cast<std::uint64_t>(status.age.value_or(Duration()).ns() / 1'000'000));
   out.set_out_of_touch(status.out_of_touch);
+  if (!status.service) return;
+  v1::ServiceStatus& service = *out.mutable_service();
+  service.set_next(status.service->next.value);
+  service.set_ready(status.service->is_ready);
+  service.set_snapshot(status.service->snapshot.value);
+  service.set_snapshot_bytes(status.service->snapshot_bytes);
+  service.set_sessions(status.service->sessions);
 }
 
 void fill(v1::MembersResponse& out, const ListOfMembers& list, const Config&) {

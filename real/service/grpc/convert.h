@@ -19,6 +19,8 @@ namespace v1 = ::holdfast::v1;
 inline constexpr const char* kFailureKey = "holdfast-failure-bin";
 
 AppendRequest request_of(v1::AppendRequest&& in);
+SubmitRequest request_of(v1::SubmitRequest&& in);
+QueryRequest request_of(v1::QueryRequest&& in);
 
 void fill(v1::Failure& out, const Failed& failed, const Config& config);
 void fill(v1::Page& out, const Entries& page);

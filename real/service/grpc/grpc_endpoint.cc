@@ -31,6 +31,13 @@ void fill_written(v1::AppendResponse& out, const Written& written, const Config&
   out.set_position(written.position.value);
 }
 
+template <typename Out>
+void fill_answered(Out& out, const Answered& answered, const Config& config) {
+  out.set_cluster(config.cluster);
+  out.set_position(answered.position.value);
+  out.set_answer(answered.answer);
+}
+
 void fill_truncated(v1::TruncateResponse& out, const Written& written, const Config&) {
   out.set_position(written.position.value);
 }
@@ -72,8 +79,10 @@ using Writes = v1::Log::WithRawCallbackMethod_Append<
         v1::Log::WithRawCallbackMethod_Hold<v1::Log::Service>>>>;
 using WritesAndReads = v1::Log::WithRawCallbackMethod_Read<
     v1::Log::WithRawCallbackMethod_Tail<v1::Log::WithRawCallbackMethod_CatchUp<Writes>>>;
+using WithService =
+    v1::Log::WithRawCallbackMethod_Submit<v1::Log::WithRawCallbackMethod_Query<WritesAndReads>>;
 using AllMethods = v1::Log::WithRawCallbackMethod_Status<v1::Log::WithRawCallbackMethod_Members<
-    v1::Log::WithRawCallbackMethod_ChangeMembers<WritesAndReads>>>;
+    v1::Log::WithRawCallbackMethod_ChangeMembers<WithService>>>;
 
 class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
  public:
@@ -228,6 +237,18 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
 
   grpc::ServerBidiReactor<Bytes, Bytes>* AppendStream(Context* context) override {
     return begin(std::make_shared<AppendStreamCall>(calls_, *context));
+  }
+
+  grpc::ServerUnaryReactor* Submit(Context* context, const Bytes* in, Bytes* out) override {
+    const auto convert = [](v1::SubmitRequest& request) { return request_of(std::move(request)); };
+    return ask<v1::SubmitRequest, v1::SubmitResponse, Answered>(
+        context, in, out, convert, fill_answered);
+  }
+
+  grpc::ServerUnaryReactor* Query(Context* context, const Bytes* in, Bytes* out) override {
+    const auto convert = [](v1::QueryRequest& request) { return request_of(std::move(request)); };
+    return ask<v1::QueryRequest, v1::QueryResponse, Answered>(
+        context, in, out, convert, fill_answered);
   }
 
   grpc::ServerWriteReactor<Bytes>* Read(Context* context, const Bytes* in) override {
