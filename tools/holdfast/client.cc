@@ -50,6 +50,12 @@ struct AppendArguments : WriteArguments {
   std::size_t in_flight = 1;
 };
 
+struct QueryArguments : CommonArguments {
+  std::string question;
+  std::string at;
+  bool is_stale = false;
+};
+
 struct TruncateArguments : WriteArguments {
   std::uint64_t to = 0;
 };
@@ -62,6 +68,17 @@ constexpr const char* kWriteFooter =
     "Exit codes: 0 done, 2 bad usage or configuration, 6 refused (nothing was written), 7 no\n"
     "quorum answered in time (nothing was written), 8 outcome unknown (the entry may already be\n"
     "in the log, or may still be added).";
+
+constexpr const char* kSubmitFooter =
+    "Each answer is followed by a newline.  On a terminal, its control characters are escaped.\n"
+    "Exit codes: 0 done, 2 bad usage or configuration, 6 refused (nothing was applied), 7 no\n"
+    "quorum answered in time (nothing was applied), 8 outcome unknown (the command may have been\n"
+    "applied, or may still be).  With several lines, these refer to the line at which it stopped.";
+
+constexpr const char* kQueryFooter =
+    "The answer is followed by a newline.  On a terminal, its control characters are escaped.\n"
+    "Exit codes: 0 done, 2 bad usage or configuration, 6 the machine or its service refused, 7 no\n"
+    "answer or no quorum in time.";
 
 constexpr const char* kHandOverFooter =
     "Appends in progress are finished first, and no entry is lost.  If cluster.preference\n"
@@ -89,7 +106,10 @@ void add_place(CLI::App& command, WriteArguments& arguments) {
                      "passes the write on to the coordinator");
 }
 
-// --- append
+// --- append and submit
+
+// Writes one entry or command, and prints the result or complains.
+using Write = std::function<ExitCode(std::string)>;
 
 // Appends each entry under a key of its own, so that whatever becomes of the connection and of
 // coordinators, it is in the log once.
@@ -127,6 +147,43 @@ class Appender {
   std::size_t line_ = 0;
 };
 
+void print_answer(const real::Answered& answered,
+                  const CommonArguments& arguments,
+                  const Output& output) {
+  std::string text = answered.answer;
+  if (arguments.json) {
+    const auto bytes = std::make_shared<const std::string>(std::move(text));
+    text = json_for(output, entry_json({.position = answered.position, .bytes = bytes}));
+  }
+  text += '\n';
+  std::fwrite(text.data(), 1, text.size(), stdout);
+}
+
+// The earlier run that has printed --after cannot have sent a later command.
+Write submitter(Client& client,
+                const Call& call,
+                LineKeys keys,
+                const std::function<void(const real::Answered&)>& print) {
+  return [=, &client, &call](std::string command) mutable {
+    const auto answered = client.submit_again(
+        std::move(command), call.patience, keys.first, std::exchange(keys.after, std::nullopt));
+    if (answered) {
+      print(*answered);
+      ++keys.first.sequence;
+      return ExitCode::kDone;
+    }
+    const Failed& failed = answered.error();
+    const int code = complain(failed);
+    if (failed.kind == ErrorKind::kUnknown && !failed.is_too_old) {
+      std::fprintf(stderr,
+                   "holdfast: to get the answer without applying the command twice, submit the "
+                   "same command with %s\n",
+                   keys.flags_from(0, failed.after).c_str());
+    }
+    return static_cast<ExitCode>(code);
+  };
+}
+
 // One that nobody has used.
 IdempotencyKey new_key() {
   real::OsRandom random;
@@ -144,9 +201,9 @@ std::optional<IdempotencyKey> parse_key(const std::string& text) {
   return key == IdempotencyKey{} ? std::nullopt : std::optional(key);
 }
 
-int append_lines(Appender& appender, LineReader& reader, Output& output) {
+int write_lines(const Write& write, LineReader& reader, Output& output) {
   for (std::size_t number = 1; auto line = reader.next(LineReader::Wait::kYes); ++number) {
-    const auto code = static_cast<int>(appender.append(std::move(*line)));
+    const auto code = static_cast<int>(write(std::move(*line)));
     if (code == 0 && output.flush()) continue;
     if (code == 0) {
       std::fprintf(
@@ -162,43 +219,87 @@ int append_lines(Appender& appender, LineReader& reader, Output& output) {
   return 0;
 }
 
-int append_file(Appender& appender, const std::string& path) {
+int write_whole_file(const Write& write, const std::string& path) {
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   auto bytes = file < 0 ? tl::unexpected(errno) : real::read_to_end(file, kEntryBytesMax);
   if (file >= 0) ::close(file);
-  if (bytes) return static_cast<int>(appender.append(std::move(*bytes)));
+  if (bytes) return static_cast<int>(write(std::move(*bytes)));
   if (bytes.error() != EFBIG) {
     return complain("--file: cannot read '" + path + "': " + real::system_text(bytes.error()),
                     ExitCode::kUsage);
   }
   return complain("--file: '" + path + "' is larger than " + real::size_text(kEntryBytesMax) +
-                      ", the limit for an entry; nothing was written: append it in parts",
+                      ", the limit for an entry; nothing was written: send it in parts",
                   ExitCode::kRefused);
+}
+
+// Returns nullopt after it has complained.
+std::optional<LineKeys> keys_of(const AppendArguments& arguments, const CLI::App& command) {
+  const auto key = command.count("--key") == 0 ? new_key() : parse_key(arguments.key);
+  if (!key) {
+    complain("--key: '" + arguments.key +
+                 "' is not valid; write CLIENT:SEQUENCE, two numbers that are not both 0",
+             ExitCode::kUsage);
+    return std::nullopt;
+  }
+  LineKeys keys{.first = *key};
+  if (command.count("--after") != 0) keys.after = Position{arguments.after};
+  if (keys.after <= Position::max()) return keys;
+  complain("--after: not a valid position", ExitCode::kUsage);
+  return std::nullopt;
+}
+
+int end_of_lines(int code, const LineReader& reader) {
+  if (code != 0 || reader.problem().empty()) return code;
+  return complain(reader.problem(), reader.met_long_line() ? ExitCode::kRefused : ExitCode::kUsage);
 }
 
 int run_append(const AppendArguments& arguments, const CLI::App& command, Output& output) {
   const auto call = prepare_write(arguments);
-  if (!call) return static_cast<int>(ExitCode::kUsage);
-  const auto key = command.count("--key") == 0 ? new_key() : parse_key(arguments.key);
-  if (!key) {
-    return complain("--key: '" + arguments.key +
-                        "' is not valid; write CLIENT:SEQUENCE, two numbers that are not both 0",
-                    ExitCode::kUsage);
-  }
-  LineKeys keys{.first = *key};
-  if (command.count("--after") != 0) keys.after = Position{arguments.after};
-  if (keys.after > Position::max())
-    return complain("--after: not a valid position", ExitCode::kUsage);
+  const auto keys = call ? keys_of(arguments, command) : std::nullopt;
+  if (!keys) return static_cast<int>(ExitCode::kUsage);
   Client client(call->client);
-  Appender appender(client, call->patience, keys);
-  if (command.count("--file") != 0) return append_file(appender, arguments.file);
-  if (command.count("ENTRY") != 0) return static_cast<int>(appender.append(arguments.entry));
+  const Write append = std::bind_front(&Appender::append, Appender(client, call->patience, *keys));
+  if (command.count("--file") != 0) return write_whole_file(append, arguments.file);
+  if (command.count("ENTRY") != 0) return static_cast<int>(append(arguments.entry));
   LineReader reader(command.count("--lines") == 0 ? "-" : arguments.lines, warn);
   const int code = arguments.in_flight > 1
-                       ? append_many_lines(*call, reader, {arguments.in_flight, keys}, output)
-                       : append_lines(appender, reader, output);
-  if (code != 0 || reader.problem().empty()) return code;
-  return complain(reader.problem(), reader.met_long_line() ? ExitCode::kRefused : ExitCode::kUsage);
+                       ? append_many_lines(*call, reader, {arguments.in_flight, *keys}, output)
+                       : write_lines(append, reader, output);
+  return end_of_lines(code, reader);
+}
+
+int run_submit(const AppendArguments& arguments, const CLI::App& command, Output& output) {
+  const auto call = prepare_write(arguments);
+  const auto keys = call ? keys_of(arguments, command) : std::nullopt;
+  if (!keys) return static_cast<int>(ExitCode::kUsage);
+  Client client(call->client);
+  const Write submit = submitter(client, *call, *keys, [&](const real::Answered& answered) {
+    print_answer(answered, arguments, output);
+  });
+  if (command.count("--file") != 0) return write_whole_file(submit, arguments.file);
+  if (command.count("COMMAND") != 0) return static_cast<int>(submit(arguments.entry));
+  LineReader reader("-", warn);
+  return end_of_lines(write_lines(submit, reader, output), reader);
+}
+
+// --- query
+
+int run_query(const QueryArguments& arguments, const CLI::App& command, const Output& output) {
+  const auto call = prepare(arguments);
+  if (!call) return static_cast<int>(ExitCode::kUsage);
+  const bool has_place = command.count("--at") != 0;
+  const auto at = real::Address::parse(arguments.at);
+  if (has_place && !at) return complain("--at: " + at.error(), ExitCode::kUsage);
+  const auto consistency =
+      arguments.is_stale ? real::Consistency::kStale : real::Consistency::kLinearizable;
+  Client client(call->client);
+  const auto answered = has_place
+                            ? client.query(*at, arguments.question, call->patience, consistency)
+                            : client.query(arguments.question, call->patience, consistency);
+  if (!answered) return complain(answered.error());
+  print_answer(*answered, arguments, output);
+  return 0;
 }
 
 // --- truncate
@@ -299,6 +400,52 @@ void add_append(CLI::App& app, Output& output, const std::function<void(int)>& d
   command->callback([=, &output] { done(run_append(*arguments, *command, output)); });
 }
 
+void add_submit(CLI::App& app, Output& output, const std::function<void(int)>& done) {
+  const auto arguments = std::make_shared<AppendArguments>();
+  CLI::App* command =
+      add_command(app,
+                  "submit",
+                  "Have the cluster's service apply a command, or one per line; print each answer",
+                  *arguments);
+  auto* text =
+      command->add_option("COMMAND", arguments->entry, "The command (default: the lines of stdin)");
+  command->add_option("--file", arguments->file, "A file whose whole content is one command")
+      ->excludes(text);
+  command->add_option(
+      "--key",
+      arguments->key,
+      "CLIENT:SEQUENCE: if this is the key of that client's last command, only print "
+      "its answer; further lines use the next sequence numbers");
+  command
+      ->add_option("--after",
+                   arguments->after,
+                   "The position that exit code 8 has printed with --key: if the service has "
+                   "forgotten clients since then, fail instead of applying the command again")
+      ->needs("--key");
+  add_place(*command, *arguments);
+  command->add_flag(
+      "--json", arguments->json, "Print one JSON object per answer: position, and text or hex");
+  command->footer(kSubmitFooter);
+  command->callback([=, &output] { done(run_submit(*arguments, *command, output)); });
+}
+
+void add_query(CLI::App& app, Output& output, const std::function<void(int)>& done) {
+  const auto arguments = std::make_shared<QueryArguments>();
+  CLI::App* command = add_command(
+      app, "query", "Ask the cluster's service a question; print the answer", *arguments);
+  command->add_option("QUESTION", arguments->question, "The question")->required();
+  command->add_flag("--stale",
+                    arguments->is_stale,
+                    "Accept an answer that lacks the latest commands; this needs no quorum");
+  command->add_option(
+      "--at", arguments->at, "Ask only the member or listener with this client_address, once");
+  command->add_flag("--json",
+                    arguments->json,
+                    "Print one JSON object: the position of the last command, and text or hex");
+  command->footer(kQueryFooter);
+  command->callback([=, &output] { done(run_query(*arguments, *command, output)); });
+}
+
 void add_truncate(CLI::App& app, const std::function<void(int)>& done) {
   const auto arguments = std::make_shared<TruncateArguments>();
   CLI::App* command = add_command(app, "truncate", "Remove the beginning of the log", *arguments);
@@ -348,6 +495,8 @@ void add_client_commands(CLI::App& app,
                          Output& output,
                          const std::function<void(int exit_code)>& done) {
   add_append(app, output, done);
+  add_submit(app, output, done);
+  add_query(app, output, done);
   add_truncate(app, done);
   add_hand_over(app, done);
   add_status(app, output, done);

@@ -1,7 +1,7 @@
 #pragma once
 
-// The commands `append`, `truncate`, `hand-over` and `status` of `holdfast`, which contact a
-// running cluster.
+// The commands `append`, `submit`, `query`, `truncate`, `hand-over` and `status` of `holdfast`,
+// which contact a running cluster.
 
 #include <functional>
 
