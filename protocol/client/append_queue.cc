@@ -42,6 +42,15 @@ void AppendQueue::append(
                                 .sent_before = after.has_value()});
 }
 
+void AppendQueue::submit(std::string command, IdempotencyKey key, DoneCommand done, Instant now) {
+  const auto answer = std::make_shared<std::string>();
+  const auto with_answer = [answer, done = std::move(done)](const ClientResult<Position>& result) {
+    done(result.map([&](Position position) { return Answered{position, std::move(*answer)}; }));
+  };
+  append(std::move(command), key, with_answer, now);
+  pending_.rbegin()->second.answer = answer;
+}
+
 bool AppendQueue::has_more() const {
   const bool has_room = pending_.empty() || next_to_send_ < pending_.begin()->first + kSentMax;
   return next_to_send_ <= last_id_ && has_room && !awaits_status_;
@@ -104,7 +113,9 @@ std::optional<Position> AppendQueue::after_of(const Pending& pending) const {
 }
 
 // The appends that are queued behind the first one go with it, as far as they surely fit.
-AppendRequest AppendQueue::pack(std::map<std::uint64_t, Pending>::iterator first) {
+decltype(Request::body) AppendQueue::pack(std::map<std::uint64_t, Pending>::iterator first) {
+  if (first->second.answer)
+    return SubmitRequest{first->second.entry, first->second.key, first->second.after};
   const std::size_t room =
       *frame_bytes_max_ - std::min(*frame_bytes_max_, kClientOverheadBytes / 2);
   AppendPack pack({first->second.entry, first->second.key, first->second.after},
@@ -112,7 +123,8 @@ AppendRequest AppendQueue::pack(std::map<std::uint64_t, Pending>::iterator first
   for (auto at = std::next(first); at != pending_.end() && at->first == next_to_send_ && has_more();
        ++at) {
     Pending& pending = at->second;
-    if (pending.sent || !pack.add(pending.entry, pending.key, after_of(pending))) break;
+    if (pending.sent || pending.answer || !pack.add(pending.entry, pending.key, after_of(pending)))
+      break;
     pending.after = pack.request().after;
     pending.sent = true;
     ++next_to_send_;
@@ -167,7 +179,10 @@ void AppendQueue::take(const Response& response, Instant now) {
     return disconnect({.kind = ErrorKind::kBroken, .text = "reply with an unknown request id"},
                       now);
   const auto count = counts_.extract(response.id);
-  const std::vector<AppendOutcome> outcomes = outcomes_of(response, count ? count.mapped() : 1);
+  const auto* const answered = std::get_if<Answered>(&response.body);
+  const std::vector<AppendOutcome> outcomes =
+      answered != nullptr ? std::vector{AppendOutcome{answered->position}}
+                          : outcomes_of(response, count ? count.mapped() : 1);
   // An error may end the connection, so all that is certain comes first.
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     const auto& [position, failed] = outcomes[i];
@@ -180,6 +195,7 @@ void AppendQueue::take(const Response& response, Instant now) {
     route_.note_success();
     chosen_.note(position, now);
     if (now >= resume_at_) overload_pause_ = route_.options().pause;
+    if (answered != nullptr && at->second.answer) *at->second.answer = answered->answer;
     finish(at->first, position);
   }
   for (std::size_t i = 0; i < outcomes.size() && is_connected(); ++i) {
@@ -190,6 +206,8 @@ void AppendQueue::take(const Response& response, Instant now) {
 
 void AppendQueue::refused(std::uint64_t id, const Failed& failed, Instant now) {
   if (failed.kind == ErrorKind::kOverloaded) return hold_back(id, failed, now);
+  // A service has no answer to give, and a repeat cannot change that.
+  if (failed.is_too_old && !failed.position) return fail(id, failed);
   if (failed.is_too_old) {
     chosen_.note(failed.position, now);
     if (pending_.at(id).sent_before) return fail(id, failed);

@@ -36,6 +36,11 @@ class AppendQueue {
               Instant now,
               std::optional<Position> after = std::nullopt);
 
+  // Queues a command for a service, like append().  Requires: no outstanding command has the same
+  // `key.client`.
+  using DoneCommand = std::function<void(const ClientResult<Answered>&)>;
+  void submit(std::string command, IdempotencyKey key, DoneCommand done, Instant now);
+
   std::size_t outstanding() const { return pending_.size(); }
 
   // Returns the number of calls of append() so far.
@@ -96,11 +101,13 @@ class AppendQueue {
     bool sent_before = false;
     // The most recent error, which is reported if the deadline passes.
     std::shared_ptr<const Failed> refusal{};
+    // For a command, the place for its answer.  Null for an append.
+    std::shared_ptr<std::string> answer{};
   };
 
   bool has_more() const;
   std::optional<Position> after_of(const Pending& pending) const;
-  AppendRequest pack(std::map<std::uint64_t, Pending>::iterator first);
+  decltype(Request::body) pack(std::map<std::uint64_t, Pending>::iterator first);
   std::string ask_status(Instant now);
   void take_status(const Response& response, Instant now);
 

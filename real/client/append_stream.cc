@@ -34,6 +34,10 @@ void AppendStream::append_again(std::string entry,
   queue_.append(std::move(entry), key, std::move(done), monotonic_now(), after);
 }
 
+void AppendStream::submit(std::string command, IdempotencyKey key, AppendQueue::DoneCommand done) {
+  queue_.submit(std::move(command), key, std::move(done), monotonic_now());
+}
+
 void AppendStream::wait(Instant until) {
   const std::size_t before = outstanding();
   const std::uint64_t appended = queue_.appended();

@@ -51,6 +51,10 @@ class AppendStream {
                     std::optional<Position> after,
                     Done done);
 
+  // Like append(), for a command of a service; see Client::submit().  Requires: no outstanding
+  // command has the same `key.client`, and the sequence numbers of each client rise.
+  void submit(std::string command, IdempotencyKey key, AppendQueue::DoneCommand done);
+
   std::size_t outstanding() const { return queue_.outstanding(); }
 
   // Sends and receives until an append completes, or until the time `until` on the monotonic clock

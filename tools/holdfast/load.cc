@@ -46,6 +46,7 @@ struct Arguments : CommonArguments {
   std::string warm_up = "1s";
   std::uint64_t rate = 0;
   std::string timeline;
+  std::optional<std::string> command;
 };
 
 double milliseconds(Duration time) {
@@ -60,8 +61,9 @@ constexpr std::pair<const char*, std::uint64_t> kPercentiles[] = {
     {"p50", 500}, {"p90", 900}, {"p99", 990}, {"p999", 999}};
 
 std::string load_text(const LoadOptions& options, const LoadResult& result) {
-  std::string text = fmt::format("{} appends of {} bytes in {:.1f} s: {:.0f}/s, {:.1f} MB/s\n",
+  std::string text = fmt::format("{} {} of {} bytes in {:.1f} s: {:.0f}/s, {:.1f} MB/s\n",
                                  result.latencies.count(),
+                                 options.command ? "commands" : "appends",
                                  options.bytes,
                                  seconds(result.time),
                                  result.throughput(),
@@ -122,7 +124,8 @@ std::string timeline_of(const LoadResult& result) {
 
 // What is wrong, or nothing.
 std::string understand(const Arguments& arguments, LoadOptions& options) {
-  const auto size = real::parse_size(arguments.size);
+  auto size = real::parse_size(arguments.size);
+  if (arguments.command) size = arguments.command->size();
   if (!size) return "--size: " + size.error();
   const auto time = real::parse_duration(arguments.time);
   if (!time) return "--time: " + time.error();
@@ -149,6 +152,7 @@ std::string understand(const Arguments& arguments, LoadOptions& options) {
         real::size_text(LoadOptions::kBytesUnderWayMax));
   }
   options.bytes = static_cast<std::size_t>(*size);
+  options.command = arguments.command;
   options.time = *time;
   options.warm_up = *warm_up;
   options.connections = arguments.connections;
@@ -227,6 +231,13 @@ void add_bench_command(CLI::App& app, const std::function<void(int exit_code)>& 
           arguments->size,
           "Size of each entry, such as 100B or 1KiB; at most 64MiB, and 4GiB for all in flight")
       ->capture_default_str();
+  command
+      ->add_option_function<std::string>(
+          "--submit",
+          [=](const std::string& text) { arguments->command = text; },
+          "Instead of appending, submit this command to the cluster's service, which applies it "
+          "each time")
+      ->excludes("--size");
   command->add_option("--time", arguments->time, "How long to measure")->capture_default_str();
   command
       ->add_option("--warm-up",

@@ -112,6 +112,16 @@ LoadResult LoadRun::run(const GoOn& go_on) {
 }
 
 void LoadRun::send(real::AppendStream& stream, real::AppendStream::Done done) {
+  if (options_.command) {
+    if (idle_clients_.empty()) idle_clients_.push_back(++client_);
+    const IdempotencyKey key{idle_clients_.back(), ++sequence_};
+    idle_clients_.pop_back();
+    return stream.submit(
+        *options_.command, key, [this, key, done = std::move(done)](const auto& answered) {
+          idle_clients_.push_back(key.client);
+          done(answered.map(&real::Answered::position));
+        });
+  }
   std::string entry(options_.bytes, 'x');
   const std::string number = std::to_string(++sequence_);
   entry.replace(0, std::min(number.size(), entry.size()), number, 0, entry.size());

@@ -30,6 +30,8 @@ struct LoadOptions {
   std::size_t connections = 1;
   // The size of each entry.
   std::size_t bytes = 100;
+  // If set, each append is this command for a service instead.
+  std::optional<std::string> command;
   // The run consists of a warm-up, which is not measured, followed by the measured `time`.
   Duration warm_up = Duration::seconds(1);
   Duration time = Duration::seconds(10);
@@ -120,6 +122,8 @@ class LoadRun {
   Instant look_at_;
   std::uint64_t client_ = 0;
   std::uint64_t sequence_ = 0;
+  // A service takes one command of a client at a time.  These clients have none in flight.
+  std::vector<std::uint64_t> idle_clients_;
   Instant from_;
   Instant to_;
   // For an open loop: when the load began, and how many appends it has sent.
