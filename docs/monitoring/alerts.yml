@@ -116,7 +116,7 @@ groups:
           runbook: "reference/log-events.md, Events: stepped_down says why"
       - alert: HoldfastAppendsFail
         expr: >-
-          sum by (cluster, member) (rate(holdfast_request_seconds_count{kind="append",outcome=~"deadline|unknown|too_few_voters|overloaded"}[5m])) > 0.1
+          sum by (cluster, member) (rate(holdfast_request_seconds_count{kind=~"append|submit",outcome=~"deadline|unknown|too_few_voters|overloaded"}[5m])) > 0.1
         for: 5m
         labels: {severity: page}
         annotations:

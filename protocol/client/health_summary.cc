@@ -97,23 +97,7 @@ std::string step_for_absent(const Groups& groups, bool has_quorum) {
          " to recover. Bring an original disk back, or see `holdfast rescue --help`.";
 }
 
-}  // namespace
-
-std::string_view name_of(HealthSummary::Level level) {
-  switch (level) {
-    case Level::kWell:
-      return "well";
-    case Level::kAtRisk:
-      return "at_risk";
-    case Level::kRefused:
-      return "refused";
-    case Level::kStopped:
-      return "stopped";
-  }
-  HOLDFAST_UNREACHABLE("level");
-}
-
-HealthSummary health_summary_of(std::span<const SeenMember> members) {
+HealthSummary summary_of_log(std::span<const SeenMember> members) {
   const Groups groups = groups_of(members);
   const std::size_t quorum = members.size() / 2 + 1;
   const std::size_t votes = groups.voting.size();
@@ -151,7 +135,7 @@ HealthSummary health_summary_of(std::span<const SeenMember> members) {
   return {Level::kWell, "Appends work.", ""};
 }
 
-HealthSummary health_summary_alone(const MemberStatus& own, std::size_t members) {
+HealthSummary summary_of_log(const MemberStatus& own, std::size_t members) {
   constexpr const char* kAsk = "Run `holdfast status`, which asks all members.";
   if (own.status != Status::kVoting)
     return {Level::kAtRisk, "This machine does not vote, and cannot tell if appends work.", kAsk};
@@ -169,6 +153,51 @@ HealthSummary health_summary_alone(const MemberStatus& own, std::size_t members)
     return {
         Level::kAtRisk, "Appends may work, but this member is in trouble: " + trouble + ".", kAsk};
   return {Level::kWell, "Appends seem to work.", ""};
+}
+
+// Clients of a service submit commands, and cannot truncate.
+HealthSummary for_service(HealthSummary summary) {
+  constexpr std::string_view kAppends = "Appends";
+  if (summary.answer.starts_with(kAppends)) summary.answer.replace(0, kAppends.size(), "Commands");
+  if (summary.next_step == kMakeSpace)
+    summary.next_step = "Free space there. The service needs its log, unless a hold keeps more.";
+  return summary;
+}
+
+}  // namespace
+
+std::string_view name_of(HealthSummary::Level level) {
+  switch (level) {
+    case Level::kWell:
+      return "well";
+    case Level::kAtRisk:
+      return "at_risk";
+    case Level::kRefused:
+      return "refused";
+    case Level::kStopped:
+      return "stopped";
+  }
+  HOLDFAST_UNREACHABLE("level");
+}
+
+HealthSummary health_summary_of(std::span<const SeenMember> members) {
+  HealthSummary summary = summary_of_log(members);
+  const auto runs_service = [](const SeenMember& one) { return one.status && one.status->service; };
+  if (std::ranges::none_of(members, runs_service)) return summary;
+  for (const auto& [id, status, is_starting] : members) {
+    if (summary.level == Level::kStopped || summary.level == Level::kRefused) break;
+    if (!status || status->role != MemberRole::kCoordinator) continue;
+    if (status->service && status->service->is_ready) continue;
+    return {Level::kAtRisk,
+            "Commands do not work now: " + named({id}) +
+                " coordinates, and has no service that is ready.",
+            "Run `holdfast hand-over --to MEMBER` for a member whose service is ready, or wait."};
+  }
+  return for_service(std::move(summary));
+}
+
+HealthSummary health_summary_alone(const MemberStatus& own, std::size_t members) {
+  return own.service ? for_service(summary_of_log(own, members)) : summary_of_log(own, members);
 }
 
 }  // namespace holdfast::protocol_client

@@ -57,6 +57,34 @@ void note_lags(const Survey& found, Notices& notices) {
   }
 }
 
+void note_services(const Survey& found, Notices& notices) {
+  const auto runs_service = [](const Survey::Row& row) {
+    return row.status && row.status->service;
+  };
+  if (std::ranges::none_of(found.rows, runs_service)) return;
+  for (const Survey::Row& row : found.rows) {
+    if (!row.status) continue;
+    const std::uint64_t unapplied = unapplied_of(*row.status);
+    if (!row.status->service) {
+      notices.push_back({"service",
+                         "Member " + id_of(row) + " does not run the service that others run.",
+                         "Start it with the service's program. As the coordinator it would refuse "
+                         "commands, and let clients delete the service's state."});
+    } else if (!row.status->service->is_ready) {
+      notices.push_back({"service",
+                         "The service of member " + id_of(row) +
+                             " is still restoring a snapshot or applying the log.",
+                         "Restart no other member until it is ready."});
+    } else if (unapplied > kFarBehind) {
+      notices.push_back(
+          {"service",
+           "The service of member " + id_of(row) + " has yet to apply " +
+               std::to_string(unapplied) + " positions.",
+           "Its queries wait. If this lasts, look for a slow function of the service."});
+    }
+  }
+}
+
 void note_listeners(const Survey& found, Notices& notices) {
   std::size_t troubled = 0;
   for (const Survey::Listener& listener : found.listeners) {
@@ -160,6 +188,7 @@ Notices notices_of(const Survey& found) {
   }
   note_hold(found, notices);
   note_lags(found, notices);
+  note_services(found, notices);
   note_certificates(found, notices);
   note_scrubs(found, notices);
   note_listeners(found, notices);
@@ -167,6 +196,12 @@ Notices notices_of(const Survey& found) {
   note_clocks(found, notices);
   note_versions(found, notices);
   return notices;
+}
+
+std::uint64_t unapplied_of(const MemberStatus& status) {
+  if (!status.service || !status.learned) return 0;
+  const Position next = std::max(status.service->next, status.begin);
+  return *status.learned < next ? 0 : status.learned->value - next.value + 1;
 }
 
 std::string version_of(const MemberStatus& status) {

@@ -13,8 +13,8 @@
 namespace holdfast::protocol_client {
 
 struct Notice {
-  // One of "change", "retention", "members", "listeners", "certificate", "roles", "versions" and
-  // "clock".
+  // One of "change", "retention", "members", "listeners", "certificate", "roles", "versions",
+  // "clock" and "service".
   std::string topic;
   // The problem and the recommended action, each in whole sentences.
   std::string text;
@@ -23,6 +23,10 @@ struct Notice {
 
 // Returns the notices for the survey `found`, the most urgent first.
 std::vector<Notice> notices_of(const Survey& found);
+
+// Returns the number of positions that the machine has learned and its service has not applied, or
+// 0 if it runs no service.
+std::uint64_t unapplied_of(const MemberStatus& status);
 
 // Returns the release that the member runs, or "0.1.0" if it does not report one.
 std::string version_of(const MemberStatus& status);

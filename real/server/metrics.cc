@@ -18,6 +18,7 @@
 #include <prometheus/text_serializer.h>
 
 #include "protocol/client/append_many.h"
+#include "protocol/client/notices.h"
 #include "protocol/link/terminal_text.h"
 #include "protocol/model/events.h"
 #include "protocol/model/points.h"
@@ -169,6 +170,25 @@ void add_disk(const AddGauge& gauge, const MetricsSnapshot& now) {
         static_cast<double>(now.jobs_pending));
 }
 
+void add_service(const AddGauge& gauge, const MemberStatus& status) {
+  const ServiceStatus& service = *status.service;
+  gauge("holdfast_service_ready",
+        "0 while the service restores a snapshot, or applies what its log had at the start",
+        service.is_ready ? 1 : 0);
+  gauge("holdfast_service_unapplied",
+        "Positions that this machine has learned and its service has not applied",
+        static_cast<double>(unapplied_of(status)));
+  gauge("holdfast_service_snapshot_position",
+        "The position of the service's latest snapshot; 0: none",
+        static_cast<double>(service.snapshot.value));
+  gauge("holdfast_service_snapshot_bytes",
+        "Size of the service's latest snapshot",
+        static_cast<double>(service.snapshot_bytes));
+  gauge("holdfast_service_sessions",
+        "Clients whose last answer the service keeps",
+        static_cast<double>(service.sessions));
+}
+
 void add_retention(prometheus::Registry& moment,
                    const prometheus::Labels& labels,
                    const AddGauge& gauge,
@@ -213,6 +233,16 @@ void add_retention(prometheus::Registry& moment,
         "The earliest time of an entry, in seconds since 1970; 0: none; reported by the "
         "coordinator if the log has a limit",
         static_cast<double>(now.kept->oldest_ms) / 1e3);
+}
+
+void add_statuses(prometheus::Registry& moment, const prometheus::Labels& labels, Status status) {
+  auto& statuses = prometheus::BuildGauge()
+                       .Name("holdfast_status")
+                       .Help("1 for the member's current status (docs/operate/monitor.md)")
+                       .Labels(labels)
+                       .Register(moment);
+  for (const Status each : kStatuses)
+    statuses.Add({{"status", std::string(status_name(each))}}).Set(each == status ? 1 : 0);
 }
 
 void add_process(prometheus::Registry& moment, const prometheus::Labels& labels) {
@@ -316,6 +346,19 @@ struct Metrics::Impl {
     return *known;
   }
 
+  void begin_series_of(const Request& write) {
+    for (const ErrorKind outcome : {ErrorKind{},
+                                    ErrorKind::kDeadline,
+                                    ErrorKind::kUnknown,
+                                    ErrorKind::kTooFewVoters,
+                                    ErrorKind::kOverloaded,
+                                    ErrorKind::kLostElection,
+                                    ErrorKind::kDiskLow,
+                                    ErrorKind::kNotAllowed}) {
+      request(write.body.index(), outcome);
+    }
+  }
+
   Histogram& job(Family<Histogram>& family, Lane lane) {
     constexpr std::array kLanes{"commit", "bulk", "free"};
     Histogram*& known = jobs_known[&family == &jobs ? 0 : 1][static_cast<std::size_t>(lane)];
@@ -367,17 +410,7 @@ Metrics::Metrics(std::string_view cluster, NodeId member, const Build& build)
   // What alerts count exists from the start: increase() misses the event that begins a series.
   for (const char* const outcome : {"won", "lost"})
     impl_->elections.Add({{"outcome", outcome}}, kSeconds);
-  const std::size_t append = Request{.body = AppendRequest{}}.body.index();
-  for (const ErrorKind outcome : {ErrorKind{},
-                                  ErrorKind::kDeadline,
-                                  ErrorKind::kUnknown,
-                                  ErrorKind::kTooFewVoters,
-                                  ErrorKind::kOverloaded,
-                                  ErrorKind::kLostElection,
-                                  ErrorKind::kDiskLow,
-                                  ErrorKind::kNotAllowed}) {
-    impl_->request(append, outcome);
-  }
+  impl_->begin_series_of({.body = AppendRequest{}});
   for (const Request& request : {Request{.body = ReadRequest{}},
                                  Request{.body = TruncateRequest{}},
                                  Request{.body = CatchupRequest{}}}) {
@@ -483,15 +516,12 @@ std::string Metrics::text(const MetricsSnapshot& now) const {
         static_cast<double>(now.requests_waiting));
   add_certificates(moment, impl_->labels, now);
   add_disk(gauge, now);
-  add_retention(moment, impl_->labels, gauge, now);
-  auto& statuses = prometheus::BuildGauge()
-                       .Name("holdfast_status")
-                       .Help("1 for the member's current status (docs/operate/monitor.md)")
-                       .Labels(impl_->labels)
-                       .Register(moment);
-  for (const Status each : kStatuses) {
-    statuses.Add({{"status", std::string(status_name(each))}}).Set(each == status.status ? 1 : 0);
+  if (status.service) {
+    add_service(gauge, status);
+    impl_->begin_series_of({.body = SubmitRequest{}});
   }
+  add_retention(moment, impl_->labels, gauge, now);
+  add_statuses(moment, impl_->labels, status.status);
   add_network_counters(moment, impl_->labels, now);
   add_links(moment, impl_->labels, now.links);
   add_process(moment, impl_->labels);

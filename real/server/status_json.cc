@@ -25,26 +25,36 @@ ordered_json disk_json(const std::optional<DiskStatus>& disk) {
 }  // namespace
 
 ordered_json status_json(const MemberStatus& status) {
-  return {{"status", status_name(status.status)},
-          {"role", role_name(status.role)},
-          {"begin", status.begin.value},
-          {"end", number_or_null(status.end)},
-          {"learned", number_or_null(status.learned)},
-          {"coordinator", number_or_null(status.coordinator)},
-          {"incarnation", status.incarnation.value},
-          {"connected", status.connected},
-          {"uptime_ms", status.uptime.ns() / 1'000'000},
-          {"waits_for", status.waits_for},
-          {"refuses_appends", status.refuses_appends},
-          {"age_ms", status.age ? ordered_json(status.age->ns() / 1'000'000) : nullptr},
-          {"out_of_touch", status.out_of_touch},
-          {"scrub_age_ms",
-           status.scrub_age ? ordered_json(status.scrub_age->ns() / 1'000'000) : nullptr},
-          {"disk", disk_json(status.disk)},
-          {"version", version_of(status)},
-          {"certificate_expires",
-           status.certificate_expires ? ordered_json(*status.certificate_expires) : nullptr},
-          {"clock_ms", status.clock_ms != 0 ? ordered_json(status.clock_ms) : nullptr}};
+  ordered_json out{
+      {"status", status_name(status.status)},
+      {"role", role_name(status.role)},
+      {"begin", status.begin.value},
+      {"end", number_or_null(status.end)},
+      {"learned", number_or_null(status.learned)},
+      {"coordinator", number_or_null(status.coordinator)},
+      {"incarnation", status.incarnation.value},
+      {"connected", status.connected},
+      {"uptime_ms", status.uptime.ns() / 1'000'000},
+      {"waits_for", status.waits_for},
+      {"refuses_appends", status.refuses_appends},
+      {"age_ms", status.age ? ordered_json(status.age->ns() / 1'000'000) : nullptr},
+      {"out_of_touch", status.out_of_touch},
+      {"scrub_age_ms",
+       status.scrub_age ? ordered_json(status.scrub_age->ns() / 1'000'000) : nullptr},
+      {"disk", disk_json(status.disk)},
+      {"version", version_of(status)},
+      {"certificate_expires",
+       status.certificate_expires ? ordered_json(*status.certificate_expires) : nullptr},
+      {"clock_ms", status.clock_ms != 0 ? ordered_json(status.clock_ms) : nullptr}};
+  if (const auto& service = status.service) {
+    out["service"] = {{"ready", service->is_ready},
+                      {"next", service->next.value},
+                      {"unapplied", unapplied_of(status)},
+                      {"snapshot", service->snapshot.value},
+                      {"snapshot_bytes", service->snapshot_bytes},
+                      {"sessions", service->sessions}};
+  }
+  return out;
 }
 
 namespace {

@@ -118,6 +118,30 @@ std::string certificate_of(const Row& row) {
   return *left < 0 ? "expired" : real::seconds_text(*left) + " left";
 }
 
+bool runs_service(const Row& row) {
+  return row.status && row.status->service;
+}
+
+std::string service_of(const Row& row) {
+  if (!row.status->service) return "none";
+  if (!row.status->service->is_ready) return "not ready";
+  const std::uint64_t unapplied = real::unapplied_of(*row.status);
+  return unapplied == 0 ? "ready" : fmt::format("{} behind", unapplied);
+}
+
+std::string snapshot_text(const Survey& found) {
+  std::optional<real::ServiceStatus> latest;
+  for (const Row& row : found.rows) {
+    if (runs_service(row) && (!latest || latest->next < row.status->service->next))
+      latest = row.status->service;
+  }
+  if (!latest || !latest->is_ready) return "";
+  if (latest->snapshot == Position{}) return "Its service has no snapshot yet. ";
+  return fmt::format("Its service has a snapshot of {} at position {}. ",
+                     real::size_text(latest->snapshot_bytes),
+                     latest->snapshot.value);
+}
+
 // One table, or two if that is too wide.
 std::string tables_of(const Survey& found) {
   const Column ids = column_of(
@@ -133,6 +157,8 @@ std::string tables_of(const Survey& found) {
       numbers(answers_of(found, "up", [](const Row& row) {
         return real::seconds_text(row.status->uptime.ns() / 1'000'000'000);
       }))};
+  if (std::ranges::any_of(found.rows, runs_service))
+    state.push_back(answers_of(found, "service", service_of));
   Table setup{ids, answers_of(found, "version", [](const Row& row) {
                 return real::version_of(*row.status);
               })};
@@ -161,6 +187,7 @@ std::string summary_of(const Survey& found, const std::string& cluster) {
                        found.begin.value,
                        found.next.value - 1);
   }
+  text += snapshot_text(found);
   if (const std::size_t count = found.listeners.size(); count > 0) {
     text += fmt::format("{}{} {} the log; see `holdfast listeners`.",
                         found.has_more_listeners ? "At least " : "",

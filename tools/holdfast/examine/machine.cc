@@ -177,7 +177,8 @@ Finding examine_room(const real::Config& config, const struct statfs& disk) {
   const std::uint64_t needed = config.disk_reserve_bytes + 10 * config.write_buffer_bytes;
   const std::string text = fmt::format(
       "{} are free, and the log takes {}", real::size_text(free), real::size_text(used));
-  const char* const step = "Add space, or run `holdfast truncate --to POSITION`.";
+  const char* const step =
+      "Add space or, unless a service owns the log, run `holdfast truncate --to POSITION`.";
   if (free < config.disk_reserve_bytes)
     return {kProblem, "room", text + "; that is below store.reserve", step};
   if (free < needed + used / 4)

@@ -132,7 +132,8 @@ std::string restore_steps(const ClusterFolder& folder,
       "{}\nStop the old cluster, and move its directories away:\n\n{}\n"
       "Restore each member. Never repeat that once it has started:\n\n{}\n"
       "When all are restored:\n\n{}  holdfast upgrade --finish --deadline 10m --config {}\n\n"
-      "Every client needs its new file from {}. Use that folder from now on.\n",
+      "Every client needs its new file from {}. Use that folder from now on.\n"
+      "If the log belongs to a service, start its program in the place of holdfastd.\n",
       said,
       stops,
       restores,
