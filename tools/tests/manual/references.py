@@ -125,7 +125,8 @@ def wait_until(condition: Callable[[], bool], what: str) -> None:
 
 
 @contextlib.contextmanager
-def cluster(programs: pathlib.Path, folder: pathlib.Path) -> Iterator[list[int]]:
+def cluster(programs: pathlib.Path, folder: pathlib.Path,
+            daemon: pathlib.Path) -> Iterator[list[int]]:
     """Runs three members with TLS, and yields their HTTP ports."""
     first = ports.free_block([100 * kind + member for kind in range(3) for member in range(3)])
     output_of(programs / "holdfast", "new-cluster", "--tls", "--port", first, "--data", folder,
@@ -136,15 +137,32 @@ def cluster(programs: pathlib.Path, folder: pathlib.Path) -> Iterator[list[int]]
     with contextlib.ExitStack() as running:
         for config in configs:
             member = running.enter_context(subprocess.Popen(
-                [programs / "holdfastd", "--config", config], stderr=subprocess.DEVNULL))
+                [daemon, "--config", config], stderr=subprocess.DEVNULL))
             running.callback(member.kill)
         yield [first + 200 + member for member in range(3)]
+
+
+def scrape(port: int) -> str:
+    """Empty if the member does not answer."""
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    try:
+        return str(opener.open(f"http://127.0.0.1:{port}/metrics", timeout=TIMEOUT).read().decode())
+    except OSError:
+        return ""
+
+
+def scrape_service(programs: pathlib.Path) -> str:
+    ledger = programs.parent / "test/test_ledger"
+    with tempfile.TemporaryDirectory(prefix="holdfast-references-") as name, \
+            cluster(programs, pathlib.Path(name), ledger) as http_ports:
+        wait_until(lambda: "holdfast_service_" in scrape(http_ports[0]), "a service has metrics")
+        return scrape(http_ports[0])
 
 
 def scrape_everything(programs: pathlib.Path) -> str:
     """The metrics of a cluster with TLS, a limit and a hold: some exist only then."""
     with tempfile.TemporaryDirectory(prefix="holdfast-references-") as name, \
-            cluster(programs, pathlib.Path(name)) as http_ports:
+            cluster(programs, pathlib.Path(name), programs / "holdfastd") as http_ports:
         def succeeds(command: str) -> Callable[[], bool]:
             config = f"{name}/files/client/holdfast-client.toml"
             line = [str(programs / "holdfast"), *command.split(), "--config", config]
@@ -154,10 +172,7 @@ def scrape_everything(programs: pathlib.Path) -> str:
 
         def has_all() -> bool:
             nonlocal scraped
-            opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-            scraped = "".join(
-                opener.open(f"http://127.0.0.1:{port}/metrics", timeout=TIMEOUT).read().decode()
-                for port in http_ports)
+            scraped = "".join(map(scrape, http_ports))
             return "\nholdfast_log_bytes{" in scraped and "\nholdfast_hold_position{" in scraped
 
         for command in ("upgrade --finish", "append entry", "retention hold reader --from 1",
@@ -168,7 +183,7 @@ def scrape_everything(programs: pathlib.Path) -> str:
 
 
 def metrics(programs: pathlib.Path) -> str:
-    scraped = scrape_everything(programs)
+    scraped = scrape_everything(programs) + scrape_service(programs)
     families = set(re.findall(r"^# HELP (\w+) (.*)\n# TYPE \w+ (\w+)$", scraped, re.M))
     in_source = re.findall(r'"(holdfast_\w+)"', (ROOT / "real/server/metrics.cc").read_text())
     if missing := set(in_source) - {name for name, _, _ in families}:
