@@ -1,6 +1,7 @@
 # docs/operate/kubernetes.md explains each value.
 image: ""
 imagePullSecrets: []
+program: holdfastd
 clusterId: ""
 clusterDomain: cluster.local
 

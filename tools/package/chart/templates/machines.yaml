@@ -81,7 +81,7 @@ spec:
           {{- if $.Values.stopped }}
           command: [sleep, infinity]
           {{- else }}
-          command: [holdfastd, --config, /etc/holdfast/holdfast.toml]
+          command: [{{ quote $.Values.program }}, --config, /etc/holdfast/holdfast.toml]
           ports:
             - {name: members, containerPort: 7001}
             - {name: clients, containerPort: 7101}
