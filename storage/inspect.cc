@@ -173,6 +173,7 @@ class Inspector {
   void add(StoredRecord& record) {
     restorer_.add(record);
     result_.record_count += record.actions.size();
+    if (record.is_run()) result_.in_runs += record.actions.size();
     if (detail_ == Detail::kSummary) return;
     for (Action& action : record.actions)
       stored_.push_back({std::move(action), record.mark.alone, record.is_run()});

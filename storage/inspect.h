@@ -49,6 +49,8 @@ struct Inspection {
   std::size_t unlearned = 0;
   // The number of positions that have an intact record.
   std::size_t record_count = 0;
+  // How many of them are stored in runs.
+  std::size_t in_runs = 0;
 
   Severity worst() const;
 };

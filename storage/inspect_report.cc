@@ -166,6 +166,7 @@ std::string to_json(const Inspection& inspection, Detail detail) {
   if (inspection.begin.made_at) json["begin_at"] = inspection.begin.made_at->value;
   if (inspection.end) json["end"] = inspection.end->value;
   json["record_count"] = inspection.record_count;
+  if (inspection.in_runs != 0) json["in_runs"] = inspection.in_runs;
   json["unlearned"] = inspection.unlearned;
   json["holes"] = Json::array();
   for (const Interval& hole : inspection.holes)

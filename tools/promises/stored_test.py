@@ -155,8 +155,11 @@ def add_runs(cluster: Cluster, members: Sequence[int], entries: Entries) -> Entr
     check(found[:len(entries)] == entries and
           sorted(row[2] for row in found[len(entries):]) == sorted(lines),
           "runs follow what was stored", cluster)
-    for member in members:
-        holdfast(cluster.programs, "check", cluster.data(member) / "log")
+    checks = (holdfast(cluster.programs, "check", "--json", cluster.data(member) / "log")
+              for member in members)
+    in_runs = [json.loads(done.stdout).get("in_runs", 0) for done in checks]
+    # A member outside the quorum may have been killed before it stored the stream.
+    check(0 < max(in_runs) <= len(lines), f"only new entries are in runs: {in_runs}", cluster)
     return found
 
 

@@ -154,8 +154,11 @@ def imported(cluster):
         log.check_everywhere()
         check(all(row["begin"] == 0 for row in status(new).values()), "from the beginning", new)
         wait_until(lambda: new.call("upgrade", "--finish").returncode == DONE, "the upgrade is finished", new)
-        log.append(200)
+        log.append_lines(200)
         new.kill_all()
+        in_runs = [json.loads(holdfast(new, "check", "--json", new.data(member) / "log").stdout).get("in_runs", 0)
+                   for member in ALL]
+        check(0 < max(in_runs) <= 200, f"only new entries are in runs: {in_runs}", new)
         new.start_all()
         wait_until(lambda: votes(new), "all members start with runs behind the records of Mesos", new)
         log.check_everywhere()
