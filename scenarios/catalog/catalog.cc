@@ -375,6 +375,11 @@ RunPlan draw_swarm_without_clients(std::uint64_t seed, sim::Profile profile) {
     return draw_recent_copy(seed, profile);
   if (profile == sim::Profile::kDefault && sim::chance(key_of(seed, "stand_in").draw(), 5'000))
     return draw_stand_in(seed, profile);
+  if (const auto key = key_of(seed, "split_runs");
+      profile == sim::Profile::kDefault && sim::chance(key.draw(0), 10'000)) {
+    return sim::chance(key.draw(1), 500'000) ? draw_late_run(seed, profile)
+                                             : draw_truncated_run(seed, profile);
+  }
   const bool loses_disks = sim::chance(key_of(seed, "wipes").draw(), 150'000);
   RunPlan plan = loses_disks ? draw_wipes(seed, profile) : draw_members_only(seed, profile);
   if (const auto key = key_of(seed, "format"); sim::chance(key.draw(0), 500'000)) {
@@ -402,7 +407,7 @@ constexpr std::array kOfChanges{Point::kListLearned,
 constexpr std::array kOfOldCopies{Point::kStaleDirectory};
 constexpr std::array kOfTruncation{Point::kStepDownTruncated};
 
-constexpr std::array<Scenario, 47> kScenarios{{
+constexpr std::array<Scenario, 49> kScenarios{{
     {"swarm", "all settings, faults and operations are drawn from the seed", draw_swarm},
     {"wipes",
      "short runs with many lost disks and recoveries, cheap enough for a million seeds",
@@ -463,6 +468,8 @@ constexpr std::array<Scenario, 47> kScenarios{{
     {"stand_in",
      "an empty machine recovers in the place of a member that still runs",
      draw_stand_in},
+    {"late_run", "a late run of entries meets a newer vote in its middle", draw_late_run},
+    {"truncated_run", "a truncation ends inside a run that was fetched", draw_truncated_run},
     {"elector_steady",
      "slow disks, drifting and jumping clocks, short pauses and lost messages must not cause a "
      "second election",

@@ -178,6 +178,24 @@ void add_minority(std::vector<sim::Fault>& faults, const RunPlan& plan, const Ke
   std::ranges::stable_sort(faults, {}, &sim::Fault::at);
 }
 
+// A majority loses power in turn, and copies of these members start soon afterwards.  A copy then
+// calls just after its original has replaced a connection, which makes the two compete for it.
+void add_rival_copies(std::vector<sim::Fault>& faults, const RunPlan& plan) {
+  const std::int64_t founders = members_in(plan.world, plan.cluster) - plan.cluster.newcomers;
+  for (std::int64_t i = 0; i <= founders / 2; ++i) {
+    const NodeId id = sim::node_at(static_cast<unsigned>(i));
+    faults.push_back({.kind = sim::FaultKind::kCrashLost,
+                      .at = ms(400 + 150 * i),
+                      .duration = ms(20),
+                      .target = id});
+    faults.push_back({.kind = sim::FaultKind::kStaleCopy,
+                      .at = ms(1000),
+                      .duration = plan.world.length * 4,
+                      .target = id});
+  }
+  std::ranges::stable_sort(faults, {}, &sim::Fault::at);
+}
+
 // The operator changes a setting at the successor, and changes it back around the end of the pause.
 void add_reversal(std::vector<Operation>& operations,
                   const RunPlan& plan,
@@ -302,6 +320,10 @@ std::vector<sim::Fault> draw_client_faults(const RunPlan& plan) {
     add_deposition(faults, plan, *at);
   if (const KeyedRandom key = clients_key(plan.world.seed).at("minority"); has_minority(plan, key))
     add_minority(faults, plan, key);
+  if (plan.cluster.copies_run != 0 && plan.cluster.first_format >= kFormat3 &&
+      plan.world.length > ms(4500) &&
+      sim::chance(clients_key(plan.world.seed).at("rival_copies").draw(), 300'000))
+    add_rival_copies(faults, plan);
   return faults;
 }
 

@@ -160,4 +160,62 @@ RunPlan draw_stand_in(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
+// n1's run is held on its way to n5, and reaches nobody else.  n5 misses the election of n2 and its
+// first entries, so it has no promise and no record against the start of the run.
+RunPlan draw_late_run(std::uint64_t seed, sim::Profile profile) {
+  RunPlan plan = rare_plan("late_run", seed, profile, 5);
+  const sim::KeyedRandom key = sim::KeyedRandom(seed).at(plan.scenario);
+  const auto few = [&](std::uint64_t i) {
+    return static_cast<std::uint32_t>(sim::uniform(key.draw(i), 1, 3));
+  };
+  plan.world.length = Duration::seconds(3);
+  if (sim::chance(key.draw(0), 700'000)) plan.cluster.first_format = kFormat3;
+  plan.cluster.window = 8;
+  plan.cluster.write_deadline = Duration::seconds(10);
+  plan.cluster.resend_min = plan.cluster.chosen_interval = Duration::seconds(1);
+  plan.cluster.resend_max = plan.cluster.fetch_delay = Duration::seconds(2);
+  const sim::Group majority{.nodes = node(2) | node(3) | node(4)};
+  plan.faults = {{.kind = FaultKind::kSplit, .at = ms(400), .duration = ms(400), .group = majority},
+                 {.kind = FaultKind::kCut,
+                  .at = ms(400),
+                  .duration = ms(1100),
+                  .target = NodeId{1},
+                  .group = majority,
+                  .arg = static_cast<std::int64_t>(sim::Direction::kBoth)},
+                 {.kind = FaultKind::kFreeze,
+                  .at = ms(400),
+                  .duration = sim::uniform(key.draw(1), ms(490), ms(600)),
+                  .target = NodeId{1},
+                  .group = {.nodes = node(5)},
+                  .arg = static_cast<std::int64_t>(sim::Direction::kOut)}};
+  add_rare_operation(plan, ms(10), 1, OperationKind::kAppend, 4);
+  add_rare_operation(plan, ms(420), 1, OperationKind::kAppend, 3 + few(2));
+  add_rare_operation(plan, ms(520), 2, OperationKind::kAppend, few(3));
+  add_rare_operation(plan, ms(900), 2, OperationKind::kAppend, few(4));
+  add_rare_operation(plan, ms(2500), 3, OperationKind::kAppend);
+  return plan;
+}
+
+// n3 misses entries and fetches them.  Then it misses their truncation, and is elected at once.
+RunPlan draw_truncated_run(std::uint64_t seed, sim::Profile profile) {
+  RunPlan plan = rare_plan("truncated_run", seed, profile, 3);
+  const sim::KeyedRandom key = sim::KeyedRandom(seed).at(plan.scenario);
+  const auto kept = static_cast<std::uint32_t>(sim::uniform(key.draw(0), 1, 14));
+  plan.world.length = Duration::seconds(3);
+  plan.cluster.store = StoreKind::kLevelDb;
+  plan.cluster.first_format = kFormat3;
+  plan.cluster.entry_bytes_max = 32;
+  plan.cluster.fetch_delay = Duration::seconds(2);
+  suffer(plan, ms(300), ms(600), FaultKind::kIsolate, 3);
+  suffer(plan, ms(1100), ms(1500), FaultKind::kIsolate, 3);
+  suffer(plan, sim::uniform(key.draw(1), ms(1501), ms(1540)), ms(1700), FaultKind::kCrashLost, 3);
+  add_rare_operation(plan, ms(10), 1, OperationKind::kAppend, 4);
+  add_rare_operation(plan, ms(350), 1, OperationKind::kAppend, 12);
+  add_rare_operation(plan, ms(700), 3, OperationKind::kCatchUp);
+  add_rare_operation(plan, ms(1000), 1, OperationKind::kAppend);
+  add_rare_operation(plan, ms(1200), 1, OperationKind::kTruncate, kept);
+  add_rare_operation(plan, ms(1501), 3, OperationKind::kAppend);
+  return plan;
+}
+
 }  // namespace holdfast::scenarios

@@ -34,4 +34,11 @@ RunPlan draw_recent_copy(std::uint64_t seed, sim::Profile profile);
 // original must find out that its directory is outdated, and recover too.
 RunPlan draw_stand_in(std::uint64_t seed, sim::Profile profile);
 
+// A run of a replaced coordinator arrives late, at a member that has voted for its successor in the
+// middle of that run.
+RunPlan draw_late_run(std::uint64_t seed, sim::Profile profile);
+
+// A member learns in its election that the log now begins inside a run that it has fetched.
+RunPlan draw_truncated_run(std::uint64_t seed, sim::Profile profile);
+
 }  // namespace holdfast::scenarios
