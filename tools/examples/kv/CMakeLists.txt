@@ -3,7 +3,7 @@ cmake_minimum_required(VERSION 3.25)
 project(kv LANGUAGES CXX)
 find_package(holdfast REQUIRED COMPONENTS serve testing)
 
-add_executable(kv main.cc)
+add_executable(kv main.cc kv.h)
 target_link_libraries(kv PRIVATE holdfast::serve)
 
 # Its simulation: ctest --test-dir build

@@ -3,7 +3,7 @@ cmake_minimum_required(VERSION 3.25)
 project(queue LANGUAGES CXX)
 find_package(holdfast REQUIRED COMPONENTS serve testing)
 
-add_executable(queue main.cc)
+add_executable(queue main.cc queue.h)
 target_link_libraries(queue PRIVATE holdfast::serve)
 
 # Its simulation: ctest --test-dir build

@@ -3,7 +3,7 @@ cmake_minimum_required(VERSION 3.25)
 project(tickets LANGUAGES CXX)
 find_package(holdfast REQUIRED COMPONENTS serve testing)
 
-add_executable(tickets main.cc)
+add_executable(tickets main.cc tickets.h)
 target_link_libraries(tickets PRIVATE holdfast::serve)
 
 # Its simulation: ctest --test-dir build
