@@ -89,6 +89,24 @@ TEST_F(AppendQueueTest, AnOlderReleaseGetsOneAppendInEachRequest) {
   EXPECT_EQ(appends_in(next()), 1u);
 }
 
+TEST_F(AppendQueueTest, EachCommandHasItsOwnRequestAndAnswer) {
+  std::vector<ClientResult<Answered>> results;
+  for (const std::uint64_t client : {2u, 3u})
+    queue_.submit("command", {client, 1}, [&](const auto& got) { results.push_back(got); }, {});
+  connect(7);
+  for (const std::uint64_t client : {2u, 3u}) {
+    const auto sent = std::get<SubmitRequest>(next().body);
+    EXPECT_EQ(sent.key, (IdempotencyKey{client, 1}));
+    EXPECT_EQ(sent.after, Position{7});
+  }
+  answer({2, Answered{{9}, "answer"}});
+  // Without a position, no repeat can help.
+  answer({3, Failed{.kind = ErrorKind::kUnknown, .is_too_old = true}});
+  ASSERT_EQ(results.size(), 2u);
+  EXPECT_EQ(results[0].value(), (Answered{{9}, "answer"}));
+  EXPECT_TRUE(results[1].error().is_too_old);
+}
+
 TEST(AppendRequests, TooManyEntriesAreRefused) {
   const auto entry = std::make_shared<const std::string>();
   AppendRequest many{entry, {}, {}, {AppendRequest::kEntriesMax - 1, {entry, {}}}};
