@@ -285,7 +285,7 @@ StoreResult<void> restore(const std::string& file, const Config& config, const B
     return failed(StoreError::Kind::kForeign, config.file + ": [[members]] lacks this machine");
   const auto directory = DataDirectory::take(founder);
   if (!directory) return tl::unexpected(directory.error());
-  const auto store = make_store(*directory, config);
+  const auto store = make_store(*directory, founder);
   const auto restored = store->open();
   if (!restored) return tl::unexpected(restored.error());
   if (restored->metadata.status != Status::kEmpty || restored->end) {

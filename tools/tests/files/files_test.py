@@ -240,11 +240,13 @@ def stale_founders(site):
     for n in (1, 2, 4):
         site.must(f"holdfast restore --config t/member{n} --input b --never-started",
                   "...founders is ignored...")
+    site.must("tail -qn 1 t-[124]/identity | uniq", "members 1 2 4")
     site.up(1, 2, 4)
     site.works(1, 2, 4)
     site.lose_disk(2)
     site.works(1, 2, 4)
     site.must(f"holdfast upgrade --finish {WAIT}", "...members: 1, 2, 4...")
+    site.must(f"holdfast member list {WAIT}", f"...4 {site.address(4)} ...")
 
 
 def grown(site):
