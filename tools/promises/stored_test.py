@@ -148,7 +148,7 @@ def add_runs(cluster: Cluster, members: Sequence[int], entries: Entries) -> Entr
         wait_until(lambda: cluster.call("upgrade", "--finish").returncode == DONE,
                    "the upgrade is finished", cluster)
         (cluster.folder / "lines").write_text("\n".join(lines))
-        call(cluster, "append", "--lines", cluster.folder / "lines")
+        call(cluster, "append", "--lines", cluster.folder / "lines", "--in-flight", 256)
         found = read(cluster)
     finally:
         cluster.kill_all()

@@ -154,7 +154,12 @@ def imported(cluster):
         log.check_everywhere()
         check(all(row["begin"] == 0 for row in status(new).values()), "from the beginning", new)
         wait_until(lambda: new.call("upgrade", "--finish").returncode == DONE, "the upgrade is finished", new)
-        log.append_lines(200)
+        lines = [f"in a run {number}" for number in range(200)]
+        result = new.call("append", "--in-flight", 256, "--deadline", f"{PATIENCE}s", stdin="\n".join(lines),
+                          timeout=2 * PATIENCE)
+        check(result.returncode == DONE, "a stream is appended", new, result)
+        for position, entry in zip(result.stdout.split(), lines, strict=True):
+            log.note(int(position), entry)
         new.kill_all()
         in_runs = [json.loads(holdfast(new, "check", "--json", new.data(member) / "log").stdout).get("in_runs", 0)
                    for member in ALL]

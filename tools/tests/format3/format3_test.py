@@ -144,7 +144,8 @@ def damage(site):
     """Damage under a summary stops no start, but a check, `--verify` and a scrub find it."""
     site.begin()
     site.works(1, 2, 3)
-    site.must(f"yes $(printf %09999d 0) | head -n 9000 | holdfast append --lines - {WAIT} >out")
+    site.must("yes $(printf %09999d 0) | head -n 9000 | "
+              f"holdfast append --lines - --in-flight 64 {WAIT} >out")
     site.must(f"holdfast read --at {site.address(103)} {WAIT} | grep -c 00000", "9000")
     site.down(3)
     site.must("holdfast check t-3")
@@ -166,7 +167,8 @@ def damage(site):
 
 def backups(site):
     site.begin()
-    site.must(f"seq 30000 | holdfast append --lines - {WAIT} >out; holdfast read --json >old")
+    site.must(f"seq 30000 | holdfast append --lines - --in-flight 256 {WAIT} >out")
+    site.must(f"holdfast read --json {WAIT} >old")
     for number in (1, 2):
         site.must(f"holdfast backup --format {number} --output b{number} {WAIT}",
                   "30000 entries...")
