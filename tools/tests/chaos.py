@@ -19,6 +19,9 @@ are faults, but members of the older release get none of those in chaos_surround
 programs of this build judge all of them; each release replays the runs of its own members.  In the
 end, if the older release cannot change its members, they change for the first time: that is refused
 while one of them is old.
+
+--finish finishes the upgrade before the first fault, so that the members store runs of entries.
+They then call each other at the addresses in their log, so faults of links and names are left out.
 """
 
 import argparse
@@ -618,6 +621,20 @@ def change_members(world):
             raise ChaosError(f"{' '.join(change)}: exit {done.returncode}\n{done.stdout}{done.stderr}")
 
 
+def finish_upgrade(world):
+    wait_until_all_vote(world)
+    done = world.cluster.call("upgrade", "--finish", "--deadline", f"{PATIENCE}s", timeout=2 * PATIENCE)
+    if done.returncode != DONE:
+        raise ChaosError(f"upgrade --finish: exit {done.returncode}\n{done.stdout}{done.stderr}")
+
+
+def kinds_of(arguments):
+    kinds = [kind for kind in FAULTS if not arguments.only or kind.__name__ in arguments.only]
+    if arguments.finish:
+        return [kind for kind in kinds if not issubclass(kind, (Linked, chaos_surroundings.NamesHang))]
+    return kinds
+
+
 def judge(world, notes):
     command = [world.build / "bin" / "holdfast-sim", "judge", "--json", "--members", MEMBERS, *world.traces]
     for file in notes:
@@ -643,9 +660,10 @@ def storm(world, arguments, report, first=()):
         for member in ALL:
             world.start(member)
         rolled = upgrade_and_take_back(world) if world.older else []
+        if arguments.finish:
+            finish_upgrade(world)
         clients.start()
-        faults = Storm(world, arguments.seed, arguments.gap,
-                       [kind for kind in FAULTS if not arguments.only or kind.__name__ in arguments.only])
+        faults = Storm(world, arguments.seed, arguments.gap, kinds_of(arguments))
         for kind in first:
             faults.run_once(kind)
         faults.run(arguments.seconds, report)
@@ -685,8 +703,12 @@ def main():
     parser.add_argument("--only", nargs="+", metavar="FAULT", choices=[kind.__name__ for kind in FAULTS],
                         help="no other faults than these, of: %(choices)s")
     parser.add_argument("--keep", metavar="DIR", help="a new folder for logs, traces and notes")
-    parser.add_argument("--with", metavar="COMMIT", dest="older", help="an older release that runs beside this one")
+    formats = parser.add_mutually_exclusive_group()
+    formats.add_argument("--with", metavar="COMMIT", dest="older", help="an older release that runs beside this one")
+    formats.add_argument("--finish", action="store_true", help="finish the upgrade first")
     arguments = parser.parse_args()
+    if not kinds_of(arguments):
+        parser.error("--finish leaves out all faults that --only names")
     if arguments.seconds < 1 or arguments.gap <= 0:
         parser.error("--seconds and --gap must be greater than 0")
     for program in ("bin/holdfast", "bin/holdfastd", "bin/holdfast-sim", "test/chaos_client", "test/libchaos_preload.so"):

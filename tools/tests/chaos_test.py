@@ -102,7 +102,7 @@ def test_end_at_birth(world):
 
 
 def main():
-    arguments = argparse.Namespace(seed=20240229, seconds=15, gap=1.0, only=None)
+    arguments = argparse.Namespace(seed=20240229, seconds=15, gap=1.0, only=None, finish=False)
     random.seed(arguments.seed)
     folder = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-chaos-test-"))
     # Under ASan on two busy cores, a member cannot answer 200 readers within their deadline.
