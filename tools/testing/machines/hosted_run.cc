@@ -70,7 +70,8 @@ void HostedRun::after_event() {
 std::string HostedRun::story() const {
   const properties::Violation& first = cluster_->judge_set().verdict().violations().front();
   const Instant seen = Instant() + Duration::nanoseconds(first.time_ns);
-  return story_.tell(shown_.empty() ? std::max(seen, objected_at_) : Instant::never(), shown_);
+  const bool is_cut = shown_.empty() || ends_at_violation_;
+  return story_.tell(is_cut ? std::max(seen, objected_at_) : Instant::never(), shown_);
 }
 
 void HostedRun::on_event(const sim::TraceEvent& event) {

@@ -38,6 +38,9 @@ class DeterminismGuard {
 
   // A check of the history may compute for longer than a step, since it searches each key.
   virtual void before_check(std::size_t keys) = 0;
+
+  // Sets a line for the report of a crash, which has no timeline.
+  virtual void set_last_words(std::string line) = 0;
 };
 
 class HostedRun : public scenarios::StateMachines {
@@ -80,6 +83,8 @@ class HostedRun : public scenarios::StateMachines {
   Story story_;
   // The calls that show the first violation.
   std::set<std::uint64_t> shown_;
+  // If true, the timeline ends at the violation even if some calls show it.
+  bool ends_at_violation_ = false;
   // The machines whose faults have ended.
   std::optional<sim::NodeSet> core_;
   // The number of the last call of the log that was recorded.

@@ -12,6 +12,7 @@ using sim::FaultKind;
 
 // Of a longer story only the calls that show something are told.
 constexpr std::size_t kLinesMax = 24;
+constexpr std::size_t kTailLines = 8;
 constexpr std::size_t kReasonMax = 200;
 
 std::string span_text(Duration span) {
@@ -151,8 +152,13 @@ std::string Story::tell(Instant until, const std::set<std::uint64_t>& shown) con
     if (shown.contains(line.call) || may_matter) told.push_back(&line);
   }
   const std::size_t all = told.size();
-  if (all > kLinesMax)
-    std::erase_if(told, [&](const Line* line) { return !shown.contains(line->call); });
+  if (all > kLinesMax) {
+    // If the timeline ends with the failure, its last lines are the most likely to matter.
+    const Line* const tail = until == Instant::never() ? nullptr : told[all - kTailLines];
+    std::erase_if(told, [&](const Line* line) {
+      return !shown.contains(line->call) && (tail == nullptr || line < tail);
+    });
+  }
   std::string text;
   for (const Line* line : told) {
     const std::int64_t us = line->at.ns() / 1000;

@@ -189,6 +189,8 @@ class Guard final : public testing::DeterminismGuard {
     after_event();
   }
 
+  void set_last_words(std::string line) override { last_words_ = std::move(line); }
+
   bool forbids_clock() const { return !options_.allows_clock; }
 
   // On the run's thread: does not return if the code may not do that.
@@ -246,6 +248,7 @@ class Guard final : public testing::DeterminismGuard {
   bool is_uncaught_ = false;
   // Valid in State::kStopped.  The process dies of `signal_`, unless that is 0.
   std::string_view stop_text_;
+  std::string last_words_;
   Stack stopped_at_;
   int signal_ = 0;
 
@@ -406,6 +409,7 @@ void Guard::object(const char* text) {
 void Guard::report(std::string_view text) const {
   say(text);
   if (state_ != State::kStopped) ::_exit(kExitCrash);
+  say(last_words_);
   print_stack(stopped_at_);
   if (signal_ != 0) {
     ::signal(signal_, SIG_DFL);

@@ -39,7 +39,10 @@ std::uintptr_t in_program(void* address) {
 // Frames of the standard library and of holdfast's fibers and guards say nothing of the user's
 // code.
 bool is_of_user(std::string_view line) {
-  constexpr std::array<std::string_view, 14> kOthers{"/include/c++/",
+  constexpr std::array<std::string_view, 17> kOthers{"/include/c++/",
+                                                     "tools/testing/services/",
+                                                     "protocol/service/replicated/",
+                                                     "protocol/own_files",
                                                      "/bits/gthr",
                                                      "sim/disk/",
                                                      "??",

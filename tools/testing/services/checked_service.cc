@@ -71,13 +71,37 @@ bool CheckedService::differ(std::string_view property,
                        one.state.text_beside(other.state),
                        other.state.text_beside(one.state));
   }
-  if (!text.empty()) observer_.object(property, text, Site::here());
-  return !text.empty();
+  if (text.empty()) return false;
+  if (property == kDeterministic)
+    text += "; look for a static variable, an address, or a field without an initial value";
+  if (property == kRestores) text += "; look for a field that save() or restore() leaves out";
+  observer_.object(property, text, Site::here());
+  return true;
 }
 
 std::uint64_t CheckedService::invented_time(bool is_from_tick) const {
   const auto ticks = std::ranges::count(commands_, 0u, &AppliedCommand::client) + is_from_tick;
   return kInventedStartMs + static_cast<std::uint64_t>(ticks) * kDayMs + commands_.size();
+}
+
+// A field that only conditions look at shows in no answer if save() leaves it out.
+void CheckedService::check_conditions(const ServiceObject* restored) const {
+  const AppliedCommand& last = commands_.back();
+  for (const ServiceDefinition::Condition& condition : service_.conditions) {
+    const bool holds = condition.holds(*model_, commands_);
+    if (holds && (restored == nullptr || condition.holds(*restored, commands_))) continue;
+    const std::string when = fmt::format("after {} -> {}; save() writes {}",
+                                         in_quotes(last.bytes),
+                                         in_quotes(last.answer),
+                                         saved_of(*model_).text_beside({}));
+    observer_.object(
+        holds ? kRestores : condition.name,
+        holds ? fmt::format("{} holds for an object, but not for one that was restored from it, {}",
+                            condition.name,
+                            when)
+              : "the condition is false " + when,
+        condition.site);
+  }
 }
 
 std::string CheckedService::apply(const Command& command) {
@@ -90,6 +114,7 @@ std::string CheckedService::apply(const Command& command) {
       observer_.invents_time ? invented_time(command.is_from_tick) : command.time_ms,
       request.first,
       request.second};
+  observer_.serves(applied.client, "apply() of " + in_quotes(applied.bytes));
   const std::string after = "after " + in_quotes(applied.bytes);
   for (const AppliedCommand& earlier : commands_) {
     if (applied.client == 0 || earlier.client != applied.client) continue;
@@ -127,16 +152,7 @@ std::string CheckedService::apply(const Command& command) {
   applied.answer = served.answer;
   commands_.push_back(std::move(applied));
   // Finds a fault of restore() with the command that shows it, and not only with the next one.
-  if (!is_wrong) copy_of_model();
-  for (const ServiceDefinition::Condition& condition : service_.conditions) {
-    if (condition.holds(*served_, commands_)) continue;
-    observer_.object(condition.name,
-                     fmt::format("the condition is false {} -> {}; the state is {}",
-                                 after,
-                                 in_quotes(served.answer),
-                                 served.state.text_beside({})),
-                     condition.site);
-  }
+  check_conditions(is_wrong ? nullptr : copy_of_model().get());
   if (observer_.applied) observer_.applied(commands_);
   return Tagged{commands_.size(), 0, served.answer}.encode();
 }
@@ -144,6 +160,7 @@ std::string CheckedService::apply(const Command& command) {
 std::string CheckedService::query(std::string_view question) const {
   const Tagged request = Tagged::decode(question);
   if (request.first == 0) return Tagged{commands_.size()}.encode();
+  observer_.serves(request.first, "query() of " + in_quotes(request.bytes));
   const SavedValues before = saved_of(*served_);
   const std::string answer = served_->query(request.bytes);
   const std::string asked = "the query " + in_quotes(request.bytes);
@@ -162,6 +179,7 @@ std::string CheckedService::query(std::string_view question) const {
 }
 
 void CheckedService::tick(Leader& leader) {
+  observer_.serves(0, "tick()");
   const SavedValues before = saved_of(*served_);
   Leader own(observer_.invents_time ? invented_time(true) : leader.time_ms());
   served_->tick(own);
@@ -178,6 +196,7 @@ void CheckedService::save(Sink& out) const {
 }
 
 void CheckedService::restore(Source& in) {
+  observer_.serves(0, "restore()");
   in.read(commands_, *served_);
   was_restored_ = true;
   for (const AppliedCommand& applied : commands_)

@@ -45,6 +45,8 @@ class CheckedService final : public ServiceObject {
     std::function<void(std::string_view property, std::string text, Site site)> object;
     // Called after each command, which is the last of `commands`.
     std::function<void(const AppliedCommands& commands)> applied = {};
+    // Called before each call of the user's class, with its client or 0, and the call in words.
+    std::function<void(std::uint64_t client, const std::string& call)> serves = [](auto&&...) {};
     // If true, a command's time does not come from the log.  Each tick then lets a day pass.
     bool invents_time = false;
   };
@@ -72,6 +74,7 @@ class CheckedService final : public ServiceObject {
               const std::string& how,
               const Effect& one,
               const Effect& other) const;
+  void check_conditions(const ServiceObject* restored) const;
   std::uint64_t invented_time(bool is_from_tick) const;
 
   const ServiceDefinition& service_;

@@ -76,7 +76,8 @@ void ClientSession::sleep_for(Duration time) {
 }
 
 void ClientSession::fail(std::string_view text, Site site) {
-  records_.object(kExpected, fmt::format("client {} ({}): {}", number_, kind_, text), 0, site);
+  records_.object(
+      kExpected, fmt::format("client {} ({}): {}", number_, kind_, text), request_, site);
   throw ClientEnd{};
 }
 
@@ -84,7 +85,7 @@ void ClientSession::begin_request(std::string_view name, const std::string& text
   if (records_.healed_at && ++requests_after_faults_ > kLateRequestsMax) throw ClientEnd{};
   const Instant now = records_.cluster.world().now();
   const std::string line = fmt::format("client {} ({}): {} {}", number_, kind_, name, text);
-  request_ = ++records_.requests;
+  request_ = records_.latest[number_] = ++records_.requests;
   traced_ = calls_.asked(line);
   line_ = records_.story.add_call(now, request_, false, line);
   floor_ = records_.acknowledged;

@@ -50,6 +50,8 @@ struct ClientRecords {
   std::optional<Instant> healed_at = {};
   // When each open request began, by its number.
   std::map<std::uint64_t, Instant> open = {};
+  // The latest request of each client.
+  std::map<std::uint64_t, std::uint64_t> latest = {};
 
   void count(std::string_view name, Outcome outcome);
 };

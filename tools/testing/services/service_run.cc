@@ -59,9 +59,10 @@ class ServiceRun final : public HostedRun {
       : HostedRun(std::bind_front(&ServiceRun::make, this), properties, std::move(guard)),
         service_(service),
         settings_(settings_of(drawn)),
-        observer_{
-            .object = [this](auto name, auto text, Site site) { object(name, {}, text, site); },
-            .applied = std::bind_front(&ServiceRun::on_applied, this)} {
+        observer_{.object = std::bind_front(&ServiceRun::object_to_class, this),
+                  .applied = std::bind_front(&ServiceRun::on_applied, this),
+                  .serves = std::bind_front(&ServiceRun::on_call, this)} {
+    ends_at_violation_ = true;
     log_calls_ = kFirstLogCall;
   }
 
@@ -94,6 +95,16 @@ class ServiceRun final : public HostedRun {
         host, checked_type(service_, observer_), settings_, &host.files());
   }
 
+  void on_call(std::uint64_t client, const std::string& call) {
+    served_client_ = client;
+    if (determinism_guard_)
+      determinism_guard_->set_last_words("The last call of the service was " + call + ".\n");
+  }
+
+  void object_to_class(std::string_view property, std::string text, Site site) {
+    records_->object(property, std::move(text), records_->latest[served_client_], site);
+  }
+
   // Returns 0 if no machine coordinates.
   NodeId coordinator() const;
   void on_applied(const AppliedCommands& commands);
@@ -114,6 +125,8 @@ class ServiceRun final : public HostedRun {
   // The lines of the operator's commands in the story, by their numbers.
   std::map<std::uint64_t, std::size_t> commands_;
   std::uint64_t running_ = 0;
+  // The client whose request the user's class has got last.
+  std::uint64_t served_client_ = 0;
   // After the faults: when a client last ran, and whether the last requests have succeeded.
   Instant waits_since_;
   bool has_probed_ = false;
@@ -282,7 +295,7 @@ void ServiceRun::look() {
     return give_up(kRecovers, "a request has no answer");
   }
   if (running_ == 0 && !has_probed_) {
-    start_client("last", {.at = {}, .node = NodeId{1}}, [this](ClientSession& session) {
+    start_client("the test's own", {.at = {}, .node = NodeId{1}}, [this](ClientSession& session) {
       run_client([&] {
         session.probe_submit();
         for_each_node(sim::NodeSet::first(cluster_->members()),

@@ -122,10 +122,20 @@ requires(!std::derived_from<Service, StateMachine>) class Simulation<Service> {
   Simulation& always(std::string name,
                      std::function<bool(const Service&)> holds,
                      Site site = Site::here()) {
-    const auto of_state = [holds](const ServiceObject& object, const AppliedCommands&) {
-      return holds(static_cast<const ServiceObjectOf<Service>&>(object).service());
+    const auto of_state = [holds](const Service& state, const AppliedCommands&) {
+      return holds(state);
     };
-    service_.conditions.push_back({std::move(name), of_state, site});
+    return always(std::move(name), of_state, site);
+  }
+
+  // The same for a condition that also needs all commands and answers so far.
+  Simulation& always(std::string name,
+                     std::function<bool(const Service&, const AppliedCommands&)> holds,
+                     Site site = Site::here()) {
+    const auto of_both = [holds](const ServiceObject& object, const AppliedCommands& commands) {
+      return holds(static_cast<const ServiceObjectOf<Service>&>(object).service(), commands);
+    };
+    service_.conditions.push_back({std::move(name), of_both, site});
     return changed();
   }
 
@@ -133,11 +143,10 @@ requires(!std::derived_from<Service, StateMachine>) class Simulation<Service> {
   Simulation& check(std::string name,
                     std::function<bool(const AppliedCommands&)> holds,
                     Site site = Site::here()) {
-    const auto of_commands = [holds](const ServiceObject&, const AppliedCommands& commands) {
-      return holds(commands);
+    const auto of_commands = [holds](const Service&, const AppliedCommands& all) {
+      return holds(all);
     };
-    service_.conditions.push_back({std::move(name), of_commands, site});
-    return changed();
+    return always(std::move(name), of_commands, site);
   }
 
   // These two are as for a state machine (tools/testing/definition/simulation.h).

@@ -18,6 +18,7 @@ enum class Bug : std::uint8_t {
   kReadsClock,
   kStaticCounter,
   kFieldNotSaved,
+  kCheckedFieldNotSaved,
   kFieldsSwapped,
   kFieldNotRestored,
   kQueryChanges,
@@ -42,6 +43,7 @@ class Stock {
     if (!(std::istringstream(std::string(command.bytes)) >> wanted)) return "error";
     if (wanted > items_ && bug_ != Bug::kOverdraws) return "short";
     items_ -= wanted;
+    has_sold_ = true;
     return "order " + std::to_string(bug_ == Bug::kStaticCounter ? ++all_orders : ++orders_);
   }
 
@@ -64,22 +66,26 @@ class Stock {
   void restore(Source& in) {
     bug_ == Bug::kFieldsSwapped ? in.read(updated_, items_) : in.read(items_, updated_);
     if (bug_ != Bug::kFieldNotSaved && bug_ != Bug::kFieldNotRestored) in.read(orders_);
+    has_sold_ = orders_ > 0 && bug_ != Bug::kCheckedFieldNotSaved;
   }
 
   std::int64_t items() const { return items_; }
+
+  bool has_sold() const { return has_sold_; }
 
  private:
   Bug bug_;
   std::int64_t items_ = 10;
   mutable std::int64_t updated_ = 0;
   std::uint64_t orders_ = 0;
+  bool has_sold_ = false;
   mutable std::string cache_;
 };
 
 Simulation<Stock> stock_with(Bug bug) {
   Simulation<Stock> stock("stock", bug);
   stock.client("order", [bug](Session& s) {
-    const std::int64_t wanted = 1 + static_cast<std::int64_t>(s.draw(8));
+    const std::int64_t wanted = 6 + static_cast<std::int64_t>(s.draw(3));
     const bool is_enough = std::stoi(s.query("")) >= wanted;
     const std::string answer = s.submit(std::to_string(wanted));
     if (bug == Bug::kChecksOutsideTheLog)
@@ -87,6 +93,9 @@ Simulation<Stock> stock_with(Bug bug) {
   });
   stock.client([](Session& s) { s.submit("some"); });
   stock.always("never_negative", [](const Stock& state) { return state.items() >= 0; });
+  stock.always("remembers", [](const Stock& state, const AppliedCommands& all) {
+    return state.has_sold() || !all.back().answer.starts_with("order");
+  });
   return stock;
 }
 
@@ -107,7 +116,7 @@ TEST(UsersBugs, TheModelCheckerFindsThemToo) {
       explore_stock(Bug::kNone, "order,snapshot", "crash=1,barrier=1"), ExitedWithCode(0), "");
   EXPECT_EXIT(explore_stock(Bug::kFieldNotSaved, "order", "order=1"), ExitedWithCode(12), "");
   EXPECT_EXIT(
-      explore_stock(Bug::kChecksOutsideTheLog, "barrier", "order=3"), ExitedWithCode(12), "");
+      explore_stock(Bug::kChecksOutsideTheLog, "barrier", "order=2"), ExitedWithCode(12), "");
 }
 
 class UsersBug : public ::testing::TestWithParam<std::pair<Bug, const char*>> {};
@@ -119,6 +128,10 @@ TEST_P(UsersBug, IsFoundWithAShortTimeline) {
   const std::regex line(R"(\d\.\d{6}s [ *] )");
   const std::sregex_iterator first(result.text.begin(), result.text.end(), line);
   EXPECT_LE(std::distance(first, {}), 10) << result.text;
+  // A crash has a stack and its last call in place of a timeline.
+  EXPECT_TRUE(first != std::sregex_iterator() ||
+              result.text.find("last call of the service was apply()") != std::string::npos)
+      << result.text;
 }
 
 INSTANTIATE_TEST_SUITE_P(All,
@@ -126,6 +139,8 @@ INSTANTIATE_TEST_SUITE_P(All,
                          ::testing::Values(std::pair(Bug::kReadsClock, "Use Command::time_ms"),
                                            std::pair(Bug::kStaticCounter, "deterministic"),
                                            std::pair(Bug::kFieldNotSaved, "restore_undoes_save"),
+                                           std::pair(Bug::kCheckedFieldNotSaved,
+                                                     "remembers holds for an object, but not"),
                                            std::pair(Bug::kFieldsSwapped, "restore_undoes_save"),
                                            std::pair(Bug::kFieldNotRestored,
                                                      "reads only 2 of the 3 values"),
