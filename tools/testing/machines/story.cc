@@ -1,6 +1,7 @@
 #include "tools/testing/machines/story.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include <fmt/format.h>
@@ -12,7 +13,7 @@ using sim::FaultKind;
 
 // Of a longer story only the calls that show something are told.
 constexpr std::size_t kLinesMax = 24;
-constexpr std::size_t kTailLines = 8;
+constexpr std::size_t kTailLines = 9;
 constexpr std::size_t kReasonMax = 200;
 
 std::string span_text(Duration span) {
@@ -152,12 +153,14 @@ std::string Story::tell(Instant until, const std::set<std::uint64_t>& shown) con
     if (shown.contains(line.call) || may_matter) told.push_back(&line);
   }
   const std::size_t all = told.size();
-  if (all > kLinesMax) {
-    // If the timeline ends with the failure, its last lines are the most likely to matter.
-    const Line* const tail = until == Instant::never() ? nullptr : told[all - kTailLines];
-    std::erase_if(told, [&](const Line* line) {
-      return !shown.contains(line->call) && (tail == nullptr || line < tail);
-    });
+  const auto is_shown = [&](const Line* line) { return shown.contains(line->call); };
+  if (until == Instant::never()) {
+    if (all > kLinesMax) std::erase_if(told, std::not_fn(is_shown));
+  } else if (all > (shown.empty() ? kLinesMax : kTailLines + 1)) {
+    // The lines just before the failure are the most likely to matter.
+    if (std::ranges::any_of(told, is_shown))
+      told.erase(std::find_if(told.rbegin(), told.rend(), is_shown).base(), told.end());
+    told.erase(told.begin(), told.end() - std::min(std::ssize(told), std::ptrdiff_t{kTailLines}));
   }
   std::string text;
   for (const Line* line : told) {
@@ -168,10 +171,11 @@ std::string Story::tell(Instant until, const std::set<std::uint64_t>& shown) con
                         shown.contains(line->call) ? '*' : ' ',
                         line->text);
   }
-  if (all > kLinesMax) {
-    text +=
-        fmt::format("  ({} calls and faults are left out: shrink the run to see which matter)\n",
-                    all - told.size());
+  if (all > told.size()) {
+    text += fmt::format("  ({} calls and faults are left out: {})\n",
+                        all - told.size(),
+                        until == Instant::never() ? "shrink the run to see which matter"
+                                                  : "replay --trace shows all");
   }
   return text;
 }
