@@ -206,8 +206,7 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) 
   };
   // What is much to send is asked of one member first: everybody's answer would be the same bytes.
   const bool is_long = range.last.value - range.first.value > 2 * w_.options.window;
-  const bool is_heavy = answer_bytes_ > w_.options.fetch_bytes_max / kHeavyShare;
-  const bool is_much = is_long || is_heavy;
+  const bool is_much = is_long || answer_bytes_ > w_.options.fetch_bytes_max / kHeavyShare;
   if (is_much) {
     const NodeId chosen = choose_source();
     const StackNote note(w_.scheduler, "one", [&](StateHash& hash) {
