@@ -34,7 +34,7 @@ class ServiceWorker {
   // `queue` runs the jobs, and must outlive this object.  If it is null, they run at once on the
   // calling fiber, and use no files.
   ServiceWorker(ServiceState state, std::uint64_t spool_memory_bytes, OwnFiles* queue)
-      : workspace_(std::make_shared<ServiceWorkspace>(std::move(state))),
+      : workspace_(std::make_shared<ServiceWorkspace>(ServiceWorkspace{std::move(state)})),
         queue_(queue) {
     workspace_->place.memory_bytes = spool_memory_bytes;
   }
