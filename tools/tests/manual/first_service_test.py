@@ -21,7 +21,7 @@ def main():
         subprocess.run(["cmake", "--install", build, "--component", "dev", "--prefix", prefix],
                        stdout=subprocess.DEVNULL, check=True)
         with new_shell(pathlib.Path(build) / "bin") as shell:
-            shell.must(f"export CMAKE_PREFIX_PATH={prefix} CXX={compiler}")
+            shell.must(f"export CMAKE_PREFIX_PATH={prefix} CXX={compiler} PATH={build}/bin:$PATH")
             for before, language, block in blocks:
                 if language == "console":
                     for command, shown in commands_of(block):
