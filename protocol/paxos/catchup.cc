@@ -232,11 +232,10 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) 
       asked + answer_time_,
       [](NodeId) { return true; },
       [&](FetchReply& reply) {
-        const bool complete = sink(reply);
         // What a quorum does not know is cheaper decided than waited for; a long range is not.
         // Who may not decide waits for everybody: the one that knows may be the slowest, always.
         const bool decide = means == Means::kFetchFill && !is_long;
-        enough = complete || (is_much && progressed) ||
+        enough = sink(reply) || (is_much && progressed) ||
                  (decide && configuration.quorum().reached(answers + 1));
         return enough;
       });
