@@ -34,6 +34,16 @@ enum class RunOutcome : std::uint8_t {
   kUndecided,
 };
 
+// How often the nodes of a user's protocol or program reported one kind of observation.
+struct ObservationCount {
+  std::string name;
+  std::uint64_t times = 0;
+  // The number of runs in which it occurred.
+  std::uint64_t runs = 0;
+  // True if seeds that never have this observation test too little.
+  bool is_required = false;
+};
+
 struct RunResult {
   RunOutcome outcome = RunOutcome::kPassed;
   std::uint64_t fingerprint = 0;
@@ -41,8 +51,9 @@ struct RunResult {
   sim::WorldCounters counters;
   PointCounts points{};
   std::uint64_t operations = 0;
-  // StateMachines::call_counts(), if the run tested a user's state machine.
+  // StateMachines::call_counts(), or the calls to a user's protocol or program.
   std::vector<CallCount> calls;
+  std::vector<ObservationCount> observations;
   // The violations, in the order in which they were found.
   std::vector<properties::Violation> violations;
   // 0 if nothing was violated.  Otherwise the code of the most serious kind of violation: 10
@@ -66,6 +77,8 @@ struct RunHooks {
   std::uint64_t until_event = 0;
   // If true, the run ends at the first violation.
   bool until_violation = false;
+  // If true, a user's protocol records its timeline as it runs, and prints it if the process dies.
+  bool keeps_timeline = false;
   // Polled during the run.  If it returns true, the run ends as undecided.
   std::function<bool()> interrupted;
   // Called once, after all members have booted and before the first world event.

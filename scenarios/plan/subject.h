@@ -1,7 +1,7 @@
 #pragma once
 
 // A subject is a system under test: the replicated log, a cluster that mixes an earlier release
-// with the current code, a user's state machine, or a user's protocol.  The simulator's commands
+// with the current code, or a user's state machine, protocol or program.  The simulator's commands
 // generate, validate and execute plans only through this interface, so every command works for
 // every subject.  A plan holds the settings, faults and operations of one run.
 
@@ -59,18 +59,18 @@ struct EventText {
 
 class Subject {
  public:
-  enum class Kind : std::uint8_t { kLog, kEarlierRelease, kStateMachine, kProtocol };
+  enum class Kind : std::uint8_t { kLog, kEarlierRelease, kStateMachine, kProtocol, kProgram };
 
   virtual ~Subject() = default;
 
   virtual Kind kind() const = 0;
 
   // True if the subject contains code that a user wrote.
-  bool has_user_code() const { return kind() == Kind::kStateMachine || kind() == Kind::kProtocol; }
+  bool has_user_code() const { return kind() == Kind::kStateMachine || !runs_log(); }
 
   // True if the nodes are members of the log.  Otherwise RunPlan::cluster and the log's coverage
   // points have no meaning.
-  bool runs_log() const { return kind() != Kind::kProtocol; }
+  bool runs_log() const { return kind() != Kind::kProtocol && kind() != Kind::kProgram; }
 
   // Never empty.  The first scenario is the default.
   virtual std::span<const Scenario> scenarios() const = 0;

@@ -103,6 +103,8 @@ const char* purpose_of(SubjectKind kind) {
       return "tests a state machine on a replicated log, under faults";
     case SubjectKind::kProtocol:
       return "tests a protocol in a simulated world, under faults";
+    case SubjectKind::kProgram:
+      return "tests POSIX code on simulated machines, under faults";
   }
   HOLDFAST_UNREACHABLE("kind of subject");
 }
@@ -166,7 +168,8 @@ int simulator_main(int argc,
   std::map<std::string, CommandInfo::Action> actions;
   for (const CommandInfo& command : commands)
     if (command.add) actions[command.name] = command.add(line);
-  if (!first.runs_log()) app.footer(fmt::format(kProtocolUsage, name, kExitCodes));
+  if (first.kind() == SubjectKind::kProtocol)
+    app.footer(fmt::format(kProtocolUsage, name, kExitCodes));
   make_integers_decimal(app);
   add_manual(app,
              {.section = 1,

@@ -73,7 +73,8 @@ void add_campaign(CLI::App& app, const std::string& name, Campaign& campaign, Co
   campaign.program = line.program;
   // protocol_main() may get arguments other than those of the process, which then cannot be
   // started again for a replay.
-  if (!campaign.choice.subject->runs_log()) campaign.repeats = Repeats::kSomeHere;
+  if (campaign.choice.subject->kind() == scenarios::Subject::Kind::kProtocol)
+    campaign.repeats = Repeats::kSomeHere;
   add_jobs(app, campaign.jobs);
   add(
       app,

@@ -45,8 +45,7 @@ Choice default_choice(scenarios::Subjects subjects) {
   return {.scenario = &first->scenarios().front(),
           .subject = first,
           .subjects = subjects,
-          .is_first_of_several =
-              subjects.size() > 1 && first->kind() == scenarios::Subject::Kind::kStateMachine};
+          .is_first_of_several = subjects.size() > 1 && first->has_user_code()};
 }
 
 tl::expected<RunPlan, std::string> plan_of(const Choice& choice, std::uint64_t seed) {

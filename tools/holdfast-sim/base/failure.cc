@@ -32,9 +32,12 @@ std::string to_string(const FailureName& name) {
 
 std::optional<FailureName> name_of(const SeedRecord& record) {
   if (died_first(record)) {
+    std::string check = check_in(record.crash);
+    if (check.empty() && !record.found.empty() && record.found.front().event != 0)
+      check = record.found.front().check;
     return FailureName{.kind = std::string(exit_name(kExitCrash)),
                        .property = std::string(properties::kNoAbort.name),
-                       .check = check_in(record.crash)};
+                       .check = check};
   }
   if (record.found.empty()) return std::nullopt;
   const ViolationRecord& first = record.found.front();

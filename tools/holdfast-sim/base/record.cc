@@ -1,6 +1,7 @@
 #include "tools/holdfast-sim/base/record.h"
 
 #include <cstring>
+#include <sstream>
 #include <type_traits>
 
 #include <fmt/format.h>
@@ -92,6 +93,14 @@ void each_field_of_count(Stream& stream, Count& count) {
   stream.plain(count.unknown);
 }
 
+template <typename Stream, typename Count>
+void each_field_of_observation(Stream& stream, Count& count) {
+  stream.text(count.name);
+  stream.plain(count.times);
+  stream.plain(count.runs);
+  stream.plain(count.is_required);
+}
+
 // The same for a record, but its lists.
 template <typename Stream, typename Record>
 void each_field_of_record(Stream& stream, Record& record) {
@@ -170,6 +179,7 @@ SeedRecord record_of(std::uint64_t index, std::uint64_t seed, const scenarios::R
   record.figures.counters = result.counters;
   record.figures.points = result.points;
   record.calls = result.calls;
+  record.observations = result.observations;
   record.note = result.note;
   record.story = result.story;
   record.found = found_of(result.violations);
@@ -199,21 +209,47 @@ int exit_of(std::string_view kind) {
   return kExitCrash;
 }
 
+constexpr std::string_view kCrashContextMark = "event, time, node and place of the crash: ";
+
+// Removes the result of to_text() from the end of `text`.
+std::optional<CrashContext> take_crash_context(std::string& text) {
+  const std::size_t at = text.rfind(kCrashContextMark);
+  if (at == std::string::npos) return std::nullopt;
+  CrashContext context;
+  std::istringstream in(text.substr(at + kCrashContextMark.size()));
+  if (!(in >> context.event >> context.time_ns >> context.node >> context.place))
+    return std::nullopt;
+  std::getline(in.ignore(), context.timeline, '\0');
+  text.erase(at);
+  return context;
+}
+
 }  // namespace
+
+std::string to_text(const CrashContext& context) {
+  const auto& [event, time_ns, node, place, timeline] = context;
+  return fmt::format("{}{} {} {} {}\n{}", kCrashContextMark, event, time_ns, node, place, timeline);
+}
 
 SeedRecord record_of_death(std::uint64_t seed,
                            std::string text,
                            std::vector<ViolationRecord> before) {
   SeedRecord record;
   record.seed = seed;
+  const CrashContext context =
+      take_crash_context(text).value_or(CrashContext{.place = "the process"});
+  record.story = context.timeline;
   record.crash = std::move(text);
   record.found = std::move(before);
   for (const ViolationRecord& found : record.found)
     record.figures.exit_code = heavier_exit(record.figures.exit_code, exit_of(found.kind));
   record.found.push_back({.property = std::string(properties::kNoAbort.name),
                           .kind = std::string(exit_name(kExitCrash)),
+                          .event = context.event,
+                          .time_ns = context.time_ns,
+                          .node = static_cast<std::uint8_t>(context.node),
                           .text = "the process that ran the seed died",
-                          .check = "the process"});
+                          .check = context.place});
   return record;
 }
 
@@ -231,6 +267,9 @@ std::string save(const SeedRecord& record) {
   writer.plain(record.calls.size());
   for (const scenarios::CallCount& count : record.calls)
     each_field_of_count(writer, count);
+  writer.plain(record.observations.size());
+  for (const scenarios::ObservationCount& count : record.observations)
+    each_field_of_observation(writer, count);
   return writer.take();
 }
 
@@ -245,6 +284,9 @@ std::optional<SeedRecord> load(std::string_view bytes) {
   reader.plain(count);
   for (std::size_t i = 0; i < count && reader.good(); ++i)
     each_field_of_count(reader, record.calls.emplace_back());
+  reader.plain(count);
+  for (std::size_t i = 0; i < count && reader.good(); ++i)
+    each_field_of_observation(reader, record.observations.emplace_back());
   if (!reader.done()) return std::nullopt;
   return record;
 }

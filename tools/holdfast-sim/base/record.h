@@ -75,6 +75,7 @@ struct SeedRecord {
   RunFigures figures;
   std::vector<ViolationRecord> found;
   std::vector<scenarios::CallCount> calls;
+  std::vector<scenarios::ObservationCount> observations;
   // For a run that neither passed nor failed, for example because it reached its limit of events,
   // this text gives the reason.  After a liveness failure, it says what each member is waiting for.
   std::string note;
@@ -111,6 +112,19 @@ SeedRecord record_of(std::uint64_t index, std::uint64_t seed, const scenarios::R
 
 // Converts violations to the form in which a SeedRecord stores them.
 std::vector<ViolationRecord> found_of(const std::vector<properties::Violation>& violations);
+
+// What a dying process knows of its run.
+struct CrashContext {
+  std::uint64_t event = 0;
+  std::int64_t time_ns = 0;
+  unsigned node = 0;
+  // The code that failed, as one word.  Crashes at different places are different failures.
+  std::string place;
+  std::string timeline;
+};
+
+// If this text ends a process's standard error, record_of_death() takes the context from it.
+std::string to_text(const CrashContext& context);
 
 // Returns the record of a run whose process died.  Whatever the cause, the death counts as a
 // violation of the property `no_abort` (properties/safety/no_abort.h).  `before` lists the

@@ -62,6 +62,7 @@ SeedRecord play_here(std::uint64_t index,
   scenarios::RunHooks hooks = hooks_of(dispatcher);
   const bool to_end = until == Until::kEnd || until == Until::kEndTold;
   hooks.until_violation = !to_end;
+  hooks.keeps_timeline = to_end;
   StackPool stacks;
   SeedRecord record = record_of(index, plan.world.seed, run(plan, stacks, hooks));
   record.interrupted = dispatcher.interrupted();
@@ -81,8 +82,9 @@ SeedRecord play_here(std::uint64_t index,
 }  // namespace
 
 std::optional<scenarios::FailurePoint> failure_point(const SeedRecord& record) {
-  if (died_first(record) || record.found.empty()) return std::nullopt;
+  if (record.found.empty()) return std::nullopt;
   const ViolationRecord& first = record.found.front();
+  if (died_first(record) && first.event == 0) return std::nullopt;
   return scenarios::FailurePoint{.at = Duration::nanoseconds(first.time_ns), .event = first.event};
 }
 

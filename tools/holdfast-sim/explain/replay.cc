@@ -107,6 +107,7 @@ class Replayer {
       hooks.at_start = [&stop](scenarios::Cluster& cluster) { stop->attach(cluster); };
     }
     hooks.watcher = &watchers_;
+    hooks.keeps_timeline = true;
     if (command_.until) {
       hooks.at_end = [](scenarios::Cluster& cluster) { print_text("{}", state_text(cluster)); };
     }

@@ -237,6 +237,7 @@ class Loop {
     const std::uint64_t fingerprint = record.figures.fingerprint;
     figures_.add(record.figures);
     account_.add(record.calls);
+    account_.add(record.observations);
     fingerprint_.fold(record.seed);
     fingerprint_.fold(fingerprint);
     account_.digest += mix(record.seed, fingerprint);

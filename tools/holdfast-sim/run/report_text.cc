@@ -165,6 +165,11 @@ Rows call_rows(const Summary& account) {
         fmt::format(
             "{} ok, {} failed, {} unknown", grouped(ok), grouped(failed), grouped(unknown)));
   }
+  for (const scenarios::ObservationCount& count : account.observations) {
+    rows.emplace_back(
+        "reported " + count.name,
+        fmt::format("{} times, in {} seeds", grouped(count.times), grouped(count.runs)));
+  }
   return rows;
 }
 

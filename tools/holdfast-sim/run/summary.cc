@@ -110,6 +110,7 @@ Summary& Summary::operator+=(const Summary& other) {
   for (const TableField& field : kTables)
     tools::add(this->*field.member, other.*field.member);
   add(other.calls);
+  add(other.observations);
   tools::add(faults_over_budget, other.faults_over_budget);
   tools::add(faults_without_target, other.faults_without_target);
   for (const auto& [what, count] : other.classes) {
@@ -119,6 +120,17 @@ Summary& Summary::operator+=(const Summary& other) {
   }
   failures.insert(failures.end(), other.failures.begin(), other.failures.end());
   return *this;
+}
+
+void Summary::add(const std::vector<scenarios::ObservationCount>& more) {
+  for (const scenarios::ObservationCount& count : more) {
+    auto sum =
+        std::ranges::lower_bound(observations, count.name, {}, &scenarios::ObservationCount::name);
+    if (sum == observations.end() || sum->name != count.name)
+      sum = observations.insert(sum, {.name = count.name, .is_required = count.is_required});
+    sum->times += count.times;
+    sum->runs += count.runs;
+  }
 }
 
 void Summary::add(const RunFigures& sums) {
@@ -209,6 +221,14 @@ std::vector<std::string> calls_without_success(const Summary& account) {
             ? "no client made it, so use longer runs or more seeds"
             : "see why with `replay SEED --trace`, and give it the outcome kOk when it works"));
   }
+  for (const scenarios::ObservationCount& count : account.observations) {
+    if (!count.is_required || count.times != 0 || account.seeds < kSeedsMin) continue;
+    messages.push_back(fmt::format(
+        "no node reported {} in {} seeds, so they tested too little; see what happens with "
+        "`replay SEED --trace`, and check that `timeout` is the longest timeout of your code",
+        count.name,
+        account.seeds));
+  }
   return messages;
 }
 
@@ -221,6 +241,10 @@ void to_json(Json& json, const Summary& account) {
     json[field.name] = counts_json(account.*field.member);
   for (const auto& [name, ok, failed, unknown] : account.calls)
     json["calls"].push_back({{"name", name}, {"ok", ok}, {"failed", failed}, {"unknown", unknown}});
+  for (const auto& [name, times, runs, is_required] : account.observations) {
+    json["observations"].push_back(
+        {{"name", name}, {"times", times}, {"seeds", runs}, {"required", is_required}});
+  }
 }
 
 void from_json(const Json& json, Summary& account) {
@@ -235,6 +259,12 @@ void from_json(const Json& json, Summary& account) {
                              .ok = row.at("ok").get<std::uint64_t>(),
                              .failed = row.at("failed").get<std::uint64_t>(),
                              .unknown = row.at("unknown").get<std::uint64_t>()});
+  }
+  for (const Json& row : json.value("observations", Json::array())) {
+    account.observations.push_back({.name = row.at("name").get<std::string>(),
+                                    .times = row.at("times").get<std::uint64_t>(),
+                                    .runs = row.at("seeds").get<std::uint64_t>(),
+                                    .is_required = row.at("required").get<bool>()});
   }
 }
 

@@ -116,8 +116,10 @@ struct Summary {
   Counts faults_over_budget;
   Counts faults_without_target;
   Counts points;
-  // The calls to a user's state machine, by kind.
+  // The calls to a user's code, by kind.
   std::vector<scenarios::CallCount> calls;
+  // Sorted by name.
+  std::vector<scenarios::ObservationCount> observations;
   // The number of failures in each class, without the quarantined ones.
   std::map<FailureClass, ClassCount> classes;
   // The failures that are reported in detail: the first ones of each class, and a few quarantined
@@ -131,6 +133,7 @@ struct Summary {
   void add(const RunFigures& sums);
 
   void add(const std::vector<scenarios::CallCount>& more);
+  void add(const std::vector<scenarios::ObservationCount>& more);
 
   // Returns the exit code of the most serious failure that is not quarantined, or 0 if there is
   // none.
@@ -143,8 +146,9 @@ std::string why_untested(const Summary& account,
                          const scenarios::Subject& subject,
                          sim::Profile profile);
 
-// Returns one message for each kind of call that never succeeded.  A few seeds may miss a success
-// by chance, so the result is empty for fewer than 20 seeds.
+// Returns one message for each kind of call that never succeeded, and for each required
+// observation that never occurred.  A few seeds may miss these by chance, so the result is empty
+// for fewer than 20 seeds.
 std::vector<std::string> calls_without_success(const Summary& account);
 
 // Convert a summary to and from JSON, without `classes` and `failures`.  from_json() throws
