@@ -273,17 +273,21 @@ void CatchUp::note_answer_time(std::optional<Duration> last_answer) {
 
 bool CatchUp::take(const FetchRequest& request, FetchReply& reply) {
   Replica& replica = w_.replica;
+  // An EMPTY replica drops what it is given.  If that counted, it would ask again without a pause.
+  const auto is_kept = [&](Position p) {
+    return replica.begin_pending() || !replica.image().missing(p);
+  };
   if (reply.begin.position > replica.image().begin().position &&
       reply.begin.position > request.from) {
     replica.on_truncated(reply.begin);
-    return true;
+    return is_kept(reply.begin.position.previous());
   }
   bool learned = false;
   for (const Action& action : reply.actions) {
     const bool inside = action.position >= request.from && action.position <= request.to;
     if (!inside || !replica.image().missing(action.position)) continue;
     replica.on_learned(action, Replica::Source::kFetched);
-    learned = true;
+    learned = learned || is_kept(action.position);
   }
   if (learned) w_.ports.tracer.reach(Point::kFetchLearns);
   return learned;
