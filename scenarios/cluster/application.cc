@@ -365,7 +365,9 @@ void Application::change_members(const sim::NodeSet& wanted) {
   if (!get_writer()) return;
   const MemberList now = node_.members().describe();
   const std::vector<ListedMember> goal = wanted_members(now, wanted, settings_.is_newcomer);
-  if (!goal.empty()) maybe(node_.change_members(goal, now.version, settings_.patience).ok());
+  if (goal.empty()) return;
+  const auto open = settings_.membership ? settings_.membership->on_goal_asked(goal) : nullptr;
+  maybe(node_.change_members(goal, now.version, settings_.patience).ok());
 }
 
 std::optional<Position> Application::readable_end(Position wanted, ReadLevel level) {

@@ -17,6 +17,7 @@
 
 #include "protocol/node.h"
 
+#include "scenarios/cluster/membership_tracker.h"
 #include "scenarios/plan/operations.h"
 
 namespace holdfast::scenarios {
@@ -80,6 +81,8 @@ class Application {
     bool gives_times = false;
     // Returns true if the given machine is up and has never been a member of the cluster.
     std::function<bool(NodeId)> is_newcomer = [](NodeId) { return false; };
+    // If set, it is told of each change of the members that the application asks for.
+    MembershipTracker* membership = nullptr;
   };
 
   // The consistency levels of Log::Reader.

@@ -292,7 +292,8 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
                             .patience = options.election_deadline,
                             .careless = options.careless_clients != 0,
                             .gives_times = visitors.rollout != nullptr,
-                            .is_newcomer = [this](NodeId id) { return is_newcomer(id); }},
+                            .is_newcomer = [this](NodeId id) { return is_newcomer(id); },
+                            .membership = &membership_},
       judge_set_(members_of(world_options, options),
                  world_options.profile == sim::Profile::kBeyond ? properties::Profile::kBeyond
                                                                 : properties::Profile::kBudget),
@@ -621,6 +622,8 @@ void Cluster::on_event(const sim::TraceEvent& event) {
   }
   if (options_.witness_deadline != Duration()) watch_copies(event);
   if (options_.newcomers != 0) membership_.on_event(event);
+  if (event.kind == EventKind::kMembersChanged && node(event.node) != nullptr)
+    membership_.on_list(node(event.node)->members().describe());
   const Member* const opened =
       event.kind == EventKind::kRestored ? machine(event.node).member : nullptr;
   if (watcher_ != nullptr && opened != nullptr) {

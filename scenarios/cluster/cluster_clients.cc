@@ -29,6 +29,18 @@ void tell_of_request(properties::Times& times, const protocol_client::Request& r
     times.asked_for_age(static_cast<std::int64_t>(*retention->age_ms) * kNsPerMs);
 }
 
+MembershipTracker::Change change_of(const protocol_client::ChangeMembersRequest& request,
+                                    int machines) {
+  MembershipTracker::Change change;
+  for_each_node(sim::NodeSet::first(machines), [&](NodeId id) {
+    if (std::ranges::count(request.add, member_address_of(id).text()) != 0)
+      change.joining = change.joining | sim::NodeSet::of(id);
+    if (std::ranges::count(request.remove, id) != 0)
+      change.leaving = change.leaving | sim::NodeSet::of(id);
+  });
+  return change;
+}
+
 std::int64_t simulated_ns(std::uint64_t wall_ms) {
   return (static_cast<std::int64_t>(wall_ms) - kWallAtZeroMs) * kNsPerMs;
 }
@@ -356,7 +368,8 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
           std::get_if<protocol_client::ChangeMembersRequest>(&request.body)) {
     if (change->purpose == protocol_client::ChangeMembersRequest::Purpose::kCallMoved)
       told_addresses_.emplace(change->moved->id, change->moved->address);
-    return [this, &node, change = *change](const protocol_client::Response& response) {
+    const auto open = host_.membership.on_change_asked(change_of(*change, host_.members));
+    return [this, &node, open, change = *change](const protocol_client::Response& response) {
       check_encoding(node.options().self, response);
       if (!std::holds_alternative<protocol_client::Failed>(response.body)) check_move(node, change);
     };

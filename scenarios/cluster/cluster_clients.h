@@ -53,7 +53,7 @@ class ClusterClients {
     // The number of machines that are members or may become members.  The clients run on the next
     // machine.
     int members = 0;
-    const MembershipTracker& membership;
+    MembershipTracker& membership;
     FaultHistory& faults;
     // The backup from which the log was restored, or null.
     const Backup* restored = nullptr;
