@@ -182,9 +182,27 @@ void Members::audit_event(LocalState local, OtherWay way, LocalEvent event) {
   if (effects == effects_[index] && name_of(*life, local, event) == next.name && same_standing) {
     return;
   }
+  const auto steps_text = [&](const std::vector<LocalEvent>& steps) {
+    std::string text;
+    for (const LocalEvent step : steps) {
+      text += "\n    " + text_of(step);
+      if (step.what != LocalEventKind::kDeliver) continue;
+      text += ": ";
+      for (const char c : messages_[step.argument].sent.frame->substr(0, 80))
+        text += c >= ' ' && c <= '~' ? c : '.';
+    }
+    return text;
+  };
+  std::vector<LocalEvent> other = history(way.before);
+  other.push_back(way.event);
   problem_ = fmt::format(
-      "node {} reports the same state for two histories, but behaves differently after them",
-      before.node + 1);
+      "node {} reports the same state for two histories, but behaves differently after them\n"
+      "  the steps of one history:{}\n  the steps of the other:{}\n  the next step, which {}:{}",
+      before.node + 1,
+      steps_text(history(local)),
+      steps_text(other),
+      effects == effects_[index] ? "ends in different states" : "has different output",
+      steps_text({event}));
 }
 
 Members::Deaf Members::deaf_to(const NodeProcess& life, LocalEvent event) const {
