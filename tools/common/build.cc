@@ -17,8 +17,11 @@ std::string simulator_name() {
 }
 
 std::uint64_t program_digest() {
-  const auto bytes = read_file("/proc/self/exe", UINT64_MAX);
-  return (bytes ? hash_bytes(*bytes) : 0) | 1;
+  static const std::uint64_t digest = [] {
+    const auto bytes = read_file("/proc/self/exe", UINT64_MAX);
+    return (bytes ? hash_bytes(*bytes) : 0) | 1;
+  }();
+  return digest;
 }
 
 const char* version() {
