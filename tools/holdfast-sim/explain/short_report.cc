@@ -24,6 +24,8 @@ namespace {
 constexpr std::size_t kTimelineLinesMin = 8;
 // So many of the requests and answers that concern the failure are preferred even to faults.
 constexpr std::size_t kRequestLinesMin = 6;
+// In the timeline of a user's protocol, this begins a line that led to a marked one.
+constexpr char kCauseMark = '>';
 
 enum class Relevance : std::uint8_t {
   kNamed,
@@ -48,8 +50,9 @@ std::vector<TimelineLine> parse_timeline(const std::string& timeline) {
   std::vector<TimelineLine> lines;
   for (const std::string& text : split_lines(timeline)) {
     TimelineLine line{.text = text, .is_marked = text.starts_with('*'), .node = "", .event = ""};
-    std::istringstream columns(
-        text.substr(line.is_marked || text.starts_with(kRequestMark) ? 1 : 0));
+    const bool has_sign =
+        line.is_marked || text.starts_with(kRequestMark) || text.starts_with(kCauseMark);
+    std::istringstream columns(text.substr(has_sign ? 1 : 0));
     std::string time;
     columns >> time >> line.node >> std::ws;
     if (!time.ends_with('s') || time.find_first_not_of("0123456789.") != time.size() - 1) continue;
@@ -135,13 +138,49 @@ std::size_t count_lines(const std::string& text) {
   return static_cast<std::size_t>(std::ranges::count(text, '\n'));
 }
 
+// The timeline of a user's protocol is a selection already.  This keeps its lines near the marked
+// ones and within marked calls, and prefers crashes and the nodes' own words to frames, timers and
+// saves.
+std::string lines_near_marks(const std::string& timeline, std::size_t lines_max) {
+  const std::vector<TimelineLine> lines = parse_timeline(timeline);
+  const auto cost = [&](std::size_t at) {
+    std::size_t distance = lines.size();
+    int open_calls = 0;
+    for (std::size_t i = 0; i < lines.size(); ++i) {
+      if (!lines[i].is_marked) continue;
+      distance = std::min(distance, std::max(i, at) - std::min(i, at));
+      if (i < at)
+        open_calls +=
+            lines[i].event.starts_with("called ") - lines[i].event.starts_with("answered ");
+    }
+    const auto is = [&](std::string_view name) { return lines[at].event.starts_with(name); };
+    if (is("crashed") || is("wiped")) return distance;
+    const bool is_cause = lines[at].text.starts_with(kCauseMark);
+    const bool is_routine = is("alarm") || is("timer ") || is("receives ") ||
+                            (!is_cause && (is("frame ") || is("save")));
+    return distance * (is_routine ? 40 : open_calls > 0 ? 1 : 4);
+  };
+  std::vector<std::size_t> kept(lines.size());
+  std::iota(kept.rbegin(), kept.rend(), std::size_t{0});
+  std::ranges::stable_sort(kept, {}, cost);
+  kept.resize(std::min(kept.size(), lines_max));
+  std::ranges::sort(kept);
+  std::string text;
+  for (const std::size_t i : kept)
+    text += lines[i].text + "\n";
+  return text;
+}
+
 // Returns the timeline and its heading, in as many lines as a report has left beside `rest`.
 std::string timeline_section(const std::string& timeline,
                              const ViolationRecord& violation,
-                             const std::string& rest) {
+                             const std::string& rest,
+                             const scenarios::Subject& subject) {
   if (timeline.empty()) return "";
   const std::size_t used = std::min(count_lines(rest) + 1, kShortReportLines - kTimelineLinesMin);
-  const std::string lines = shorten_timeline(timeline, violation, kShortReportLines - used);
+  const std::size_t room = kShortReportLines - used;
+  const std::string lines = subject.runs_log() ? shorten_timeline(timeline, violation, room)
+                                               : lines_near_marks(timeline, room);
   const bool is_whole = count_lines(lines) == count_lines(timeline);
   return fmt::format(
       "timeline (* marks the failure{}){}\n{}",
@@ -228,7 +267,7 @@ std::string shorten_timeline(const std::string& timeline,
 std::string short_account(const SeedRecord& record, const scenarios::Subject& subject) {
   const ViolationRecord* const worst = worst_of(record);
   const std::string text = account_with_impact(reduced_to(record, worst), subject);
-  return worst == nullptr ? text : text + timeline_section(record.story, *worst, text);
+  return worst == nullptr ? text : text + timeline_section(record.story, *worst, text, subject);
 }
 
 std::string short_report(const Shrunk& shrunk,
@@ -250,7 +289,8 @@ std::string short_report(const Shrunk& shrunk,
   commands += fmt::format("  replay:    {} replay {}\n", program, shell_word(path));
   const std::string& timeline = shows_log_events(shrunk) ? shrunk.events : shrunk.record.story;
   if (timeline.empty() || first == nullptr) return head + first_items(shrunk.plan) + commands;
-  return head + timeline_section(timeline, *first, head + commands) + commands;
+  return head + timeline_section(timeline, *first, head + commands, subject_of(shrunk.plan)) +
+         commands;
 }
 
 }  // namespace holdfast::tools

@@ -7,6 +7,16 @@ holdfast_layer(sim_own APART PARSED tool
   DEPS sim_commands testing_machines testing_services testing_checker protocols
   LIBS fmt::fmt nlohmann_json::nlohmann_json ${CMAKE_DL_LIBS})
 
+# The names of the system calls, from the headers of the system.
+execute_process(COMMAND ${CMAKE_CXX_COMPILER} -dM -E -include sys/syscall.h -x c++ /dev/null
+  OUTPUT_VARIABLE macros COMMAND_ERROR_IS_FATAL ANY)
+string(REGEX MATCHALL "#define SYS_[a-z0-9_]+" calls "${macros}")
+list(SORT calls)
+list(TRANSFORM calls REPLACE "#define SYS_(.*)" "{SYS_\\1, \"\\1\"},")
+list(JOIN calls "\n" calls)
+file(CONFIGURE OUTPUT names/system_call_names.inc CONTENT "${calls}\n")
+target_include_directories(holdfast_sim_own PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/names)
+
 holdfast_rest_is_for_developers()
 
 holdfast_test(sim_own_explore_test SOURCES explore_test.cc DEPS sim_own)

@@ -13,6 +13,7 @@
 #include "tools/holdfast-sim/picture/recorder.h"
 #include "tools/testing/program/explore.h"
 #include "tools/testing/program/protocol_subject.h"
+#include "tools/testing/protocols/plans.h"
 #include "tools/testing/protocols/schedules.h"
 
 namespace holdfast::tools {
@@ -100,12 +101,14 @@ class ExplorableProtocol final : public Explorable {
     auto model = std::make_unique<ProtocolModel>(protocol_);
     static_cast<explore::Model&>(*model) = user::model_of(variant);
     model->name = protocol_.name;
-    for (const testing::ProtocolRequest& request : protocol_.requests)
+    for (const testing::ProtocolRequest& request : user::operations_of(protocol_))
       model->operations.push_back(budget_name_of(request.name));
     model->assumptions = {"time advances only when an alarm fires, to the time of that alarm",
                           "a save reaches the disk whole or not at all",
                           "digest() has all that the future of a process depends on",
                           "a lost frame is modelled as one that is never delivered"};
+    if (!protocol_.calls.empty())
+      model->assumptions.emplace_back("each call has one attempt, and the first key");
     model->hidden_state =
         "look for a static, the real clock, an order by address, or state that digest() leaves "
         "out\n";

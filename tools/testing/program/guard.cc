@@ -18,6 +18,7 @@
 #include <poll.h>
 #include <pthread.h>
 #include <sys/eventfd.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "protocol/env/check.h"
@@ -71,7 +72,11 @@ const char* objection_to(Escape escape, const GuardOptions& options) {
     return options.is_protocol ? to_protocol : to_machine;
   };
   if (escape == Escape::kClock && options.allows_clock) return nullptr;
-  if (options.is_service) return objection_to_service(escape);
+  const bool uses_machine = escape == Escape::kSleep || escape == Escape::kProcess ||
+                            escape == Escape::kSocket || escape == Escape::kFile ||
+                            escape == Escape::kOther;
+  if (uses_machine && options.allows_machine) return nullptr;
+  if (options.is_service && escape != Escape::kOther) return objection_to_service(escape);
   switch (escape) {
     case Escape::kClock:
       return either(
@@ -89,7 +94,7 @@ const char* objection_to(Escape escape, const GuardOptions& options) {
       return either(
           "The state machine sleeps in real time, or polls, which stops its member.  Use "
           "host.scheduler().sleep_for().\n",
-          nullptr);
+          "The protocol sleeps in real time, or polls.  Use set_timer().\n");
     case Escape::kThread:
       return either(
           "The state machine starts a thread, whose order no seed decides.  Use "
@@ -100,17 +105,19 @@ const char* objection_to(Escape escape, const GuardOptions& options) {
       return either(
           "The state machine starts a process, which the simulated world does not have.  Start it "
           "outside\nthe class.\n",
-          nullptr);
+          "The protocol starts a process.  Start it before protocol_main().\n");
     case Escape::kSocket:
       return either(
           "The state machine opens a socket, which the simulated world does not have.  Keep "
           "sockets outside\nthe class, and give it their requests as calls.\n",
-          nullptr);
+          "The protocol opens a real socket.  Use send(), or test the code as a Program.\n");
     case Escape::kFile:
       return either(
           "The state machine writes or removes a real file, which no simulated crash can damage.  "
           "Use host.files().\n",
-          nullptr);
+          "The protocol changes a real file.  Use save(), or test the code as a Program.\n");
+    case Escape::kOther:
+      return "The code under test would reach the real machine.  Make this call outside the run.\n";
     case Escape::kSignal:
     case Escape::kExit:
       return either(
@@ -254,6 +261,7 @@ class Guard final : public testing::DeterminismGuard {
 
   // Written by the watching thread, before it sends kStopSignal.
   std::atomic<const char*> objection_ = nullptr;
+  std::string_view refused_call_;
 };
 
 // --- the run's thread
@@ -382,7 +390,12 @@ void Guard::answer_call() {
   const auto call = receive_call(listener_, thread_id_);
   if (!call) return;
   const char* const text = call->escape ? objection_to(*call->escape, options_) : nullptr;
-  if (text == nullptr || is_sanitizer_reporting()) return allow_call(listener_, *call);
+  // A sanitizer's allocator reads the clock by a system call.
+  const bool is_of_sanitizer =
+      call->number == SYS_clock_gettime && __asan_report_present != nullptr;
+  if (text == nullptr || is_of_sanitizer || is_sanitizer_reporting())
+    return allow_call(listener_, *call);
+  if (objection_ == nullptr) refused_call_ = system_call_name(call->number);
   object(text);
   // The C library blocks signals while it starts a thread, so the call has to return.
   deny_call(listener_, *call);
@@ -408,9 +421,20 @@ void Guard::object(const char* text) {
 
 void Guard::report(std::string_view text) const {
   say(text);
+  if (!refused_call_.empty())
+    for (const std::string_view part : {{"The system call "}, refused_call_, {" was refused.\n"}})
+      say(part);
   if (state_ != State::kStopped) ::_exit(kExitCrash);
   say(last_words_);
-  print_stack(stopped_at_);
+  if (options_.prints_stack) say(stack_text(stopped_at_));
+  // fork() holds all locks of the allocator.
+  if (options_.crash_text && refused_call_ != "clone") {
+    // The text needs memory, and the stopped thread may hold a lock of the allocator.
+    ::alarm(10);
+    // A loop or a recursion is stopped at another place each time.
+    const bool has_place = signal_ != 0 && text != real::kStackOverflowText;
+    say(options_.crash_text(has_place ? place_of_signal(stopped_at_) : "guard"));
+  }
   if (signal_ != 0) {
     ::signal(signal_, SIG_DFL);
     ::raise(signal_);

@@ -1,14 +1,18 @@
 #include "tools/testing/program/protocol_subject.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
+#include <set>
 
 #include <fmt/format.h>
 
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/base/print.h"
+#include "tools/holdfast-sim/base/record.h"
 #include "tools/testing/program/guard.h"
 #include "tools/testing/protocols/seeds.h"
+#include "tools/testing/protocols/timeline.h"
 
 namespace holdfast::tools {
 namespace {
@@ -18,8 +22,6 @@ using properties::FailureClass;
 using scenarios::RunPlan;
 
 constexpr std::string_view kReference = "docs/test/protocols.md";
-// Of a longer timeline, only the end is shown.
-constexpr std::size_t kLinesShown = 60;
 
 // Tells a guard about each event of the world.
 class GuardedEvents final : public sim::EventSink {
@@ -38,33 +40,49 @@ class GuardedEvents final : public sim::EventSink {
   sim::EventSink* const next_;
 };
 
-user::RunSummary play_guarded(const testing::Protocol& protocol,
-                              const RunPlan& plan,
-                              user::Telling telling,
-                              scenarios::RunHooks hooks) {
-  const user::Variant variant{protocol, {plan.switches.begin(), plan.switches.end()}};
-  const auto guard =
-      make_guard({.allows_clock = protocol.may_read_real_clock, .is_protocol = true});
-  GuardedEvents events(*guard, hooks.events);
-  hooks.events = &events;
-  user::RunSummary summary;
-  guard->watch([&] { summary = user::play(variant, plan, telling, hooks); });
-  return summary;
-}
-
-// The last line shows the violation.
-std::string timeline_of(const user::RunSummary& summary) {
-  const std::vector<std::string> lines = story_lines(summary, false);
-  const std::size_t first = lines.size() - std::min(lines.size(), kLinesShown);
-  std::string text =
-      first == 0 ? "" : fmt::format("... lines left out: {} (--trace shows all)\n", first);
-  for (std::size_t i = first; i < lines.size(); ++i)
-    text += (i + 1 == lines.size() ? "*" : " ") + printable_line(lines[i]) + "\n";
+std::string timeline_text(const user::RunSummary& summary) {
+  // A pool keeps only the end of what a dying process prints.
+  constexpr std::size_t kColumnsMax = 280;
+  std::string text;
+  for (const std::string& line : timeline_of(summary))
+    text += printable_line(line.size() > kColumnsMax ? line.substr(0, kColumnsMax) + "..." : line) +
+            "\n";
   return text;
 }
 
+std::string crash_text(const user::RunRecorder& recorder, const std::string& place) {
+  const user::RunSummary summary = recorder.summary_at_crash();
+  return to_text(CrashContext{.event = summary.violation->event,
+                              .time_ns = summary.violation->at.ns(),
+                              .node = summary.violation->node.value,
+                              .place = place,
+                              .timeline = timeline_text(summary)});
+}
+
+std::vector<scenarios::ObservationCount> observations_of(
+    const testing::Protocol& protocol, std::map<std::string, std::uint64_t> reported) {
+  // Faults that aim at a role which no node takes never strike.
+  std::set<std::string> required(protocol.roles.begin(), protocol.roles.end());
+  required.insert(protocol.must_occur.begin(), protocol.must_occur.end());
+  for (const std::string& name : required)
+    reported.try_emplace(name);
+  std::vector<scenarios::ObservationCount> counts;
+  for (const auto& [name, times] : reported)
+    if (times > 0 || required.contains(name))
+      counts.push_back({name, times, times > 0, required.contains(name)});
+  // Judges that only hear of requests and crashes cannot object to anything that a node does.
+  if (protocol.timeout && protocol.calls.empty() && required.empty()) {
+    scenarios::ObservationCount any{
+        .name = "anything", .runs = !counts.empty(), .is_required = true};
+    for (const scenarios::ObservationCount& count : counts)
+      any.times += count.times;
+    counts.push_back(any);
+  }
+  return counts;
+}
+
 FailureClass failure_class_of(const user::Violation& violation) {
-  if (violation.judge == user::kNoException) return FailureClass::kCrash;
+  if (violation.is_crash || violation.judge == user::kNoException) return FailureClass::kCrash;
   return violation.at_end ? FailureClass::kLiveness : FailureClass::kSafety;
 }
 
@@ -80,11 +98,22 @@ ProtocolSubject::ProtocolSubject(const testing::Protocol& protocol)
                            .reference = kReference,
                            .impact = judge.impact.empty() ? judge.stake : judge.impact});
   }
+  for (const testing::Check& check : protocol.checks)
+    properties_.push_back(
+        {.name = check.name, .statement = check.statement, .reference = kReference});
+  if (!protocol.calls.empty()) {
+    properties_.push_back(
+        {.name = user::kCallsSucceed,
+         .failure = FailureClass::kLiveness,
+         .statement = "after the faults have ended, each kind of call succeeds again",
+         .reference = kReference,
+         .impact = "clients wait although no fault is left"});
+  }
   properties_.push_back({.name = user::kNoException,
                          .failure = FailureClass::kCrash,
                          .statement = "no process and no judge throws an exception",
                          .reference = kReference});
-  for (const testing::ProtocolRequest& request : protocol.requests)
+  for (const testing::ProtocolRequest& request : user::operations_of(protocol))
     summary_ += " " + request.name;
   scenario_ = {.name = protocol.name, .summary = summary_};
 }
@@ -127,14 +156,15 @@ std::string ProtocolSubject::validate(const RunPlan& plan) const {
   if (!(plan.cluster == scenarios::ClusterOptions())) {
     return "a protocol has no settings of the log; the command `list` shows those that it has";
   }
+  const std::vector<testing::ProtocolRequest> kinds = user::operations_of(protocol_);
   for (const scenarios::Operation& operation : plan.operations) {
     const bool is_known =
-        std::ranges::count(protocol_.requests, operation.call, &testing::ProtocolRequest::name) > 0;
+        std::ranges::count(kinds, operation.call, &testing::ProtocolRequest::name) > 0;
     if (is_known && operation.node.value <= protocol_.nodes) continue;
     return fmt::format("'{}' is not a request of {}; write it as 'ask at=1500ms node=1 call={}'",
                        to_string(operation),
                        protocol_.name,
-                       protocol_.requests[0].name);
+                       kinds[0].name);
   }
   return "";
 }
@@ -145,6 +175,9 @@ scenarios::RunResult ProtocolSubject::result_of(const user::RunSummary& summary)
   result.simulated = summary.simulated;
   result.counters = summary.counters;
   result.operations = summary.requests;
+  result.calls = summary.calls;
+  result.observations = observations_of(protocol_, summary.reported);
+  result.note = summary.note;
   if (summary.undecided) result.outcome = scenarios::RunOutcome::kUndecided;
   if (!summary.violation) return result;
   const user::Violation& violation = *summary.violation;
@@ -162,20 +195,43 @@ scenarios::RunResult ProtocolSubject::result_of(const user::RunSummary& summary)
   return result;
 }
 
+user::RunSummary ProtocolSubject::play(const RunPlan& plan,
+                                       user::Telling telling,
+                                       const scenarios::RunHooks& hooks) const {
+  const user::Variant variant{protocol_, {plan.switches.begin(), plan.switches.end()}};
+  std::optional<user::RunRecorder> recorder;
+  const auto guard = make_guard(
+      {.allows_clock = protocol_.may_read_real_clock,
+       .is_protocol = true,
+       // Release 0.2.0 had neither field, and let protocols use the real machine.
+       .allows_machine = !protocol_.timeout && protocol_.calls.empty(),
+       .prints_stack = !hooks.until_violation,
+       .crash_text = [&](const std::string& place) { return crash_text(*recorder, place); }});
+  GuardedEvents events(*guard, hooks.events);
+  recorder.emplace(protocol_, telling, hooks.watcher, &events);
+  recorder->before_checks([&] { guard->before_check(protocol_.keys.size()); });
+  user::RunSummary summary;
+  guard->watch([&] { summary = user::play(variant, plan, *recorder, hooks); });
+  return summary;
+}
+
 scenarios::RunResult ProtocolSubject::run(const RunPlan& plan,
                                           StackPool&,
                                           const scenarios::RunHooks& hooks) const {
-  const user::RunSummary summary = play_guarded(protocol_, plan, user::Telling::kNothing, hooks);
+  using user::Telling;
+  user::RunSummary summary =
+      play(plan, hooks.keeps_timeline ? Telling::kStory : Telling::kNothing, hooks);
   scenarios::RunResult result = result_of(summary);
-  if (summary.undecided) {
+  if (summary.undecided && summary.note.empty()) {
     const bool was_stopped = hooks.until_event != 0 && summary.counters.events >= hooks.until_event;
     result.note = was_stopped ? "stopped at the event asked for" : "its events ran out";
   }
   if (!summary.violation) return result;
   if (hooks.at_violation) hooks.at_violation(result.violations);
   // Recording a timeline is slow, so only a failed run is played again for it.
-  if (!hooks.until_violation)
-    result.story = timeline_of(play_guarded(protocol_, plan, user::Telling::kStory, {}));
+  if (hooks.until_violation) return result;
+  if (!hooks.keeps_timeline) summary = play(plan, Telling::kStory, {.until_violation = true});
+  if (summary.violation) result.story = timeline_text(summary);
   return result;
 }
 

@@ -18,7 +18,7 @@
 
 namespace holdfast::tools {
 
-class ProtocolSubject final : public scenarios::Subject {
+class ProtocolSubject : public scenarios::Subject {
  public:
   // Requires: validate(protocol) reports no problem.  The protocol must outlive this object.
   explicit ProtocolSubject(const testing::Protocol& protocol);
@@ -51,11 +51,19 @@ class ProtocolSubject final : public scenarios::Subject {
   // events, to the RunResult that the simulator's commands expect.
   scenarios::RunResult result_of(const testing::user::RunSummary& summary) const;
 
+ protected:
+  // Plays a plan once, under the guard.
+  virtual testing::user::RunSummary play(const scenarios::RunPlan& plan,
+                                         testing::user::Telling telling,
+                                         const scenarios::RunHooks& hooks) const;
+
+  void add_property(const properties::PropertyInfo& info) { properties_.push_back(info); }
+
  private:
   const testing::Protocol& protocol_;
   const std::uint64_t code_digest_;
-  // One property for each of the user's property checkers (Protocol::judges), and one that says
-  // that no exception is thrown.
+  // One property for each of the user's property checkers (Protocol::judges and checks), and the
+  // built-in ones.
   std::vector<properties::PropertyInfo> properties_;
   std::string summary_;
   scenarios::Scenario scenario_;

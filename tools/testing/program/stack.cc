@@ -5,10 +5,14 @@
 #include <csignal>
 #include <cstdint>
 #include <cstdio>
+#include <span>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include <dlfcn.h>
 #include <execinfo.h>
+#include <fmt/format.h>
 #include <link.h>
 #include <spawn.h>
 #include <sys/wait.h>
@@ -19,33 +23,57 @@ namespace {
 
 constexpr int kFramesMax = Stack().frames.size();
 constexpr int kLinesMax = 8;
+// This leaves room for the caller of a library.
+constexpr int kLibraryLinesMax = 5;
+constexpr std::string_view kProgram = "program";
 
-// Nothing here allocates: the thread of the run may have stopped inside malloc.
+// The way to stack_text() does not allocate: the thread of the run may have stopped inside malloc.
 using Word = std::array<char, 32>;
 
-void say(std::string_view text) {
-  if (::write(STDERR_FILENO, text.data(), text.size()) < 0) return;
-}
+struct Place {
+  // The name of a shared library, or kProgram.  Empty for an address outside all code.
+  std::string_view file;
+  std::uintptr_t offset = 0;
+  // Null if the function is not exported.
+  const char* function = nullptr;
 
-// What an address is called in the program's file; 0: it lies in a shared library.
-std::uintptr_t in_program(void* address) {
+  bool is_of_system() const {
+    constexpr std::array<std::string_view, 7> kLibraries{"libc.",
+                                                         "libstdc++.",
+                                                         "libgcc_s.",
+                                                         "libasan.",
+                                                         "libboost_context.",
+                                                         "ld-linux",
+                                                         "linux-vdso"};
+    return file.empty() ||
+           std::ranges::any_of(kLibraries, [&](auto name) { return file.starts_with(name); });
+  }
+};
+
+Place locate(const void* address) {
   Dl_info info{};
   link_map* map = nullptr;
-  if (::dladdr1(address, &info, reinterpret_cast<void**>(&map), RTLD_DL_LINKMAP) == 0) return 0;
+  if (::dladdr1(address, &info, reinterpret_cast<void**>(&map), RTLD_DL_LINKMAP) == 0) return {};
+  const std::string_view path = map->l_name;
   // A return address is that of the next instruction, perhaps on the next line.
-  return map->l_name[0] == '\0' ? reinterpret_cast<std::uintptr_t>(address) - map->l_addr - 1 : 0;
+  return {.file = path.empty() ? kProgram : path.substr(path.rfind('/') + 1),
+          .offset = reinterpret_cast<std::uintptr_t>(address) - map->l_addr - 1,
+          .function = info.dli_sname};
 }
 
 // Frames of the standard library and of holdfast's fibers and guards say nothing of the user's
 // code.
 bool is_of_user(std::string_view line) {
-  constexpr std::array<std::string_view, 17> kOthers{"/include/c++/",
+  constexpr std::array<std::string_view, 20> kOthers{"holdfast::sim::",
+                                                     "holdfast::posix::",
+                                                     "tools/testing/posix/",
+                                                     "/include/c++/",
                                                      "tools/testing/services/",
                                                      "protocol/service/replicated/",
                                                      "protocol/own_files",
                                                      "/bits/gthr",
                                                      "sim/disk/",
-                                                     "??",
+                                                     "?? ",
                                                      "tools/testing/definition/",
                                                      "tools/testing/machines/",
                                                      "tools/testing/program/",
@@ -56,25 +84,23 @@ bool is_of_user(std::string_view line) {
                                                      "boost",
                                                      "_fcontext",
                                                      "_elf_gas."};
-  return std::ranges::none_of(
-      kOthers, [&](std::string_view other) { return line.find(other) != std::string_view::npos; });
+  const auto has = [&](std::string_view part) { return line.find(part) != std::string_view::npos; };
+  if (line.ends_with(":?") && (has("holdfast::") || line.starts_with("std::") || has("_start ")))
+    return false;
+  return std::ranges::none_of(kOthers, has);
 }
 
-// Returns how many it has printed.
-int print_lines(std::string_view text) {
-  int printed = 0;
-  while (!text.empty() && printed < kLinesMax) {
+// Removes the lines of one address from the output of addr2line, and visits those of the user.
+template <typename Visit>
+void take_lines(std::string_view& text, const Visit& visit) {
+  constexpr std::string_view kInlined = " (inlined by) ";
+  do {
     std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(line.size() + 1, text.size()));
-    if (!is_of_user(line)) continue;
-    constexpr std::string_view kInlined = " (inlined by) ";
     if (line.starts_with(kInlined)) line.remove_prefix(kInlined.size());
-    say("  in ");
-    say(line.substr(0, line.find(" (discriminator")));
-    say("\n");
-    ++printed;
-  }
-  return printed;
+    if (line.empty() || !is_of_user(line)) continue;
+    visit(line.substr(0, line.ends_with(":?") ? line.rfind(" at ") : line.find(" (discriminator")));
+  } while (text.starts_with(kInlined));
 }
 
 // Runs a program, and returns the beginning of what it prints.
@@ -88,6 +114,7 @@ std::string_view output_of(const char* const* arguments, char* buffer, std::size
   const int problem = ::posix_spawnp(
       &child, arguments[0], nullptr, nullptr, const_cast<char* const*>(arguments), ::environ);
   ::dup2(output, STDOUT_FILENO);
+  ::close(output);
   ::close(ends[1]);
   std::size_t size = 0;
   while (problem == 0 && size < room) {
@@ -99,7 +126,25 @@ std::string_view output_of(const char* const* arguments, char* buffer, std::size
     ::kill(child, SIGKILL);
     ::waitpid(child, nullptr, 0);
   }
+  ::close(ends[0]);
   return {buffer, size};
+}
+
+// Returns what addr2line says about those of the places that are in the program.
+std::string_view source_lines(std::span<const Place> places) {
+  Word program{};
+  std::snprintf(program.data(), program.size(), "/proc/%d/exe", static_cast<int>(::getpid()));
+  std::array<Word, kFramesMax> words{};
+  std::array<const char*, kFramesMax + 5> arguments{"addr2line", "-Cfpi", "-e", program.data()};
+  std::size_t used = 0;
+  for (const Place& place : places) {
+    if (place.file != kProgram) continue;
+    std::snprintf(words[used].data(), sizeof(Word), "%#jx", std::uintmax_t{place.offset});
+    arguments[4 + used] = words[used].data();
+    ++used;
+  }
+  static std::array<char, 1 << 17> buffer;
+  return used == 0 ? "" : output_of(arguments.data(), buffer.data(), buffer.size());
 }
 
 }  // namespace
@@ -110,23 +155,82 @@ Stack this_stack() {
   return stack;
 }
 
-void print_stack(const Stack& stack) {
-  const auto& [frames, count] = stack;
-  Word program{};
-  std::snprintf(program.data(), program.size(), "/proc/%d/exe", static_cast<int>(::getpid()));
-  std::array<Word, kFramesMax> words{};
-  std::array<const char*, kFramesMax + 5> arguments{"addr2line", "-Cfpi", "-e", program.data()};
-  std::size_t used = 4;
-  for (std::size_t i = 0; i < static_cast<std::size_t>(count); ++i) {
-    const std::uintptr_t address = in_program(frames[i]);
-    if (address == 0) continue;
-    std::snprintf(words[i].data(), words[i].size(), "%#jx", static_cast<std::uintmax_t>(address));
-    arguments[used++] = words[i].data();
+std::string_view stack_text(const Stack& stack) {
+  std::array<Place, kFramesMax> places{};
+  std::transform(stack.frames.begin(), stack.frames.begin() + stack.count, places.begin(), locate);
+  std::string_view lines = source_lines(places);
+  static std::array<char, 8192> text;
+  char* end = text.data();
+  const auto append = [&](std::string_view part) {
+    end += part.copy(end, static_cast<std::size_t>(text.data() + text.size() - end));
+  };
+  // Without symbols, each line begins with question marks.
+  const bool has_lines = !lines.empty() && !lines.starts_with("??");
+  int shown = 0;
+  bool lacks_file = false;
+  const auto show = [&](std::string_view line) {
+    if (++shown > kLinesMax && has_lines) return;
+    // The names of templates run to several lines.
+    constexpr std::size_t kNameMax = 80;
+    const std::size_t name = std::min(line.rfind(" at "), line.size());
+    lacks_file = name == line.size() && (lacks_file || shown == 1);
+    append("  in ");
+    append(line.substr(0, std::min(name, kNameMax)));
+    append(name > kNameMax ? "..." : "");
+    append(line.substr(name));
+    append("\n");
+  };
+  for (const Place& place : places) {
+    if (place.file == kProgram && has_lines) {
+      take_lines(lines, show);
+    } else if (!place.is_of_system() && (shown < kLibraryLinesMax || !has_lines)) {
+      std::array<char, 300> line{};
+      fmt::format_to_n(line.data(),
+                       line.size() - 1,
+                       "{}+{:#x} {}",
+                       place.file,
+                       place.offset,
+                       place.function ? place.function : "");
+      show(line.data());
+    }
   }
-  static std::array<char, 1 << 17> buffer;
-  if (print_lines(output_of(arguments.data(), buffer.data(), buffer.size())) > 0) return;
-  say("  for files and lines, compile with -g and install addr2line (binutils)\n");
-  ::backtrace_symbols_fd(frames.data(), count, STDERR_FILENO);
+  if (!has_lines || lacks_file)
+    append("  for files and lines, compile with -g and install addr2line (binutils)\n");
+  return {text.data(), end};
+}
+
+std::string place_of(const void* address) {
+  const Place place = locate(address);
+  return fmt::format("{}+{:#x}", place.file, place.offset);
+}
+
+std::string place_of_signal(const Stack& stack) {
+  const auto is_of_system = [](void* frame) { return locate(frame).is_of_system(); };
+  const auto end = stack.frames.begin() + stack.count;
+  // The handler returns into the C library.
+  const auto found =
+      std::find_if_not(std::find_if(stack.frames.begin(), end, is_of_system), end, is_of_system);
+  return found == end ? "unknown" : place_of(*found);
+}
+
+std::string with_source_lines(std::string text) {
+  const std::string mark = fmt::format(" {}+0x", kProgram);
+  std::vector<Place> places;
+  for (std::size_t at = text.find(mark); at != std::string::npos && places.size() < kFramesMax;
+       at = text.find(mark, at + 1))
+    places.push_back({kProgram, std::strtoull(&text[at + mark.size()], nullptr, 16)});
+  std::string_view lines = source_lines(places);
+  for (const Place& place : places) {
+    const std::string word = fmt::format("{}+{:#x}", kProgram, place.offset);
+    std::size_t at = text.find(word);
+    take_lines(lines, [&](std::string_view line) {
+      if (line.find(" at ") != std::string_view::npos)
+        line.remove_prefix(line.find_last_of("/ ") + 1);
+      if (at != std::string::npos)
+        text.replace(std::exchange(at, std::string::npos), word.size(), line);
+    });
+  }
+  return text;
 }
 
 }  // namespace holdfast::tools

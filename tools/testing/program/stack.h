@@ -3,20 +3,33 @@
 // Prints a stack trace, to show where a user's code did something that the simulation forbids.
 
 #include <array>
+#include <string>
+#include <string_view>
 
 namespace holdfast::tools {
 
 // The return addresses of the innermost frames.
 struct Stack {
-  std::array<void*, 32> frames{};
+  std::array<void*, 48> frames{};
   int count = 0;
 };
 
 // May be called from a signal handler, except for the first time, which loads code.
 Stack this_stack();
 
-// Prints the frames to standard error, with file and line if addr2line and debug information are
-// available.  Does not allocate.
-void print_stack(const Stack& stack);
+// Returns one line for each of the innermost frames of the user's code and its libraries, with file
+// and line if addr2line and debug information are available.  Does not allocate; the text is valid
+// until the next call.
+std::string_view stack_text(const Stack& stack);
+
+// Returns the file and offset of an address, such as "libraft.so.2+0x1a2b" or "program+0x3c4d".
+std::string place_of(const void* address);
+
+// For the stack of a signal handler: the place of the interrupted code, outside the C and C++
+// libraries.
+std::string place_of_signal(const Stack& stack);
+
+// Replaces each place in the program that `text` contains by its file and line, if these are known.
+std::string with_source_lines(std::string text);
 
 }  // namespace holdfast::tools

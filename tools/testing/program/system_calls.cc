@@ -32,12 +32,12 @@ struct Rule {
 
 using enum Escape;
 
-// For some of these, escape_of() also looks at the arguments.  A call that blocks need not be here,
-// since wait_of() shows it.
+// For some of these, escape_of() also looks at the arguments.  A call that is in neither list
+// is Escape::kOther.
 // clang-format off
 constexpr Rule kRules[] = {
     {SYS_times, kClock}, {SYS_setitimer, kClock}, {SYS_timer_create, kClock},
-    {SYS_timerfd_create, kClock},
+    {SYS_timerfd_create, kClock}, {SYS_clock_gettime, kClock}, {SYS_gettimeofday, kClock},
     {SYS_getrandom, kRandom}, {SYS_read, kRandom}, {SYS_readv, kRandom}, {SYS_pread64, kRandom},
     {SYS_nanosleep, kSleep}, {SYS_clock_nanosleep, kSleep}, {SYS_ppoll, kSleep},
     {SYS_pselect6, kSleep}, {SYS_epoll_pwait, kSleep},
@@ -51,12 +51,31 @@ constexpr Rule kRules[] = {
     {SYS_exit_group, kExit},
 #ifdef __x86_64__
     // Newer processors have only the calls above.
-    {SYS_alarm, kClock},
+    {SYS_alarm, kClock}, {SYS_time, kClock},
     {SYS_poll, kSleep}, {SYS_select, kSleep}, {SYS_epoll_wait, kSleep},
     {SYS_fork, kProcess}, {SYS_vfork, kProcess},
     {SYS_open, kFile}, {SYS_creat, kFile}, {SYS_mkdir, kFile}, {SYS_mknod, kFile},
     {SYS_unlink, kFile}, {SYS_rmdir, kFile}, {SYS_rename, kFile}, {SYS_link, kFile},
     {SYS_symlink, kFile}, {SYS_chmod, kFile}, {SYS_chown, kFile}, {SYS_lchown, kFile},
+#endif
+};
+
+// These change only the process itself, read, or use a descriptor that the test program has given
+// to the code.  If one of them blocks, wait_of() shows it.
+constexpr int kHarmless[] = {
+    SYS_futex, SYS_mmap, SYS_munmap, SYS_mprotect, SYS_madvise, SYS_mremap, SYS_brk, SYS_mincore,
+    SYS_mlock, SYS_munlock, SYS_membarrier, SYS_memfd_create,
+    SYS_write, SYS_writev, SYS_pwrite64, SYS_fsync, SYS_fdatasync, SYS_ftruncate, SYS_msync,
+    SYS_sendto, SYS_sendmsg, SYS_flock, SYS_close, SYS_lseek, SYS_fcntl, SYS_dup, SYS_dup3,
+    SYS_pipe2, SYS_eventfd2, SYS_epoll_create1, SYS_epoll_ctl, SYS_fadvise64,
+    SYS_fstat, SYS_newfstatat, SYS_statx, SYS_statfs, SYS_fstatfs, SYS_faccessat, SYS_faccessat2,
+    SYS_readlinkat, SYS_getdents64, SYS_getcwd,
+    SYS_rt_sigaction, SYS_rt_sigprocmask, SYS_rt_sigreturn, SYS_sigaltstack, SYS_restart_syscall,
+    SYS_getpid, SYS_getppid, SYS_gettid, SYS_getuid, SYS_geteuid, SYS_getgid, SYS_getegid,
+    SYS_uname, SYS_sysinfo, SYS_getrusage, SYS_getrlimit, SYS_getcpu, SYS_clock_getres,
+    SYS_sched_yield, SYS_sched_getaffinity, SYS_prctl, SYS_rseq, SYS_wait4, SYS_exit,
+#ifdef __x86_64__
+    SYS_stat, SYS_lstat, SYS_access, SYS_readlink, SYS_pipe, SYS_dup2, SYS_pause,
 #endif
 };
 // clang-format on
@@ -102,10 +121,18 @@ std::optional<Escape> escape_of(const seccomp_data& call) {
       // abort() has a report of its own.
       if (call.args[2] == SIGABRT) return std::nullopt;
       break;
+    case SYS_ioctl:
+      if (call.args[1] == TCGETS || call.args[1] == TIOCGWINSZ || call.args[1] == FIONREAD)
+        return std::nullopt;
+      break;
+    case SYS_prlimit64:
+      if (call.args[2] == 0) return std::nullopt;
+      break;
     default:
       break;
   }
-  return std::ranges::find(kRules, call.nr, &Rule::number)->escape;
+  const Rule* const rule = std::ranges::find(kRules, call.nr, &Rule::number);
+  return rule == std::end(kRules) ? kOther : rule->escape;
 }
 
 void answer(int listener, seccomp_notif_resp response) {
@@ -124,15 +151,24 @@ std::string_view read_about(pid_t thread, const char* name, std::span<char> buff
 
 }  // namespace
 
+std::string_view system_call_name(long number) {
+  static constexpr std::pair<long, std::string_view> kNames[] = {
+#include "system_call_names.inc"
+  };
+  for (const auto& [known, name] : kNames)
+    if (known == number) return name;
+  return "unknown";
+}
+
 int hold_system_calls() {
   std::vector<sock_filter> filter{BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr))};
-  auto to_last = static_cast<std::uint8_t>(std::size(kRules));
-  for (const Rule& rule : kRules) {
-    const auto number = static_cast<std::uint32_t>(rule.number);
+  auto to_last = static_cast<std::uint8_t>(std::size(kHarmless));
+  for (const int harmless : kHarmless) {
+    const auto number = static_cast<std::uint32_t>(harmless);
     filter.push_back(BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, number, to_last--, 0));
   }
-  filter.push_back(BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW));
   filter.push_back(BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_USER_NOTIF));
+  filter.push_back(BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW));
   const sock_fprog program{static_cast<std::uint16_t>(filter.size()), filter.data()};
   if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return -1;
   // Without SPEC_ALLOW, some kernels slow the thread down as they would a sandbox.
@@ -144,7 +180,7 @@ std::optional<HeldCall> receive_call(int listener, pid_t thread) {
   seccomp_notif held{};
   if (::ioctl(listener, SECCOMP_IOCTL_NOTIF_RECV, &held) != 0) return std::nullopt;
   if (static_cast<pid_t>(held.pid) != thread) return HeldCall{.id = held.id};
-  return HeldCall{.id = held.id, .escape = escape_of(held.data)};
+  return HeldCall{.id = held.id, .number = held.data.nr, .escape = escape_of(held.data)};
 }
 
 void allow_call(int listener, const HeldCall& call) {

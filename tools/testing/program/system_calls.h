@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string_view>
 
 #include <sys/types.h>
 
@@ -22,7 +23,12 @@ enum class Escape : std::uint8_t {
   kFile,
   kSignal,
   kExit,
+  // Any other system call that is not known to stay within the process.
+  kOther,
 };
+
+// Returns a name such as "openat", or "unknown".
+std::string_view system_call_name(long number);
 
 // From now on, each system call of this thread that may be an Escape waits for an answer.  Returns
 // the descriptor on which those calls arrive, or -1 with errno set.
@@ -30,6 +36,7 @@ int hold_system_calls();
 
 struct HeldCall {
   std::uint64_t id = 0;
+  int number = 0;
   // Not set if the call is harmless, or comes from a child process.
   std::optional<Escape> escape = {};
 };

@@ -16,6 +16,8 @@ namespace holdfast::testing::user {
 
 // The name of the property that is violated when a node's process or a judge throws an exception.
 inline constexpr std::string_view kNoException = "no_exception";
+// The property that each kind of call succeeds again after the faults have ended.
+inline constexpr std::string_view kCallsSucceed = "calls_succeed";
 
 // Returns true if `text` is not empty and has only letters, digits, '-' and '_'.
 bool is_word(std::string_view text);
@@ -26,7 +28,7 @@ std::string to_text(const Observation& observation);
 Observation observation_of(NodeId node, std::string_view text);
 
 struct Violation {
-  // The name of the judge that reported the violation, or kNoException.
+  // The name of the violated property: that of a judge or a check, or a built-in one.
   std::string judge;
   std::string text;
   // The number and the time of the event that shows the violation.
@@ -36,6 +38,10 @@ struct Violation {
   NodeId node = {};
   // True if the violation was reported for the event `ended`, at the end of the run.
   bool at_end = false;
+  // True if a process threw a ProcessFailure.
+  bool is_crash = false;
+  // The calls that demonstrate the violation of a check.
+  std::vector<std::uint64_t> calls = {};
 };
 
 class JudgeSet {

@@ -33,12 +33,12 @@ std::string turn_on(Variant& variant, const std::string& name) {
 ProcessAdapter::ProcessAdapter(const Variant& variant,
                                NodeId self,
                                const Ports& ports,
-                               DurableState& durable_state)
+                               ProcessHost& host)
     : variant_(variant),
       self_(self),
       outer_(ports),
       own_{*this, *this, *this, ports.random, *this},
-      durable_state_(durable_state) {}
+      host_(host) {}
 
 // The destructor of the process may still use its context.
 ProcessAdapter::~ProcessAdapter() {
@@ -48,6 +48,8 @@ ProcessAdapter::~ProcessAdapter() {
 void ProcessAdapter::guard(const std::function<void()>& code) {
   try {
     code();
+  } catch (const ProcessFailure& failure) {
+    outer_.tracer.record(kProcessFailed, {}, failure.what());
   } catch (const std::exception& error) {
     outer_.tracer.record(kThrown, {}, error.what());
   }
@@ -63,27 +65,62 @@ void ProcessAdapter::start(std::string saved) {
   });
 }
 
+void ProcessAdapter::input(char kind, std::string_view text, std::function<void()> act) {
+  if (!process_ || is_stopped_) return;
+  if (blocking_saves_ == 0) return guard(act);
+  inputs_.push_back({kind + std::string(text), std::move(act)});
+}
+
+void ProcessAdapter::output(char kind, std::string_view text, std::function<void()> act) {
+  if (blocking_saves_ == 0) return act();
+  outputs_.push_back({kind + std::string(text), std::move(act)});
+}
+
 void ProcessAdapter::on_frame(const Frame& frame) {
-  if (process_) guard([&] { process_->on_frame(frame); });
+  input('f', *frame, [this, frame] { process_->on_frame(frame); });
 }
 
 void ProcessAdapter::on_alarm() {
-  alarm_ = Instant::never();
-  if (!process_) return;
-  outer_.tracer.record(kRemarked, {}, "alarm ");
-  guard([&] { process_->on_alarm(); });
+  input('a', "", [this] { fire_earliest_timer(); });
+}
+
+// Each timer has a step of its own.  After a blocking save, none may be due any more.
+void ProcessAdapter::fire_earliest_timer() {
+  const auto timer =
+      std::ranges::min_element(timers_, {}, [](const auto& each) { return each.second; });
+  if (timer != timers_.end() && timer->second < alarm_ && timer->second <= now()) {
+    const std::string name = timer->first;
+    cancel_timer(name);
+    outer_.tracer.record(kRemarked, {}, "timer " + name);
+    process_->on_timer(name);
+  } else if (alarm_ <= now()) {
+    set_alarm(Instant::never());
+    outer_.tracer.record(kRemarked, {}, "alarm ");
+    process_->on_alarm();
+  } else {
+    update_alarm();
+  }
 }
 
 void ProcessAdapter::on_disconnect(NodeId other) {
-  if (!process_) return;
-  outer_.tracer.record(kRemarked, {}, fmt::format("disconnected from {}", other.value));
-  guard([&] { process_->on_disconnect(other); });
+  input('d', std::to_string(other.value), [this, other] {
+    outer_.tracer.record(kRemarked, {}, fmt::format("disconnected from {}", other.value));
+    process_->on_disconnect(other);
+  });
 }
 
 void ProcessAdapter::on_request(const std::string& name, std::int64_t number) {
-  if (!process_) return;
-  say(name, {number});
-  guard([&] { process_->on_request(name, number); });
+  input('r', fmt::format("{} {}", name, number), [this, name, number] {
+    say(name, {number});
+    process_->on_request(name, number);
+  });
+}
+
+void ProcessAdapter::on_call(const Call& call) {
+  input('c', std::to_string(call.number), [this, call] {
+    outer_.tracer.record(kRemarked, {}, fmt::format("receives call {}", call.number));
+    process_->on_call(call);
+  });
 }
 
 bool ProcessAdapter::add_state(StateHash& hash) const {
@@ -94,40 +131,74 @@ bool ProcessAdapter::add_state(StateHash& hash) const {
   hash.add(now());
   hash.add(alarm_);
   hash.add(saving_.size());
-  for (const std::string& bytes : saving_)
-    hash.add(bytes);
+  for (const Save& save : saving_) {
+    hash.add(save.bytes);
+    hash.add(save.blocks);
+  }
+  for (const std::deque<Deferred>* queue : {&inputs_, &outputs_}) {
+    hash.add(queue->size());
+    for (const Deferred& each : *queue)
+      hash.add(each.text);
+  }
+  hash.add(role_);
+  for (const auto& [name, at] : timers_) {
+    hash.add(name);
+    hash.add(at);
+  }
   return true;
 }
 
 bool ProcessAdapter::has(std::string_view name) const {
   if (std::ranges::count(variant_.protocol.switches, name) == 0) {
     throw std::invalid_argument(
-        fmt::format("has(\"{}\"): no such switch; add it to Protocol::switches", name));
+        fmt::format("has(\"{}\"): no such switch; add it to `switches`", name));
   }
   return variant_.switches.contains(name);
 }
 
 void ProcessAdapter::save(std::string bytes) {
-  outer_.tracer.record(kRemarked, {}, "saves " + bytes);
-  saving_.push_back(bytes);
+  begin_save({.bytes = std::move(bytes)});
+}
+
+void ProcessAdapter::save_and_wait(const std::string& bytes) {
+  // The output up to this mark waits only for the earlier saves.
+  if (blocking_saves_++ > 0) outputs_.emplace_back();
+  begin_save({.bytes = bytes, .blocks = true});
+}
+
+void ProcessAdapter::begin_save(Save save) {
+  outer_.tracer.record(kRemarked, {}, "saves " + save.bytes);
+  saving_.push_back(save);
   const auto written = std::make_shared<bool>(false);
   outer_.disk.submit(
       Lane::kCommit,
-      [this, written, bytes = std::move(bytes)] { *written = durable_state_.write(bytes); },
+      [this, written, bytes = std::move(save.bytes)] { *written = host_.write(bytes); },
       [this, written] { end_save(*written); });
 }
 
 void ProcessAdapter::end_save(bool written) {
-  const std::string bytes = std::move(saving_.front());
+  const Save save = std::move(saving_.front());
   saving_.pop_front();
-  outer_.tracer.record(kRemarked, {}, (written ? "saved " : "save_failed ") + bytes);
-  if (!written) return durable_state_.give_up();
-  if (process_) guard([&] { process_->on_saved(bytes); });
+  outer_.tracer.record(kRemarked, {}, (written ? "saved " : "save_failed ") + save.bytes);
+  if (!written) return host_.give_up();
+  if (!save.blocks) return input('s', save.bytes, [this, save] { process_->on_saved(save.bytes); });
+  --blocking_saves_;
+  const auto run_first = [this](std::deque<Deferred>& queue) {
+    if (queue.empty() || is_stopped_) return false;
+    const Deferred next = std::move(queue.front());
+    queue.pop_front();
+    if (next.act) guard(next.act);
+    return next.act != nullptr;
+  };
+  while (run_first(outputs_)) {
+  }
+  while (blocking_saves_ == 0 && run_first(inputs_)) {
+  }
 }
 
 Files& ProcessAdapter::files() {
-  if (durable_state_.files() == nullptr) throw std::logic_error(kNotModelled);
-  return *durable_state_.files();
+  if (host_.files() == nullptr) throw std::logic_error(kNotModelled);
+  return *host_.files();
 }
 
 void ProcessAdapter::say(std::string_view what, const std::vector<std::int64_t>& values) {
@@ -135,13 +206,65 @@ void ProcessAdapter::say(std::string_view what, const std::vector<std::int64_t>&
     throw std::invalid_argument(
         fmt::format("emit(\"{}\"): that is not a word; use letters, digits, - and _", what));
   }
-  outer_.tracer.record(
-      kSaid, {}, to_text({.node = self_, .what = std::string(what), .values = values}));
+  const std::string text = to_text(Observation{self_, std::string(what), values});
+  output('e', text, [this, text] { outer_.tracer.record(kSaid, {}, text); });
+}
+
+void ProcessAdapter::answer(const Call& call) {
+  const std::string text =
+      fmt::format("{} {} {}", call.number, static_cast<int>(call.outcome), call.output);
+  output('a', text, [this, call] { host_.reply(call, std::nullopt); });
+}
+
+void ProcessAdapter::redirect(const Call& call, NodeId to) {
+  if (to.value > variant_.protocol.nodes) {
+    throw std::invalid_argument(fmt::format(
+        "redirect(): there is no node {}; use 0 to {}", to.value, variant_.protocol.nodes));
+  }
+  output('r', std::to_string(call.number), [this, call, to] { host_.reply(call, to); });
+}
+
+void ProcessAdapter::role(std::string_view name) {
+  if (name == role_) return;
+  if (!is_word(name)) {
+    throw std::invalid_argument(
+        fmt::format("role(\"{}\"): that is not a word; use letters, digits, - and _", name));
+  }
+  role_ = name;
+  outer_.tracer.record(kNewRole, {}, name);
+}
+
+void ProcessAdapter::note(std::string_view text) {
+  outer_.tracer.record(kUserNote, {}, text);
+}
+
+void ProcessAdapter::stop(std::string_view why) {
+  note(fmt::format("stops {}", why));
+  output('x', "", [this] {
+    if (!std::exchange(is_stopped_, true)) host_.give_up();
+  });
 }
 
 void ProcessAdapter::set_alarm(Instant at) {
   alarm_ = at;
-  outer_.clock.set_alarm(at);
+  update_alarm();
+}
+
+void ProcessAdapter::set_timer(const std::string& name, Duration after) {
+  timers_[name] = now() + after;
+  update_alarm();
+}
+
+void ProcessAdapter::cancel_timer(const std::string& name) {
+  timers_.erase(name);
+  update_alarm();
+}
+
+void ProcessAdapter::update_alarm() {
+  Instant earliest = alarm_;
+  for (const auto& [name, at] : timers_)
+    earliest = std::min(earliest, at);
+  outer_.clock.set_alarm(earliest);
 }
 
 void ProcessAdapter::send(NodeId to, Frame frame) {
@@ -152,11 +275,12 @@ void ProcessAdapter::send(NodeId to, Frame frame) {
                     to.value,
                     variant_.protocol.nodes));
   }
-  outer_.network.send(to, std::move(frame));
+  output(
+      static_cast<char>(to.value), *frame, [this, to, frame] { outer_.network.send(to, frame); });
 }
 
 void ProcessAdapter::submit(Lane lane, Job job, Done done) {
-  if (durable_state_.files() == nullptr) throw std::logic_error(kNotModelled);
+  if (host_.files() == nullptr) throw std::logic_error(kNotModelled);
   // A job may run on a stack of its own, so what it throws is thrown again in the step after it.
   const auto thrown = std::make_shared<std::optional<std::string>>();
   outer_.disk.submit(
@@ -169,7 +293,7 @@ void ProcessAdapter::submit(Lane lane, Job job, Done done) {
         }
       },
       [this, thrown, done = std::move(done)] {
-        guard([&] {
+        input('j', "", [thrown, done] {
           if (*thrown) throw std::runtime_error(**thrown);
           if (done) done();
         });

@@ -20,6 +20,8 @@
 
 #include "sim/plan/faults.h"
 
+#include "tools/testing/definition/checks.h"
+
 namespace holdfast::testing {
 
 // The environment of a node's process, from one boot until the process ends.  It outlives the
@@ -61,6 +63,35 @@ class NodeContext {
   void send(NodeId to, std::string bytes) {
     ports().network.send(to, std::make_shared<const std::string>(std::move(bytes)));
   }
+
+  // If you implement this interface yourself, the functions below are optional.  Then note() and
+  // role() do nothing, and the others throw std::logic_error.
+
+  // Like save(), for code that expects the disk to block it.  The call returns at once, but until
+  // the bytes are durable the process gets no input, and its frames, observations and answers are
+  // held back.  on_saved() is not called.
+  virtual void save_and_wait(const std::string& bytes);
+
+  // Calls ProtocolProcess::on_timer(name) once, after that time.  This replaces an earlier timer
+  // with the same name.  Timers do not disturb the alarm of Ports::clock.
+  virtual void set_timer(const std::string& name, Duration after);
+  virtual void cancel_timer(const std::string& name);
+
+  // Gives the client the `outcome` and `output` of a call that on_call() has received.
+  virtual void answer(const Call& call);
+
+  // Promises that this attempt has no effect, and sends the client to another node.  With node 0
+  // the client chooses.
+  virtual void redirect(const Call& call, NodeId to);
+
+  // Sets the node's role, one word, until the next call or crash.  Faults aim at Protocol::roles.
+  virtual void role(std::string_view /*name*/) {}
+
+  // Adds a line to the timeline, such as "commits entry 3".  Judges do not see it.
+  virtual void note(std::string_view /*text*/) {}
+
+  // Ends the process after this step.  It is started again, and the run goes on.
+  virtual void stop(std::string_view why);
 };
 
 // The user's code for one node.  A new object is created at each boot.  If a std::exception escapes
@@ -69,7 +100,18 @@ class ProtocolProcess : public Process {
  public:
   // Called when a client makes one of Protocol::requests.  `number` counts the requests with this
   // name, starting at 1.
-  virtual void on_request(std::string_view name, std::int64_t number) = 0;
+  virtual void on_request(std::string_view name, std::int64_t number);
+
+  // Called for each attempt of one of Protocol::calls.  Keep a copy of the call, and pass it to
+  // NodeContext::answer() or redirect(), now or in a later step.
+  virtual void on_call(const Call& call);
+
+  void on_alarm() override {}
+
+  virtual void on_timer(const std::string& /*name*/) {}
+
+  // Says what the process waits for.  This is printed if the run makes no progress.
+  virtual std::string progress_note() { return ""; }
 
   // Called when the bytes that were passed to save() have become durable.
   virtual void on_saved(const std::string& /*bytes*/) {}
@@ -87,7 +129,7 @@ class ProtocolProcess : public Process {
 //   crashed            the node's process has ended
 //   wiped              the node's disk was lost
 //   healed             no more faults occur from now on (simulator only)
-//   ended              the time Protocol::settle has passed since `healed` (simulator only)
+//   ended              the run is over; see Protocol::settle (simulator only)
 struct Observation {
   // The node at which the event happened; 0 for `healed` and `ended`.
   NodeId node;
@@ -133,6 +175,30 @@ struct ProtocolRequest {
   int explored = 1;
 };
 
+// A kind of call: a request with a key, an answer, and a client that looks for the right node.
+struct ProtocolCall {
+  // The name of the call, as a single word.
+  std::string name;
+  Role role = Role::kOther;
+  // True if the client repeats the call after an unknown outcome.  The nodes must then recognise
+  // the repetition by Call::id().  Reads are always repeated.
+  bool repeats = false;
+  // As in ProtocolRequest.
+  std::vector<int> nodes = {};
+  int explored = 1;
+  // The client waits for an answer for this many times Protocol::timeout.  With 0 it waits
+  // until the node crashes, and a call that is never answered fails the run.
+  int patience = 4;
+};
+
+enum class LinkKind : std::uint8_t {
+  // Frames may be lost, delayed, repeated and reordered.
+  kDatagrams,
+  // Frames may be lost or delayed, as on a connection that breaks and is opened again.  Those from
+  // one node to another arrive in order, and at most once.
+  kOrdered,
+};
+
 // The maximum number of each kind of event in one schedule of the model checker.  In addition, any
 // frame (network message) may be lost, delayed or reordered.
 struct ProtocolBounds {
@@ -148,7 +214,7 @@ struct Protocol {
   // The number of nodes, from 1 to 7.
   int nodes = 3;
   std::function<std::unique_ptr<ProtocolProcess>(NodeContext&)> make;
-  // The kinds of requests that clients make.  There must be between 1 and 10 of them.
+  // The kinds of requests that clients make.  Together with `calls`, there must be 1 to 10.
   std::vector<ProtocolRequest> requests = {};
   std::vector<ProtocolJudge> judges = {};
   // The names of switches that the flag `--with` can turn on, for example to enable a planted bug.
@@ -160,6 +226,8 @@ struct Protocol {
   int wipes = 0;
   // How long a simulated run continues after all faults have ended.  Halfway through this time,
   // clients make each kind of request once more, at every node that ProtocolRequest::nodes allows.
+  // With `calls`, this is the time within which each kind of call must succeed again; the requests
+  // follow as soon as it has.  The default is raised to 100 times `timeout`.
   Duration settle = Duration::seconds(200);
   ProtocolBounds bounds = {};
   // Optional.  Formats a frame for traces and reports.  By default, the frame's bytes are shown.
@@ -167,6 +235,23 @@ struct Protocol {
   // Lets the processes read the real clock, which otherwise fails the run.  Nothing that they do
   // may depend on that time.
   bool may_read_real_clock = false;
+  // The protocol's longest ordinary timeout, from 1 ms to 10 minutes; 100 ms if it is not set.
+  // Faults occur for 10 to 400 times as long, and their lengths and all delays scale with it.
+  std::optional<Duration> timeout = {};
+  LinkKind links = LinkKind::kDatagrams;
+  std::vector<ProtocolCall> calls = {};
+  // The keys that reads and writes choose from, each a single word.
+  std::vector<std::string> keys = {"a", "b", "c"};
+  // The checks of the history of calls, such as linearizable(register_model).
+  std::vector<Check> checks = {};
+  // Up to four of the names given to NodeContext::role(), at which faults aim; most at the first.
+  std::vector<std::string> roles = {};
+  // Observations and roles without which the seeds have tested too little (exit code 15).
+  std::vector<std::string> must_occur = {};
+  // For timelines: the names of the values of an observation.
+  std::map<std::string, std::vector<std::string>> value_names = {};
+  // A seed has from 10 to this many calls and requests, at most 10,000.
+  int calls_max = 400;
 };
 
 // Returns an empty string if the description is valid, otherwise the first problem and how to fix

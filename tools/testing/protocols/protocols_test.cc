@@ -145,7 +145,10 @@ TEST(UserProtocol, ADigestThatLeavesSomethingOutIsNoticed) {
   const auto tell = [](NodeContext& context, std::int64_t) { context.send(NodeId{2}, "x"); };
   EXPECT_FALSE(explored_violation(counter(tell)));
   const Protocol careless = counter(tell, false);
-  EXPECT_TRUE(explore_model(model_of({careless}), {}, {}).not_deterministic);
+  const explore::Explored explored = explore_model(model_of({careless}), {}, {});
+  EXPECT_TRUE(explored.not_deterministic);
+  EXPECT_THAT(explored.result.violation.text,
+              HasSubstr("the steps of the other:\n    at its boot"));
 }
 
 TEST(UserProtocol, AJudgeMayObjectToTheEnd) {
@@ -174,6 +177,10 @@ TEST(UserProtocol, AWrongDescriptionIsRefused) {
       {[](Protocol& p) { p.requests[0].nodes = {3}; }, "goes to node 3"},
       {[](Protocol& p) { p.requests.push_back({"add"}); }, "comes twice"},
       {[](Protocol& p) { p.judges.clear(); }, "no run could fail"},
+      {[](Protocol& p) { p.calls = {{"add"}}; }, "calls: 'add' comes twice"},
+      {[](Protocol& p) { p.checks = {exactly_once()}; }, "add some to `calls`"},
+      {[](Protocol& p) { p.timeout = Duration(); }, "use 1 ms to 10 minutes"},
+      {[](Protocol& p) { p.keys = {"a b"}; }, "'a b' is not a word"},
       {[](Protocol& p) { p.bounds.crashes = -1; }, "use 0 to 100"}};
   for (const auto& [spoil, words] : cases) {
     Protocol protocol = counter();

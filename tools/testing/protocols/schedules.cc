@@ -5,6 +5,9 @@
 #include <string>
 #include <utility>
 
+#include "tools/testing/definition/history_text.h"
+#include "tools/testing/protocols/plans.h"
+
 namespace holdfast::testing::user {
 namespace {
 
@@ -17,10 +20,11 @@ constexpr explore::ExecutionOptions kTerms{
 constexpr explore::Reductions kReductions{.dead_frames = false, .idle_deliveries = true};
 
 // One life of a node in the checker, whose disk is the bytes that were saved last.
-class Player final : public explore::Actor, private DurableState {
+class Player final : public explore::Actor, private ProcessHost {
  public:
   Player(const Variant& variant, NodeId id, const Ports& ports, const explore::Image& image)
       : protocol_(variant.protocol),
+        id_(id),
         tracer_(ports.tracer),
         image_(image),
         process_adapter_(variant, id, ports, *this) {
@@ -47,13 +51,22 @@ class Player final : public explore::Actor, private DurableState {
   bool deaf_to(const Frame&, explore::Losses) const override { return false; }
 
   void perform(explore::Operation operation) override {
-    process_adapter_.on_request(protocol_.requests[operation.kind].name, operation.serial + 1);
+    if (operation.kind < protocol_.requests.size())
+      return process_adapter_.on_request(protocol_.requests[operation.kind].name,
+                                         operation.serial + 1);
+    const std::size_t kind = operation.kind - protocol_.requests.size();
+    const std::uint64_t number = operation.serial * protocol_.calls.size() + kind + 1;
+    Call call = make_call(protocol_.calls[kind], number, protocol_.keys.front(), number);
+    call.member = id_;
+    tracer_.record(kCallState, {}, testing::to_text(History{call}));
+    process_adapter_.on_call(call);
   }
 
   bool hears() const override { return true; }
 
   explore::Kinds asks() const override {
-    return static_cast<explore::Kinds>((1u << protocol_.requests.size()) - 1);
+    return static_cast<explore::Kinds>(
+        (1u << (protocol_.requests.size() + protocol_.calls.size())) - 1);
   }
 
   void break_disk(bool done) override {
@@ -79,7 +92,17 @@ class Player final : public explore::Actor, private DurableState {
 
   Files* files() override { return nullptr; }
 
+  // A call has one attempt, since the search makes it at every node anyway.
+  void reply(const Call& call, std::optional<NodeId> elsewhere) override {
+    Call ended = call;
+    if (elsewhere) ended.outcome = Outcome::kFailed;
+    if (ended.outcome == Outcome::kUnknown) return;
+    ended.returned = Instant::at(1);
+    tracer_.record(kCallState, {}, testing::to_text(History{ended}));
+  }
+
   const Protocol& protocol_;
+  const NodeId id_;
   Tracer& tracer_;
   explore::Image image_;
   StateHash history_;
@@ -106,27 +129,36 @@ class ProtocolNodeFactory final : public explore::NodeFactory, public explore::O
   }
 
   std::string name_of(std::uint8_t kind) const override {
-    return variant_.protocol.requests[kind].name;
+    return operations_of(variant_.protocol)[kind].name;
   }
 
-  std::string start() const override { return {}; }
+  std::string start() const override { return {'\0'}; }
 
   explore::OracleState judge(const std::string& memory,
                              const explore::Observed& observed) const override {
     using What = explore::Observed::What;
     const NodeId id = explore::id_of(observed.node);
-    std::vector<Observation> observations;
-    if (observed.what != What::kStep) observations.push_back({id, "crashed", {}});
-    if (observed.what == What::kWipe) observations.push_back({id, "wiped", {}});
+    // The memory is the history of calls, if there is one, a zero byte, and the judges' memory.
+    const std::size_t split = memory.find('\0');
+    std::string history = memory.substr(0, split);
+    JudgeSet judge_set(variant_.protocol, std::string_view(memory).substr(split + 1));
+    std::optional<Violation> violation;
+    if (observed.what != What::kStep) violation = judge_set.hear({id, "crashed", {}}, 0);
+    if (observed.what == What::kWipe && !violation)
+      violation = judge_set.hear({id, "wiped", {}}, 0);
     for (const explore::Seen& seen : observed.seen) {
+      if (violation) break;
       if (seen.kind == kThrown) return {.memory = {}, .violation = std::string(kNoException)};
-      if (seen.kind == kSaid) observations.push_back(observation_of(id, seen.bytes));
+      if (seen.kind == kSaid) violation = judge_set.hear(observation_of(id, seen.bytes), 0);
+      if (seen.kind != kCallState) continue;
+      CallHistory calls(parse_history(history).value());
+      calls.update(parse_history(seen.bytes).value().front(), Instant());
+      std::string undecided;
+      violation = calls.check(variant_.protocol, undecided);
+      history = testing::to_text(calls.history());
     }
-    JudgeSet judge_set(variant_.protocol, memory);
-    for (const Observation& observation : observations)
-      if (const auto violation = judge_set.hear(observation, 0))
-        return {.memory = {}, .violation = violation->judge};
-    return {.memory = judge_set.memory(), .violation = {}};
+    if (violation) return {.memory = {}, .violation = violation->judge};
+    return {.memory = history + '\0' + judge_set.memory(), .violation = {}};
   }
 
  private:
@@ -140,8 +172,13 @@ explore::Bounds bounds_of(const Protocol& protocol) {
                                     .wipes = byte(protocol.wipes),
                                     .duplicates = byte(protocol.bounds.duplicates),
                                     .disk_errors = byte(protocol.bounds.disk_errors)}};
-  for (std::size_t kind = 0; kind < protocol.requests.size(); ++kind) {
-    const ProtocolRequest& request = protocol.requests[kind];
+  if (protocol.links == LinkKind::kOrdered) {
+    bounds.links = explore::Links::kConnections;
+    bounds.budget.duplicates = 0;
+  }
+  const std::vector<ProtocolRequest> operations = operations_of(protocol);
+  for (std::size_t kind = 0; kind < operations.size(); ++kind) {
+    const ProtocolRequest& request = operations[kind];
     bounds.budget.operations[kind] = byte(request.explored);
     if (!request.nodes.empty()) bounds.where.operations[kind] = 0;
     for (const int id : request.nodes)

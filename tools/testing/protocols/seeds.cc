@@ -6,9 +6,11 @@
 #include <memory>
 #include <utility>
 
-#include "sim/plan/keyed_random.h"
-#include "sim/plan/schedule.h"
+#include <fmt/format.h>
+
 #include "sim/world.h"
+
+#include "tools/testing/protocols/callers.h"
 
 namespace holdfast::testing::user {
 namespace {
@@ -50,24 +52,70 @@ int write_saved(Files& files, const std::string& bytes) {
   return files.sync_directory(kFolder);
 }
 
-// One life of a node in the world.
-class Life final : public Process, private DurableState {
+// Links that keep the order still mix up frames that two faults release at the same instant.  So
+// frames carry their number beside their bytes, and one that was overtaken counts as lost.
+class FrameOrder {
  public:
-  Life(const Variant& variant, NodeId id, const Ports& ports, Files& files, sim::World& world)
-      : id_(id),
+  Frame numbered(NodeId from, const Frame& frame) {
+    return {frame.get(), Number{frame, from, ++sent_}};
+  }
+
+  bool is_overtaken(NodeId to, const Frame& frame) {
+    const Number* const number = std::get_deleter<Number>(frame);
+    if (number == nullptr) return false;
+    std::uint64_t& latest = delivered_[{number->from, to}];
+    return std::exchange(latest, std::max(latest, number->value)) >= number->value;
+  }
+
+ private:
+  // As the deleter of a pointer to the bytes, this travels with them.
+  struct Number {
+    Frame bytes;
+    NodeId from;
+    std::uint64_t value = 0;
+
+    void operator()(const std::string*) const {}
+  };
+
+  std::uint64_t sent_ = 0;
+  std::map<std::pair<NodeId, NodeId>, std::uint64_t> delivered_;
+};
+
+// What the processes of a run share.
+struct Surroundings {
+  const Variant& variant;
+  sim::World& world;
+  Callers& callers;
+  RunRecorder& recorder;
+  FrameOrder& order;
+};
+
+// One life of a node in the world.
+class Life final : public Process, private ProcessHost, private Network {
+ public:
+  Life(const Surroundings& run, NodeId id, const Ports& ports, Files& files)
+      : run_(run),
+        id_(id),
         ports_(ports),
         files_(files),
-        world_(world),
-        process_adapter_(variant, id, ports, *this) {}
+        process_adapter_(
+            run.variant, id, {ports.clock, *this, ports.disk, ports.random, ports.tracer}, *this) {}
 
   void start() override {
+    if (!run_.variant.has_saves) return process_adapter_.start("");
     ports_.disk.submit(
         Lane::kCommit,
         [this] { error_ = read_saved(files_, found_); },
         [this] { error_ == 0 ? process_adapter_.start(found_) : give_up(); });
   }
 
-  void on_frame(const Frame& frame) override { process_adapter_.on_frame(frame); }
+  void on_frame(const Frame& frame) override {
+    run_.recorder.begin_step(run_.world.now(), id_);
+    if (run_.order.is_overtaken(id_, frame))
+      return ports_.tracer.record(
+          kRemarked, {}, "loses that frame, which a later one has overtaken");
+    process_adapter_.on_frame(frame);
+  }
 
   void on_alarm() override { process_adapter_.on_alarm(); }
 
@@ -76,77 +124,126 @@ class Life final : public Process, private DurableState {
   ProcessAdapter& process_adapter() { return process_adapter_; }
 
  private:
+  void send(NodeId to, Frame frame) override {
+    if (run_.variant.protocol.links == LinkKind::kOrdered) frame = run_.order.numbered(id_, frame);
+    ports_.network.send(to, std::move(frame));
+  }
+
   bool write(const std::string& bytes) override {
     if (error_ == 0) error_ = write_saved(files_, bytes);
     return error_ == 0;
   }
 
-  void give_up() override { world_.end_process(id_); }
+  void give_up() override { run_.world.end_process(id_); }
 
   Files* files() override { return &files_; }
 
+  void reply(const Call& call, std::optional<NodeId> elsewhere) override {
+    run_.callers.on_reply(id_, call, elsewhere);
+  }
+
+  const Surroundings run_;
   const NodeId id_;
   const Ports& ports_;
   Files& files_;
-  sim::World& world_;
   std::string found_;
   // After the first, nothing more is written.
   int error_ = 0;
   ProcessAdapter process_adapter_;
 };
 
-std::vector<int> nodes_of(const ProtocolRequest& request, int nodes) {
-  std::vector<int> all = request.nodes;
-  for (int id = 1; request.nodes.empty() && id <= nodes; ++id)
-    all.push_back(id);
-  return all;
-}
-
 class Run final : private sim::NodeFactory {
  public:
   Run(const Variant& variant,
       const RunPlan& plan,
-      Telling telling,
+      RunRecorder& recorder,
       const scenarios::RunHooks& hooks)
       : variant_(variant),
+        protocol_(variant.protocol),
         plan_(plan),
         hooks_(hooks),
-        run_recorder_(variant.protocol, telling, hooks.watcher, hooks.events),
-        world_(plan.world, *this, run_recorder_) {}
+        run_recorder_(recorder),
+        callers_(protocol_, world_, recorder, std::bind_front(&Run::deliver, this)),
+        world_(world_of(protocol_, plan), *this, run_recorder_) {}
 
   RunSummary play() {
-    const Protocol& protocol = variant_.protocol;
     world_.set_event_sink(&run_recorder_);
     world_.schedule(plan_.faults);
     for (const scenarios::Operation& operation : plan_.operations)
-      request(Instant() + operation.at, operation.node, operation.call);
-    const Instant healed = Instant() + plan_.world.length;
-    world_.at(healed, [&] { world_.heal(sim::NodeSet::first(protocol.nodes)); });
-    Instant at = healed + protocol.settle / 2;
-    for (const ProtocolRequest& each : protocol.requests) {
-      for (const int id : nodes_of(each, protocol.nodes)) {
-        request(at, NodeId{static_cast<std::uint8_t>(id)}, each.name);
-        at = at + protocol.settle / 200;
-      }
-    }
-    bool over = false;
-    world_.at(healed + protocol.settle, [&] {
-      run_recorder_.hear(world_.now(), {NodeId{}, "ended", {}});
-      over = true;
-    });
+      if (!callers_.schedule(operation))
+        request(Instant() + operation.at, operation.node, operation.call);
+    schedule_end();
     world_.boot_all();
-    run_until([&] { return over || run_recorder_.breached(); });
+    run_until([&] { return is_over_ || run_recorder_.breached(); });
+    if (hooks_.until_event == 0 && !is_over_) run_recorder_.check_calls();
     RunSummary account = run_recorder_.take();
     account.fingerprint = world_.fingerprint();
     account.simulated = world_.now() - Instant();
     account.counters = world_.counters();
-    for (const auto& [name, count] : requests_)
+    account.calls = callers_.counts();
+    account.requests = run_recorder_.history().size();
+    for (const auto& [name, count] : requests_) {
       account.requests += static_cast<std::uint64_t>(count);
-    account.undecided = !over && !account.violation;
+      std::uint64_t& reported = account.reported[name];
+      reported -= std::min(reported, static_cast<std::uint64_t>(count));
+    }
+    account.undecided = (account.undecided || !is_over_) && !account.violation;
+    if (account.violation) account.note = account.violation->at_end ? progress_notes() : "";
     return account;
   }
 
  private:
+  void schedule_end() {
+    const Duration settle = settle_of(protocol_);
+    const Instant healed = Instant() + plan_.world.length;
+    world_.at(healed, [this] {
+      world_.heal(sim::NodeSet::first(protocol_.nodes));
+      if (protocol_.calls.empty()) return;
+      callers_.make_last_calls([this] {
+        const Duration timeout = timeout_of(protocol_);
+        const Instant last = last_requests(world_.now(), timeout);
+        world_.at(protocol_.requests.empty() ? last : last + timeout * 10, [this] { end(); });
+      });
+    });
+    if (protocol_.calls.empty()) last_requests(healed + settle / 2, settle / 200);
+    world_.at(healed + settle, [this] {
+      if (protocol_.calls.empty() || callers_.unfinished()) end();
+    });
+  }
+
+  Instant last_requests(Instant at, Duration gap) {
+    for (const ProtocolRequest& each : protocol_.requests) {
+      for (const NodeId id : nodes_of(protocol_, each.nodes)) {
+        request(at, id, each.name);
+        at = at + gap;
+      }
+    }
+    return at;
+  }
+
+  void end() {
+    is_over_ = true;
+    run_recorder_.check_calls();
+    if (const auto stuck = callers_.unfinished()) run_recorder_.object(*stuck, "ended");
+    run_recorder_.hear(world_.now(), {NodeId{}, "ended", {}});
+  }
+
+  std::string progress_notes() {
+    std::string text;
+    for (const auto& [id, life] : lives_) {
+      if (!world_.up(id) || hooks_.until_violation) continue;
+      const std::string note = life->process_adapter().progress_note();
+      if (!note.empty()) text += fmt::format("node {}: {}\n", id.value, note);
+    }
+    return text;
+  }
+
+  bool deliver(const Call& call) {
+    ProcessAdapter& process_adapter = lives_.at(call.member)->process_adapter();
+    process_adapter.on_call(call);
+    return process_adapter.started();
+  }
+
   void run_until(const std::function<bool()>& done) {
     const std::uint64_t last = hooks_.until_event != 0 ? hooks_.until_event : kEventsMax;
     while (!done() && world_.events() < last && !(hooks_.interrupted && hooks_.interrupted()))
@@ -161,7 +258,9 @@ class Run final : private sim::NodeFactory {
   }
 
   std::unique_ptr<Process> boot(NodeId id, const Ports& ports, Files& files) override {
-    auto life = std::make_unique<Life>(variant_, id, ports, files, world_);
+    callers_.on_boot(id);
+    auto life = std::make_unique<Life>(
+        Surroundings{variant_, world_, callers_, run_recorder_, order_}, id, ports, files);
     lives_[id] = life.get();
     return life;
   }
@@ -170,79 +269,49 @@ class Run final : private sim::NodeFactory {
 
   void wiped(NodeId) override { ++wipes_; }
 
-  std::vector<NodeId> with_role(sim::Role) override { return {}; }
+  std::vector<NodeId> with_role(sim::Role role) override {
+    const auto index = static_cast<std::size_t>(role);
+    std::vector<NodeId> ids;
+    if (index >= protocol_.roles.size()) return ids;
+    for (const auto& [id, life] : lives_)
+      if (world_.up(id) && life->process_adapter().current_role() == protocol_.roles[index])
+        ids.push_back(id);
+    return ids;
+  }
 
   bool may_wipe(NodeId) override { return wipes_ < variant_.protocol.wipes; }
 
   const Variant& variant_;
+  const Protocol& protocol_;
   const RunPlan& plan_;
   const scenarios::RunHooks& hooks_;
-  RunRecorder run_recorder_;
+  RunRecorder& run_recorder_;
+  Callers callers_;
+  FrameOrder order_;
   // Of each node the last; valid while the node is up.
   std::map<NodeId, Life*> lives_;
   std::map<std::string, std::int64_t> requests_;
   int wipes_ = 0;
+  bool is_over_ = false;
   // Last: its destruction ends the processes.
   sim::World world_;
 };
 
-std::vector<scenarios::Operation> draw_requests(const Protocol& protocol,
-                                                const sim::WorldOptions& world) {
-  const sim::KeyedRandom random = sim::KeyedRandom(world.seed).at("requests");
-  std::vector<scenarios::Operation> operations;
-  const std::int64_t count = sim::log_uniform(random.draw(), 10, 400);
-  for (std::int64_t i = 0; i < count; ++i) {
-    const sim::KeyedRandom key = random.at(static_cast<std::uint64_t>(i));
-    const ProtocolRequest& request =
-        protocol.requests[sim::below(key.draw(0), protocol.requests.size())];
-    const std::vector<int> nodes = nodes_of(request, protocol.nodes);
-    operations.push_back(
-        {.at = sim::uniform(key.draw(1), Duration(), world.length),
-         .node = {static_cast<std::uint8_t>(nodes[sim::below(key.draw(2), nodes.size())])},
-
-         .kind = scenarios::OperationKind::kAsk,
-         .call = request.name});
-  }
-  std::ranges::stable_sort(operations, {}, &scenarios::Operation::at);
-  return operations;
-}
-
 }  // namespace
 
-RunPlan draw_plan(const Protocol& protocol, std::uint64_t seed) {
-  const auto without = [&](sim::FaultKind kind) {
-    return std::ranges::count(protocol.without, kind) > 0;
-  };
-  RunPlan plan;
-  plan.scenario = protocol.name;
-  sim::WorldOptions& world = plan.world;
-  world = sim::draw_world_options(seed, sim::Profile::kDefault, protocol.nodes);
-  // Nothing is known of the protocol's quorums or roles.
-  world.down_max = sim::WorldOptions().down_max;
-  world.broken_disks_max = protocol.nodes;
-  world.schedule.role_ppm = 0;
-  if (protocol.wipes == 0) world.schedule.wipes_every = Duration();
-  if (without(sim::FaultKind::kCorrupt)) world.network.corrupt_ppm = 0;
-  if (without(sim::FaultKind::kDuplicate)) world.network.duplicate_ppm = 0;
-  if (without(sim::FaultKind::kLoss)) world.network.loss_ppm = 0;
-  draw_items(protocol, plan);
-  return plan;
-}
-
-void draw_items(const Protocol& protocol, RunPlan& plan) {
-  plan.faults = sim::draw_faults(plan.world);
-  std::erase_if(plan.faults, [&](const sim::Fault& fault) {
-    return std::ranges::count(protocol.without, fault.kind) > 0 ||
-           std::holds_alternative<sim::Role>(fault.target);
-  });
-  plan.operations = draw_requests(protocol, plan.world);
+RunSummary play(const Variant& variant,
+                const RunPlan& plan,
+                RunRecorder& recorder,
+                const scenarios::RunHooks& hooks) {
+  return Run(variant, plan, recorder, hooks).play();
 }
 
 RunSummary play(const Variant& variant,
                 const RunPlan& plan,
                 Telling telling,
                 const scenarios::RunHooks& hooks) {
-  return Run(variant, plan, telling, hooks).play();
+  RunRecorder recorder(variant.protocol, telling, hooks.watcher, hooks.events);
+  return play(variant, plan, recorder, hooks);
 }
 
 }  // namespace holdfast::testing::user
