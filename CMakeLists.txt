@@ -104,6 +104,10 @@ if(HOLDFAST_TESTS)
   add_subdirectory(scenarios/releases)
 endif()
 if(HOLDFAST_HAS_TESTING)
+  # holdfast::program needs x86-64, glibc 2.34 and the headers of Linux 5.11.
+  include(CheckCXXSourceCompiles)
+  check_cxx_source_compiles("#include <sys/prctl.h>\n#include <sys/ucontext.h>
+    int main() { static_assert(__GLIBC_PREREQ(2, 34)); return PR_SYS_DISPATCH_ON + REG_RIP; }" HOLDFAST_HAS_PROGRAM)
   add_subdirectory(tools)
 endif()
 add_subdirectory(real/api)

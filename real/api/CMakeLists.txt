@@ -1,6 +1,6 @@
 # What programs of others include and link: <holdfast/client.h> by holdfast::client, <holdfast/member.h> and
 # <holdfast/log.h> by holdfast::member, <holdfast/service.h> by holdfast::serve, <holdfast/testing/...> by
-# holdfast::testing.
+# holdfast::testing, except for <holdfast/testing/program.h> by holdfast::program.
 #
 # Our sources include each other by paths from the root, such as "protocol/model/types.h", which a program may have as
 # well.  So others get copies, all below holdfast/, that include each other by where they lie (StageHeaders.cmake).
@@ -87,6 +87,11 @@ endif()
 if(HOLDFAST_HAS_TESTING)
   holdfast_api(testing LAYER sim_own LIBS holdfast_member)
   include(${PROJECT_SOURCE_DIR}/tools/cmake/holdfastSimulations.cmake)
+endif()
+if(TARGET holdfast_posix)
+  holdfast_api(program LAYER posix LIBS holdfast_testing)
+  # Each boot of a machine would otherwise look the same symbols up again.
+  target_link_options(holdfast_program INTERFACE LINKER:-z,now)
 endif()
 list(TRANSFORM public_headers PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 

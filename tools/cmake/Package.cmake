@@ -84,6 +84,11 @@ holdfast_pkg_config(serve "the daemon of the replicated log holdfast, with a pro
   LIBS -lprometheus-cpp-core)
 holdfast_pkg_config(testing "tests state machines and protocols in the simulator of holdfast"
   LAYERS ${shared_layers} ${testing_layers} REQUIRES "holdfast-member = ${PROJECT_VERSION}" LIBS -ldl)
+if(TARGET holdfast_program)
+  install(TARGETS holdfast_posix holdfast_program EXPORT holdfast_testing COMPONENT dev ARCHIVE DESTINATION ${libraries})
+  holdfast_pkg_config(program "tests POSIX code in the simulator of holdfast"
+    LAYERS posix REQUIRES "holdfast-testing = ${PROJECT_VERSION}" LIBS -Wl,-z,now)
+endif()
 
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/examples/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libholdfast-dev/examples COMPONENT dev)
 install(FILES ${from}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libholdfast-dev COMPONENT dev)

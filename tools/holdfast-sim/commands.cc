@@ -146,6 +146,7 @@ int replay_explored(const Explorables& explorables,
 }
 
 CommandInfo explore_row(const Explorables& explorables) {
+  if (explorables.empty()) return {};
   return {
       "explore",
       [explorables](CommandLine& line) { return add_explore(line.app, explorables, line.program); },

@@ -10,6 +10,7 @@ namespace holdfast::tools {
 // Returns the commands that work for every subject (system under test).  `explorables` are the
 // model checker's descriptions of the program's subjects.  They are passed separately, and are not
 // part of the class Subject, so that holdfast-run can be linked without the model checker.
+// If there is none, the table has no `explore`.
 CommandTable subject_commands(const Explorables& explorables);
 
 // Returns the commands of subject_commands(), and also those that apply only to holdfast's

@@ -43,9 +43,8 @@ void add_switches(CLI::App& app, Choice& choice) {
          [&choice](const std::vector<std::string>& names) {
            choice.switches.insert(names.begin(), names.end());
          },
-         known.empty()
-             ? std::string("turn on a switch; this protocol has none")
-             : fmt::format("turn on a switch of the protocol: {}", fmt::join(known, ", ")))
+         known.empty() ? std::string("turn on a switch; there is none")
+                       : fmt::format("turn on a switch: {}", fmt::join(known, ", ")))
       ->type_name("SWITCH")
       ->allow_extra_args(false);
 }

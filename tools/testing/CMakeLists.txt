@@ -3,6 +3,9 @@ set(public gtest.h protocol.h rapidcheck.h simulation.h)
 # What those include, beside the layer testing_definition.
 list(APPEND public program/plays.h program/program.h program/protocol_program.h protocols/protocol.h
   services/simulation.h)
+if(HOLDFAST_HAS_PROGRAM)
+  list(APPEND public program.h posix/durability.h posix/program.h)
+endif()
 list(TRANSFORM public PREPEND tools/testing/)
 set_property(GLOBAL PROPERTY HOLDFAST_TESTING_HEADERS ${public} sim/plan/faults.h sim/plan/role.h sim/plan/topology.h)
 
@@ -12,6 +15,9 @@ add_subdirectory(machines/explore)
 add_subdirectory(services)
 add_subdirectory(protocols)
 add_subdirectory(program)
+if(HOLDFAST_HAS_PROGRAM)
+  add_subdirectory(posix)
+endif()
 
 holdfast_rest_is_for_developers()
 

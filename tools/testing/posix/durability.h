@@ -1,0 +1,33 @@
+#pragma once
+
+// A ready test for a store on one machine: what was acknowledged is there after a loss of power at
+// any moment.
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "tools/testing/posix/program.h"
+
+namespace holdfast::testing {
+
+// The test makes one call at a time.  Report an error by a std::exception, also when opening: after
+// an injected disk error the process is then started again, and otherwise the run fails.
+class DurableStore {
+ public:
+  virtual ~DurableStore() = default;
+
+  // Returning acknowledges the write.  Values are printable text of up to 16 KiB.
+  virtual void put(const std::string& key, const std::string& value) = 0;
+
+  // Returns an empty string for a key without a value.
+  virtual std::string get(const std::string& key) = 0;
+};
+
+using OpenStore = std::function<std::unique_ptr<DurableStore>(ProgramContext&)>;
+
+// Returns the test.  `open` is called at each boot, and the store is never destroyed.  Disk
+// operations do not fail, unless you clear Program::without.
+Program durability_test(const std::string& name, const OpenStore& open);
+
+}  // namespace holdfast::testing

@@ -1,0 +1,85 @@
+// Functions of the C and C++ libraries for which answering system calls is not enough.  The
+// definitions here take their place, also for shared libraries.
+
+#include <dlfcn.h>
+#include <netdb.h>
+#include <pthread.h>
+#include <sched.h>
+#include <sys/random.h>
+
+#include "protocol/env/check.h"
+
+#include "tools/testing/posix/kernel/traps.h"
+
+namespace holdfast::posix {
+namespace {
+
+// Without a version, some C libraries return their oldest condition variables.
+void* library_function(const char* name) {
+  void* const function = ::dlvsym(RTLD_NEXT, name, "GLIBC_2.3.2");
+  return function != nullptr ? function : ::dlsym(RTLD_NEXT, name);
+}
+
+}  // namespace
+
+// Each of these functions has at most four arguments, all in registers.
+#define HOLDFAST_LOCK_HOOK(name, before, after)                                                 \
+  int hook_##name(long a, long b, long c, long d) __asm__(#name);                               \
+  int hook_##name(long a, long b, long c, long d) {                                             \
+    static const auto next = reinterpret_cast<decltype(&hook_##name)>(library_function(#name)); \
+    before;                                                                                     \
+    const int result = next(a, b, c, d);                                                        \
+    after;                                                                                      \
+    return result;                                                                              \
+  }
+#define HOLDFAST_HOOK_BEFORE(name, what) HOLDFAST_LOCK_HOOK(name, at_lock("before " what), )
+#define HOLDFAST_HOOK_UNLOCK(name) \
+  HOLDFAST_LOCK_HOOK(name, , at_lock("after an unlock", __builtin_return_address(0)))
+
+// pthread_mutex_lock() is defined in sim/disk/condition_variable_hook.cc, and begins with this one.
+HOLDFAST_HOOK_BEFORE(pthread_mutex_trylock, "a lock")
+HOLDFAST_HOOK_BEFORE(pthread_rwlock_rdlock, "a lock")
+HOLDFAST_HOOK_BEFORE(pthread_rwlock_wrlock, "a lock")
+HOLDFAST_HOOK_BEFORE(pthread_cond_wait, "a wait")
+HOLDFAST_HOOK_BEFORE(pthread_cond_timedwait, "a wait")
+HOLDFAST_HOOK_BEFORE(pthread_cond_clockwait, "a wait")
+HOLDFAST_HOOK_BEFORE(sem_wait, "a wait")
+HOLDFAST_HOOK_BEFORE(pthread_cond_signal, "a notification")
+HOLDFAST_HOOK_BEFORE(pthread_cond_broadcast, "a notification")
+HOLDFAST_HOOK_UNLOCK(pthread_mutex_unlock)
+HOLDFAST_HOOK_UNLOCK(pthread_rwlock_unlock)
+HOLDFAST_HOOK_UNLOCK(pthread_spin_unlock)
+HOLDFAST_HOOK_UNLOCK(sem_post)
+
+// The holder cannot run while this thread spins.
+int hook_spin_lock(pthread_spinlock_t* lock) __asm__("pthread_spin_lock");
+
+int hook_spin_lock(pthread_spinlock_t* lock) {
+  while (::pthread_spin_trylock(lock) != 0)
+    ::sched_yield();
+  return 0;
+}
+
+// With addresses of two families, the C library would open UDP sockets to sort them.
+int hook_getaddrinfo(const char*, const char*, const addrinfo*, addrinfo**) __asm__("getaddrinfo");
+
+int hook_getaddrinfo(const char* host, const char* port, const addrinfo* hints, addrinfo** found) {
+  static const auto next =
+      reinterpret_cast<decltype(&hook_getaddrinfo)>(library_function("getaddrinfo"));
+  if (!is_user_code_running()) return next(host, port, hints, found);
+  addrinfo narrowed = hints != nullptr ? *hints : addrinfo{};
+  if (narrowed.ai_family == AF_UNSPEC) narrowed.ai_family = AF_INET;
+  const bool is_local = host != nullptr && std::string_view(host) == "localhost";
+  return next(is_local ? "127.0.0.1" : host, port, &narrowed, found);
+}
+
+// std::random_device would ask the processor.
+unsigned hook_random_device(void*) __asm__("_ZNSt13random_device9_M_getvalEv");
+
+unsigned hook_random_device(void*) {
+  unsigned value = 0;
+  HOLDFAST_CHECK(::getrandom(&value, sizeof value, 0) == sizeof value);
+  return value;
+}
+
+}  // namespace holdfast::posix

@@ -1,0 +1,50 @@
+#pragma once
+
+// The simulator, as the process of a machine sees it.  If the simulator closes the channel, the
+// machine has crashed: the process then ends at once, without unwinding or destroying anything.
+
+#include <string>
+
+#include "protocol/env/node_id.h"
+
+#include "tools/testing/posix/kernel/channel.h"
+
+namespace holdfast::posix {
+
+class Simulator {
+ public:
+  explicit Simulator(int socket);
+
+  const Message& boot() const { return boot_; }
+
+  const BootSettings& settings() const { return settings_; }
+
+  NodeId self() const { return NodeId{static_cast<std::uint8_t>(boot_.numbers[1])}; }
+
+  void send(const Message& message) { channel_.send(message); }
+
+  Message receive();
+
+  // Adds what the process prints to the timeline.
+  void print(std::string_view bytes);
+
+  // These end the process.  The last two fail the run, with the caller's stack.
+  [[noreturn]] void exit(int status);
+  [[noreturn]] void crash(std::string_view text);
+  [[noreturn]] void refuse(const std::string& text);
+
+ private:
+  [[noreturn]] void end_with(const Message& last);
+  [[noreturn]] void fail(Message::Kind kind, const std::string& text);
+
+  Channel channel_;
+  const Message boot_;
+  const BootSettings settings_;
+  std::string line_;
+  // The last whole line.  It often says why the process aborts.
+  std::string printed_;
+  // Set while a stack is read, which may fault in its turn.
+  std::optional<Message> failure_;
+};
+
+}  // namespace holdfast::posix

@@ -1,0 +1,308 @@
+#include "tools/testing/posix/kernel/socket_calls.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include <netinet/tcp.h>
+#include <sys/syscall.h>
+
+#include "tools/testing/definition/history_text.h"
+
+namespace holdfast::posix {
+namespace {
+
+constexpr std::uint32_t kNetwork = 0xc0'00'02'00;
+
+// A level and a name.
+using SocketOption = std::pair<int, int>;
+
+constexpr SocketOption kKeepalive{SOL_SOCKET, SO_KEEPALIVE};
+constexpr SocketOption kKeepIdle{IPPROTO_TCP, TCP_KEEPIDLE};
+constexpr SocketOption kLinger{SOL_SOCKET, SO_LINGER};
+constexpr SocketOption kReadTimeout{SOL_SOCKET, SO_RCVTIMEO};
+constexpr SocketOption kWriteTimeout{SOL_SOCKET, SO_SNDTIMEO};
+
+// The options that can be set, and their defaults.  Only those with a name above have an effect.
+std::map<SocketOption, std::string> default_options() {
+  const std::string off = bytes_of(0);
+  return {{kKeepalive, off},
+          {kKeepIdle, bytes_of(7200)},
+          {kLinger, bytes_of(linger{})},
+          {kReadTimeout, bytes_of(timeval{})},
+          {kWriteTimeout, bytes_of(timeval{})},
+          {{SOL_SOCKET, SO_TYPE}, bytes_of(SOCK_STREAM)},
+          {{SOL_SOCKET, SO_REUSEADDR}, off},
+          {{SOL_SOCKET, SO_REUSEPORT}, off},
+          {{SOL_SOCKET, SO_SNDBUF}, bytes_of(4096)},
+          {{SOL_SOCKET, SO_RCVBUF}, bytes_of(4096)},
+          {{IPPROTO_TCP, TCP_NODELAY}, off},
+          {{IPPROTO_TCP, TCP_CORK}, off},
+          {{IPPROTO_TCP, TCP_QUICKACK}, off},
+          {{IPPROTO_TCP, TCP_KEEPINTVL}, bytes_of(75)},
+          {{IPPROTO_TCP, TCP_KEEPCNT}, bytes_of(9)},
+          {{IPPROTO_IP, IP_TOS}, off}};
+}
+
+sockaddr_in address_of(Endpoint endpoint) {
+  return {AF_INET,
+          htons(endpoint.port),
+          {htonl(endpoint.machine == 0 ? INADDR_LOOPBACK : kNetwork + endpoint.machine)}};
+}
+
+long copy_out(const std::string& bytes, void* to, socklen_t* size) {
+  if (to == nullptr) return 0;
+  bytes.copy(static_cast<char*>(to), *size);
+  *size = static_cast<socklen_t>(bytes.size());
+  return 0;
+}
+
+}  // namespace
+
+struct SocketCalls::Socket final : Description {
+  Socket(Threads& its_threads, Tcp& its_tcp) : threads(its_threads), tcp(its_tcp) {}
+
+  ~Socket() override {
+    if (listener != nullptr) tcp.stop_listening(ntohs(name.sin_port));
+    if (!connection) return;
+    const auto how = from_bytes<linger>(options[kLinger]);
+    how.l_onoff != 0 && how.l_linger == 0 ? tcp.reset(*connection, 0) : tcp.close(*connection);
+  }
+
+  long read(std::span<char> to) override {
+    if (!connection) return -ENOTCONN;
+    TcpConnection& c = *connection;
+    if (c.incoming.empty()) {
+      if (c.has_peer_ended || has_stopped_reading) return 0;
+      return c.is_broken ? -take_error() : -EAGAIN;
+    }
+    const std::size_t got = c.incoming.copy(to.data(), to.size());
+    threads.note("recv {}", testing::in_quotes({to.data(), std::min<std::size_t>(got, 60)}));
+    c.incoming.erase(0, got);
+    tcp.update(c);
+    return static_cast<long>(got);
+  }
+
+  long write(std::string_view bytes) override {
+    if (connection && connection->error != 0) return -take_error();
+    if (!connection || connection->is_broken || connection->is_shut_down) return -EPIPE;
+    TcpConnection& c = *connection;
+    if ((events() & POLLOUT) == 0) return -EAGAIN;
+    bytes = bytes.substr(0, c.capacity - c.outgoing.size());
+    // Linux may be short of memory at any time.  A blocking call goes on in another segment.
+    if (threads.draw() % 8 == 0) {
+      bytes = bytes.substr(0, 1 + threads.draw() % bytes.size());
+      ++c.departures;
+    }
+    c.outgoing += bytes;
+    c.written += bytes.size();
+    tcp.update(c);
+    return std::ssize(bytes);
+  }
+
+  std::string_view unread() const override {
+    return connection ? connection->incoming : std::string_view();
+  }
+
+  unsigned events() const override {
+    if (listener != nullptr) return listener->queue.empty() ? 0 : POLLIN;
+    if (!connection) return POLLOUT | POLLHUP;
+    const TcpConnection& c = *connection;
+    if (c.is_broken) return POLLIN | POLLOUT | POLLHUP | POLLRDHUP | (c.error != 0 ? POLLERR : 0);
+    unsigned all = c.incoming.empty() ? 0 : POLLIN;
+    if (c.has_peer_ended || has_stopped_reading)
+      all |= POLLIN | POLLRDHUP | (c.is_shut_down ? POLLHUP : 0);
+    if (c.is_shut_down || (c.is_established() && c.outgoing.size() < c.capacity)) all |= POLLOUT;
+    return all;
+  }
+
+  std::uint64_t wake_ups(unsigned wanted) const override {
+    if (listener != nullptr) return listener->arrivals;
+    return connection
+               ? connection->arrivals + ((wanted & POLLOUT) != 0 ? connection->departures : 0)
+               : 0;
+  }
+
+  mode_t type() const override { return S_IFSOCK; }
+
+  int take_error() const {
+    const int error = connection ? std::exchange(connection->error, 0) : 0;
+    if (error != 0) threads.note("socket_error {}", ::strerrorname_np(error));
+    return error;
+  }
+
+  void attach(std::shared_ptr<TcpConnection> its_connection) {
+    connection = std::move(its_connection);
+    name = address_of(connection->local);
+    apply_options();
+  }
+
+  long shut_down(int how) {
+    if (std::exchange(listener, nullptr) != nullptr) {
+      tcp.stop_listening(ntohs(name.sin_port));
+      return 0;
+    }
+    if (!connection || connection->is_broken) return -ENOTCONN;
+    if (how != SHUT_WR) has_stopped_reading = true;
+    if (how != SHUT_RD) connection->is_shut_down = true;
+    ++connection->arrivals;
+    tcp.update(*connection);
+    return 0;
+  }
+
+  long set_option(int level, int option, const char* value, socklen_t size) {
+    const auto found = options.find({level, option});
+    if (found == options.end()) return kNotModelled;
+    if (size < found->second.size()) return -EINVAL;
+    found->second.assign(value, found->second.size());
+    apply_options();
+    return 0;
+  }
+
+  long get_option(int level, int option, void* value, socklen_t* size) const {
+    if (level == SOL_SOCKET && option == SO_ERROR)
+      return copy_out(bytes_of(take_error()), value, size);
+    const auto found = options.find({level, option});
+    return found == options.end() ? kNotModelled : copy_out(found->second, value, size);
+  }
+
+  void apply_options() {
+    const auto timeout_of = [this](SocketOption option) {
+      const auto time = from_bytes<timeval>(options[option]);
+      return duration_of(&time) == Duration() ? Duration::max() : duration_of(&time);
+    };
+    read_timeout = timeout_of(kReadTimeout);
+    write_timeout = timeout_of(kWriteTimeout);
+    if (!connection) return;
+    const Duration idle =
+        Duration::seconds(std::clamp(from_bytes<int>(options[kKeepIdle]), 1, 32767));
+    connection->keepalive = from_bytes<int>(options[kKeepalive]) != 0 ? idle : Duration::max();
+    tcp.update(*connection);
+  }
+
+  Threads& threads;
+  Tcp& tcp;
+  sockaddr_in name{AF_INET};
+  std::map<SocketOption, std::string> options = default_options();
+  TcpListener* listener = nullptr;
+  std::shared_ptr<TcpConnection> connection;
+  // True once connect() or accept() has reported the connection.
+  bool is_connected = false;
+  bool has_stopped_reading = false;
+};
+
+long SocketCalls::answer(const SystemCall& call) {
+  const auto& a = call.arguments;
+  const auto socket = descriptors_.find<Socket>(a[0]);
+  const std::shared_ptr<Description> any = descriptors_.find(a[0]);
+  // A socket pair can only read and write.
+  const long invalid = !any ? -EBADF : any->type() == S_IFSOCK ? kNotModelled : -ENOTSOCK;
+  switch (call.number) {
+    case SYS_socket:
+      return create(a[0], a[1]);
+    case SYS_bind:
+      return socket ? bind(*socket, a[1]) : invalid;
+    case SYS_listen:
+      return socket ? listen(*socket) : invalid;
+    case SYS_accept:
+      return socket ? accept(*socket, a[1], a[2], 0) : invalid;
+    case SYS_accept4:
+      return socket ? accept(*socket, a[1], a[2], a[3]) : invalid;
+    case SYS_connect:
+      return socket ? connect(*socket, a[1]) : invalid;
+    case SYS_shutdown:
+      return socket ? socket->shut_down(a[1]) : invalid;
+    case SYS_setsockopt:
+      return socket ? socket->set_option(a[1], a[2], a[3], a[4]) : invalid;
+    case SYS_getsockopt:
+      return socket ? socket->get_option(a[1], a[2], a[3], a[4]) : invalid;
+    case SYS_getsockname:
+      return socket ? copy_out(bytes_of(socket->name), a[1], a[2]) : invalid;
+    case SYS_getpeername: {
+      if (!socket) return invalid;
+      const TcpConnection* const c = socket->connection.get();
+      if (c == nullptr || !c->is_established() || c->is_broken) return -ENOTCONN;
+      return copy_out(bytes_of(address_of(c->peer)), a[1], a[2]);
+    }
+    default:
+      return kNotModelled;
+  }
+}
+
+long SocketCalls::create(int family, int type) {
+  // Libraries try these, and do without them.
+  if (family == AF_INET6 || family == AF_NETLINK) return -EAFNOSUPPORT;
+  if (family != AF_INET || (type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) != SOCK_STREAM)
+    return kNotModelled;
+  return descriptors_.add(std::make_shared<Socket>(threads_, tcp_), type);
+}
+
+std::optional<Endpoint> SocketCalls::endpoint_of(const sockaddr_in& address) const {
+  const std::uint32_t host = ntohl(address.sin_addr.s_addr);
+  if (host == INADDR_ANY || host >> 24 == IN_LOOPBACKNET)
+    return Endpoint{0, ntohs(address.sin_port)};
+  if (host <= kNetwork || host > kNetwork + static_cast<unsigned>(machines_)) return std::nullopt;
+  return Endpoint{static_cast<std::uint16_t>(host - kNetwork), ntohs(address.sin_port)};
+}
+
+void SocketCalls::choose_port(Socket& socket) {
+  if (socket.name.sin_port == 0)
+    socket.name.sin_port = htons(static_cast<std::uint16_t>(40'000 + ports_chosen_++ % 20'000));
+}
+
+long SocketCalls::bind(Socket& socket, const sockaddr_in* address) {
+  if (address->sin_family != AF_INET) return -EAFNOSUPPORT;
+  if (socket.name.sin_port != 0) return -EINVAL;
+  const std::optional<Endpoint> own = endpoint_of(*address);
+  if (!own || (own->machine != 0 && own->machine != self_.value)) return -EADDRNOTAVAIL;
+  const bool shares_port = from_bytes<int>(socket.options[{SOL_SOCKET, SO_REUSEPORT}]) != 0;
+  if (tcp_.has_listener(own->port)) return shares_port ? kNotModelled : -EADDRINUSE;
+  socket.name = *address;
+  choose_port(socket);
+  return 0;
+}
+
+long SocketCalls::listen(Socket& socket) {
+  if (socket.connection) return -EINVAL;
+  choose_port(socket);
+  if (socket.listener == nullptr) socket.listener = tcp_.listen(ntohs(socket.name.sin_port));
+  if (socket.listener == nullptr) return -EADDRINUSE;
+  socket.listener->is_loopback_only = ntohl(socket.name.sin_addr.s_addr) >> 24 == IN_LOOPBACKNET;
+  return 0;
+}
+
+long SocketCalls::accept(Socket& socket, sockaddr* address, socklen_t* size, int flags) {
+  if (socket.listener != nullptr && socket.listener->queue.empty() &&
+      !descriptors_.await(socket, POLLIN))
+    return -EAGAIN;
+  if (socket.listener == nullptr) return -EINVAL;
+  const auto accepted = std::make_shared<Socket>(threads_, tcp_);
+  accepted->options = socket.options;
+  accepted->is_connected = true;
+  accepted->attach(socket.listener->queue.front());
+  socket.listener->queue.pop_front();
+  threads_.rekey(accepted->connection->key);
+  copy_out(bytes_of(address_of(accepted->connection->peer)), address, size);
+  return descriptors_.add(accepted, flags);
+}
+
+long SocketCalls::connect(Socket& socket, const sockaddr_in* address) {
+  if (address->sin_family != AF_INET) return -EAFNOSUPPORT;
+  if (socket.is_connected || socket.listener != nullptr) return -EISCONN;
+  const bool begins = !socket.connection;
+  if (begins) {
+    const std::optional<Endpoint> peer = endpoint_of(*address);
+    if (!peer) return -ENETUNREACH;
+    choose_port(socket);
+    const std::uint16_t own = peer->machine == 0 ? 0 : self_.value;
+    socket.attach(tcp_.connect({own, ntohs(socket.name.sin_port)}, *peer));
+  }
+  if (socket.events() == 0 && !descriptors_.await(socket, POLLOUT))
+    return begins ? -EINPROGRESS : -EALREADY;
+  socket.is_connected = socket.connection && socket.connection->is_established();
+  if (socket.is_connected) return 0;
+  const int error = socket.take_error();
+  socket.connection.reset();
+  return error != 0 ? -error : -ECONNABORTED;
+}
+
+}  // namespace holdfast::posix

@@ -1,0 +1,133 @@
+#pragma once
+
+// TCP on the simulated network, which loses, repeats, reorders and damages frames.  It has what a
+// program can notice: a handshake, retransmission, flow control, half-closed and half-open
+// connections, resets and keepalive.  It has no congestion control.
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "tools/testing/posix/kernel/threads.h"
+
+namespace holdfast::posix {
+
+struct Endpoint {
+  // 0 is the loopback address.
+  std::uint16_t machine = 0;
+  std::uint16_t port = 0;
+};
+
+struct TcpConnection {
+  bool is_established() const { return acknowledged > 0 && received > 0; }
+
+  Endpoint local;
+  Endpoint peer;
+  // Each end has a random token, so that no segment of another connection is accepted.
+  std::uint64_t token = 0;
+  std::uint64_t peer_token = 0;
+  // A random number of the connecting thread, for Threads::rekey() of the accepting one.
+  std::uint64_t key = 0;
+  // The size of each of the two buffers.
+  std::size_t capacity = 0;
+
+  // In each direction the opening has position 0, the bytes follow, and the end takes one more.
+  std::string outgoing = {};
+  std::uint64_t acknowledged = 0;
+  std::uint64_t sent = 0;
+  std::uint64_t written = 1;
+  std::uint64_t peer_limit = 1;
+  bool is_shut_down = false;
+
+  std::string incoming = {};
+  std::uint64_t received = 0;
+  std::uint64_t announced_limit = 0;
+  std::map<std::uint64_t, std::string> early = {};
+  std::uint64_t peer_end = 0;
+  bool has_peer_ended = false;
+
+  // True while an incoming connection is not in its listener's queue yet.
+  bool is_arriving = false;
+  // True once the program has closed its socket.
+  bool is_closed = false;
+  bool is_broken = false;
+  // The errno that the program has not seen yet.
+  int error = 0;
+  Duration keepalive = Duration::max();
+  Instant timer = Instant::never();
+  int timeouts = 0;
+  // Counts of what wakes a reader, and of what wakes a writer.
+  std::uint64_t arrivals = 0;
+  std::uint64_t departures = 0;
+};
+
+struct TcpListener {
+  bool is_loopback_only = false;
+  std::deque<std::shared_ptr<TcpConnection>> queue;
+  std::uint64_t arrivals = 0;
+};
+
+// Describes a frame for timelines.
+std::string segment_text(std::string_view frame);
+
+class Tcp {
+ public:
+  // `timeout` is the time until the first retransmission.
+  Tcp(Simulator& simulator, Threads& threads, Duration timeout)
+      : simulator_(simulator),
+        threads_(threads),
+        timeout_(timeout) {}
+
+  // --- For sockets.
+
+  std::shared_ptr<TcpConnection> connect(Endpoint local, Endpoint peer);
+
+  // Returns null if the port has a listener.  The result is valid until stop_listening().
+  TcpListener* listen(std::uint16_t port);
+  void stop_listening(std::uint16_t port);
+
+  bool has_listener(std::uint16_t port) const { return listeners_.contains(port); }
+
+  // Sends what is due after the program has read, written, shut down or set an option.
+  void update(TcpConnection& connection);
+
+  void close(TcpConnection& connection);
+
+  // Breaks the connection, and tells the other end.
+  void reset(TcpConnection& connection, int error);
+
+  // --- For the kernel's loop.
+
+  void on_frame(std::string_view frame);
+  void on_disconnect(int machine);
+  void on_time();
+  Instant next_timer() const;
+
+  // Delivers what the machine has sent to itself, and returns false if there was nothing.
+  bool deliver_own_frames();
+
+  struct Segment;
+
+ private:
+  std::shared_ptr<TcpConnection> add(Endpoint local, Endpoint peer);
+  void transmit(Segment segment, std::string_view bytes = {});
+  void send(TcpConnection& connection, std::uint64_t flags, std::string_view bytes = {});
+  void on_opening(const Segment& segment);
+  void refuse(const Segment& segment);
+  void take_acknowledgement(TcpConnection& connection, const Segment& segment);
+
+  Simulator& simulator_;
+  Threads& threads_;
+  const Duration timeout_;
+  std::uint64_t opened_ = 0;
+  std::map<std::uint64_t, std::shared_ptr<TcpConnection>> connections_;
+  std::map<std::uint16_t, TcpListener> listeners_;
+  // The tokens of all openings that were accepted.
+  std::set<std::uint64_t> accepted_;
+  std::deque<std::string> own_frames_;
+};
+
+}  // namespace holdfast::posix

@@ -1,0 +1,203 @@
+#include "tools/testing/posix/kernel/traps.h"
+
+#include <csignal>
+#include <cstdio>
+#include <cstring>
+
+#include <asm/hwcap2.h>
+#include <dlfcn.h>
+#include <fcntl.h>
+#include <linux/audit.h>
+#include <malloc.h>
+#include <pthread.h>
+#include <sys/auxv.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include "protocol/env/check.h"
+
+#include "real/trace/stack_overflow.h"
+
+#include "tools/testing/program/stack.h"
+
+namespace holdfast::posix {
+namespace {
+
+// Linux reads this byte at each system call.
+volatile char selector = SYSCALL_DISPATCH_FILTER_ALLOW;
+std::uintptr_t kernel_storage = 0;
+TrapHandler* trap_handler = nullptr;
+
+std::uintptr_t thread_storage() {
+  std::uintptr_t base = 0;
+  asm volatile("rdfsbase %0" : "=r"(base));
+  return base;
+}
+
+void set_mode(char new_selector, std::uintptr_t storage) {
+  asm volatile("wrfsbase %0" : : "r"(storage) : "memory");
+  selector = new_selector;
+}
+
+void trap_system_call(int, siginfo_t* info, void* context) {
+  const KernelMode mode;
+  mcontext_t& registers = static_cast<ucontext_t*>(context)->uc_mcontext;
+  greg_t* const r = registers.gregs;
+  // The calls of 32-bit code have other numbers.
+  const long number = info->si_arch == AUDIT_ARCH_X86_64 ? info->si_syscall : -1;
+  r[REG_RAX] = trap_handler->on_system_call(
+      {number,
+       {{{r[REG_RDI]}, {r[REG_RSI]}, {r[REG_RDX]}, {r[REG_R10]}, {r[REG_R8]}, {r[REG_R9]}}},
+       &registers});
+}
+
+bool emulate_rdtsc(greg_t* registers) {
+  const char* const code = Argument{registers[REG_RIP]};
+  const bool names_processor = std::strncmp(code, "\x0f\x01\xf9", 3) == 0;
+  if (!names_processor && std::strncmp(code, "\x0f\x31", 2) != 0) return false;
+  const std::uint64_t ticks = trap_handler->ticks();
+  registers[REG_RAX] = static_cast<std::uint32_t>(ticks);
+  registers[REG_RDX] = static_cast<std::uint32_t>(ticks >> 32);
+  if (names_processor) registers[REG_RCX] = 0;
+  registers[REG_RIP] += names_processor ? 3 : 2;
+  return true;
+}
+
+void trap_fault(int signal, siginfo_t* info, void* context) {
+  const KernelMode mode;
+  if (signal == SIGPROF) return trap_handler->on_second();
+  greg_t* const registers = static_cast<ucontext_t*>(context)->uc_mcontext.gregs;
+  if (signal == SIGSEGV && info->si_code == SI_KERNEL && emulate_rdtsc(registers)) return;
+  trap_handler->on_fault(real::is_stack_overflow(*info, context)
+                             ? "Stack overflow.  End the recursion, or raise Program::stack_bytes."
+                         : signal == SIGFPE ? "The code under test has divided by zero."
+                         : signal == SIGSEGV || signal == SIGBUS
+                             ? "The code under test has used a bad address."
+                             : "The code under test has executed an illegal instruction.");
+}
+
+// The C library reads clocks through the vDSO, code that Linux maps into each process.  This
+// overwrites the process's own copy of those functions with plain system calls.
+void redirect_vdso() {
+  void* const vdso = ::dlopen("linux-vdso.so.1", RTLD_LAZY | RTLD_NOLOAD);
+  if (vdso == nullptr) return;
+  const int memory = ::open("/proc/self/mem", O_WRONLY | O_CLOEXEC);
+  for (const auto& [name, number] : {std::pair("__vdso_clock_gettime", SYS_clock_gettime),
+                                     {"__vdso_clock_getres", SYS_clock_getres},
+                                     {"__vdso_gettimeofday", SYS_gettimeofday},
+                                     {"__vdso_time", SYS_time},
+                                     {"__vdso_getcpu", SYS_getcpu},
+                                     {"__vdso_getrandom", SYS_getrandom}}) {
+    // The instructions are mov to eax, syscall and ret.
+    const std::uint64_t code = 0xc3'050f'00000000'b8 | static_cast<std::uint64_t>(number) << 8;
+    const auto at = reinterpret_cast<off_t>(::dlsym(vdso, name));
+    if (at != 0) HOLDFAST_CHECK(::pwrite(memory, &code, sizeof code, at) == sizeof code, errno);
+  }
+  ::close(memory);
+}
+
+}  // namespace
+
+[[gnu::noinline]] KernelMode::KernelMode() : selector_(selector), storage_(thread_storage()) {
+  set_mode(SYSCALL_DISPATCH_FILTER_ALLOW, kernel_storage);
+}
+
+[[gnu::noinline]] KernelMode::~KernelMode() {
+  set_mode(selector_, storage_);
+}
+
+std::string why_traps_cannot_work() {
+  if ((::getauxval(AT_HWCAP2) & HWCAP2_FSGSBASE) == 0 ||
+      ::prctl(PR_SET_SYSCALL_USER_DISPATCH, PR_SYS_DISPATCH_OFF, 0UL, 0UL, 0UL) != 0 ||
+      ::access("/proc/self/mem", W_OK) != 0) {
+    return "this machine cannot pass system calls to the simulator; use Linux 5.11 or later with "
+           "/proc, outside of an emulator or valgrind";
+  }
+  // Only the C library's allocator counts this block.
+  const std::size_t before = ::mallinfo2().uordblks;
+  void* volatile const block = std::malloc(10'000);
+  const bool is_counted = ::mallinfo2().uordblks != before;
+  std::free(block);
+  return is_counted ? ""
+                    : "a Program needs the C library's malloc; link it without another "
+                      "allocator, and without AddressSanitizer or ThreadSanitizer";
+}
+
+void prepare_for_traps() {
+  redirect_vdso();
+  // The first stack trace loads a library.
+  tools::this_stack();
+  real::use_signal_stack();
+  // No thread may share the kernel's arena, whose addresses differ from run to run.
+  ::mallopt(M_ARENA_MAX, 1 << 20);
+  ::mallopt(M_MMAP_THRESHOLD, 1 << 20);
+  ::mallopt(M_TRIM_THRESHOLD, 1 << 30);
+  void* volatile const room = std::malloc(512 << 10);
+  std::free(room);
+  std::setvbuf(stdout, nullptr, _IOLBF, 0);
+  sigset_t none;
+  ::sigemptyset(&none);
+  ::sigprocmask(SIG_SETMASK, &none, nullptr);
+}
+
+void start_traps(TrapHandler& handler, void* (*first_thread)(void*), void* argument) {
+  trap_handler = &handler;
+  kernel_storage = thread_storage();
+  struct sigaction action = {};
+  action.sa_sigaction = trap_fault;
+  action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESTART | SA_NODEFER;
+  for (const int signal : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGPROF})
+    ::sigaction(signal, &action, nullptr);
+  // A thread waits inside this handler, on its own stack, while others make their calls.
+  action.sa_sigaction = trap_system_call;
+  action.sa_flags = SA_SIGINFO | SA_NODEFER;
+  ::sigaction(SIGSYS, &action, nullptr);
+  ::sigaction(SIGSYS, nullptr, &action);
+  // Only the C library's code that returns from a handler may always make its system call.
+  constexpr unsigned long kRestorerBytes = 10;
+  HOLDFAST_CHECK(::prctl(PR_SET_SYSCALL_USER_DISPATCH,
+                         PR_SYS_DISPATCH_ON,
+                         action.sa_restorer,
+                         kRestorerBytes,
+                         &selector) == 0,
+                 errno);
+  HOLDFAST_CHECK(::prctl(PR_SET_TSC, PR_TSC_SIGSEGV) == 0, errno);
+  const itimerval second{{1, 0}, {1, 0}};
+  ::setitimer(ITIMER_PROF, &second, nullptr);
+  // fork() would make its call with all locks of malloc held, also that of the kernel's arena.
+  ::pthread_atfork([] { ::syscall(SYS_fork); }, nullptr, nullptr);
+  pthread_t thread{};
+  selector = SYSCALL_DISPATCH_FILTER_BLOCK;
+  const int error = ::pthread_create(&thread, nullptr, first_thread, argument);
+  selector = SYSCALL_DISPATCH_FILTER_ALLOW;
+  HOLDFAST_CHECK(error == 0, error);
+}
+
+void enter_thread(const mcontext_t& registers, void* stack, std::uintptr_t storage) {
+  static_assert(REG_R8 == 0 && REG_RDI == 8 && REG_RDX == 12 && REG_RIP == 16);
+  set_mode(SYSCALL_DISPATCH_FILTER_BLOCK, storage);
+  asm volatile(
+      "mov %%rcx, %%rsp\n"
+      "mov 0(%%rax), %%r8; mov 8(%%rax), %%r9; mov 16(%%rax), %%r10; mov 32(%%rax), %%r12\n"
+      "mov 40(%%rax), %%r13; mov 48(%%rax), %%r14; mov 56(%%rax), %%r15; mov 64(%%rax), %%rdi\n"
+      "mov 72(%%rax), %%rsi; mov 80(%%rax), %%rbp; mov 88(%%rax), %%rbx; mov 96(%%rax), %%rdx\n"
+      "mov 128(%%rax), %%rcx; xor %%eax, %%eax; jmp *%%rcx"
+      :
+      : "a"(registers.gregs), "c"(stack)
+      : "memory");
+  __builtin_unreachable();
+}
+
+bool is_user_code_running() {
+  return selector == SYSCALL_DISPATCH_FILTER_BLOCK;
+}
+
+void at_lock(const char* when, const void* caller) {
+  if (!is_user_code_running()) return;
+  const KernelMode mode;
+  trap_handler->on_lock(when, caller);
+}
+
+}  // namespace holdfast::posix

@@ -1,0 +1,33 @@
+#pragma once
+
+// Starts the processes of simulated machines.  Each is a copy of the test program as it was when
+// the launcher was made, so nothing that earlier runs did is in it.
+
+#include <functional>
+
+#include <sys/types.h>
+
+namespace holdfast::posix {
+
+class Launcher {
+ public:
+  // `body` runs in each new process, and gets that process's end of a socket.
+  explicit Launcher(const std::function<void(int socket)>& body);
+  ~Launcher();
+
+  Launcher(const Launcher&) = delete;
+  Launcher& operator=(const Launcher&) = delete;
+
+  // Starts a process, and returns the other end of its socket.  Forked workers may call this too.
+  int launch();
+
+ private:
+  // The first copy of the program.  It forks one more for each worker, so that workers do not wait
+  // for each other.
+  pid_t first_ = 0;
+  int to_first_ = -1;
+  pid_t worker_ = 0;
+  int to_own_ = -1;
+};
+
+}  // namespace holdfast::posix

@@ -1,0 +1,108 @@
+#include "tools/testing/posix/machine_process.h"
+
+#include <algorithm>
+#include <stdexcept>
+#include <thread>
+
+#include <fmt/format.h>
+#include <pthread.h>
+
+#include "tools/testing/posix/kernel/kernel.h"
+#include "tools/testing/protocols/call_history.h"
+
+namespace holdfast::posix {
+namespace {
+
+// Except for run(), this class is called by the user's threads, outside the kernel.
+class MachineProcess final : public testing::ProgramContext {
+ public:
+  MachineProcess(int socket, const std::vector<testing::Program>& programs)
+      : simulator_(socket),
+        program_(programs.at(static_cast<std::size_t>(simulator_.boot().numbers[0]))),
+        kernel_(simulator_, {program_.nodes + program_.clients, program_.timeout}) {}
+
+  [[noreturn]] void run() {
+    pthread_attr_t attributes;
+    ::pthread_attr_init(&attributes);
+    ::pthread_attr_setstacksize(&attributes, program_.stack_bytes);
+    ::pthread_attr_setguardsize(&attributes, 1 << 20);
+    ::pthread_setattr_default_np(&attributes);
+    start_traps(
+        kernel_,
+        [](void* self) -> void* { static_cast<MachineProcess*>(self)->first_thread(); },
+        this);
+    kernel_.run();
+  }
+
+  NodeId self() const override { return simulator_.self(); }
+
+  bool disk_has_failed() const override { return kernel_.disk_has_failed(); }
+
+  bool has(std::string_view name) const override {
+    if (std::ranges::count(program_.switches, name) == 0)
+      throw std::invalid_argument(
+          fmt::format("has(\"{}\"): no such switch; add it to `switches`", name));
+    return simulator_.boot().text.find(fmt::format(" {} ", name)) != std::string::npos;
+  }
+
+  void emit(std::string_view what, const std::vector<std::int64_t>& values) override {
+    send({Message::Kind::kEmit,
+          {},
+          std::string(what),
+          testing::user::to_text(testing::Observation{.values = values})});
+  }
+
+  void role(std::string_view name) override { send({Message::Kind::kRole, {}, std::string(name)}); }
+
+ private:
+  void send(const Message& message) {
+    const KernelMode mode;
+    simulator_.send(message);
+  }
+
+  [[noreturn]] void first_thread() {
+    if (self().value <= program_.nodes) program_.main(*this);
+    take_calls();
+  }
+
+  // One thread is always free for the next call.
+  [[noreturn]] void take_calls() {
+    while (true) {
+      const Message request = kernel_.next_call();
+      if (--free_threads_ == 0) {
+        ++free_threads_;
+        std::thread(&MachineProcess::take_calls, this).detach();
+      }
+      perform(request);
+      ++free_threads_;
+    }
+  }
+
+  void perform(const Message& request) {
+    const testing::ProgramCall& kind =
+        *std::ranges::find(program_.calls, request.text, &testing::ProgramCall::name);
+    testing::Call call = testing::user::make_call({kind.name, kind.role},
+                                                  static_cast<std::uint64_t>(request.numbers[1]),
+                                                  request.data,
+                                                  static_cast<std::uint64_t>(request.numbers[2]));
+    call.member = self();
+    kind.body(*this, call);
+    send({Message::Kind::kAnswer,
+          {request.numbers[1], static_cast<int>(call.outcome)},
+          call.output,
+          call.input});
+  }
+
+  Simulator simulator_;
+  const testing::Program& program_;
+  Kernel kernel_;
+  int free_threads_ = 1;
+};
+
+}  // namespace
+
+void run_machine_process(int socket, const std::vector<testing::Program>& programs) {
+  MachineProcess(socket, programs).run();
+}
+
+}  // namespace holdfast::posix

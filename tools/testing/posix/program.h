@@ -1,0 +1,79 @@
+#pragma once
+
+// The description of a test of plain POSIX code.  Each boot of a simulated machine is a process
+// with its own heap and statics, whose system calls the simulator answers.  The process starts as a
+// copy of the test program at its call of program_main().
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "tools/testing/protocols/protocol.h"
+
+namespace holdfast::testing {
+
+// What a process may ask of the test.  Any of its threads may use this object.
+class ProgramContext {
+ public:
+  virtual ~ProgramContext() = default;
+
+  // Nodes have the ids 1 to Program::nodes, and the clients' machines the next ones.
+  virtual NodeId self() const = 0;
+
+  // Returns a machine's IPv4 address, such as "192.0.2.1".
+  static std::string address_of(int id) { return "192.0.2." + std::to_string(id); }
+
+  // Returns true if the simulator has made a file operation of this process fail.
+  virtual bool disk_has_failed() const = 0;
+
+  // These are as in NodeContext.  Standard output and standard error go to the timeline.
+  virtual bool has(std::string_view name) const = 0;
+  virtual void emit(std::string_view what, const std::vector<std::int64_t>& values) = 0;
+  virtual void role(std::string_view name) = 0;
+};
+
+struct ProgramCall {
+  // The name of the call, as a single word.
+  std::string name;
+  Role role = Role::kOther;
+  // Performs the call and sets its `outcome` and `output`.  Calls overlap, on different threads.
+  std::function<void(ProgramContext&, Call&)> body;
+};
+
+struct Program {
+  // The name of the test, as a single word.
+  std::string name;
+  // The numbers of machines that run `main`, and of those that make the calls; at most 7 together.
+  // Without clients, the nodes make the calls themselves, once their `main` has returned.
+  int nodes = 1;
+  int clients = 0;
+  // Runs at each boot of a node.  The process goes on if it returns.  After exit(), the process is
+  // started again.
+  std::function<void(ProgramContext&)> main;
+  // There must be 1 to 10 kinds.
+  std::vector<ProgramCall> calls = {};
+
+  // These are as in Protocol.
+  std::vector<std::string> keys = {"a", "b", "c"};
+  std::vector<Check> checks = {};
+  std::vector<ProtocolJudge> judges = {};
+  std::vector<std::string> switches = {};
+  std::vector<std::string> roles = {};
+  std::vector<std::string> must_occur = {};
+  std::vector<sim::FaultKind> without = {};
+  int wipes = 0;
+  Duration timeout = Duration::milliseconds(100);
+  int calls_max = 100;
+
+  // The default size of a thread's stack, from 64 KiB to 1 GiB.
+  std::size_t stack_bytes = 8 << 20;
+};
+
+// Runs the simulator's command line, with one scenario for each program, and returns the exit code.
+// Call it before any thread is started.
+int program_main(int argc, char** argv, const std::vector<Program>& programs);
+
+}  // namespace holdfast::testing
