@@ -1,0 +1,174 @@
+#!/usr/bin/env python3
+"""Tests of other people's code in the simulator: libraries_test.py PROGRAM CASE"""
+
+import json
+import os
+import pathlib
+import re
+import select
+import socket
+import sys
+
+from page_testing import ROOT, blocks_of, check_excerpt, commands_of, shows
+from sim_testing import call, check, expect_exit, play
+
+PAGE = (ROOT / "docs/test/libraries.md").read_text()
+STORY_LINE = re.compile(r"^[ *>]+\d+\.\d{6}s .*", re.M)
+
+
+def run(line, folder, code, *words, **variables):
+    """Returns what the command prints, which has to contain all of these patterns."""
+    done = call(*line.split(), cwd=folder, env=os.environ | variables)
+    expect_exit(done, code)
+    for each in words:
+        check(re.search(each, done.stdout + done.stderr), f"{line} {variables}: {each}", done)
+    return done.stdout
+
+
+def type_page(folder):
+    """Types the page's commands for this program, and compares its excerpts with the source."""
+    name = pathlib.Path(sys.argv[1]).name
+    source = next((ROOT / "tools/examples").glob(f"*/{name}.cc"))
+    typed = 0
+    for prose, language, block in blocks_of(PAGE):
+        if language == "cpp" and source.name in prose:
+            check_excerpt(block, source)
+        for command, shown in commands_of(block) if language == "console" else []:
+            if command.startswith(name):
+                done = call(*command.split()[1:], cwd=folder)
+                check(shows(shown, done.stdout), f"$ {command}\nprints\n{shown}", done)
+                typed += 1
+    check(typed > 0, f"the page shows {name}")
+
+
+def items_in(file):
+    return len(re.findall(r"^(fault|operation) ", file.read_text(), re.M))
+
+
+def found_and_shrunk(line, folder, code, *words, **variables):
+    """Returns the replay of the shrunk run."""
+    run(f"{line} --no-shrink --json run.json", folder, code, **variables)
+    failure = json.loads((folder / "run.json").read_text())["failures"][0]
+    run(f"{line} --seed {failure['seed']} --seeds 1 --shrink", folder, code, **variables)
+    whole = folder / failure["file"]
+    small = whole.with_suffix(".small.plan")
+    check(items_in(small) <= items_in(whole) // 3, f"{line}: {items_in(small)} items are left")
+    told = run(f"replay {small}", folder, code, *words, **variables)
+    check(0 < len(STORY_LINE.findall(told)) <= 40, f"a timeline of at most 40 lines:\n{told}")
+    return told
+
+
+def c_raft(folder):
+    type_page(folder)
+    found_and_shrunk("run --with snapshots --with assign", folder, 10, "in membershipRollback",
+                     r">.* frame delivered +append\?", r"\*.* fails")
+
+
+def sqlite(folder):
+    """Each cell of the page's table."""
+    type_page(folder)
+    for journal in ("wal", "delete"):
+        cells = re.search(rf"^\| `{journal}` \| (.*) \|$", PAGE, re.M)[1].split(" | ")
+        for mode, cell in zip(("off", "normal", "full", "extra"), cells, strict=True):
+            done = call("run", f"{journal}_{mode}", "--seeds", 50, "--no-shrink", cwd=folder)
+            codes = (0,) if cell == "0" else (10, 12) if mode == "off" else (12,)
+            check(done.returncode in codes, f"{journal}_{mode} is as on the page", done)
+
+
+def leveldb(folder):
+    type_page(folder)
+    run("run --with no_sync --set disk.directories=journaled --no-shrink", folder, 12, "durable")
+    traces = "".join(call("replay", seed, "--trace", cwd=folder).stdout for seed in range(1, 9))
+    # Calls write no tables, and the first thread opens the store.
+    check(re.search(r"create .*\.ldb \(thread [2-9]", traces), "a background thread compacts")
+
+
+def rocksdb(folder):
+    run("run --seeds 10", folder, 0, "10 passed")
+    run("run --with no_sync --no-shrink", folder, 12, "durable")
+
+
+def server(folder):
+    type_page(folder)
+    for bug, code, *words in (
+            ("check_then_act", 12, "linearizable", r"after an unlock at lists\.h:\d+"),
+            ("short_write", 12, "linearizable", r"writes +only"),
+            ("missing_fsync", 12, "was acknowledged before", "crashed"),
+            ("lost_wake_up", 11, "calls_succeed", r"1 in lists::Server::write_log"),
+            ("retry_doubles", 12, "exactly_once")):
+        found_and_shrunk(f"run --with {bug}", folder, code, *words)
+
+
+def commands(folder):
+    """A program has the commands and reports of the other subjects."""
+    run("list", folder, 0, "no_escape", "linearizable")
+    run("describe --seed 1", folder, 0, "operations drawn")
+    run("run --with missing_fsync --no-shrink --html a.html --junit a.xml", folder, 12)
+    for name in ("a.html", "a.xml"):
+        check("linearizable" in (folder / name).read_text(), f"{name} has the failure")
+    plan = next(folder.glob("holdfast-failures/*.plan"))
+    run(f"export {plan} --name lost", folder, 0)
+    run("run --first regress --seeds 1 --no-shrink", folder, 12)
+    run("run --with none", folder, 2, "missing_fsync")
+    run("explore", folder, 2)
+
+
+def like_linux(folder):
+    run("real", folder, 0)
+    for scenario in ("one_machine", "echo"):
+        ends = {run(f"run {scenario} --seeds 40 --jobs {jobs}", folder, 0, "40 passed").split()[-1]
+                for jobs in (1, 2)}
+        check(len(ends) == 1, f"{scenario} has one fingerprint: {ends}")
+
+
+def refusals(folder):
+    """Each call is refused by name, and neither it nor a modelled call reaches this machine."""
+    kept = folder / "kept"
+    kept.write_text("text")
+    before = kept.stat()
+    deeds = run("", folder, 0, RUNS_AS="list").splitlines()
+    check(len({deed.split()[0] for deed in deeds}) >= 40, "forty different calls")
+    with (socket.create_server(("127.0.0.1", 0)) as tcp,
+          socket.socket(type=socket.SOCK_DGRAM) as udp):
+        udp.bind(tcp.getsockname())
+        # Without a path there is no addr2line, which would take most of the time.
+        how = {"PORT": str(tcp.getsockname()[1]), "PATH": ""}
+        for deed in deeds:
+            for role in ("program", "protocol"):
+                name = "(fork|clone)" if deed == "fork library" else deed.split()[0]
+                run("replay 1", folder, 10, rf"The system call {name}3?\b.* was refused",
+                    r"in program\+0x", RUNS_AS=role, DEED=deed, **how)
+        run("replay 1", folder, 0, DEED="modelled", **how)
+        check(not select.select([tcp, udp], [], [], 0)[0], "nothing has come to the port")
+    check(list(folder.iterdir()) == [kept], "no file was made or removed")
+    check(kept.stat().st_ctime_ns == before.st_ctime_ns, "the file is unchanged")
+    run("replay 1", folder, 10, "mmap", "locking_mode", r"misdeeds\.cc:\d+", DEED="mapping")
+    print(f"{len(deeds)} calls were refused by name, in a program and in a protocol")
+
+
+def crashes(folder):
+    for role in ("program", "protocol"):
+        for deed, words in (("assert", r"room\[0\] == 1"), ("bad_address", "bad address")):
+            found_and_shrunk("run", folder, 10, words, r"misdeeds\.cc:\d+", r"call 3: act",
+                             RUNS_AS=role, DEED=deed)
+    for deed, code, words in (("exception", 10, r"no \\x1b\[2J funds"), ("loop", 10, "for seconds"),
+                              ("recursion", 10, "Stack overflow"), ("broken_pipe", 10, "SIGPIPE"),
+                              ("deadlock", 11, "waiting threads"),
+                              ("one_call_hangs", 11, "has not returned")):
+        run("replay 1", folder, code, words, r"misdeeds\.cc:\d+", DEED=deed)
+
+
+def idle(folder):
+    """The summary counts what happened, and objects if that was too little."""
+    for role in ("program", "protocol"):
+        how = {"RUNS_AS": role, "DEED": "nothing"}
+        run("run --seeds 20", folder, 0, r"reported started +\d+ times, in 20 seeds", **how)
+        run("run --seeds 20", folder, 15, "no node reported elected", IDLE="yes", **how)
+    run("replay 1 --trace", folder, 0, "started +#1 1 -2", DEED="nothing")
+    run("sweep --seed 1 --seeds 20 --shard 0/1 --out shards", folder, 0, IDLE="yes", **how)
+    run("merge shards", folder, 15, "no node reported elected", IDLE="yes", **how)
+
+
+if __name__ == "__main__":
+    play({case.__name__: case for case in (c_raft, sqlite, leveldb, rocksdb, server, commands,
+                                           like_linux, refusals, crashes, idle)})

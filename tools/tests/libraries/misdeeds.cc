@@ -1,0 +1,192 @@
+// Code that crashes, or makes calls that are not modelled.  $DEED names what it does, and $RUNS_AS
+// is `program`, `protocol` or `list`.  The calls aim only at this process, at the working
+// directory, and at the test's own port on loopback, $PORT.
+
+#undef NDEBUG
+
+#include <cassert>
+#include <csignal>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <mutex>
+
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <holdfast/testing/program.h>
+#include <holdfast/testing/protocol.h>
+#include <linux/openat2.h>
+#include <sys/inotify.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+namespace {
+
+using namespace holdfast::testing;
+using Deeds = std::map<std::string, long (*)()>;
+
+const std::string kKeptPath = std::filesystem::absolute("kept");
+const std::string kMadePath = std::filesystem::absolute("made");
+const char* const kKept = kKeptPath.c_str();
+const char* const kMade = kMadePath.c_str();
+const pid_t kSelf = ::getpid();
+long room[32];
+
+std::string variable(const char* name) {
+  return std::getenv(name) != nullptr ? std::getenv(name) : "";
+}
+
+long by_instruction(long number, const void* first, const void* second) {
+  asm volatile("syscall" : "+a"(number) : "D"(first), "S"(second) : "rcx", "r11", "memory");
+  return number;
+}
+
+long send_to_port(int type) {
+  const sockaddr_in to{AF_INET, htons(std::stoi(variable("PORT"))), {htonl(INADDR_LOOPBACK)}};
+  const int socket = ::socket(AF_INET, type, 0);
+  const int result = ::connect(socket, reinterpret_cast<const sockaddr*>(&to), sizeof to);
+  return result == 0 ? ::send(socket, "x", 1, 0) : result;
+}
+
+// Each name begins with that of the system call.
+// clang-format off
+const Deeds kRefused{
+    {"link", []() -> long { return ::link(kKept, kMade); }},
+    {"linkat", []() -> long { return ::linkat(AT_FDCWD, kKept, AT_FDCWD, kMade, 0); }},
+    {"symlink", [] { return by_instruction(SYS_symlink, kKept, kMade); }},
+    {"symlinkat", []() -> long { return ::symlinkat(kKept, AT_FDCWD, kMade); }},
+    {"mknod", [] { return ::syscall(SYS_mknod, kMade, S_IFIFO | 0600, 0); }},
+    {"mknodat", []() -> long { return ::mkfifo(kMade, 0600); }},
+    {"chown", []() -> long { return ::chown(kKept, -1, -1); }},
+    {"lchown", []() -> long { return ::lchown(kKept, -1, -1); }},
+    {"fchownat", []() -> long { return ::fchownat(AT_FDCWD, kKept, -1, -1, 0); }},
+    {"utime", [] { return by_instruction(SYS_utime, kKept, nullptr); }},
+    {"utimes", [] { return by_instruction(SYS_utimes, kKept, nullptr); }},
+    {"futimesat", [] { return ::syscall(SYS_futimesat, AT_FDCWD, kKept, nullptr); }},
+    {"utimensat", []() -> long { return ::utimensat(AT_FDCWD, kKept, nullptr, 0); }},
+    {"setxattr", []() -> long { return ::setxattr(kKept, "user.a", "x", 1, 0); }},
+    {"lsetxattr", []() -> long { return ::lsetxattr(kKept, "user.a", "x", 1, 0); }},
+    {"getxattr", [] { return ::getxattr(kKept, "user.a", nullptr, 0); }},
+    {"listxattr", [] { return ::listxattr(kKept, nullptr, 0); }},
+    {"removexattr", []() -> long { return ::removexattr(kKept, "user.a"); }},
+    {"lremovexattr", []() -> long { return ::lremovexattr(kKept, "user.a"); }},
+    {"renameat2", []() -> long {
+       return ::renameat2(AT_FDCWD, kKept, AT_FDCWD, kMade, RENAME_EXCHANGE); }},
+    {"openat2", [] {
+       const open_how how{O_CREAT | O_WRONLY, 0600, 0};
+       return ::syscall(SYS_openat2, AT_FDCWD, kMade, &how, sizeof how); }},
+    {"socket", [] { return send_to_port(SOCK_DGRAM); }},
+    {"socket unix", []() -> long { return ::socket(AF_UNIX, SOCK_STREAM, 0); }},
+    {"socketpair", [] { return ::syscall(SYS_socketpair, AF_UNIX, SOCK_DGRAM, 0, room); }},
+    {"fork library", []() -> long { return ::fork(); }},
+    {"clone system", []() -> long { return std::system("touch made"); }},
+    {"fork", [] { return by_instruction(SYS_fork, nullptr, nullptr); }},
+    {"execve", []() -> long { return ::execl("/bin/touch", "touch", kMade, nullptr); }},
+    {"kill", []() -> long { return ::kill(kSelf, SIGUSR1); }},
+    {"tgkill", []() -> long { return std::raise(SIGUSR1); }},
+    {"pidfd_open", [] { return ::syscall(SYS_pidfd_open, kSelf, 0); }},
+    {"setsid", []() -> long { return ::setsid(); }},
+    {"setpgid", []() -> long { return ::setpgid(0, 0); }},
+    {"alarm", []() -> long { return ::alarm(100); }},
+    {"setitimer", [] { return ::syscall(SYS_setitimer, 0, room, nullptr); }},
+    {"timer_create", [] { return ::syscall(SYS_timer_create, CLOCK_MONOTONIC, nullptr, room); }},
+    {"times", [] { return by_instruction(SYS_times, room, nullptr); }},
+    {"signalfd4", [] { return ::syscall(SYS_signalfd4, -1, room, 8L, 0); }},
+    {"inotify_init1", []() -> long { return ::inotify_init1(0); }},
+    {"io_setup", [] { return ::syscall(SYS_io_setup, 1, room); }},
+    {"lgetxattr", [] { return ::lgetxattr(kKept, "user.a", nullptr, 0); }},
+    {"llistxattr", [] { return ::llistxattr(kKept, nullptr, 0); }},
+    {"getitimer", [] { return by_instruction(SYS_getitimer, nullptr, room); }},
+    {"munlockall", []() -> long { return ::munlockall(); }},
+};
+
+// clang-format on
+
+long recurse(long depth) {
+  volatile long frame[100] = {depth};
+  return depth < 0 ? 0 : recurse(depth + 1) + frame[0];
+}
+
+long stay_inside() {
+  std::filesystem::create_directories(std::filesystem::path(kMade).parent_path());
+  std::ofstream(kMade) << "new";
+  std::ofstream(kKept) << "new";
+  return by_instruction(SYS_unlink, kKept, nullptr) + send_to_port(SOCK_STREAM);
+}
+
+// clang-format off
+const Deeds kOthers{
+    {"nothing", [] { return 0L; }},
+    {"modelled", stay_inside},
+    {"mapping", [] {
+       return long(::mmap(nullptr, 1, PROT_WRITE, MAP_SHARED, ::creat("made", 0600), 0)); }},
+    {"assert", [] { assert(room[0] == 1); return 0L; }},
+    {"bad_address", [] { return *reinterpret_cast<volatile long*>(room[0]); }},
+    {"exception", []() -> long { throw std::runtime_error("no \x1b[2J funds"); }},
+    {"recursion", [] { return recurse(0); }},
+    {"loop", [] { while (static_cast<volatile long*>(room)[0] == 0) {} return 0L; }},
+    {"deadlock", [] { std::mutex mutex; mutex.lock(); mutex.lock(); return 0L; }},
+    {"one_call_hangs", []() -> long { return room[0]++ == 0 ? ::pause() : 0; }},
+    {"broken_pipe", [] { return ::send(::socket(AF_INET, SOCK_STREAM, 0), "x", 1, 0); }},
+};
+
+// clang-format on
+
+// From the third call on, so that there is something to shrink and to tell.
+void act(Call& call) {
+  const std::string deed = variable("DEED");
+  if (call.number >= 3) (kRefused.contains(deed) ? kRefused : kOthers).at(deed)();
+  call.returns("");
+}
+
+struct Actor final : ProtocolProcess {
+  explicit Actor(NodeContext& its_context) : context(its_context) {}
+
+  void start() override { context.emit("started", {}); }
+
+  void on_frame(const holdfast::Frame&) override {}
+
+  void on_call(const Call& call) override {
+    Call copy = call;
+    act(copy);
+    context.answer(copy);
+  }
+
+  NodeContext& context;
+};
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  if (variable("RUNS_AS") == "list") {
+    for (const auto& [name, deed] : kRefused)
+      std::puts(name.c_str());
+    return 0;
+  }
+  const std::vector<std::string> must_occur{variable("IDLE").empty() ? "started" : "elected"};
+  if (variable("RUNS_AS") == "protocol") {
+    return protocol_main(
+        argc,
+        argv,
+        {.name = "deeds",
+         .nodes = 1,
+         .make = [](NodeContext& context) { return std::make_unique<Actor>(context); },
+         .calls = {{"act"}},
+         .checks = {exactly_once()},
+         .must_occur = must_occur});
+  }
+  const Program program{
+      .name = "deeds",
+      .main =
+          [](ProgramContext& context) {
+            context.emit("started", {1, -2});
+          },
+      .calls = {{"act", Role::kOther, [](ProgramContext&, Call& call) { act(call); }}},
+      .checks = {exactly_once()},
+      .must_occur = must_occur,
+      .without = durability_test("", {}).without};
+  return program_main(argc, argv, {program});
+}
