@@ -159,8 +159,9 @@ void note_roles(const Survey& found, Notices& notices) {
   notices.push_back({"roles",
                      "There are different [roles] in the files of " + tables.begin()->second +
                          " and " + tables.rbegin()->second + ".",
-                     "Give all machines the same table, and send them SIGHUP; or keep it in the "
-                     "log only: see `holdfast roles --help`."});
+                     "Run `holdfast roles import --config FILE` with the file that is right, so "
+                     "that its table binds every machine. Then give all files that table or none, "
+                     "and send SIGHUP."});
 }
 
 void note_clocks(const Survey& found, Notices& notices) {

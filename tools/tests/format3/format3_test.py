@@ -38,9 +38,10 @@ def roles(site):
     shop, audit, billing = (f"--config t/client-{name} {WAIT}"
                             for name in ("shop", "audit", "billing"))
     site.until("holdfast status | grep -q 'different .roles.'")
+    advice = site.advice("holdfast status", "roles import").replace("FILE", "t/member1")
     site.fails("holdfast roles set read audit", 6, "`holdfast roles import`")
     site.fails("holdfast roles import", 2, "has no [roles]")
-    site.must(f"holdfast roles import --config t/member1 {WAIT}", "read audit, billing...")
+    site.must(f"{advice} {WAIT}", "read audit, billing...")
     site.must(f"holdfast read {listener} {audit}", "...entry1")
     site.fails(f"holdfast read {listener} {shop}", 6, "lacks the role read")
     site.fails(f"holdfast roles off {audit}", 6, "lacks the role administer")
