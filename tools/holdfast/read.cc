@@ -172,10 +172,11 @@ int complain_of(Client& client, const Address& at, const Call& call, const Faile
 }
 
 // A read sets no pin then: reads that follow each other would let the log grow until the disks are
-// full.
+// full.  A small log under load is mostly due before each check, which is no backlog.
 bool is_retention_far_behind(Client& client) {
+  constexpr std::uint64_t kHarmlessBytes = 16 << 20;
   const auto report = client.retention({}, Duration::seconds(1));
-  return report && report->bytes_to_go > report->bytes / 2;
+  return report && report->bytes_to_go > std::max(report->bytes / 2, kHarmlessBytes);
 }
 
 // Prints page after page, until the end of the range or until standard output is closed.

@@ -101,10 +101,17 @@ def slow_read(site):
     # Retention takes the page that the reader has.
     site.until("grep retention_truncated ?.log")
     site.must(f"holdfast append later {WAIT}")
-    # The log is far above its limit now, so a further reader does not delay retention.
+    # Most of the log is due now, but few bytes, so a second reader gets a pin too.
     site.must(f"exec 8< <(holdfast read {WAIT}); read -u 8")
+    site.must("truncations=$(cat ?.log | grep -c retention_truncated)")
     site.must("wc -l <&7 && wait $reader", "399")
-    site.until("holdfast retention show --json | grep '\"begin\": 3[0-9][0-9]'")
+    site.until("test $(cat ?.log | grep -c retention_truncated) -gt $truncations")
+    for _ in range(3):
+        fill(site)
+    # The log is far above its limit now, so a third reader does not delay retention.
+    site.must(f"exec 7< <(holdfast read {WAIT}); read -u 7")
+    site.must("tail -n 1 <&8 | cut -f 2 | cut -c -5", "later")
+    site.until("holdfast retention show --json | grep '\"begin\": 15[0-9][0-9]'")
 
 
 def listener_outage(site):
