@@ -149,12 +149,15 @@ class Hunter:
         if 0 in seeds:
             return self.hunt_all_seeds(number, baseline, 1)
         needs_all = len(seeds) > baseline.seeds // 2
+        undecided = 0
         for seed in seeds[:_SEEDS_ALONE] if needs_all else seeds:
             run = self._run(number, range(seed, seed + 1), 1, self._limits.seed_seconds)
             if run.exit_code not in (0, _EXIT_UNDECIDED):
                 return Result(baseline.seeds, True, _failure_of(run)[0], seed)
-            # Only a run of all seeds can say whether too many are undecided.
-            if run.exit_code != 0 or run.report["totals"]["undecided"] > 0:
+            undecided += run.report["totals"]["undecided"] if run.report else 0
+            # Only a run of all seeds can say whether too many are undecided.  It allows 2 %, and
+            # a few seeds are undecided without any mutant.
+            if run.exit_code != 0 or undecided > baseline.seeds // 200:
                 needs_all = True
                 break
         if needs_all:
