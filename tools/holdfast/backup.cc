@@ -323,6 +323,11 @@ int restore(const RestoreArguments& arguments) {
               real::terminal_text(head.cluster_name).c_str(),
               config->self->data_directory.c_str());
   report_retention(head);
+  std::printf("clients: positions above %" PRIu64
+              " will hold other entries than in the old log; a gRPC client notices that only if it "
+              "sends the id that it knows, as the metadata `holdfast-cluster: %" PRIu64 "`\n",
+              head.end.value,
+              head.cluster);
   if (config->node.membership.digest() != config->listed_ids().digest()) {
     warn(config->file +
          ": cluster.founders is ignored, because [[members]] founds the new cluster; remove that "

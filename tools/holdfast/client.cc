@@ -373,12 +373,13 @@ void add_append(CLI::App& app, Output& output, const std::function<void(int)>& d
   command->add_option("--key",
                       arguments->key,
                       "CLIENT:SEQUENCE: append only if none of the last 65536 positions has an "
-                      "entry with this key; further lines use the next sequence numbers");
+                      "entry with this key, so add --after to a repeat; further lines use the next "
+                      "sequence numbers");
   command
       ->add_option("--after",
                    arguments->after,
-                   "The position that exit code 8 has printed with --key: if the keys since then "
-                   "are forgotten, fail instead of appending again")
+                   "The position that exit code 8 has printed with --key, or else 0: look for the "
+                   "key back to there, and fail instead of appending again if keys are forgotten")
       ->needs("--key");
   command
       ->add_option("--in-flight",

@@ -133,6 +133,7 @@ std::string restore_steps(const ClusterFolder& folder,
       "Restore each member. Never repeat that once it has started:\n\n{}\n"
       "When all are restored:\n\n{}  holdfast upgrade --finish --deadline 10m --config {}\n\n"
       "Every client needs its new file from {}. Use that folder from now on.\n"
+      "A gRPC client notices the restore only if it sends the metadata holdfast-cluster.\n"
       "If the log belongs to a service, start its program in the place of holdfastd.\n",
       said,
       stops,

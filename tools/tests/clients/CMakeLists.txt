@@ -17,7 +17,7 @@ foreach(case limits compression truncated time_to_come keepalive listener listen
 endforeach()
 
 foreach(case cut_off_member cut_off_listener given_upstreams removed_while_away late_repeat
-             all_addresses_change move_with_a_silent_member slow_backup other_cluster)
+             all_addresses_change move_with_a_silent_member slow_backup other_cluster restored_cluster)
   add_client_test(mishaps_${case} mishaps_test.py ${case})
 endforeach()
 

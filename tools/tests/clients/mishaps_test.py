@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """What clients are told when machines are cut off, moved or removed: mishaps_test.py BIN CASE"""
 
+import functools
 import json
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -227,6 +229,8 @@ def late_repeat(cluster):
     lines.write_text("x\n" * 66_000)
     cluster.run("append", "--lines", lines, "--in-flight", 256, *LONG)
     check(cluster.run(*again) == position, "also behind a long stream")
+    ends_with(cluster, DONE, "with --key, or else 0", "append", "--help")
+    check(cluster.run(*again[:4], "--after", 0, *LONG) == position, "and without its position")
     for member in cluster.members:
         cluster.stop(member)
         cluster.start(member)
@@ -290,10 +294,36 @@ def other_cluster(cluster):
     check(cluster.run("read", *LONG).split()[1::2] == ["a", "b"], "refused calls write nothing")
 
 
+def restored_cluster(cluster):
+    begin(cluster)
+    backup = cluster.folder / "backup"
+    cluster.run("append", "kept", *LONG)
+    cluster.run("backup", "--output", backup, *LONG)
+    lost = int(cluster.run("append", "lost", *LONG))
+    for machine in cluster.machines:
+        cluster.stop(machine)
+        shutil.rmtree(cluster.data(machine))
+    checked = subprocess.check_output([cluster.programs / "holdfast", "check-backup", backup])
+    old = re.search(r"id = (\d+)", cluster.head)[1]
+    cluster.head = cluster.head.replace(old, checked.split()[-1].decode())
+    cluster.write_files()
+    for member in cluster.members:
+        said = cluster.run("restore", "--input", backup, "--never-started",
+                           config=cluster.config(member))
+    advice = re.search(rf"metadata `(\S+): ({old})`", said)
+    check(advice, f"the restore says what gRPC clients have to send: {said}")
+    for member in cluster.members:
+        cluster.start(member)
+    follow = functools.partial(cluster.stub(cluster.coordinator()).Tail, metadata=[advice.groups()])
+    request = grpc_test.api.TailRequest(**{"from": lost + 1})
+    refused(follow, request, Code.FAILED_PRECONDITION, "refused")
+
+
 def main():
     programs, name = sys.argv[1:]
     cases = (cut_off_member, cut_off_listener, given_upstreams, removed_while_away, late_repeat,
-             all_addresses_change, move_with_a_silent_member, slow_backup, other_cluster)
+             all_addresses_change, move_with_a_silent_member, slow_backup, other_cluster,
+             restored_cluster)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("FAILED: told to stop"))
     with tempfile.TemporaryDirectory(prefix="holdfast-mishaps-") as folder:
         cluster = Serving(programs, pathlib.Path(folder))
