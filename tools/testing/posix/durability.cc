@@ -49,7 +49,7 @@ std::optional<Objection> find_loss(const History& history, const Call& reader) {
     if (shown != history.end() && shown->returned > put->called && shown->input != put->output)
       continue;
     return Objection{
-        fmt::format("{}, although the later put of {} had been acknowledged", found, put->input),
+        fmt::format("{}, although the put of {} had been acknowledged", found, put->input),
         {put->number, reader.number}};
   }
   return std::nullopt;

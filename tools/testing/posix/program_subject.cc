@@ -83,6 +83,21 @@ std::string problem_of(const std::vector<testing::Program>& programs) {
   return why_traps_cannot_work();
 }
 
+// A program's disk is mostly idle, so errors at random times would rarely meet an operation.
+void aim_disk_errors(scenarios::RunPlan& plan, Duration timeout) {
+  for (sim::Fault& fault : plan.faults) {
+    if (fault.kind < sim::FaultKind::kOpenError || fault.kind > sim::FaultKind::kDiskFull) continue;
+    const auto next =
+        std::ranges::lower_bound(plan.operations, fault.at, {}, &scenarios::Operation::at);
+    if (next != plan.operations.end()) fault.at = next->at;
+    fault.duration = std::max(fault.duration, timeout);
+    fault.arg = fault.kind == sim::FaultKind::kDiskFull
+                    ? fault.arg / 10 + 1
+                    : std::max<std::int64_t>(fault.arg, 300'000);
+  }
+  std::ranges::stable_sort(plan.faults, {}, &sim::Fault::at);
+}
+
 class ProgramSubject final : public tools::ProtocolSubject {
  public:
   ProgramSubject(const testing::Protocol& protocol, std::int64_t index, Launcher& launcher)
@@ -101,6 +116,21 @@ class ProgramSubject final : public tools::ProtocolSubject {
   }
 
   Kind kind() const override { return Kind::kProgram; }
+
+  scenarios::RunPlan draw(const scenarios::Scenario& scenario,
+                          std::uint64_t seed,
+                          sim::Profile profile) const override {
+    scenarios::RunPlan plan = ProtocolSubject::draw(scenario, seed, profile);
+    // A process that exits at once would otherwise be started thousands of times.
+    plan.world.restart_max = std::max(plan.world.restart_max, *description_.timeout * 4);
+    aim_disk_errors(plan, *description_.timeout);
+    return plan;
+  }
+
+  void redraw(const scenarios::RunPlan& drawn, scenarios::RunPlan& plan) const override {
+    ProtocolSubject::redraw(drawn, plan);
+    aim_disk_errors(plan, *description_.timeout);
+  }
 
   scenarios::RunResult run(const scenarios::RunPlan& plan,
                            StackPool& stacks,
@@ -141,7 +171,10 @@ class ProgramSubject final : public tools::ProtocolSubject {
 }  // namespace holdfast::posix
 
 int holdfast::testing::program_main(int argc, char** argv, const std::vector<Program>& programs) {
-  if (const std::string problem = posix::problem_of(programs); !problem.empty()) {
+  std::string problem = posix::problem_of(programs);
+  if (argc > 1 && std::string_view(argv[1]) == "explore")
+    problem = "the model checker cannot explore a Program; use `run`, or write a Protocol";
+  if (!problem.empty()) {
     tools::print_error("{}: {}\n", tools::simulator_name(), problem);
     return tools::kExitUsage;
   }

@@ -46,15 +46,22 @@ std::string RemoteProcess::progress_note() {
   constexpr std::size_t kStacksMax = 6;
   channel_.send({kInspect});
   std::vector<std::string> stacks;
-  for (auto reply = channel_.receive(); reply && reply->kind == kStack; reply = channel_.receive())
+  std::optional<Message> reply = channel_.receive();
+  for (; reply && reply->kind == kStack; reply = channel_.receive())
     stacks.push_back(reply->data);
   std::string text;
   for (std::size_t i = 0; i < kStacksMax && !stacks.empty(); ++i) {
     const std::string bytes = stacks.front();
-    const std::string_view lines = tools::stack_text(from_bytes<tools::Stack>(bytes));
+    std::string_view lines = tools::stack_text(from_bytes<tools::Stack>(bytes));
+    // The innermost frame with a source line says most.
+    if (const std::size_t at = lines.find(" at "); at != std::string_view::npos)
+      lines.remove_prefix(lines.rfind('\n', at) + 1);
+    if (lines.empty()) lines = "  in the test itself";
     const std::size_t count = std::erase(stacks, bytes);
     text += fmt::format("\n{:>4} {}", count, lines.substr(2, lines.find('\n') - 2));
   }
+  if (reply && reply->numbers[1] > 0)
+    text += "\n  Its calls wait for `main` to return.  Serve on another thread, or set `clients`.";
   return text.empty() ? text : "its waiting threads" + text;
 }
 

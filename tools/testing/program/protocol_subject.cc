@@ -6,6 +6,7 @@
 #include <set>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/base/print.h"
@@ -145,10 +146,11 @@ void ProtocolSubject::redraw(const RunPlan&, RunPlan& plan) const {
 
 std::string ProtocolSubject::validate(const RunPlan& plan) const {
   if (plan.world.nodes != protocol_.nodes) {
-    return fmt::format("it has {} nodes, and {} has {}; change `option nodes`",
-                       plan.world.nodes,
-                       protocol_.name,
-                       protocol_.nodes);
+    return fmt::format(
+        "it has {} nodes, and {} has {} machines; only its description can change that",
+        plan.world.nodes,
+        protocol_.name,
+        protocol_.nodes);
   }
   if (plan.world.profile != sim::Profile::kDefault) {
     return "a protocol has only the default profile; choose its faults with Protocol::without";
@@ -160,7 +162,12 @@ std::string ProtocolSubject::validate(const RunPlan& plan) const {
   for (const scenarios::Operation& operation : plan.operations) {
     const bool is_known =
         std::ranges::count(kinds, operation.call, &testing::ProtocolRequest::name) > 0;
-    if (is_known && operation.node.value <= protocol_.nodes) continue;
+    if (operation.node.value > protocol_.nodes)
+      return fmt::format("'{}': use node=1 to {}", to_string(operation), protocol_.nodes);
+    if (!operation.key.empty() && std::ranges::count(protocol_.keys, operation.key) == 0)
+      return fmt::format(
+          "'{}': no such key; use {}", to_string(operation), fmt::join(protocol_.keys, ", "));
+    if (is_known) continue;
     return fmt::format("'{}' is not a request of {}; write it as 'ask at=1500ms node=1 call={}'",
                        to_string(operation),
                        protocol_.name,

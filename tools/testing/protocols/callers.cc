@@ -182,6 +182,10 @@ std::optional<Violation> Callers::unfinished() const {
   }
   const LastCall& stuck = last_calls_.front();
   violation.text += fmt::format("the call '{}' does not succeed", stuck.kind->name);
+  if (counts()[static_cast<std::size_t>(stuck.kind - protocol_.calls.data())].ok == 0) {
+    violation.text +=
+        ".\nIt never has.  Do the nodes start and stay up, and is its `outcome` set to kOk?";
+  }
   // The trouble began with the first call of this kind after the last one that succeeded.
   for (const Call& call : recorder_.history()) {
     if (call.name != stuck.kind->name) continue;

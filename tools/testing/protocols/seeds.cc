@@ -81,6 +81,28 @@ class FrameOrder {
   std::map<std::pair<NodeId, NodeId>, std::uint64_t> delivered_;
 };
 
+// Adds to the timeline what a loss of power has done to the files.
+void note_losses(const sim::FileSystemImage& before,
+                 const sim::FileSystemImage& after,
+                 Tracer& tracer) {
+  const auto note = [&](const std::string& text) {
+    tracer.record(kUserNote, {}, "crashed_disk " + text);
+  };
+  for (const auto& [path, bytes] : before.files) {
+    const auto kept = after.files.find(path);
+    if (kept == after.files.end()) {
+      note(fmt::format("has lost {}, whose name was not synced", path));
+    } else if (kept->second != bytes) {
+      note(fmt::format("has lost changes of {} from byte {} on",
+                       path,
+                       std::ranges::mismatch(bytes, kept->second).in1 - bytes.begin()));
+    }
+  }
+  for (const auto& [path, bytes] : after.files)
+    if (!before.files.contains(path))
+      note(fmt::format("has {} again, whose removal was not synced", path));
+}
+
 // What the processes of a run share.
 struct Surroundings {
   const Variant& variant;
@@ -259,15 +281,24 @@ class Run final : private sim::NodeFactory {
 
   std::unique_ptr<Process> boot(NodeId id, const Ports& ports, Files& files) override {
     callers_.on_boot(id);
+    if (const auto before = files_at_crash_.extract(id))
+      note_losses(before.mapped(), world_.disk(id).snapshot(), ports.tracer);
     auto life = std::make_unique<Life>(
         Surroundings{variant_, world_, callers_, run_recorder_, order_}, id, ports, files);
     lives_[id] = life.get();
     return life;
   }
 
-  void power_failed(NodeId) override {}
+  // The copy is only for a timeline or a trace.
+  void power_failed(NodeId id) override {
+    if (!variant_.has_saves && (run_recorder_.wants_frames() || hooks_.watcher != nullptr))
+      files_at_crash_[id] = world_.disk(id).snapshot();
+  }
 
-  void wiped(NodeId) override { ++wipes_; }
+  void wiped(NodeId id) override {
+    ++wipes_;
+    files_at_crash_.erase(id);
+  }
 
   std::vector<NodeId> with_role(sim::Role role) override {
     const auto index = static_cast<std::size_t>(role);
@@ -291,6 +322,7 @@ class Run final : private sim::NodeFactory {
   // Of each node the last; valid while the node is up.
   std::map<NodeId, Life*> lives_;
   std::map<std::string, std::int64_t> requests_;
+  std::map<NodeId, sim::FileSystemImage> files_at_crash_;
   int wipes_ = 0;
   bool is_over_ = false;
   // Last: its destruction ends the processes.

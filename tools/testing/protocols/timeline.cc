@@ -44,7 +44,7 @@ Topic topic_of(const StoryLine& line) {
   const auto* event = std::get_if<StoryLine::Event>(&line.detail);
   if (event == nullptr) return Topic::kHidden;
   if (event->call != 0) return Topic::kCall;
-  if (event->kind == kUserNote) return Topic::kNote;
+  if (event->kind == kUserNote) return line.what == "crashed_disk" ? Topic::kCrash : Topic::kNote;
   if (event->kind == kNewRole) return Topic::kRole;
   if (event->kind == kRemarked) return line.what == "starts" ? Topic::kRole : Topic::kRoutine;
   return line.what == "crashed" || line.what == "wiped" ? Topic::kCrash : Topic::kObservation;

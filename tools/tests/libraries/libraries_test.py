@@ -93,7 +93,7 @@ def server(folder):
     for bug, code, *words in (
             ("check_then_act", 12, "linearizable", r"after an unlock at lists\.h:\d+"),
             ("short_write", 12, "linearizable", r"writes +only"),
-            ("missing_fsync", 12, "was acknowledged before", "crashed"),
+            ("missing_fsync", 12, "was acknowledged before", "has lost changes of /log"),
             ("lost_wake_up", 11, "calls_succeed", r"1 in lists::Server::write_log"),
             ("retry_doubles", 12, "exactly_once")):
         found_and_shrunk(f"run --with {bug}", folder, code, *words)
@@ -110,7 +110,10 @@ def commands(folder):
     run(f"export {plan} --name lost", folder, 0)
     run("run --first regress --seeds 1 --no-shrink", folder, 12)
     run("run --with none", folder, 2, "missing_fsync")
-    run("explore", folder, 2)
+    run("explore", folder, 2, "cannot explore a Program")
+    plan.write_text(plan.read_text().replace("key=a", "key=zz"))
+    run(f"replay {plan}", folder, 2, "no such key")
+    run("run --seeds 40 --verbose", folder, 0, r"sync error +[1-9]", r"append error +[1-9]")
 
 
 def like_linux(folder):

@@ -24,7 +24,7 @@ struct Message {
     kInspect,     // asks for a kStack of each waiting thread
 
     // Outputs.
-    kIdle,     // the time of the next alarm
+    kIdle,     // the time of the next alarm, the number of calls that have not begun
     kSend,     // the receiver; the frame
     kAnswer,   // the call's number and outcome; its output and input
     kEmit,     // the name, and a space before each value

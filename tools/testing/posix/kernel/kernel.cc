@@ -14,9 +14,8 @@ constexpr int kSystemCallCost = 10;
 const char* advice_for(long number) {
   switch (number) {
     case SYS_mmap:
-      return "A file cannot be mapped for shared writing; make the library use write().  For "
-             "SQLite's "
-             "WAL,\nset PRAGMA locking_mode=EXCLUSIVE first.";
+      return "A file cannot be mapped for shared writing.  Tell the library that it is the only\n"
+             "process, as with SQLite's PRAGMA locking_mode=EXCLUSIVE or LMDB's MDB_NOLOCK.";
     case SYS_clone:
     case SYS_fork:
     case SYS_vfork:
@@ -52,7 +51,7 @@ Kernel::Kernel(Simulator& simulator, const Options& options)
 
 void Kernel::run() {
   while (true)
-    simulator_.send({Message::Kind::kIdle, {step(simulator_.receive()).ns()}});
+    simulator_.send({Message::Kind::kIdle, {step(simulator_.receive()).ns(), std::ssize(calls_)}});
 }
 
 Instant Kernel::step(const Message& input) {

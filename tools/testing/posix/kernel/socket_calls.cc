@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include <arpa/inet.h>
 #include <netinet/tcp.h>
 #include <sys/syscall.h>
 
@@ -126,7 +127,13 @@ struct SocketCalls::Socket final : Description {
 
   int take_error() const {
     const int error = connection ? std::exchange(connection->error, 0) : 0;
-    if (error != 0) threads.note("socket_error {}", ::strerrorname_np(error));
+    if (error != 0) {
+      const sockaddr_in peer = address_of(connection->peer);
+      threads.note("socket_error {} with {}:{}",
+                   ::strerrorname_np(error),
+                   ::inet_ntoa(peer.sin_addr),
+                   connection->peer.port);
+    }
     return error;
   }
 
