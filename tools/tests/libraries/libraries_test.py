@@ -91,12 +91,13 @@ def rocksdb(folder):
 def server(folder):
     type_page(folder)
     for bug, code, *words in (
-            ("check_then_act", 12, "linearizable", r"after an unlock at lists\.h:\d+"),
+            ("check_then_act", 12, "linearizable", r"delayed .*lock"),
             ("short_write", 12, "linearizable", r"writes +only"),
             ("missing_fsync", 12, "was acknowledged before", "has lost changes of /log"),
             ("lost_wake_up", 11, "calls_succeed", r"1 in lists::Server::write_log"),
             ("retry_doubles", 12, "exactly_once")):
         found_and_shrunk(f"run --with {bug}", folder, code, *words)
+    run("replay 2 --with short_write", folder, 12, r"after an unlock at lists\.h:\d+")
 
 
 def commands(folder):
