@@ -81,7 +81,7 @@ class Application {
     bool gives_times = false;
     // Returns true if the given machine is up and has never been a member of the cluster.
     std::function<bool(NodeId)> is_newcomer = [](NodeId) { return false; };
-    // If set, it is told of each change of the members that the application asks for.
+    // If set, this tracker records each change of the members that the application asks for.
     MembershipTracker* membership = nullptr;
   };
 
