@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Types every command of docs/operate/upgrading.md, with the packages of both releases, while a
-program of 0.1.0 appends: upgrading_test.py BUILD-DIRECTORY"""
+program of the older one appends: upgrading_test.py BUILD-DIRECTORY OLDER-VERSION"""
 
 import json
 import pathlib
@@ -14,7 +14,9 @@ import releases
 from cluster_testing import check
 from day2_test import CONFIG, FOUNDERS, ROOT, UNIT, Page, Site
 
-RELEASE = "4e87213"
+COMMITS = {"0.1.0": "4e87213", "0.2.0": "05fd93a"}
+# The versions that the page names.
+PREVIOUS, PRESENT = "0.2.0", "0.3.0"
 CLUSTER = 77
 
 
@@ -41,6 +43,10 @@ def configuration(member):
 def statuses(site):
     _, text = site.db1.run(f"holdfast status --config {CONFIG} --json 2>/dev/null")
     return json.loads(text)["members"]
+
+
+def all_vote(site):
+    return [row.get("status") for row in statuses(site)] == ["VOTING"] * len(FOUNDERS)
 
 
 class Writer:
@@ -81,18 +87,22 @@ class Writer:
         return [f"{self.name} {i + 1}" for i in range(self.sent())]
 
 
-def begin(site, packages, old_tree):
+def begin(site, packages, old_tree, older):
     for host in site.hosts.values():
         for package in packages.glob("*.deb"):
             shutil.copy(package, host.path("/srv"))
     for member, name in enumerate(FOUNDERS, 1):
         host = site.hosts[name]
         host.must("rm -rf /etc/holdfast /var/lib/holdfast")
-        host.must("apt install --yes --no-remove ./holdfast_0.1.0_*")
+        host.must(f"apt install --yes --no-remove ./holdfast_{older}_*")
         host.write(CONFIG, configuration(member))
         host.must(f"runuser -u holdfast -- holdfast init --config {CONFIG}")
     for name in FOUNDERS:
         site.hosts[name].must(f"systemctl enable --now {UNIT}")
+    if older != "0.1.0":
+        site.wait(lambda: all_vote(site), "all members vote")
+        for command in ("upgrade --finish", "retention set --age 7d", "retention hold audit --from 1"):
+            site.db1.must(f"holdfast {command} --config {CONFIG} --deadline 60s")
     app = site.hosts["app"]
     app.write(
         "/srv/shop/CMakeLists.txt",
@@ -101,18 +111,15 @@ def begin(site, packages, old_tree):
         "target_link_libraries(copy_lines PRIVATE holdfast::real_client)\n",
     )
     shutil.copy(old_tree / "tools/examples/copy_lines.cc", app.path("/srv/shop"))
-    app.must("apt install --yes --no-remove ./libholdfast-dev_0.1.0_*")
+    app.must(f"apt install --yes --no-remove ./libholdfast-dev_{older}_*")
     app.must("cmake -S shop -B shop/build && cmake --build shop/build")
 
 
-def roll(site, words, version, writers):
-    def all_vote():
-        return [row.get("status") for row in statuses(site)] == ["VOTING"] * len(FOUNDERS)
-
+def roll(site, version, writers):
     coordinators = [row["member"] for row in statuses(site) if row.get("role") == "coordinator"]
     for name in sorted(FOUNDERS, key=lambda name: FOUNDERS.index(name) + 1 in coordinators):
-        site.type(words, each=[name])
-        site.wait(all_vote, "all members vote")
+        site.type(f"./holdfast_{version}", each=[name])
+        site.wait(lambda: all_vote(site), "all members vote")
         pid = f"$(systemctl show --value --property=MainPID {UNIT})"
         runs = site.hosts[name].must(
             f"cmp /proc/{pid}/exe /usr/bin/holdfastd; dpkg-query -W holdfast"
@@ -123,25 +130,28 @@ def roll(site, words, version, writers):
     print(f"all members run {version}", flush=True)
 
 
-def upgrade_and_go_back(site):
+def upgrade_and_go_back(site, older):
     """The writers, which still run."""
     writers = [Writer(site, "built-with-old")]
     writers[0].goes_on()
     site.type("holdfast backup")
-    roll(site, "./holdfast_0.2.0", "0.2.0", writers)
+    roll(site, PRESENT, writers)
     site.db1.must("holdfast check-backup orders.backup")
     for words in ("code == 6", "/status.json"):
         site.type(words)
-    site.type("./libholdfast-dev_0.2.0")
+    site.type(f"./libholdfast-dev_{PRESENT}")
     writers.append(Writer(site, "built-with-new"))
-    roll(site, "./holdfast_0.1.0", "0.1.0", writers)
-    site.type("./libholdfast-dev_0.1.0")
+    roll(site, older, writers)
+    site.type(f"./libholdfast-dev_{older}")
     site.hosts["app"].must(site.page.commands("cmake")[-1][1])
     writers.append(Writer(site, "built-with-old-again"))
-    roll(site, "./holdfast_0.2.0", "0.2.0", writers)
+    roll(site, PRESENT, writers)
     site.db1.must("holdfast upgrade --finish --deadline 60s")
     for writer in writers:
         writer.goes_on()
+    if older != "0.1.0":
+        holds = site.db1.must("holdfast retention show")
+        check("audit" in holds, f"the hold of {older} is kept: {holds}")
     return writers
 
 
@@ -161,17 +171,19 @@ def main():
         print(f"{why}: the commands are not run")
         sys.exit(machines.SKIPPED)
     machines.go_apart("--mount", "--net")
-    old = releases.build(RELEASE)
+    older = sys.argv[2]
+    old = releases.build(COMMITS[older])
     old_tree = old.parents[1]
     releases.run(old / "build.log", old_tree, "ninja", "-C", "build/release", "manuals")
-    page = Page((ROOT / "docs/operate/upgrading.md").read_text())
+    text = (ROOT / "docs/operate/upgrading.md").read_text()
+    page = Page(text.replace(f"_{PREVIOUS}_", f"_{older}_"))
     with tempfile.TemporaryDirectory(prefix="holdfast-upgrading-") as packages:
         for build in (old, pathlib.Path(sys.argv[1])):
             make_packages(build, packages)
         with machines.network([*FOUNDERS, "app"], pathlib.Path("/")) as hosts:
             site = Site(page, hosts)
-            begin(site, pathlib.Path(packages), old_tree)
-            compare(site, upgrade_and_go_back(site))
+            begin(site, pathlib.Path(packages), old_tree, older)
+            compare(site, upgrade_and_go_back(site, older))
     check(not page.unused(), "these blocks of the page were not run:\n" + "\n".join(page.unused()))
     print(f"{len(page.blocks)} blocks of the page: passed")
 
