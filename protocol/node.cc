@@ -18,6 +18,15 @@ struct Overloaded : Handlers... {
 template <typename... Handlers>
 Overloaded(Handlers...) -> Overloaded<Handlers...>;
 
+bool is_by_member_or_upstream(const LineBody& body) {
+  if (const auto* const standing = std::get_if<StandingReply>(&body))
+    return standing->status == Status::kVoting;
+  if (const auto* const feed = std::get_if<FeedReply>(&body))
+    return feed->refusal == FeedRefusal::kNone || feed->refusal == FeedRefusal::kCoordinates;
+  return !std::holds_alternative<FeedRequest>(body) &&
+         !std::holds_alternative<BarrierRequest>(body);
+}
+
 }  // namespace
 
 Node::Node(NodeOptions options,
@@ -107,6 +116,7 @@ void Node::become_ready() {
   scheduler_.spawn([this] { changer_.drive(); });
   scheduler_.spawn([this] { listener_.run(); });
   scheduler_.spawn([this] { recovery_.run(); });
+  find_own_id();
   if (callbacks_.ready) callbacks_.ready();
 }
 
@@ -301,8 +311,12 @@ void Node::dispatch(Envelope& envelope, const Frame& frame) {
 
 void Node::dispatch(ConnectionId line, LineMessage& message) {
   replica_.hear_founders(message.founders);
-  hear_chosen(message.chosen);
-  if (message.list && message.list->founders == members_.founders()) {
+  // A listener may be left over from an earlier log with the same cluster id.  Its mark would make
+  // the members drop their votes, and its list would replace theirs.
+  const bool is_trusted = is_by_member_or_upstream(message.body);
+  if (is_trusted) hear_chosen(message.chosen);
+  if (message.list && message.list->founders == members_.founders() &&
+      (is_trusted || !coordinator_.elected())) {
     replica_.take_over(message.list);
   }
   std::visit(

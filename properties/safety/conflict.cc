@@ -12,6 +12,8 @@ namespace holdfast::properties {
 void Conflict::on_event(const Event& e) {
   if (!watches_) return;
   if (e.kind == EventKind::kStopped) {
+    // A listener that stops leaves the members as they are.
+    if (facts().replica(e.node).status == Status::kEmpty) return;
     noticed_ |= static_cast<StoreError::Kind>(e.word(0)) == StoreError::Kind::kConflict;
     return;
   }

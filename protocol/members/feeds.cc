@@ -140,6 +140,11 @@ void Feeds::answer(ConnectionId line,
   if (from >= reply.begin.position && end > from) {
     const Position last = std::min(end.previous(), from + (w_.options.fetch_positions_max - 1));
     reply = w_.replica.read_for({from, bytes_max == 0 ? last : end.previous(), bytes_max});
+  } else if (const Position own = image.first_missing(Position{});
+             own < from && own > reply.begin.position && age() < feed_hold(w_.options) &&
+             w_.options.comparisons == Comparisons::kOn) {
+    // The listener is ahead of the coordinator, perhaps with another log.  It compares this entry.
+    reply = w_.replica.read_for({own.previous(), own.previous(), bytes_max});
   }
   const auto place = places_.find(line);
   if (place == places_.end()) return;

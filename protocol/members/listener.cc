@@ -40,6 +40,17 @@ std::string text_of(FeedRefusal refusal) {
   return "it refuses";
 }
 
+// Returns true if the replica has learned another value at that position.  May wait for the disk.
+bool contradicts(Replica& replica, const Action theirs) {
+  const Position position = theirs.position;
+  if (position < replica.image().begin().position || replica.image().missing(position))
+    return false;
+  const std::vector<Action> own = replica.read_learned(position, position, 1).actions;
+  // A tombstone stands for whatever was there.
+  return !own.empty() && !own.front().value->tombstone && !theirs.value->tombstone &&
+         *own.front().value != *theirs.value;
+}
+
 }  // namespace
 
 Listener::Listener(Proposer::Wiring wiring,
@@ -161,6 +172,7 @@ void Listener::move_up() {
     begin_again();
     round_ = {std::move(better->address)};
     next_ = 1;
+    reply_.reset();
     behind_ = 0;
   } else if (is_fed_ && (last_resort_ || !path_.empty()) && probe_.is_due()) {
     std::vector<std::string> others =
@@ -179,6 +191,13 @@ void Listener::ask() {
   FeedRequest question = request();
   question.last_resort = last_resort_;
   question.bytes_max = window_.plan(w_.members.format()).bytes_max;
+  // An upstream first sends the last entry of this log, so that store() can compare it.
+  const bool is_compared = is_fed_ && reply_ &&
+                           std::max(reply_->learned.upto.value + 1,
+                                    reply_->learned.begin.position.value) >= question.from.value;
+  if (w_.options.comparisons == Comparisons::kOn && !is_compared &&
+      question.from > w_.replica.image().begin().position)
+    question.from = question.from.previous();
   reply_.reset();
   non_voter_channel_.say(line_, std::move(question));
   const Duration least = feed_hold(w_.options) * kHoldsSilent;
@@ -217,14 +236,17 @@ void Listener::take(FeedReply& reply) {
   const bool is_above = std::ranges::find(reply.path, self) != reply.path.end();
   if (is_above && self != DirectoryId{}) return leave(text_of(FeedRefusal::kCircle));
   if (reply.path.size() > kDepthMax) return leave(text_of(FeedRefusal::kTooDeep));
+  if (!reply.learned.actions.empty() && reply.learned.upto < w_.replica.image().begin().position)
+    return leave("its log ends before that of this machine begins, which may be an earlier log");
   is_fed_ = was_fed_ = true;
   path_ = std::move(reply.path);
   note_upstream(path_.empty() ? DirectoryId{} : path_.back(), path_.size() + 1);
   freshness_.hear(w_.peers.chosen().upto, w_.scheduler.now() + (Duration() - reply.age));
   w_.ports.tracer.reach(Point::kListenerFed);
   const FetchReply& learned = reply.learned;
-  const bool is_news = learned.upto >= learned.from || learned.begin.position > learned.from;
-  const bool is_chosen = w_.peers.chosen().upto >= learned.from;
+  const Position wanted = w_.replica.image().first_missing(learned.from);
+  const bool is_news = learned.upto >= wanted || learned.begin.position > wanted;
+  const bool is_chosen = w_.peers.chosen().upto >= wanted;
   behind_ = is_news || !is_chosen ? 0 : behind_ + 1;
   // What it fetches itself may be on its way.
   if (behind_ > kBehindMax) return leave("it misses entries itself");
@@ -233,6 +255,10 @@ void Listener::take(FeedReply& reply) {
 }
 
 void Listener::store(FetchReply& learned) {
+  if (w_.options.comparisons == Comparisons::kOn && !learned.actions.empty()) {
+    const Position position = learned.actions.front().position;
+    if (contradicts(w_.replica, learned.actions.front())) return w_.replica.give_up(position);
+  }
   maybe(catchup_.take({.from = learned.from, .to = Position::max()}, learned));
   // It has no votes on its disk, and may be all that is left of the log one day.
   w_.replica.write_learned();

@@ -111,6 +111,10 @@ MachineStatus Newcomers::status_of_machine(const ListedMember& newcomer,
   } else if (newcomer.directory != visit.reply->directory) {
     standing.why =
         "has another directory than when the change began: cancel the change, and add it again";
+  } else if (visit.reply->missing > w_.replica.image().first_missing(Position{})) {
+    standing.why =
+        "has entries that the coordinator lacks: if this lasts, it has another log, so start it "
+        "with an empty directory";
   } else if (visit.reply->id != newcomer.id) {
     standing.why = "is preparing to join as member " + std::to_string(newcomer.id.value);
   } else if (visit.reply->missing < needed) {

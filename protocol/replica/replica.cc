@@ -517,10 +517,12 @@ void Replica::on_learned(const Action& action, Source source) {
 }
 
 void Replica::give_up(Position parted) {
-  listener_.on_store_failed({StoreError::Kind::kConflict,
-                             "position " + std::to_string(parted.value) +
-                                 " has one chosen entry here and a different one on the other "
-                                 "members: the disk of a member was replaced by an older copy"});
+  listener_.on_store_failed(
+      {StoreError::Kind::kConflict,
+       "position " + std::to_string(parted.value) +
+           " has one chosen entry here and a different one on other machines: a member has lost "
+           "synced writes, as with an older copy of its disk, or this directory is of an earlier "
+           "log with the same cluster id"});
 }
 
 void Replica::on_chosen(const ChosenUpto& chosen) {

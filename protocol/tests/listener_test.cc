@@ -58,6 +58,79 @@ TEST(Listener, keeps_up_with_the_log_without_a_vote) {
   })) << "a truncated prefix is skipped";
 }
 
+// The members have founded their log again under the same id.  The listener still has the old one.
+class LeftoverListener : public ::testing::TestWithParam<int> {
+ protected:
+  static ClusterOptions options() {
+    ClusterOptions options = with_a_newcomer();
+    options.change = [](NodeOptions& o) { o.comparisons = Comparisons::kOn; };
+    return options;
+  }
+
+  void SetUp() override {
+    for (const std::uint8_t id : {2, 3, 1}) {
+      ASSERT_TRUE(cluster_.elect(id).ok());
+      ASSERT_TRUE(cluster_.append(id, "old").ok());
+    }
+    ASSERT_TRUE(cluster_.run_until([&] { return learned_by(cluster_, kNewcomer).size() == 3; }));
+  }
+
+  void found_again() {
+    for (const std::uint8_t id : {1, 2, 3})
+      cluster_.crash(id);
+    cluster_.run_for(Duration::seconds(1));
+    for (const std::uint8_t id : {1, 2, 3}) {
+      Cluster::Member& member = cluster_.member(id);
+      member.image = ToyImage();
+      ToyStore(member.image).seed(initial_batch(member.options, Position{}));
+      cluster_.boot(id);
+    }
+    cluster_.run_for(Duration::seconds(10));
+  }
+
+  void append_to_new_log() {
+    ASSERT_TRUE(cluster_.elect(1).ok());
+    for (int i = 0; i < GetParam(); ++i)
+      ASSERT_TRUE(cluster_.append(1, "new").ok());
+  }
+
+  Cluster cluster_{options()};
+};
+
+TEST_P(LeftoverListener, does_not_change_the_new_log) {
+  found_again();
+  for (const std::uint8_t id : {1, 2, 3})
+    EXPECT_EQ(cluster_.image(id).first_missing(Position{}), Position{});
+  append_to_new_log();
+  cluster_.crash(1);
+  ASSERT_TRUE(cluster_.elect(2).ok());
+  EXPECT_THAT(learned_by(cluster_, 2), ::testing::SizeIs(GetParam()));
+}
+
+TEST_P(LeftoverListener, stops) {
+  found_again();
+  append_to_new_log();
+  const auto& stopped = cluster_.member(kNewcomer).stopped;
+  ASSERT_TRUE(cluster_.run_until([&] { return stopped.has_value(); }, Duration::seconds(10)));
+  EXPECT_EQ(stopped->kind, StoreError::Kind::kConflict);
+}
+
+TEST_P(LeftoverListener, with_no_position_in_common_has_no_upstream_and_cannot_join) {
+  for (int i = 0; i < 20; ++i)
+    ASSERT_TRUE(cluster_.append(1, "old").ok());
+  ASSERT_TRUE(cluster_.truncate(1, Position{20}).ok());
+  cluster_.run_for(Duration::seconds(2));
+  found_again();
+  append_to_new_log();
+  cluster_.run_for(Duration::seconds(5));
+  EXPECT_EQ(cluster_.node(kNewcomer).listener().upstream(), std::nullopt);
+  EXPECT_THAT(add(cluster_, at("4")).why, HasSubstr("another log"));
+  EXPECT_EQ(cluster_.node(1).members().count(), 3u);
+}
+
+// The new log is shorter than the old one, as long, or longer.
+INSTANTIATE_TEST_SUITE_P(Entries, LeftoverListener, ::testing::Values(1, 3, 8));
+
 TEST(Listener, has_on_its_disk_what_it_learned) {
   Cluster cluster(with_a_newcomer());
   ASSERT_TRUE(cluster.elect(1).ok());
