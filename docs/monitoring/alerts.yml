@@ -82,6 +82,13 @@ groups:
         annotations:
           summary: "a reader of {{ $labels.cluster }} has kept entries beyond the log's limits for six hours: the disks fill up"
           runbook: "operate/retention.md, Holds; holdfast retention show names the reader"
+      - alert: HoldfastServiceNotReady
+        expr: holdfast_service_ready == 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "the service at {{ $labels.instance }} of {{ $labels.cluster }} has not been ready for five minutes"
+          runbook: "operate/services.md, Watching"
       - alert: HoldfastDiskSlow
         expr: histogram_quantile(0.99, sum by (cluster, member, le) (rate(holdfast_disk_seconds_bucket{lane="commit"}[5m]))) > 0.25
         for: 10m

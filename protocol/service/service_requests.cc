@@ -9,11 +9,11 @@
 namespace holdfast::protocol_service {
 namespace {
 
-Failed lacks_service() {
+Failed lacks_service(const NodeOptions& options) {
   return {.kind = ErrorKind::kBadRequest,
-          .text =
-              "nothing was done: this machine runs no service; start it with the service's own "
-              "program, or use `holdfast append` and `holdfast read` for a plain log"};
+          .text = "nothing was done: the machine at " + options.client_address +
+                  " runs no service; start it with the service's own program, or use `holdfast "
+                  "append` and `holdfast read` for a plain log"};
 }
 
 std::string exceeds_entries(std::size_t bytes, std::size_t bytes_max) {
@@ -75,7 +75,7 @@ std::optional<Failed> RequestHandler::refusal_by_program(const Request& request)
 
 RequestHandler::Answer RequestHandler::answer(const SubmitRequest& request,
                                               const StartingRequest& starting) {
-  if (service_ == nullptr) return lacks_service();
+  if (service_ == nullptr) return lacks_service(node_.options());
   const std::size_t bytes_max = node_.options().entry_bytes_max;
   if (request.command->size() + kRecordOverheadBytes > bytes_max) {
     const std::size_t room = bytes_max - std::min(bytes_max, kRecordOverheadBytes);
@@ -98,13 +98,13 @@ RequestHandler::Answer RequestHandler::answer(const SubmitRequest& request,
   if (submitted.result) return response_to(*submitted.result, bytes_max);
   if (!submitted.written.ok()) return written;
   return Failed{.kind = ErrorKind::kUnknown,
-                .text = "outcome unknown: the command is at position " +
+                .text = "outcome unknown: the last attempt is at position " +
                         std::to_string(submitted.written.position.value) +
                         " of the log, but this member has no answer to it yet"};
 }
 
 RequestHandler::Answer RequestHandler::answer(const QueryRequest& request, Instant deadline) {
-  if (service_ == nullptr) return lacks_service();
+  if (service_ == nullptr) return lacks_service(node_.options());
   auto answered = service_->query(request, deadline);
   if (!answered) return std::move(answered.error());
   const std::size_t bytes_max = node_.options().entry_bytes_max;

@@ -173,7 +173,8 @@ void add_disk(const AddGauge& gauge, const MetricsSnapshot& now) {
 void add_service(const AddGauge& gauge, const MemberStatus& status) {
   const ServiceStatus& service = *status.service;
   gauge("holdfast_service_ready",
-        "0 while the service restores a snapshot, or applies what its log had at the start",
+        "0 while the service restores a snapshot, applies what its log had at the start, or is "
+        "stuck in a call",
         service.is_ready ? 1 : 0);
   gauge("holdfast_service_unapplied",
         "Positions that this machine has learned and its service has not applied",

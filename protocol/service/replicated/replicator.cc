@@ -69,7 +69,9 @@ void Replicator::run() {
     } else if (is_searching_) {
       search(batch);
     } else {
+      applying_since_ = host_.scheduler().now();
       follow(std::move(batch));
+      applying_since_.reset();
     }
     advanced_.notify_all();
     // The fiber that appended the pieces cannot wait for this job if it was cancelled.
@@ -155,10 +157,10 @@ void Replicator::save() {
   const std::size_t entry_bytes = host_.node().options().entry_bytes_max;
   const std::size_t room = std::max(entry_bytes, kRecordOverheadBytes + 1) - kRecordOverheadBytes;
   has_spooled_ = true;
-  saved_ = *work([snapshot = *unfinished_, piece_bytes = std::min(settings_.piece_bytes, room)](
+  saved_ = *work([snapshot = *unfinished_, first = settings_.piece_bytes, room](
                      ServiceWorkspace& workspace) mutable {
     Spool& spool = workspace.outgoing = Spool(workspace.place);
-    SpoolSink sink(spool, piece_bytes);
+    SpoolSink sink(spool, first, std::min(kPieceBytesMax, room));
     return workspace.state.save(sink).map([&] {
       sink.finish();
       snapshot.sum = spool.sum();
@@ -264,8 +266,10 @@ bool Replicator::is_overloaded() const {
 }
 
 ServiceStatus Replicator::status() const {
+  const bool is_stuck =
+      applying_since_ && host_.scheduler().now() - *applying_since_ > settings_.stuck_after;
   return {.next = applied_,
-          .is_ready = !is_searching_ && applied_ > ready_after_,
+          .is_ready = !is_searching_ && !is_stuck && applied_ > ready_after_,
           .snapshot = snapshot_.mark,
           .snapshot_bytes = snapshot_.sum.size,
           .sessions = sessions_};

@@ -21,11 +21,13 @@
 
 namespace holdfast::protocol_service {
 
+inline constexpr std::size_t kPieceBytesMax = 512 << 10;
+
 struct ReplicatorSettings {
   ServiceOptions options = {};
   SessionLimits sessions = {};
-  // A piece is smaller if the limit on entries demands it.
-  std::size_t piece_bytes = 512 << 10;
+  // The size of the first pieces of a snapshot (SpoolSink), if the limit on entries allows it.
+  std::size_t piece_bytes = kPieceBytesMax;
   std::uint64_t spool_memory_bytes = 8 << 20;
   // Commands are refused while this many learned positions wait to be applied.
   std::uint64_t backlog_max = 16'384;
@@ -33,6 +35,8 @@ struct ReplicatorSettings {
   // waits after a snapshot has failed.
   Duration check_interval = Duration::milliseconds(100);
   Duration retry_interval = Duration::seconds(10);
+  // The service is not ready while one batch of commands has waited or run for this long.
+  Duration stuck_after = Duration::seconds(10);
   // If false, only calls of compact() and tick() start that work.
   bool is_automatic = true;
 };
@@ -143,6 +147,8 @@ class Replicator final : public StateMachine {
   Position applied_;
   // The service answers stale queries once it has applied this position.
   Position ready_after_;
+  // Set while a batch of the log is being applied.
+  std::optional<Instant> applying_since_;
   // A digest of the positions of all commands, and the size of those since this machine's start.
   std::uint64_t history_ = 0;
   std::uint64_t command_bytes_ = 0;

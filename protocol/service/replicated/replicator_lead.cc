@@ -38,8 +38,12 @@ void Replicator::lead() {
   });
   const AtScopeEnd stop_ticking([&] { ticking.cancel(); });
   for (Instant next_attempt;; scheduler.sleep_for(settings_.check_interval)) {
-    const bool is_due = command_bytes_ - snapshot_.command_bytes >=
-                        std::max(settings_.options.snapshot_after_bytes, snapshot_.sum.size);
+    // A coordinator without the service may have truncated the snapshot.  Then the state exists
+    // only in memory.
+    const bool is_lost = host_.log().reader().beginning() > snapshot_.mark;
+    const bool is_due =
+        is_lost || command_bytes_ - snapshot_.command_bytes >=
+                       std::max(settings_.options.snapshot_after_bytes, snapshot_.sum.size);
     if (is_due && scheduler.now() >= next_attempt && surroundings_.time() && !write_snapshot())
       next_attempt = scheduler.now() + settings_.retry_interval;
     // An earlier coordinator may have left this undone, or a hold may have moved.

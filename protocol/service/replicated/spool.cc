@@ -61,9 +61,18 @@ void Spool::fail(std::string_view action, int code) {
            std::generic_category().message(code);
 }
 
+SpoolSink::SpoolSink(Spool& spool, std::size_t first_bytes, std::size_t bytes_max)
+    : spool_(spool),
+      piece_bytes_max_(bytes_max),
+      piece_bytes_(std::min(first_bytes, bytes_max)) {}
+
 void SpoolSink::finish() {
-  if (!piece_.empty()) spool_.add(piece_);
+  constexpr std::size_t kPiecesOfOneSize = 32;
+  if (piece_.empty()) return;
+  spool_.add(piece_);
   piece_.clear();
+  if (spool_.pieces() % kPiecesOfOneSize == 0)
+    piece_bytes_ = std::min(2 * piece_bytes_, piece_bytes_max_);
 }
 
 void SpoolSink::write_number(std::uint64_t number) {

@@ -77,7 +77,9 @@ class Spool {
 // Cuts what a service saves into pieces of `piece_bytes`.
 class SpoolSink final : public Sink {
  public:
-  SpoolSink(Spool& spool, std::size_t piece_bytes) : spool_(spool), piece_bytes_(piece_bytes) {}
+  // Pieces begin with `first_bytes`, and double now and then up to `bytes_max`.  So a test can cut
+  // a small state into many pieces, and still write a large one in time.
+  SpoolSink(Spool& spool, std::size_t first_bytes, std::size_t bytes_max);
 
   // Adds the last, shorter piece.
   void finish();
@@ -88,7 +90,8 @@ class SpoolSink final : public Sink {
   void put(std::string_view bytes);
 
   Spool& spool_;
-  const std::size_t piece_bytes_;
+  const std::size_t piece_bytes_max_;
+  std::size_t piece_bytes_;
   std::string piece_;
 };
 

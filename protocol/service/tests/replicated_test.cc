@@ -18,7 +18,7 @@ using Kind = ServiceRecord::Kind;
 template <typename... Values>
 Spool spool_of(std::size_t piece_bytes, const Values&... values) {
   Spool spool;
-  SpoolSink sink(spool, piece_bytes);
+  SpoolSink sink(spool, piece_bytes, piece_bytes);
   sink.write(values...);
   sink.finish();
   return spool;

@@ -45,7 +45,7 @@ class Forger final : public StateMachine {
   Position snapshot(const std::string& text, std::size_t lost_pieces = 0) {
     protocol_service::ServiceState state(service_type<Text>(), {});
     protocol_service::Spool spool;
-    protocol_service::SpoolSink sink(spool, 2);
+    protocol_service::SpoolSink sink(spool, 2, 2);
     maybe(state.reset() && state.apply({ServiceRecord::Kind::kCommand, text}, Position{1}, 0) &&
           state.save(sink));
     sink.finish();
@@ -114,6 +114,16 @@ TEST(UnusualLogs, TheMembersStopIfTheOnlySnapshotLacksAPiece) {
     log.truncate(log.snapshot("a", 1));
   };
   EXPECT_THAT(play_forged(forge, "a").text, ::testing::HasSubstr("has no whole snapshot"));
+}
+
+TEST(UnusualLogs, TheCoordinatorReplacesASnapshotThatWasTruncated) {
+  const auto forge = [](Forger& log) {
+    log.command("a");
+    const Position next = log.append(std::make_shared<const std::string>("plain"));
+    maybe(log.text().has_value());
+    log.truncate(next);
+  };
+  EXPECT_TRUE(holds(play_forged(forge, "a")));
 }
 
 TEST(UnusualLogs, APlainAppendIsPassedOver) {
