@@ -91,9 +91,9 @@ StoreError::Kind kind_of(const leveldb::Status& status, std::string_view text) {
 std::string_view advice(StoreError::Kind kind) {
   switch (kind) {
     case StoreError::Kind::kIo:
-      return "check the device and the permissions, then start the node again";
+      return "check the device and the permissions";
     case StoreError::Kind::kFull:
-      return "free some space, then start the node again";
+      return "free some space";
     case StoreError::Kind::kCorrupt:
       return "do not start it again: run `holdfast check` on it, keep a copy, and replace the "
              "member's disk";

@@ -48,7 +48,7 @@ std::vector<NodeId> cut_off_among(std::span<const MemberStatus* const> members) 
 std::string why_unready(const MemberStatus& status, const Branch& branch) {
   std::string staleness = status.out_of_touch ? out_of_touch_text(branch.age) : "";
   if (staleness.empty() && status.service && !status.service->is_ready)
-    staleness = "its service is still restoring a snapshot or applying the log";
+    staleness = "its service is restoring a snapshot, applying the log, or stuck in a call";
   // Without a vote it still serves readers.
   if (branch.depth > 0) return staleness;
   if (status.status != Status::kVoting) {

@@ -25,6 +25,8 @@ struct Groups {
   Ids low;
   bool has_coordinator = false;
   bool refuses = false;
+  // True if a voting member has heard of a coordinator lately, or has just started.
+  bool is_in_touch = false;
 };
 
 Groups groups_of(std::span<const SeenMember> members) {
@@ -47,6 +49,7 @@ Groups groups_of(std::span<const SeenMember> members) {
     }
     if (status->disk && status->disk->wanted_bytes) groups.low.push_back(id);
     groups.has_coordinator |= status->role == MemberRole::kCoordinator;
+    groups.is_in_touch |= status->status == Status::kVoting && !status->out_of_touch;
     groups.refuses |= status->refuses_appends;
   }
   return groups;
@@ -117,6 +120,12 @@ HealthSummary summary_of_log(std::span<const SeenMember> members) {
   if (groups.refuses)
     return {
         Level::kRefused, "Appends are refused: " + disks_are_full(groups.low) + ".", kMakeSpace};
+  if (!groups.has_coordinator && !groups.is_in_touch) {
+    return {Level::kStopped,
+            "Appends do not work: the members run, but elect no coordinator.",
+            "Check the links between the members. If their addresses have changed, switch off any "
+            "machine at the old ones, and run `holdfast member move --all`."};
+  }
   if (!groups.has_coordinator) {
     return {Level::kAtRisk,
             "Appends wait: no member that answers coordinates.",
@@ -188,7 +197,7 @@ HealthSummary health_summary_of(std::span<const SeenMember> members) {
     if (summary.level == Level::kStopped || summary.level == Level::kRefused) break;
     if (!status || status->role != MemberRole::kCoordinator) continue;
     if (status->service && status->service->is_ready) continue;
-    return {Level::kAtRisk,
+    return {Level::kRefused,
             "Commands do not work now: " + named({id}) +
                 " coordinates, and has no service that is ready.",
             "Run `holdfast hand-over --to MEMBER` for a member whose service is ready, or wait."};

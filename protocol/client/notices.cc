@@ -72,9 +72,11 @@ void note_services(const Survey& found, Notices& notices) {
                          "commands, and let clients delete the service's state."});
     } else if (!row.status->service->is_ready) {
       notices.push_back({"service",
-                         "The service of member " + id_of(row) +
-                             " is still restoring a snapshot or applying the log.",
-                         "Restart no other member until it is ready."});
+                         "The service of member " + id_of(row) + " is not ready, at position " +
+                             std::to_string(row.status->service->next.value) +
+                             ": it is restoring a snapshot, applying the log, or stuck in a call.",
+                         "Restart no other member until it is ready. If the position stays the "
+                         "same, look for a function of the service that does not return."});
     } else if (unapplied > kFarBehind) {
       notices.push_back(
           {"service",

@@ -109,8 +109,19 @@ void explain_lost_ids(ClusterClient& client, const ListOfMembers& list, Survey& 
     const auto machine = status_of_any(client, row.member.address);
     if (!machine || machine->member != NodeId{} || machine->status != Status::kEmpty) continue;
     const std::string at = row.member.address.text();
-    row.status.error().text = at + ": the machine has an empty directory, and has found no member";
+    const auto listed = std::ranges::find(list.members, row.member.id, &ListedClient::id);
+    const bool is_misspelled = machine->learned && listed != list.members.end();
+    row.status.error().text =
+        at + (is_misspelled
+                  ? ": the machine learns the log, but does not find its address in the list"
+                  : ": the machine has an empty directory, and has found no member");
     if (found.health_summary.level != HealthSummary::Level::kAtRisk) continue;
+    if (is_misspelled) {
+      found.health_summary.next_step = "Member " + std::to_string(int{row.member.id.value}) +
+                                       " has lost its disk. Write `address = \"" + listed->address +
+                                       "\"` under [member] in its file, and restart it.";
+      continue;
+    }
     std::string command = "holdfast listeners reset " + at;
     for (const ListedClient& other : list.members)
       if (other.id != row.member.id) command += " " + other.address;

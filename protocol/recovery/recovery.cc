@@ -43,7 +43,7 @@ std::string RecoveryReport::text() const {
       return "waiting for the other members' status; " + answers;
     case Wait::kInitialise:
       return "the log is not initialised: run `holdfast init` once on every member or, if this log "
-             "has held entries before, restore a member's directory; " +
+             "has held entries before, restore a backup; " +
              answers;
     case Wait::kFirstStart:
       return "waiting for the first initialisation, which needs every member; " + answers;

@@ -100,7 +100,7 @@ Wanted with_changes(const MemberList& now, const ChangeMembersRequest& request) 
     const auto leaver = std::ranges::find(goal, id, &ListedMember::id);
     if (leaver != goal.end()) {
       goal.erase(leaver);
-    } else if (!is_repeated) {
+    } else if (!is_repeated || now.known.of(id) == Incarnation{}) {
       return refuse("there is no member " + std::to_string(id.value) + "; the members are " +
                     ids_of(now.members));
     }

@@ -207,6 +207,11 @@ class Loader : public ConfigReader {
     // The list may spell its address differently.
     if (!is_listed)
       own = std::ranges::find(members, written("client_address"), &Config::Member::client_address);
+    // A member that moves may keep its other ports.
+    for (const auto& [key, field] : {std::pair("http_address", &Config::Member::http_address),
+                                     std::pair("grpc_address", &Config::Member::grpc_address)})
+      if (own == members.end() && written(key))
+        own = std::ranges::find(members, written(key), field);
     const auto read = [&](const char* key, auto field, Need need) -> std::optional<Address> {
       const bool is_repeated =
           own != members.end() && written(key) && written(key) == (*own).*field;

@@ -41,11 +41,13 @@ std::string_view advice_for(StoreError::Kind kind) {
     case StoreError::Kind::kLocked:
       return "stop the other process, or configure another directory";
     case StoreError::Kind::kForeign:
-      return "configure this member's own directory; nothing was changed in this one";
+      return "remove the cause that is named, or configure this member's own directory; nothing "
+             "was changed in this one";
     case StoreError::Kind::kConflict:
       return "copy this directory to a safe place: it may hold acknowledged entries that the other "
-             "members have lost. `holdfast dump` shows them; append the missing ones again, then "
-             "start this member with an empty directory, and it copies the log from the others";
+             "members have lost. `holdfast dump` shows them; append or submit the missing ones "
+             "again, then start this machine with an empty directory, and it copies the log from "
+             "the others";
   }
   HOLDFAST_UNREACHABLE("store error");
 }

@@ -165,6 +165,8 @@ Write submitter(Client& client,
                 LineKeys keys,
                 const std::function<void(const real::Answered&)>& print) {
   return [=, &client, &call](std::string command) mutable {
+    // Its flags are known, and the error says what must change before another attempt.
+    const bool is_repeat = keys.after.has_value();
     const auto answered = client.submit_again(
         std::move(command), call.patience, keys.first, std::exchange(keys.after, std::nullopt));
     if (answered) {
@@ -174,7 +176,7 @@ Write submitter(Client& client,
     }
     const Failed& failed = answered.error();
     const int code = complain(failed);
-    if (failed.kind == ErrorKind::kUnknown && !failed.is_too_old) {
+    if (failed.kind == ErrorKind::kUnknown && !failed.is_too_old && !is_repeat) {
       std::fprintf(stderr,
                    "holdfast: to get the answer without applying the command twice, submit the "
                    "same command with %s\n",

@@ -221,8 +221,9 @@ void give_to_owner_of_parent(const std::string& directory) {
 std::string log_in(const std::string& directory) {
   leveldb::Env& env = *leveldb::Env::Default();
   const std::string log = directory + "/log";
-  return !env.FileExists(directory + "/CURRENT") && env.FileExists(log + "/CURRENT") ? log
-                                                                                     : directory;
+  const bool is_data_directory = env.FileExists(log + "/CURRENT") ||
+                                 (env.FileExists(directory + "/identity") && env.FileExists(log));
+  return is_data_directory && !env.FileExists(directory + "/CURRENT") ? log : directory;
 }
 
 void add_directory_commands(CLI::App& app, const std::function<void(int exit_code)>& done) {
