@@ -24,6 +24,7 @@
 #include "protocol/replica/member_lists.h"
 
 #include "real/disk/machine_files.h"
+#include "real/member/service_mark.h"
 #include "real/wire/monotonic.h"
 #include "real/wire/system_text.h"
 #include "real/wire/whole_file.h"
@@ -52,11 +53,18 @@ constexpr const char* kFilling = "filling";
 // `identity`, so this cannot be a line of that file.
 constexpr const char* kListed = "listed";
 
-// What a member leaves in its directory, and what a file system puts into its root.
+// What a member leaves in its directory, what a file system puts into its root, and earlier
+// contents that the steps of a restore have moved away.
 bool is_ours(const std::string& name) {
   return name == "lock" || name == "identity" || name == "identity.new" || name == "log" ||
          name == "flight" || name == "flight.crashed" || name == "flight.killed" ||
-         name == "ballast" || name == kListed || name == "lost+found";
+         name == "ballast" || name == kListed || name == kServiceMark || name == "lost+found" ||
+         name.starts_with("old.");
+}
+
+// The directory itself may be a mount point, and may hold earlier contents.
+std::string refill_advice(const std::string& path) {
+  return "remove `log` and `filling` from " + path + ", and repeat the restore or import";
 }
 
 StoreResult<void> make_directory(const std::string& path) {
@@ -78,9 +86,7 @@ StoreResult<void> make_directory(const std::string& path) {
     if (is_ours(name) || (is_used && name != kFilling)) continue;
     if (name == kFilling) {
       return fail(StoreError::Kind::kForeign,
-                  path +
-                      ": an earlier restore or import did not finish; remove the directory, and "
-                      "run that command again");
+                  path + ": an earlier restore or import did not finish; " + refill_advice(path));
     }
     return fail(StoreError::Kind::kForeign,
                 path + ": holds " + name +
@@ -250,6 +256,10 @@ class VersionedStore final : public ReplicaStore {
 
   StoreResult<Restored> open() override { return store_->open(); }
 
+  const std::vector<std::string>& notes() const {
+    return dynamic_cast<const storage::LevelDbStore&>(*store_).notes();
+  }
+
   StoreResult<void> write(const WriteBatch& batch) override {
     if (!is_raised_ && has_format_3(batch)) {
       if (auto raised = edit_identity(path_, identity_, as_version_3); !raised) return raised;
@@ -339,10 +349,12 @@ void DataDirectory::note_list() const {
 
 StoreResult<void> DataDirectory::fill(const std::function<StoreResult<void>()>& fill_it) const {
   const std::string sign = path_ + "/" + kFilling;
+  maybe(machine_files().remove(path_ + "/" + kServiceMark) == 0);
   int code = write_file(sign, "");
   if (code == 0) code = machine_files().sync_directory(path_);
   if (code != 0) return fail(code, sign + ": cannot be created");
-  if (auto filled = fill_it(); !filled) return filled;
+  if (auto filled = fill_it(); !filled)
+    return fail(filled.error().kind, filled.error().text + "; then " + refill_advice(path_));
   code = machine_files().remove(sign);
   if (code == 0) code = machine_files().sync_directory(path_);
   if (code != 0) return fail(code, sign + ": cannot be removed");
@@ -436,6 +448,10 @@ std::shared_ptr<ReplicaStore> make_store(const DataDirectory& directory, const C
                                             .wall_ms = wall_clock_ms,
                                             .bypass_cache = bypass_file_cache});
   return std::make_shared<VersionedStore>(std::move(store), directory.path(), identity_of(config));
+}
+
+std::vector<std::string> dropped_writes(const ReplicaStore& store) {
+  return dynamic_cast<const VersionedStore&>(store).notes();
 }
 
 StoreResult<void> initialise(const Config& config) {

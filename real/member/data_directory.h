@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "protocol/model/replica_store.h"
 
@@ -90,6 +91,10 @@ std::size_t memtable_bytes(std::size_t write_buffer_bytes, NodeId member);
 
 // Creates the store of the member in `config`, on the real file system.
 std::shared_ptr<ReplicaStore> make_store(const DataDirectory& directory, const Config& config);
+
+// Describes each unfinished write that was left out when `store` was opened.  Requires: the store
+// is from make_store(), and open.
+std::vector<std::string> dropped_writes(const ReplicaStore& store);
 
 // Initialises an empty data directory for a member of a new log, and gives it the status VOTING, so
 // that the member may vote from its first start.  Fails with kForeign, and changes nothing, if the

@@ -14,6 +14,7 @@
 #include "real/member/founders_inquiry.h"
 #include "real/member/frame_kind.h"
 #include "real/member/overflow_line.h"
+#include "real/member/service_mark.h"
 #include "real/ports/connection.h"
 #include "real/wire/monotonic.h"
 #include "real/wire/tls_care.h"
@@ -94,7 +95,9 @@ tl::expected<std::unique_ptr<Member>, ExitCode> Member::open(const Config& confi
     say_warnings(*certificates, journal);
   }
   const Config own = with_given_id(config);
-  auto directory = DataDirectory::take(own);
+  const auto is_allowed =
+      extras.runs_service ? StoreResult<void>() : check_no_service(own.self->data_directory);
+  auto directory = is_allowed.and_then([&] { return DataDirectory::take(own); });
   if (!directory) {
     journal.say(
         Level::kError,
@@ -292,6 +295,15 @@ void Member::set_short_of_space(bool is_short) {
 
 void Member::on_opened() {
   if (const auto marked = directory_.mark(); !marked) failure_ = marked.error();
+  if (runs_service_) mark_as_service(directory_.path());
+  for (std::string& why : dropped_writes(*store_)) {
+    journal_.say(Level::kWarning,
+                 "write_dropped",
+                 {{"why", std::move(why)},
+                  {"next",
+                   "that is normal after a crash or a full disk; after a clean stop the disk has "
+                   "lost data: stop this member, and treat its disk as lost"}});
+  }
   follow_members();
 }
 

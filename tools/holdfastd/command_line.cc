@@ -17,6 +17,7 @@
 #include "real/config/text_journal.h"
 #include "real/config/tunables.h"
 #include "real/member/data_directory.h"
+#include "real/member/service_mark.h"
 #include "real/server/daemon.h"
 #include "real/server/preflight.h"
 #include "real/service/grpc/grpc_endpoint.h"
@@ -67,7 +68,12 @@ std::optional<real::Config> load_member(const std::string& name, const std::stri
   return std::nullopt;
 }
 
-int check(const std::string& name, const real::Config& config) {
+int check(const std::string& name, const real::Config& config, const real::MemberExtras& extras) {
+  if (const auto plain = real::check_no_service(config.self->data_directory);
+      !plain && !extras.runs_service) {
+    complain(name, plain.error().text);
+    return exit_with(ExitCode::kForeign);
+  }
   const auto looked = real::check_before_start(config);
   if (!looked) {
     complain(name, looked.error().text);
@@ -181,7 +187,8 @@ int daemon_main(int argc, char** argv, const std::string& name, real::ServiceRun
   auto config = load_member(name, file);
   if (!config) return exit_with(ExitCode::kUsage);
   config->verifies_at_start = verifies;
-  return only_check ? check(name, real::with_given_id(*config)) : run(*config, std::move(options));
+  return only_check ? check(name, real::with_given_id(*config), options.extras)
+                    : run(*config, std::move(options));
 }
 
 }  // namespace holdfast::tools
