@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "protocol/model/access_codec.h"
+#include "protocol/service/replicated/records.h"
 #include "protocol/service/restore/restore.h"
 #include "protocol/service/wanted_retention.h"
 
@@ -12,6 +13,7 @@
 #include "real/backup/record_file.h"
 #include "real/backup/sum.h"
 #include "real/member/data_directory.h"
+#include "real/member/service_mark.h"
 
 namespace holdfast::real {
 namespace {
@@ -20,6 +22,12 @@ constexpr std::string_view kMagic = "holdfast backup 1\n";
 // With runs, or with roles, which an older release would pass over.
 constexpr std::string_view kMagic2 = "holdfast backup 2\n";
 constexpr std::size_t kRunBytes = 128 << 10;
+
+// The first entry of a log decides whether the log is a service's.
+bool is_service_entry(const std::string& bytes) {
+  using Kind = protocol_service::ServiceRecord::Kind;
+  return protocol_service::decode_service_record(bytes).kind < Kind::kForeign;
+}
 
 std::string_view magic_of(const BackupHead& head) {
   return head.access.roles.empty() && !head.has_runs ? kMagic : kMagic2;
@@ -212,17 +220,27 @@ BackupResult<BackupSurvey> survey_backup(
   for (const std::uint64_t number :
        {head.cluster, head.log, head.begin.value, head.end.value, head.taken})
     sum.add(number);
+  bool is_of_service = false;
   for (std::uint64_t entries = 0;; ++entries) {
     const auto entry = (*reader)->next();
     if (!entry) return tl::unexpected(entry.error());
     // As the configuration writes them: from 1 to 2^63 - 1.
-    if (!*entry) return BackupSurvey{head, entries, sum.value() >> 1 | 1};
+    if (!*entry) return BackupSurvey{head, entries, sum.value() >> 1 | 1, is_of_service};
     const auto& [position, bytes, key] = **entry;
     for (const std::uint64_t number : {position.value, key.client, key.sequence, bytes->size()})
       sum.add(number);
     sum.add(*bytes);
+    if (entries == 0) is_of_service = is_service_entry(*bytes);
     if (at) at(head, position);
   }
+}
+
+std::uint64_t BackupSurvey::other_cluster(std::uint64_t nonce) const {
+  constexpr std::uint64_t kNonces = 1 << 24;
+  BackupSum sum;
+  sum.add(restored_cluster);
+  sum.add(nonce % kNonces);
+  return (sum.value() / 2 / kNonces | 1) * kNonces + nonce % kNonces;
 }
 
 Retention restored_retention(const BackupHead& head) {
@@ -241,10 +259,12 @@ StoreResult<void> fill_store(BackupReader& reader,
                              const BackupProgress& at) {
   const BackupHead& head = reader.head();
   BackupRestorer restorer(store, {head.begin, head.end, head.retention, head.access, head.format});
-  while (true) {
+  for (bool is_first = true;; is_first = false) {
     const auto entry = reader.next();
     if (!entry) return failed(StoreError::Kind::kCorrupt, entry.error());
     if (!*entry) return restorer.finish(config.node);
+    if (is_first && is_service_entry(*(*entry)->bytes))
+      mark_as_service(config.self->data_directory);
     if (auto added = restorer.add(**entry); !added) return added;
     if (at) at(head, (*entry)->position);
   }
@@ -261,7 +281,9 @@ StoreResult<void> check_restored_cluster(const std::string& file,
                                          const BackupProgress& at) {
   const auto survey = survey_backup(file, at);
   if (!survey) return failed(StoreError::Kind::kCorrupt, survey.error());
-  if (config.cluster == survey->restored_cluster) return {};
+  if (config.cluster == survey->restored_cluster ||
+      config.cluster == survey->other_cluster(config.cluster))
+    return {};
   return failed(StoreError::Kind::kForeign,
                 config.file +
                     ": cluster.id: write id = " + std::to_string(survey->restored_cluster) +

@@ -111,9 +111,15 @@ using BackupProgress = std::function<void(const BackupHead&, Position)>;
 struct BackupSurvey {
   BackupHead head;
   std::uint64_t entries = 0;
-  // The cluster id that a cluster restored from this backup must use.  It is a hash of the backup's
-  // header and entries, so members restored from different backups never form one cluster.
+  // An id for a cluster that is restored from this backup.  It is a hash of the backup's header and
+  // entries, so members restored from different backups never form one cluster.
   std::uint64_t restored_cluster = 0;
+  // True if the log holds the state of a service.
+  bool is_of_service = false;
+
+  // Returns one of 2^24 other ids for such a cluster, so that two restores of one backup can
+  // differ. The id keeps the low bits of `nonce`, and the rest is a hash of them and the backup.
+  std::uint64_t other_cluster(std::uint64_t nonce) const;
 };
 
 // Reads and verifies the whole backup, calling `at` for each entry.  Errors are those of
@@ -125,9 +131,9 @@ BackupResult<BackupSurvey> survey_backup(
 // retention_after_restore() in protocol/service/restore/restore.h.
 Retention restored_retention(const BackupHead& head);
 
-// Checks that `config` has the cluster id that this backup requires
-// (BackupSurvey::restored_cluster).  If not, fails with StoreError::Kind::kForeign and a text that
-// gives the required id.  Reads the whole backup and changes nothing.
+// Checks that `config` has a cluster id that belongs to this backup (BackupSurvey).  If not, fails
+// with StoreError::Kind::kForeign and a text that gives one.  Reads the whole backup and changes
+// nothing.
 StoreResult<void> check_restored_cluster(const std::string& file, const Config& config);
 StoreResult<void> check_restored_cluster(const std::string& file,
                                          const Config& config,

@@ -223,6 +223,18 @@ TEST_F(BackupTest, AnotherBackupIsAnotherCluster) {
   }
 }
 
+TEST_F(BackupTest, OneBackupMakesManyClustersButAMistypedIdIsRefused) {
+  write_some();
+  const BackupSurvey survey = *survey_backup(file_);
+  const std::uint64_t id = survey.other_cluster(7);
+  EXPECT_NE(id, survey.other_cluster(8));
+  EXPECT_TRUE(check_restored_cluster(file_, config(id)).has_value());
+  EXPECT_FALSE(check_restored_cluster(file_, config(id + 1)).has_value());
+  fs::remove(file_);
+  write({entry(4, "another")});
+  EXPECT_FALSE(check_restored_cluster(file_, config(id)).has_value());
+}
+
 TEST_F(BackupTest, ADirectoryWithALogIsLeftAlone) {
   write_some();
   const Config made = config(survey_backup(file_)->restored_cluster);

@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "protocol/link/terminal_text.h"
+
 #include "tools/holdfast/setup/config_text.h"
 #include "tools/holdfast/setup/names.h"
 #include "tools/holdfast/setup/steps.h"
@@ -132,13 +134,29 @@ std::string source_of_members(const ClusterFolder& folder) {
                      folder.model().config.file);
 }
 
-std::string problem_of_new_client(const std::string& client, const real::Config& model) {
+std::string problem_of_new_client(const std::string& client, const ClusterFolder& folder) {
+  const real::Config& model = folder.model().config;
   if (std::string problem = problem_of_client_name(client); !problem.empty()) return problem;
-  if (model.roles) return problem_of_client_roles(client);
+  if (model.roles || !folder.log_roles.empty()) return problem_of_client_roles(client);
   if (client == name_in(client)) return "";
   return model.file +
-         " has no [roles], so every client may do everything; give the name alone, or see "
-         "docs/operate/access.md";
+         " has no [roles], and no coordinator reports roles in the log; give the name alone, or "
+         "see docs/operate/access.md";
+}
+
+// The commands that give the client its roles in the log, or "".
+std::string log_role_steps(const std::string& client, const ClusterFolder& folder) {
+  if (folder.log_roles.empty()) return "";
+  std::string steps;
+  for (RoleTable table = folder.log_roles; const std::string& role : roles_in(client)) {
+    auto& names = table[role];
+    if (names.contains("*") || !names.insert(name_in(client)).second) continue;
+    steps += "  holdfast roles set --config " + for_shell(folder.model().config.file) + " " + role;
+    for (const std::string& name : names)
+      steps += " " + real::terminal_text(for_shell(name));
+    steps += "\n";
+  }
+  return steps.empty() ? "" : "\nAdd it to the present roles in the log:\n\n" + steps;
 }
 
 }  // namespace
@@ -180,7 +198,7 @@ SetupResult<std::string> write_new_machine(const ClusterFolder& folder,
       fmt::format("The files of the new {} are in {}.\n{}\nStart it{}:\n\n{}{}\n",
                   kind,
                   own.string(),
-                  source_of_members(folder),
+                  source_of_members(folder) + (folder.runs_service ? kRunTheService : ""),
                   is_this_machine(host) ? "" : ", with the package installed on " + host,
                   steps.copy_folder(model.tls ? stem + ".key" : ""),
                   steps.start());
@@ -199,7 +217,7 @@ SetupResult<std::string> write_new_machine(const ClusterFolder& folder,
 
 SetupResult<std::string> write_new_client(const ClusterFolder& folder, const std::string& client) {
   const real::Config& model = folder.model().config;
-  if (const std::string problem = problem_of_new_client(client, model); !problem.empty())
+  if (const std::string problem = problem_of_new_client(client, folder); !problem.empty())
     return bad_usage(problem);
   const std::string name = name_in(client);
   ConfigText text(model);
@@ -228,7 +246,8 @@ SetupResult<std::string> write_new_client(const ClusterFolder& folder, const std
     return tl::unexpected(replaced.error());
   }
   const std::string said =
-      fmt::format("The client {} needs {}.\n{}", name, own.string(), source_of_members(folder));
+      fmt::format("The client {} needs {}.\n{}", name, own.string(), source_of_members(folder)) +
+      log_role_steps(client, folder);
   if (reloads.empty()) return said;
   return fmt::format(
       "{}\nIts roles are now in the machines' files in {}. Put those in force, in the place of\n"

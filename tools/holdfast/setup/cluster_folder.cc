@@ -69,6 +69,24 @@ std::optional<real::ListOfMembers> ask_machines(std::vector<Holder>& holders, Du
   return newest;
 }
 
+// Requires: folder.present is set.
+void ask_about_log(ClusterFolder& folder, Duration patience) {
+  auto options = folder.model().config.client_options();
+  if (!options) return;
+  options->members.clear();
+  for (const real::Config::Member& member : folder.members())
+    options->members.push_back({member.id, member.client_address});
+  real::Client client(*options);
+  for (const real::Config::Member& member : folder.members()) {
+    const auto status = client.status(member.id, patience);
+    if (!status) continue;
+    folder.runs_service |= status->service.has_value();
+    if (status->role != real::MemberRole::kCoordinator) continue;
+    if (const auto report = client.show_retention(member.client_address, patience))
+      folder.log_roles = report->access.roles;
+  }
+}
+
 // By its address or, if it has moved, by the id in its file.
 NodeId id_in(const std::vector<real::Config::Member>& members,
              const Holder& machine,
@@ -117,6 +135,7 @@ SetupResult<ClusterFolder> ClusterFolder::open(const std::string& path, Duration
   // Otherwise a silent machine may be a member that has moved.
   for (Holder& holder : folder.holders)
     holder.is_gone &= all_have_folders && holder.listed_as == NodeId{} && !holder.is_listener();
+  if (folder.present) ask_about_log(folder, patience);
   return folder;
 }
 

@@ -38,6 +38,9 @@ struct ClusterFolder {
   std::vector<Holder> holders;
   // Unset if no machine answered.
   std::optional<std::vector<real::Config::Member>> present;
+  // What the cluster has answered: the roles in its log, and whether a member runs a service.
+  RoleTable log_roles = {};
+  bool runs_service = false;
 
   // Reads the configurations, and asks each machine for the members, for `patience` at most.
   static SetupResult<ClusterFolder> open(const std::string& path, Duration patience);

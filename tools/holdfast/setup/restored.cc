@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <random>
 #include <utility>
 
 #include <fmt/format.h>
@@ -129,12 +130,11 @@ std::string restore_steps(const ClusterFolder& folder,
   }
   if (!left_out.empty()) said += "Left out, and to be stopped if they still run:" + left_out + "\n";
   return fmt::format(
-      "{}\nStop the old cluster, and move its directories away:\n\n{}\n"
+      "{}\nStop the old cluster, and move its data into folders named old.*:\n\n{}\n"
       "Restore each member. Never repeat that once it has started:\n\n{}\n"
       "When all are restored:\n\n{}  holdfast upgrade --finish --deadline 10m --config {}\n\n"
       "Every client needs its new file from {}. Use that folder from now on.\n"
-      "A gRPC client notices the restore only if it sends the metadata holdfast-cluster.\n"
-      "If the log belongs to a service, start its program in the place of holdfastd.\n",
+      "A gRPC client notices the restore only if it sends the metadata holdfast-cluster.\n",
       said,
       stops,
       restores,
@@ -155,24 +155,21 @@ SetupResult<std::string> write_restored_cluster(const ClusterFolder& folder,
   const auto backup = real::survey_backup(arguments.input);
   if (!backup) return tl::unexpected(SetupError{backup.error(), real::ExitCode::kDamaged});
   const std::uint64_t old_id = folder.model().config.cluster;
-  // The steps would erase the promises of members whose cluster goes on under the same id.
-  if (backup->restored_cluster == old_id) {
-    return bad_usage(folder.path.string() +
-                     " is already the cluster that this backup makes; start a member that has lost "
-                     "its disk with an empty directory");
-  }
+  // Under a known id, machines and clients of an earlier restore would mix two logs.
+  const std::uint64_t new_id = backup->other_cluster(std::random_device()());
   std::vector<File> files;
   auto copied = copy_credentials(folder, "authorities", files);
   for (const Holder& holder : folder.holders) {
     if (!copied || is_left_out(holder, *seats)) continue;
-    const auto file = restored_configuration(holder, *seats, backup->restored_cluster);
+    const auto file = restored_configuration(holder, *seats, new_id);
     if (!file) return tl::unexpected(file.error());
     files.push_back(*file);
     copied = copy_credentials(folder, holder.name, files);
   }
   if (copied) copied = create_folder(arguments.output, files);
   if (!copied) return tl::unexpected(copied.error());
-  const std::string steps = restore_steps(folder, *seats, arguments);
+  const std::string steps =
+      (backup->is_of_service ? kRunTheService : "") + restore_steps(folder, *seats, arguments);
   if (backup->head.cluster == old_id) return steps;
   return fmt::format("Note: the backup is of another cluster, {} with the id {}.\n{}",
                      real::terminal_text(backup->head.cluster_name),

@@ -55,7 +55,11 @@ std::string MachineSteps::reload() const {
 }
 
 std::string MachineSteps::set_aside() const {
-  const std::string move = fmt::format("mv --backup=numbered -T {0} {0}.old", data_);
+  // The directory itself stays, because it may be a mount point or a link to another disk.
+  const std::string move = fmt::format(
+      "find {0}/ -mindepth 1 -maxdepth 1 ! -name \"old.*\" ! -name lost+found \\\n"
+      "    -exec mv -t \"$(mktemp -d {0}/old.XXXXXX)\" {{}} +",
+      data_);
   if (is_local_) {
     return fmt::format(
         "  if [ -e {0} ]; then fuser -s -k -TERM {0}/lock;\n    flock {0}/lock {1}; fi\n",
@@ -74,8 +78,12 @@ std::string MachineSteps::restore(const std::string& backup) const {
   };
   if (is_local_) return "  " + command(file_, for_shell(backup)) + "\n";
   // A restore reads its input several times, so a pipe will not do.
-  const std::string there = "f=$(mktemp -p /var/tmp) && cat > $f &&\n    " +
-                            command("/etc/holdfast" / file_.filename(), "$f") + " && rm $f";
+  const std::string there = fmt::format(
+      "f=$(mktemp -p /var/tmp) && trap \"rm $f\" EXIT && cat > $f &&\n"
+      "    mkdir -p -m 750 {0} && chown holdfast: {0}/ $f &&\n"
+      "    runuser -u holdfast -- {1}",
+      data_,
+      command("/etc/holdfast" / file_.filename(), "$f"));
   return fmt::format("  {} < {}\n", by_ssh(there), for_shell(backup));
 }
 

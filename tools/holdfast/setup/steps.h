@@ -9,6 +9,11 @@
 
 namespace holdfast::tools {
 
+// Comes before the steps for a machine of a service, whose program the commands do not know.
+inline constexpr const char* kRunTheService =
+    "This log belongs to a service: start its program wherever the steps start holdfastd\n"
+    "(docs/operate/services.md).\n";
+
 // A machine on loopback runs from its folder, as a process of the user.  Any other has the package,
 // and is reached by ssh.  Each function returns whole lines, or none if there is nothing to do.
 class MachineSteps {

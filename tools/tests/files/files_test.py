@@ -292,6 +292,7 @@ def renewed(site):
 
 
 def restored(site):
+    site.must("mkdir disk && ln -s disk t-1")
     site.begin("--tls --client shop:append")
     site.replace(3, 4)
     site.down(3)
@@ -305,12 +306,17 @@ def restored(site):
     site.works(1, 2, 4)
     site.must(f"holdfast read --at {site.address(105)} | cut -f 2", "entry1\nentry2")
     site.must(f"holdfast append --config 'new t/client-shop' {WAIT} x")
-    site.must("stat -c %a 'new t'/*/*.key | sort -u; ls t-1.old/identity", "600\nt-1.old/identity")
+    site.must("stat -c %a 'new t'/*/*.key | sort -u", "600")
+    site.must("test -L t-1 && ls disk/identity disk/old.*/identity")
     # The old cluster answers no more.
     site.fails(f"{command} again", 2, "member1 member2 member3 member4")
-    site.must(f"{command} again member1 member2 member4 && diff -r -x '*.log' again 'new t'")
+    site.must(f"{command} again member1 member2 member4")
     site.fails(f"{command} again member1", 4, "already exists")
-    site.fails(f"{command.replace(' t ', ' again ')} third", 2, "is already the cluster")
+    # Each restore of one backup is another cluster.
+    site.follow("holdfast prepare-restore 'new t' --input 'the backup' --output third")
+    site.must("grep -hm1 '^id' {t,'new t',again,third}/client/*.toml | sort -u | wc -l", "4")
+    site.must("! holdfast read --deadline 1s")
+    site.must(f"holdfast read --config third/client {WAIT} | cut -f 2", "entry1")
 
 
 def refusals(site):

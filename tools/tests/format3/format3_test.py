@@ -48,6 +48,10 @@ def roles(site):
     site.fails("holdfast roles set raed audit", 6, "the roles are read")
     site.must(f"holdfast append x {listener} {shop}")
 
+    site.follow("holdfast new-client t till:append,read")
+    site.until(f"holdfast append x --config t/client-till {WAIT}")
+    site.must("holdfast roles show", "read audit, billing, till\nappend shop, till...")
+
     site.must(f"holdfast retention hold mine --from 1 {billing}")
     site.fails(f"holdfast retention release mine {audit}", 6, "belongs to billing")
     site.must(f"holdfast retention hold mine --from 2 {WAIT}")

@@ -212,7 +212,13 @@ def roles(cluster):
 def plain_member(cluster):
     """One member was started with holdfastd by mistake."""
     cluster.found()
+    cluster.submit("transfer first bank client0 1")
     cluster.stop(3)
+    for flags in ([], ["--check"]):
+        done = subprocess.run([cluster.programs / "holdfastd", "--config", cluster.config(3),
+                               *flags], capture_output=True, text=True, timeout=PATIENCE)
+        check(done.returncode == 4 and "log of a service" in done.stderr, "refused", cluster, done)
+    (cluster.data(3) / "service").unlink()
     cluster.start(3)
     cluster.await_ready(3)
     cluster.fails(REFUSED, "runs no service", "query", "size", *cluster.at(3), *WAIT)
@@ -221,13 +227,21 @@ def plain_member(cluster):
 
     def appends():
         cluster.attempt("hand-over", "--to", 3, *WAIT)
-        return (b"Commands do not work now" in cluster.attempt("status", *WAIT).stdout
+        status = cluster.attempt("status", *WAIT)
+        return (b"Commands do not work now" in status.stdout and status.returncode == REFUSED
                 and cluster.attempt("append", "entry", *cluster.at(3), *WAIT).returncode == DONE)
 
     wait_until(appends, "as the coordinator it appends, and status warns", cluster)
     cluster.await_event(1, "service_skips_entry")
+    cluster.await_event(2, "service_skips_entry")
+    cluster.run("truncate", "--to", cluster.own_status(3)["learned"], *WAIT)
     cluster.stop(3)
     check(cluster.submit("echo yes") == "yes", "the service goes on", cluster)
+    cluster.up(3)
+    check(cluster.numbers("transfers", 3) == {"first": 1}, "a new snapshot has the state", cluster)
+    done = cluster.attempt("submit", "echo", "--key", "9:1", "--after", 99999, *WAIT)
+    check(b"beyond the end" in done.stderr and b"same command" not in done.stderr,
+          "a repeat that cannot work is not advised", cluster, done)
 
 
 if __name__ == "__main__":

@@ -129,6 +129,9 @@ def blocked(cluster):
     check([cluster.events(member, "electing") for member in cluster.members] == elections,
           "there is no election", cluster)
     check(cluster.metric(leader, "holdfast_service_unapplied") > 0, "the lag is shown", cluster)
+    wait_until(lambda: cluster.attempt("status").returncode == REFUSED, "status fails", cluster)
+    check(not cluster.page(leader, "/readyz"), "the machine is not ready", cluster)
+    check(cluster.metric(leader, "holdfast_service_ready") == 0, "the alert can fire", cluster)
 
     follower = leader % 3 + 1
     threads = pathlib.Path(f"/proc/{cluster.processes[follower].pid}/task").glob("*/status")

@@ -62,6 +62,7 @@ class Service(Serving):
         copy.write_files()
         for member in copy.members:
             copy.run("restore", "--input", backup, "--never-started", config=copy.config(member))
+            check((copy.data(member) / "service").exists(), "holdfastd is kept out", copy)
         copy.up(*copy.members)
         return copy
 
