@@ -1,0 +1,105 @@
+#!/usr/bin/env python3
+"""Mistakes and damage are reported, and do not spread: mistakes_test.py BIN CASE"""
+
+import re
+import sys
+
+from files_test import WAIT, Site
+from page_testing import new_shell
+
+
+def leftover_listener(site):
+    """The members start over with the same files."""
+    site.begin()
+    site.new(4)
+    site.must(f"holdfast hand-over --to 2 {WAIT} && holdfast hand-over --to 1 {WAIT}")
+    site.must(f"seq -f old%g 20 | holdfast append {WAIT}")
+    site.until(f"holdfast read --at {site.address(104)} | grep old20")
+    site.down(1, 2, 3)
+    site.must("rm -r t-1 t-2 t-3")
+    site.must("for n in 1 2 3; do holdfast init --config t/member$n; done")
+    site.up(1, 2, 3)
+    site.works(1, 2, 3)
+    site.until("grep 'logs_differ.*earlier log' 4.log")
+    site.fails("wait ${pid[4]}", 12, "")
+    site.must(f"holdfast hand-over --to 3 {WAIT}")
+    site.works(1, 2, 3)
+
+
+def dropped_write(site):
+    site.begin()
+    site.works(1, 2, 3)
+    site.down(2)
+    site.up(2)
+    site.works(1, 2, 3)
+    site.down(2)
+    site.must("! grep write_dropped 2.log")
+    newest = max((site.folder / "t-2/log").glob("*.log"))
+    written = newest.read_bytes()
+    newest.write_bytes(written[:written.rindex(b"entry2")].ljust(len(written), b"\0"))
+    site.up(2)
+    site.until(f"grep 'write_dropped.*{newest.name}' 2.log")
+
+
+def missing_file(site):
+    site.write()
+    site.must("holdfast init --config t/member1 && rm t-1/log/CURRENT")
+    for command in ("check", "dump"):
+        site.fails(f"holdfast {command} t-1", 3, "CURRENT")
+
+
+def no_coordinator(site):
+    """Only the addresses for members change, so that all members answer clients."""
+    site.begin()
+    site.replace(3, 4)
+    site.must(f"holdfast member config --write t/*/*.toml {WAIT}")
+    site.down(1, 2, 3, 4)
+    for old, new in ((1, 5), (2, 6), (4, 7)):
+        site.must(f"sed -i 's/{site.address(old)}/{site.address(new)}/' t/*/*.toml")
+    site.up(1, 2, 4)
+    advice = site.advice("holdfast status", "member move")
+    site.fails("holdfast status", 7, "elect no coordinator")
+    site.fails("holdfast doctor", 13, "Appends do not work")
+    site.must(f"{advice} {WAIT}")
+    site.works(1, 2, 4)
+
+
+def other_spelling(site):
+    site.begin()
+    site.new(4)
+    listed = site.address(4).replace("127.0.0.1", "localhost")
+    site.must(f"holdfast member replace 3 {listed} {WAIT}")
+    site.lose_disk(4)
+    site.until("holdfast status | grep -o '`address = [^`]*`' >advice")
+    line = (site.folder / "advice").read_text().split("`")[1]
+    site.down(4)
+    site.file(4).write_text(re.sub(r"(?m)^address = .*", line, site.file(4).read_text(), count=1))
+    site.up(4)
+    site.works(1, 2, 4)
+
+
+def moved_member(site):
+    """Its file also lists it in [[members]], at the old addresses."""
+    site.begin()
+    site.replace(3, 4)
+    site.must(f"holdfast member config --write {site.file(4)} {WAIT}")
+    site.down(4)
+    text = site.file(4).read_text()
+    for old in (4, 104):
+        text = text.replace(site.address(old), site.address(old + 1), 1)
+    site.file(4).write_text(text)
+    site.up(4)
+    site.until(f"holdfast member move 4 {site.address(5)} {site.address(105)} {WAIT}")
+    site.works(1, 2, 4)
+
+
+def unknown_member(site):
+    site.begin()
+    site.replace(3, 4)
+    site.must(f"holdfast member replace 3 {site.address(4)} {WAIT}")
+    site.fails(f"holdfast member replace 55 {site.address(4)} {WAIT}", 6, "there is no member 55")
+
+
+if __name__ == "__main__":
+    with new_shell(sys.argv[1]) as bash:
+        globals()[sys.argv[2]](Site(bash))
