@@ -29,7 +29,8 @@ void CopyWindow::on_reply(const FetchReply& reply) {
 bool CopyWindow::on_round(Duration taken) {
   if (present_.positions == 0) return false;
   last_ = std::exchange(present_, {});
-  last_round_ = taken;
+  // A timeout is made of this, and a round may have spanned a pause of the whole process.
+  last_round_ = std::min(taken, options_.recovery_deadline);
   const Duration fastest = std::min(fastest_.value_or(taken), taken);
   const bool is_slow = taken > fastest * 2 + options_.heartbeat_interval / 2;
   const std::size_t least = std::min(options_.fetch_bytes_max, options_.catch_up_bytes);
