@@ -253,7 +253,7 @@ TEST_F(BackupTest, WhatWasCutShortIsTakenByNobody) {
   for (const auto& taken :
        {DataDirectory::take(made).map([](const auto&) {}), restore(file_, made)}) {
     ASSERT_FALSE(taken.has_value());
-    EXPECT_THAT(taken.error().text, HasSubstr("did not finish; remove the directory"));
+    EXPECT_THAT(taken.error().text, HasSubstr("did not finish; remove `log` and `filling`"));
   }
 }
 

@@ -24,6 +24,16 @@ Spool spool_of(std::size_t piece_bytes, const Values&... values) {
   return spool;
 }
 
+TEST(SpoolSink, PiecesGrowUpToTheirLimit) {
+  Spool spool;
+  SpoolSink sink(spool, 2, 1000);
+  sink.write(std::string(100'000, 'z'));
+  sink.finish();
+  EXPECT_LT(spool.pieces(), 400u);
+  EXPECT_EQ(spool.get(0).size(), 2u);
+  EXPECT_EQ(spool.get(spool.pieces() - 2).size(), 1000u);
+}
+
 TEST(ServiceRecords, HaveTheStoredFormat) {
   EXPECT_EQ(*encode_service_record({Kind::kCommand, "x", {1, 300}, Position{6}}),
             "\x89hfs\x01\x01\xac\x02\x07x");

@@ -38,7 +38,11 @@ TEST(WantedMembers, others_come_and_go) {
 }
 
 TEST(WantedMembers, what_is_so_already_is_no_change) {
-  const auto goal = wanted_members(three(), {.add = {"b:1"}, .remove = {{9}}}, {});
+  const ChangeMembersRequest replace{.add = {"b:1"}, .remove = {{9}}};
+  MemberList now = three();
+  EXPECT_THAT(refusal(now, replace), HasSubstr("there is no member 9"));
+  now.known.raise(NodeId{9}, Incarnation{1});  // as when it left
+  const auto goal = wanted_members(now, replace, {});
   ASSERT_TRUE(goal) << goal.error();
   EXPECT_EQ(*goal, three().members);
 }

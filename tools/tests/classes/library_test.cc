@@ -41,12 +41,6 @@ TEST(ServiceLibrary, KeepsItsPromisesUnderAllFaults) {
   EXPECT_TRUE(holds(chain, 400));
 }
 
-TEST(ServiceLibrary, PassesACorrectServiceWithLargeCommands) {
-  Simulation<Chain> chain("chain");
-  chain.client("write", [](Session& s) { s.submit(std::string(100'000, 'z')); });
-  EXPECT_TRUE(holds(chain, 4));
-}
-
 TEST(ServiceLibrary, RefusesATestWithoutClientsOrWithTakenNames) {
   Simulation<Chain> chain("chain");
   EXPECT_THAT(play_seeds(chain, 1).text, ::testing::HasSubstr("add one with client()"));

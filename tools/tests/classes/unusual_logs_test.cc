@@ -25,9 +25,11 @@ struct Text {
   void restore(Source& in) { in.read(text); }
 };
 
-class Forger final : public StateMachine {
+class Forger : public StateMachine {
  public:
-  explicit Forger(Host& host) : host_(host), service_(host, service_type<Text>(), {}, nullptr) {}
+  explicit Forger(Host& host, const protocol_service::ReplicatorSettings& settings = {})
+      : host_(host),
+        service_(host, service_type<Text>(), settings, nullptr) {}
 
   void run() override { service_.run(); }
 
@@ -70,9 +72,15 @@ class Forger final : public StateMachine {
   protocol_service::Replicator service_;
 };
 
+// As after a rescue, no member replaces a snapshot from its memory.
+struct ForgerWithoutSnapshots final : Forger {
+  explicit ForgerWithoutSnapshots(Host& host) : Forger(host, {.is_automatic = false}) {}
+};
+
 // Lets the coordinator forge its log, restarts all members, and expects `text` of each.
+template <typename Machine = Forger>
 Result play_forged(const std::function<void(Forger&)>& forge, const std::string& text) {
-  Simulation<Forger> forged("forged");
+  Simulation<Machine> forged("forged");
   forged.call("forge", To::kCoordinator, [&](Forger& forger, Call&) { forge(forger); });
   forged.read("get", [](Forger& forger, Call& call) { call.returns(forger.text()); });
   forged.check({"has_text", "", [&](const History& history) -> std::optional<Objection> {
@@ -113,7 +121,8 @@ TEST(UnusualLogs, TheMembersStopIfTheOnlySnapshotLacksAPiece) {
     log.command("a");
     log.truncate(log.snapshot("a", 1));
   };
-  EXPECT_THAT(play_forged(forge, "a").text, ::testing::HasSubstr("has no whole snapshot"));
+  EXPECT_THAT(play_forged<ForgerWithoutSnapshots>(forge, "a").text,
+              ::testing::HasSubstr("has no whole snapshot"));
 }
 
 TEST(UnusualLogs, TheCoordinatorReplacesASnapshotThatWasTruncated) {

@@ -60,6 +60,7 @@ def founding(site):
     site.down(1, 2)
     site.must("rm -r t-1 t-2")
     site.up(1, 2)
+    site.until(f"curl -s http://127.0.0.1:{site.port + 201}/readyz")
     site.fails(f"{init(1)} {WAIT}", 6, "has a log already")
     site.down(1, 2, 3)
     site.must("rm -r t-?")

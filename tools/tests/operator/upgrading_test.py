@@ -101,7 +101,8 @@ def begin(site, packages, old_tree, older):
         site.hosts[name].must(f"systemctl enable --now {UNIT}")
     if older != "0.1.0":
         site.wait(lambda: all_vote(site), "all members vote")
-        for command in ("upgrade --finish", "retention set --age 7d", "retention hold audit --from 1"):
+        for command in ("upgrade --finish", "retention set --age 7d",
+                        "retention hold audit --from 1"):
             site.db1.must(f"holdfast {command} --config {CONFIG} --deadline 60s")
     app = site.hosts["app"]
     app.write(
