@@ -5,9 +5,6 @@ makes them again; their counts may then change, but not their endings.
 certificates.py [--write] [--quick] [--slow] [--resume] PROGRAM: repeated, each must come out as it was written.  --quick
 leaves out those with more than 100,000 states.  All of --slow take four hours: with --resume, what came out is noted in
 build/certificates/repeated.json, and what that says of these very sources is left out.
-certificates.py --tables: the figures of all certificates, as tables.
-certificates.py --partial [--only TEXT] PROGRAM: explores pairs of faults as a whole, up to 2 hours or 16 GB
-each, and writes what was met and what was left to do to build/certificates/partial/.
 certificates.py --engines [--most N] [--only TEXT] [--resume] PROGRAM: those with at most N states (100,000) are gone through
 by the reference as well, which must meet the same states.  build/certificates/engines.json then says so, and --resume leaves
 out what it says of these very sources and of such a PROGRAM, with sanitizers or without.
@@ -152,12 +149,6 @@ CLOSED = [
     ("two-terms", "elect=2,append=3", *FROM_BOOT, *CONNECTIONS, *DEPTH),
 ]
 
-# Pairs of faults as a whole, as far as these let them.
-LIMITS = ("--time", "2h", "--memory", "16000")
-PARTIAL = [("elected", f"elect=1,append=2,{pair}", *CONNECTIONS, *DEPTH)
-           for pair in ("crash=1,wipe=1", "crash=1,truncate=1,catchup=1", "wipe=1,duplicate=1", "wipe=1,truncate=1,catchup=1",
-                        "duplicate=1,truncate=1,catchup=1")]
-
 # Minutes each; repeated with --slow.
 SLOW = [
     ("empty", "elect=2,append=2,duplicate=1", *CONNECTIONS, *DEPTH),
@@ -181,12 +172,12 @@ QUICK_SANITIZER = "malloc_context_size=0:quarantine_size_mb=1:thread_local_quara
 SHORTEST = ("ending", "depth")
 
 
-def explore(program, configuration, budget, *flags, codes=(0, 12)):
+def explore(program, configuration, budget, *flags):
     with tempfile.TemporaryDirectory() as folder:
         path = pathlib.Path(folder) / "certificate.json"
         command = [program, "explore", configuration, "--budget", budget, *flags, "--json", str(path)]
         done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        if done.returncode not in codes:
+        if done.returncode not in (0, 12):
             sys.exit(f"{' '.join(command)}: exit {done.returncode}\n{done.stdout}{done.stderr}")
         return json.loads(path.read_text())
 
@@ -233,17 +224,6 @@ class Ledger:
         part = self.path.with_suffix(f".{os.getpid()}")
         part.write_text(json.dumps(written, indent=1, sort_keys=True) + "\n")
         part.rename(self.path)
-
-
-def explore_partly(program, only):
-    for configuration, budget, *flags in PARTIAL:
-        path = NOTES / "partial" / path_of(configuration, budget, *flags).name
-        if only not in path.name:
-            continue
-        found = explore(program, configuration, budget, *flags, *LIMITS, codes=(0, 12, 14))
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(json.dumps(found, indent=2) + "\n")
-        print(f"{path.name}: {found['ending']}, {found['stopped_by']}, {found['states']:,} states, left: {found['frontier']}", flush=True)
 
 
 def compare_engines(program, most, only, resume):
@@ -361,49 +341,20 @@ def path_of(configuration, budget, *flags):
     return FOLDER / ("+".join(words) + ".json")
 
 
-def print_tables():
-    for wanted in ((), CONNECTIONS):
-        for configuration, budget, *flags in EXPLORATIONS + SLOW:
-            path = path_of(configuration, budget, *flags)
-            if not path.exists():
-                continue
-            said = json.loads(path.read_text())
-            links = CONNECTIONS if said.get("links") == "connections" else ()
-            # What Mesos' rules allow is another table's.
-            if links != wanted or said["ending"] != "exhausted" or configuration.startswith("mesos_"):
-                continue
-            what = "nothing" if budget == "alarm=0" else budget.replace(",", " ")
-            live = ", live" if "--liveness" in flags else ""
-            where = f"; only {said['where']}" if "--where" in flags else ""
-            where += "; slow disks" if said.get("disks") == "slow" else ""
-            begins = f"`{configuration}`" + (" from the boots" if "--from-boot" in flags else "")
-            print(f"| {begins} | {what}{where}{live} | {said['states']:,} | {said['transitions']:,} | {said['depth']} | "
-                  f"{said['local_states']:,} | {said['reactions']:,} | {said['seconds']:.1f} |")
-        print()
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program", nargs="?")
-    parser.add_argument("--tables", action="store_true")
     parser.add_argument("--write", action="store_true")
     parser.add_argument("--quick", action="store_true")
     parser.add_argument("--slow", action="store_true", help="those that take minutes as well")
     parser.add_argument("--only", metavar="TEXT", default="", help="those whose file's name has it")
-    parser.add_argument("--partial", action="store_true")
     parser.add_argument("--engines", action="store_true")
     parser.add_argument("--storage", action="store_true")
     parser.add_argument("--resume", action="store_true", help="leave out what was shown of these sources")
     parser.add_argument("--most", type=int, metavar="N")
     arguments = parser.parse_args()
-    if arguments.tables:
-        print_tables()
-        return
     if not arguments.program:
         parser.error("name the program, as build/release/bin/holdfast-sim")
-    if arguments.partial:
-        explore_partly(arguments.program, arguments.only)
-        return
     if arguments.storage:
         check_storage(arguments.program, arguments.most or 2_000_000, arguments.only, arguments.resume)
         return
