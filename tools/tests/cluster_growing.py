@@ -27,7 +27,6 @@ class Growing(Cluster):
         tables: str = "",
     ) -> None:
         super().__init__(programs, folder)
-        self.spare = spare
         ports = free_ports(3 * len(FOUNDERS) + 4 * len(spare))
         self.configure(ports[:9], more, lambda bearer: tables)
         text = self.client_config.read_text()

@@ -13,7 +13,6 @@ exit codes: 0 measured; 1 a system failed; 2 bad usage, or something is missing
 
 import argparse
 import importlib
-import json
 import logging
 import os
 import pathlib
