@@ -20,8 +20,8 @@
 namespace holdfast::real {
 
 // Reads the configuration file that the cluster's members and the command-line tool `holdfast` also
-// use (docs/reference/configuration.md).  The error lists every mistake in the parts that a client
-// needs, one per line: "FILE:LINE: KEY: TEXT".
+// use (docs/reference/configuration.md), or the one in a folder.  The error lists every mistake in
+// the parts that a client needs, one per line: "FILE:LINE: KEY: TEXT".
 tl::expected<ClientOptions, std::string> load_client_options(const std::string& file);
 
 // A ClusterClient on real sockets.  Its methods are documented in protocol/client/cluster_client.h.

@@ -1,11 +1,16 @@
 #include "real/client/cluster_config.h"
 
+#include <algorithm>
+#include <filesystem>
+#include <set>
 #include <utility>
 
 #include "real/client/config_reader.h"
 
 namespace holdfast::real {
 namespace {
+
+namespace fs = std::filesystem;
 
 // All that a file may have; what only members read is for them to judge.
 class ClientReader : public ConfigReader {
@@ -21,6 +26,28 @@ class ClientReader : public ConfigReader {
     return tl::unexpected(take_errors());
   }
 };
+
+tl::expected<toml::table, ConfigErrors> load_toml(const std::string& file) {
+  return read_config_file(file).and_then(
+      [&](const std::string& text) { return parse_toml(text, file); });
+}
+
+// None: the files are not all for one cluster.  A guess must not lead to another cluster, so a file
+// that cannot be read counts as a rival.
+std::optional<std::string> choose_for_client(const std::vector<std::string>& files) {
+  std::optional<std::string> of_client;
+  std::set<std::uint64_t> clusters;
+  for (const std::string& file : files) {
+    const auto root = load_toml(file);
+    if (!root) return std::nullopt;
+    const auto config = ClientReader(*root, file).read();
+    if (!config) return std::nullopt;
+    clusters.insert(config->cluster);
+    if (!of_client && !root->contains("member")) of_client = file;
+  }
+  if (clusters.size() != 1) return std::nullopt;
+  return of_client.value_or(files.front());
+}
 
 }  // namespace
 
@@ -47,15 +74,38 @@ tl::expected<ClientOptions, std::string> ClusterConfig::client_options() const {
 }
 
 tl::expected<ClusterConfig, ConfigErrors> load_cluster_config(const std::string& file) {
-  const auto text = read_config_file(file);
-  if (!text) return tl::unexpected(text.error());
-  const auto root = parse_toml(*text, file);
+  const auto root = load_toml(file);
   if (!root) return tl::unexpected(root.error());
   return ClientReader(*root, file).read();
 }
 
+std::vector<std::string> configurations_in(const std::string& folder) {
+  std::vector<std::string> files;
+  std::error_code error;
+  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
+    const fs::path& path = at->path();
+    if (path.extension() == ".toml" && path.filename() != "example.toml") files.push_back(path);
+  }
+  std::ranges::sort(files);
+  return files;
+}
+
+tl::expected<std::string, std::string> client_configuration_at(const std::string& place) {
+  std::error_code ignored;
+  if (!fs::is_directory(place, ignored)) return place;
+  const std::vector<std::string> files = configurations_in(place);
+  if (files.size() == 1) return files.front();
+  if (auto chosen = choose_for_client(files)) return std::move(*chosen);
+  std::string found = files.empty() ? " has no configuration" : " has several:";
+  for (const std::string& file : files)
+    found += " " + fs::path(file).filename().string();
+  return tl::unexpected(place + found);
+}
+
 tl::expected<ClientOptions, std::string> load_client_options(const std::string& file) {
-  const auto config = load_cluster_config(file);
+  const auto chosen = client_configuration_at(file);
+  if (!chosen) return tl::unexpected("which cluster? Name its file; " + chosen.error());
+  const auto config = load_cluster_config(*chosen);
   if (config) return config->client_options();
   std::string text;
   for (const ConfigError& error : config.error())

@@ -82,4 +82,12 @@ struct ClusterConfig {
 // members read are not checked.
 tl::expected<ClusterConfig, ConfigErrors> load_cluster_config(const std::string& file);
 
+// Returns the sorted paths of the *.toml files in `folder`, except the example.toml that the
+// package installs.
+std::vector<std::string> configurations_in(const std::string& folder);
+
+// Returns `place` if it is no folder, and else the configuration in it.  Of several files for one
+// cluster it prefers a client's.  The error names the folder and the files that it has.
+tl::expected<std::string, std::string> client_configuration_at(const std::string& place);
+
 }  // namespace holdfast::real

@@ -26,11 +26,13 @@ client_address = "127.0.0.1:7101"
 
 class ClientConfig : public ::testing::Test {
  protected:
-  std::string write(const std::string& text) const {
-    const std::string file = folder_.path() + "/client.toml";
+  std::string write(const std::string& text, const std::string& name = "client.toml") const {
+    const std::string file = folder() + "/" + name;
     write_bytes(file, text);
     return file;
   }
+
+  std::string folder() const { return folder_.path(); }
 
  private:
   TestFolder folder_{"client-config"};
@@ -54,6 +56,24 @@ TEST_F(ClientConfig, TheFileOfAMemberWillDo) {
       write(std::string(kSound) +
             "[member]\nid = 1\ndata_directory = \"data\"\n[tunables]\nof_a_later_release = 1\n"));
   EXPECT_TRUE(options.has_value()) << options.error();
+}
+
+TEST_F(ClientConfig, AFolderStandsForTheFileOfItsCluster) {
+  EXPECT_THAT(Client::open(folder()).error(), ::testing::EndsWith(" has no configuration"));
+  const std::string of_member =
+      write(std::string(kSound) + "[member]\nid = 1\ndata_directory = \"data\"\n", "a.toml");
+  EXPECT_EQ(client_configuration_at(folder()).value(), of_member);
+  const std::string of_client = write(kSound);
+  EXPECT_EQ(client_configuration_at(folder()).value(), of_client);
+  EXPECT_EQ(Client::open(folder()).value()->options().cluster, 4711u);
+
+  std::string of_other_cluster = kSound;
+  of_other_cluster.replace(of_other_cluster.find("4711"), 4, "4712");
+  for (const std::string& rival : {of_other_cluster, std::string("[cluster")}) {
+    write(rival, "rival.toml");
+    EXPECT_THAT(Client::open(folder()).error(),
+                ::testing::EndsWith(folder() + " has several: a.toml client.toml rival.toml"));
+  }
 }
 
 TEST_F(ClientConfig, EverythingWrongIsSaidAtOnceByLine) {

@@ -1,24 +1,14 @@
 #include "real/config/folder.h"
 
-#include <algorithm>
 #include <filesystem>
+#include <vector>
 
+#include "real/client/cluster_config.h"
 #include "real/config/config.h"
 
 namespace holdfast::real {
 
 namespace fs = std::filesystem;
-
-std::vector<std::string> configurations_in(const std::string& folder) {
-  std::vector<std::string> files;
-  std::error_code error;
-  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
-    const fs::path& path = at->path();
-    if (path.extension() == ".toml" && path.filename() != "example.toml") files.push_back(path);
-  }
-  std::ranges::sort(files);
-  return files;
-}
 
 tl::expected<std::string, std::string> member_configuration_at(const std::string& place) {
   std::error_code ignored;

@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "real/config/folder.h"
+#include "real/client/cluster_config.h"
 #include "real/member/data_directory.h"
 
 #include "tools/holdfast/call.h"
