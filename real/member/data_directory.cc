@@ -104,6 +104,7 @@ constexpr std::string_view kVersion = "holdfast 2\n";
 constexpr std::string_view kVersionBefore = "holdfast 1\n";
 // Of a directory whose log may have records of format 3.  Release 0.2.0 would call them damaged.
 constexpr std::string_view kVersion3 = "holdfast 3\n";
+constexpr std::uint64_t kLatestVersion = 3;
 
 // That of 255 members has about 1 KiB.
 constexpr std::uint64_t kIdentityBytesMax = 64 << 10;
@@ -129,10 +130,15 @@ std::optional<Membership> founders_of(const std::string& identity) {
   return ids.empty() ? std::nullopt : std::optional(Membership(std::move(ids)));
 }
 
+// The lines of `identity` between the version and the founders.
+std::string owner_lines(std::uint64_t cluster, std::uint64_t log, NodeId member) {
+  return "cluster " + std::to_string(cluster) + "\nlog " + std::to_string(log) + "\nmember " +
+         std::to_string(int{member.value});
+}
+
 // The content of `identity`.
 std::string identity_of(const Config& config) {
-  return std::string(kVersion) + "cluster " + std::to_string(config.cluster) + "\nlog " +
-         std::to_string(config.log) + "\nmember " + std::to_string(int{config.self->id.value}) +
+  return std::string(kVersion) + owner_lines(config.cluster, config.log, config.self->id) +
          founders_line(config.node.membership);
 }
 
@@ -327,6 +333,46 @@ StoreResult<void> check_owner(const Config& config) {
       check_identity(config.self->data_directory, identity_of(config), config.node.newcomer);
   if (!checked) return tl::unexpected(checked.error());
   return {};
+}
+
+StoreResult<void> verify_identity(const std::string& path,
+                                  const std::optional<Metadata>& metadata) {
+  const std::string file = path + "/identity";
+  const auto read = read_file(file);
+  if (!read) return tl::unexpected(read.error());
+  if (!*read) return {};
+  const std::string& found = **read;
+  const auto damaged = [&file](const std::string& why) {
+    return fail(StoreError::Kind::kCorrupt,
+                file + ": " + why +
+                    "; start the member with an empty directory (docs/operate/maintenance.md, A "
+                    "disk is lost)");
+  };
+  std::istringstream words(found);
+  std::string word;
+  std::uint64_t version = 0;
+  std::uint64_t cluster = 0;
+  std::uint64_t log = 0;
+  unsigned id = 0;
+  words >> word >> version >> word >> cluster >> word >> log >> word >> id;
+  const std::string first_line = "holdfast " + std::to_string(version) + "\n";
+  if (version > kLatestVersion && found.starts_with(first_line)) {
+    return fail(StoreError::Kind::kForeign,
+                file + ": has version " + std::to_string(version) +
+                    "; use the later release that wrote it");
+  }
+  const NodeId member{static_cast<std::uint8_t>(id)};
+  const std::string owner = owner_lines(cluster, log, member);
+  const auto founders = founders_of(found);
+  if (version == 0 || !founders || found != first_line + owner + founders_line(*founders))
+    return damaged("is damaged");
+  if (!metadata || metadata->cluster == 0) return {};
+  // A machine that is about to join writes its id into `identity` first.
+  const NodeId stored = metadata->status == Status::kEmpty ? member : metadata->member;
+  if (owner == owner_lines(metadata->cluster, metadata->log, stored)) return {};
+  return damaged("does not name the owner of the log, member " + std::to_string(int{stored.value}) +
+                 " of cluster " + std::to_string(metadata->cluster) + ", log " +
+                 std::to_string(metadata->log));
 }
 
 StoreResult<void> DataDirectory::give_id(NodeId id) {

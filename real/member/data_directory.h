@@ -72,6 +72,11 @@ class DataDirectory {
 // no lock, so it also works while the member runs.
 StoreResult<void> check_owner(const Config& config);
 
+// Checks the file `identity` of the data directory `path` without a configuration: its form, and
+// that it agrees with `metadata` from the log, if that could be read.  A missing file is no error,
+// because a start writes it.  Fails with kCorrupt, or with kForeign if a later release wrote it.
+StoreResult<void> verify_identity(const std::string& path, const std::optional<Metadata>& metadata);
+
 // For a machine whose configuration has no member id, returns the id that give_id() recorded in its
 // directory.  Returns nullopt if it has not been given one yet.
 std::optional<NodeId> given_id(const Config& config);

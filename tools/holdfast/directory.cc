@@ -54,10 +54,21 @@ struct Request {
   bool json = false;
 };
 
+storage::Finding finding_of(const StoreError& error) {
+  using storage::Severity;
+  if (error.kind == StoreError::Kind::kCorrupt) return {Severity::kDamaged, error.text};
+  if (error.kind == StoreError::Kind::kForeign) return {Severity::kForeign, error.text};
+  return {Severity::kUnreadable, error.text};
+}
+
 int inspect(const Request& request, Detail detail) {
   storage::FileEnv files(real::machine_files());
-  const auto inspection =
-      storage::inspect(files, log_in(request.directory), storage::posix_lock_probe, detail);
+  const std::string log = log_in(request.directory);
+  auto inspection = storage::inspect(files, log, storage::posix_lock_probe, detail);
+  if (log != request.directory) {
+    if (const auto sound = real::verify_identity(request.directory, inspection.metadata); !sound)
+      inspection.findings.push_back(finding_of(sound.error()));
+  }
   const std::string text = request.json ? to_json(inspection, detail) : to_text(inspection, detail);
   std::fwrite(text.data(), 1, text.size(), stdout);
   return exit_code(inspection);

@@ -48,6 +48,26 @@ def missing_file(site):
         site.fails(f"holdfast {command} t-1", 3, "CURRENT")
 
 
+def damaged_identity(site):
+    """`check` passes no directory that a start refuses for this file."""
+    site.write()
+    site.must("holdfast init --config t/member1 && cp t-1/identity sound && holdfast check t-1")
+    for edit, code, says in (
+        ("1s/fast/fest/", 3, "is damaged"),
+        ("1s/[0-9]/9/", 4, "later release"),
+        ("s/^cluster .*/cluster 5/", 3, "does not name the owner"),
+        ("s/^member 1/member 2/", 3, "does not name the owner"),
+        ("s/^member 1/member 257/", 3, "is damaged"),
+        ("$d", 3, "is damaged"),
+        ("d", 3, "is damaged"),
+    ):
+        site.must(f"sed '{edit}' sound >t-1/identity")
+        site.fails("holdfastd --check --config t/member1", 4, "identity")
+        for command in ("check", "dump"):
+            site.fails(f"holdfast {command} t-1", code, says)
+    site.must("rm t-1/identity && holdfast check t-1")
+
+
 def no_coordinator(site):
     """Only the addresses for members change, so that all members answer clients."""
     site.begin()
