@@ -393,7 +393,7 @@ struct DiskStatus {
 struct ServiceStatus {
   // The first position that is not applied.
   Position next;
-  // False while the service restores a snapshot, or applies what its log had at the start.
+  // False while the service restores a snapshot, applies what its log had at the start, or hangs.
   bool is_ready = false;
   // The position and the size of the latest snapshot; both are 0 if there is none.
   Position snapshot;

@@ -55,9 +55,20 @@ std::string limits_text(const Retention& kept) {
                           : "entries for " + age + ", and " + size + " of them";
 }
 
-std::string retention_text(const RetentionReport& report, bool dry_run) {
-  std::string text = fmt::format(
-      "The log {} {}.", dry_run ? "would keep" : "keeps", limits_text(report.retention));
+// The report does not say whether a service truncates the log.
+bool has_service(real::Client& client) {
+  constexpr Duration kPatience = Duration::seconds(1);
+  const auto member = real::choose_voter(client, kPatience);
+  if (!member) return false;
+  const auto status = client.status(*member, kPatience);
+  return status && status->service;
+}
+
+std::string retention_text(real::Client& client, const RetentionReport& report, bool dry_run) {
+  const std::string kept = !report.retention.has_limit() && has_service(client)
+                               ? "the latest snapshot of its service, and the entries after it"
+                               : limits_text(report.retention);
+  std::string text = fmt::format("The log {} {}.", dry_run ? "would keep" : "keeps", kept);
   text += fmt::format("\nIt begins at position {}", report.begin.value);
   if (report.oldest_ms != 0) {
     text += fmt::format(
@@ -114,11 +125,12 @@ std::string json_of(const RetentionReport& report) {
 }
 
 int ask(const RetentionArguments& arguments, const Call& call, const RetentionRequest& request) {
-  const auto report = real::Client(call.client).retention(request, call.patience);
+  real::Client client(call.client);
+  const auto report = client.retention(request, call.patience);
   if (!report) return complain(report.error());
-  std::fputs(
-      (arguments.json ? json_of(*report) : retention_text(*report, arguments.dry_run)).c_str(),
-      stdout);
+  const std::string text =
+      arguments.json ? json_of(*report) : retention_text(client, *report, arguments.dry_run);
+  std::fputs(text.c_str(), stdout);
   return static_cast<int>(ExitCode::kDone);
 }
 

@@ -82,6 +82,8 @@ def commands(cluster):
     cluster.fails(REFUSED, "holdfast submit", "append", "entry", *WAIT)
     cluster.fails(REFUSED, "holdfast submit", "bench", *WAIT)
     cluster.fails(REFUSED, "takes no limits", "retention", "set", "--size", "1GiB", *WAIT)
+    kept = cluster.run("retention", "show", *WAIT)
+    check("keeps the latest snapshot" in kept, f"the log of a service is truncated: {kept}")
     cluster.fails(REFUSED, "the service needs", "truncate", "--to", 1 << 40, *WAIT)
 
     bench = ("bench", "--submit", "transfer b bank x 1", "--time=500ms", "--warm-up=0s", "--json")
