@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "protocol/model/events.h"
+#include "protocol/model/text.h"
 
 #include "scenarios/explore/log_node_factory.h"
 #include "scenarios/explore/voting_memory.h"
@@ -32,6 +33,10 @@ ValueType type_of(std::uint64_t flags) {
 
 LogOperation operation_of(std::uint64_t op) {
   return LogOperation{static_cast<std::uint8_t>(op >> 8)};
+}
+
+std::string shown(Memory::Ballot ballot) {
+  return ballot_text(Ballot{ballot});
 }
 
 class Trial {
@@ -256,7 +261,7 @@ class Trial {
                          fmt::format("begins to vote, although that could overwrite the value "
                                      "accepted for position {} at ballot {}",
                                      position,
-                                     booth.ballot));
+                                     shown(booth.ballot)));
           }
         }
       }
@@ -330,7 +335,8 @@ class Trial {
   std::string promised(Memory::Ballot ballot) {
     Memory::Acceptor& mine = acceptor();
     if (ballot < mine.promised) {
-      return about("monotonic", fmt::format("promised {}, after {}", ballot, mine.promised));
+      return about("monotonic",
+                   fmt::format("promised {}, after {}", shown(ballot), shown(mine.promised)));
     }
     mine.promised = ballot;
     return {};
@@ -353,9 +359,11 @@ class Trial {
       return {};
     }
     if (ballot < mine.promised) {
-      return about(
-          "monotonic",
-          fmt::format("promised {} of position {}, after {}", ballot, position, mine.promised));
+      return about("monotonic",
+                   fmt::format("promised {} of position {}, after {}",
+                               shown(ballot),
+                               position,
+                               shown(mine.promised)));
     }
     mine.promised = ballot;
     return {};
@@ -364,10 +372,11 @@ class Trial {
   std::string too_late(Memory::Position position,
                        Memory::Ballot ballot,
                        Memory::Ballot promised) const {
-    return about(
-        "voting",
-        fmt::format(
-            "accepted position {} at ballot {}, after it promised {}", position, ballot, promised));
+    return about("voting",
+                 fmt::format("accepted position {} at ballot {}, after it promised {}",
+                             position,
+                             shown(ballot),
+                             shown(promised)));
   }
 
   // Who has learned what was chosen says its vote for it again, whatever it promised since: nothing
@@ -383,8 +392,8 @@ class Trial {
           fmt::format("accepted a value of position {} at ballot {}, after another one was "
                       "chosen at {}",
                       position,
-                      ballot,
-                      chosen.ballot));
+                      shown(ballot),
+                      shown(chosen.ballot)));
     }
     if (value != chosen.value && ballot < mine.promised) {
       return too_late(position, ballot, mine.promised);
@@ -410,7 +419,7 @@ class Trial {
       if (before->second.value == value) return {};
       return about(
           "voting",
-          fmt::format("accepted two values of position {} at ballot {}", position, ballot));
+          fmt::format("accepted two values of position {} at ballot {}", position, shown(ballot)));
     }
     if (ballot < mine.promised) return too_late(position, ballot, mine.promised);
     mine.promised = ballot;
@@ -422,7 +431,7 @@ class Trial {
           fmt::format("accepted a value of position {} at ballot {} while another one was, "
                       "or could still be, chosen in a lower one",
                       position,
-                      ballot));
+                      shown(ballot)));
     }
     if (!has_quorum(position, booth, value)) return {};
     return choose(position, ballot, flags, value);
@@ -454,7 +463,7 @@ class Trial {
           about("voting",
                 fmt::format("accepted another value of position {} at ballot {} than member {}",
                             position,
-                            ballot,
+                            shown(ballot),
                             voter.member + 1));
     });
     return problem;
