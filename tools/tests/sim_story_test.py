@@ -152,7 +152,7 @@ def diff(folder):
     check("the runs are the same" in same.stdout, "a run is the same as itself", same)
     other = call("diff", 3, 4, cwd=folder)
     expect_exit(other, 1)
-    check("the runs differ after 1 equal lines" in other.stdout, "the first boots differ", other)
+    check("the runs differ after 1 equal line\n" in other.stdout, "the first boots differ", other)
     expect_exit(call("shrink", 29, *CANARY, "--no-explain", "--out", "a.plan", cwd=folder), 0)
     text = (folder / "a.plan").read_text()
     (folder / "b.plan").write_text(re.sub(r"scenario canary 1", "scenario canary 0", text))

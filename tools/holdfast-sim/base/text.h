@@ -21,6 +21,9 @@ double ratio_of(double amount, std::int64_t real_ns);
 // Formats a number with thousands separators, for example "1,234,567".
 std::string grouped(std::uint64_t value);
 
+// Formats a number with its noun, for example "1 seed" or "1,000 seeds".
+std::string count_text(std::uint64_t count, std::string_view noun);
+
 // Formats `text` as one shell argument.  It is quoted only if necessary, and written as $'...' if
 // it has unprintable characters.
 std::string shell_word(std::string_view text);

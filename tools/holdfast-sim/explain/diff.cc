@@ -32,7 +32,7 @@ void print_parting(const DiffCommand& command,
                    const std::vector<std::string>& first,
                    const std::vector<std::string>& second,
                    std::size_t at) {
-  print_text("the runs differ after {} equal lines\n", grouped(at));
+  print_text("the runs differ after {}\n", count_text(at, "equal line"));
   for (std::size_t i = at - std::min(at, kBefore); i < at; ++i)
     print_text("  {}\n", first[i]);
   print_text("{}:\n  {}\n{}:\n  {}\n",

@@ -196,10 +196,6 @@ SeedRecord reduced_to(SeedRecord record, const ViolationRecord* violation) {
   return record;
 }
 
-std::string count_text(std::size_t count, std::string_view noun) {
-  return fmt::format("{} {}{}", grouped(count), noun, count == 1 ? "" : "s");
-}
-
 std::string items_text(const PlanSize& size) {
   return count_text(size.faults, "fault") + " and " + count_text(size.operations, "operation");
 }

@@ -145,7 +145,7 @@ class Shard {
   }
 
   static std::string came_out(const Summary& account) {
-    return fmt::format("{} seeds ({})", grouped(account.seeds), outcome_text(account));
+    return fmt::format("{} ({})", count_text(account.seeds, "seed"), outcome_text(account));
   }
 
   // What is wrong, or nothing.  Another process on the same shard may be further.
