@@ -411,8 +411,8 @@ void add_backup_commands(CLI::App& app, const std::function<void(int)>& done) {
   command
       ->add_option("--format",
                    backup->format,
-                   "1 for a file that releases 0.1.0 and 0.2.0 can restore (default: 2 after "
-                   "`upgrade --finish`, else 1)")
+                   "1 for a file that releases 0.1.0 and 0.2.0 can restore (default: 2 if the "
+                   "log is in format 3, else 1)")
       ->check(CLI::Range(1, 2));
   command->add_flag("--json", backup->json, "Print a summary as one JSON object");
   command->footer(kBackupFooter);

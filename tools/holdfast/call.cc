@@ -1,8 +1,12 @@
 #include "tools/holdfast/call.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdio>
 #include <utility>
+
+#include <strings.h>
+#include <unistd.h>
 
 #include "protocol/env/check.h"
 
@@ -30,6 +34,22 @@ std::string argument_name(std::string name) {
 
 void warn(const std::string& text) {
   complain("warning: " + text, ExitCode::kDone);
+}
+
+bool has_person_at_terminal() {
+  const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
+  return ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1 &&
+         ::isatty(STDERR_FILENO) == 1 && (foreground < 0 || foreground == ::getpgrp());
+}
+
+bool is_confirmed(const std::string& consequence) {
+  std::fprintf(stderr, "holdfast: %s.\nGo on? [y/N] ", real::terminal_text(consequence).c_str());
+  std::array<char, 16> typed{};
+  const bool is_yes =
+      std::fgets(typed.data(), typed.size(), stdin) != nullptr &&
+      (::strcasecmp(typed.data(), "y\n") == 0 || ::strcasecmp(typed.data(), "yes\n") == 0);
+  if (!is_yes) complain("not confirmed, so nothing was changed", ExitCode::kUsage);
+  return is_yes;
 }
 
 namespace {

@@ -35,6 +35,14 @@ int complain(const real::Failed& failed);
 // Prints a warning in the same way, for a problem that does not stop the command.
 void warn(const std::string& text);
 
+// Returns false for a script that redirects standard input, output or error, or that runs in the
+// background: nobody would answer a question.
+bool has_person_at_terminal();
+
+// Shows that person `consequence`, and asks whether to go on.  If not, it prints that nothing was
+// changed, and the command should exit with kUsage.
+bool is_confirmed(const std::string& consequence);
+
 // The first function parses --deadline, and the second also loads the configuration.  On failure
 // they print the error and return nullopt, and the command should exit with kUsage.
 std::optional<Duration> patience_or_complain(const CommonArguments& common);

@@ -483,7 +483,8 @@ void add_status(CLI::App& app, Output& output, const std::function<void(int)>& d
       command->add_flag("--watch")->description("Refresh the status every second, until Ctrl-C");
   command->footer(
       "Exit codes: 0 a quorum votes and appends are accepted, 2 bad usage or configuration, 6\n"
-      "appends are refused, 7 no quorum of voting members answered.");
+      "appends are refused, or the coordinator's service is not ready, 7 no quorum of voting\n"
+      "members answered, or they elect no coordinator.");
   command->callback([=, &output] {
     const auto call = prepare(*arguments);
     if (!call) return done(static_cast<int>(ExitCode::kUsage));

@@ -50,6 +50,7 @@ struct MemberArguments : CommonArguments {
   std::vector<std::string> write;
   bool instead = false;
   bool two = false;
+  bool yes = false;
   bool all = false;
   bool old_machine_is_off = false;
   bool check = false;
@@ -70,6 +71,9 @@ constexpr const char* kUpgradeFooter =
     "Changes of the members need --finish.  Exit codes: 0 done, or nothing blocks --finish,\n"
     "2 bad usage or configuration, 6 something blocks it, 7 no answer in time, 8 outcome unknown:\n"
     "repeat the command.";
+
+constexpr const char* kRiskOfOneMember =
+    "appends stop when it stops, and the log is lost with its disk";
 
 // How long a member may take to say how it is.
 constexpr Duration kAnswer = Duration::seconds(3);
@@ -154,9 +158,8 @@ int run_visibly(const Call& call, const Change& change) {
   if (!list) return complain(list.error());
   std::printf("members: %s\n", names_of(list->members).c_str());
   if (list->members.size() == 1 && before > 1) {
-    warn("only member " + names_of(list->members) +
-         " is left: appends stop when it stops, and the log is lost with its disk; `holdfast "
-         "member add` adds others");
+    warn("only member " + names_of(list->members) + " is left: " + kRiskOfOneMember +
+         "; `holdfast member add` adds others");
   }
   return static_cast<int>(ExitCode::kDone);
 }
@@ -189,6 +192,27 @@ int change(const MemberArguments& arguments, ChangeMembersRequest::Purpose purpo
                      .purpose = purpose,
                      .instead = arguments.instead,
                      .two = arguments.two});
+}
+
+// A person is asked before one member is left.  Scripts of release 0.2.0 do that without a flag, so
+// a script gets only the warning afterwards.
+int remove_members(const MemberArguments& arguments) {
+  if (!arguments.yes && has_person_at_terminal()) {
+    const auto call = prepare(arguments);
+    if (!call) return static_cast<int>(ExitCode::kUsage);
+    Client client(call->client);
+    auto list = await_list(client, call->patience);
+    if (!list) return complain(list.error());
+    std::vector<ListedClient>& staying = list->members;
+    const std::size_t leaving = std::erase_if(staying, [&](const ListedClient& member) {
+      return std::ranges::count(arguments.remove, unsigned{member.id.value}) != 0;
+    });
+    if (leaving != 0 && staying.size() == 1 &&
+        !is_confirmed("only member " + names_of(staying) + " would be left: " + kRiskOfOneMember)) {
+      return static_cast<int>(ExitCode::kUsage);
+    }
+  }
+  return change(arguments, ChangeMembersRequest::Purpose::kChange);
 }
 
 int replace(MemberArguments arguments) {
@@ -553,10 +577,8 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
     made.first->add_flag("--two", made.second->two, "Allow a change that leaves only two members");
     made.first->add_flag("--instead", made.second->instead, "Replace a change that is under way");
   };
-  const auto changes = [&](const char* name, const char* what) {
-    const auto made = add(name, what, [](const MemberArguments& arguments) {
-      return change(arguments, Purpose::kChange);
-    });
+  const auto changes = [&](const char* name, const char* what, auto&& run) {
+    const auto made = add(name, what, run);
     add_choices(made);
     made.first->footer(kChangeFooter);
     return made;
@@ -564,7 +586,10 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
   const auto list = add("list", "Show the members, and the change that is under way", show_list);
   list.first->add_flag("--json", list.second->json, "Print one JSON object");
 
-  const auto adding = changes("add", "Add machines that run without a member id as members");
+  const auto adding =
+      changes("add",
+              "Add machines that run without a member id as members",
+              [](const MemberArguments& arguments) { return change(arguments, Purpose::kChange); });
   adding.first
       ->add_option(
           argument_name("HOST:PORT"), adding.second->add, "The member.address of each machine")
@@ -572,14 +597,15 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
 
   const auto place = [&](const char* name, const char* what, auto&& run, const char* which) {
     const auto made = add(name, what, run);
-    made.first->add_option("ID", made.second->id, "The id of the member, which may be up or down")
-        ->required();
+    made.first->add_option("ID", made.second->id, "The member's id")->required();
     made.first->add_option(argument_name("HOST:PORT"), made.second->address, which)->required();
     made.first->footer(kChangeFooter);
     return made;
   };
-  const auto replacing = place(
-      "replace", "Replace a member with another machine", replace, "The machine's member.address");
+  const auto replacing = place("replace",
+                               "Replace a member, which may be up or down, with another machine",
+                               replace,
+                               "The machine's member.address");
   add_choices(replacing);
   const auto moving = place("move",
                             "Record the new addresses of a member that has moved",
@@ -587,8 +613,10 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
                             "The address at which other members reach the member");
   add_move_options(*moving.first, *moving.second);
 
-  const auto removing = changes("remove", "Remove members");
+  const auto removing = changes("remove", "Remove members", remove_members);
   removing.first->add_option("ID", removing.second->remove, "The members' ids")->required();
+  removing.first->add_flag(
+      "--yes", removing.second->yes, "Do not ask when one member would be left");
 
   const auto cancelling =
       add("cancel", "Stop a change after its present step", [](const MemberArguments& arguments) {

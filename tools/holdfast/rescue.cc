@@ -45,10 +45,10 @@ constexpr const char* kRescueReadFooter =
 
 constexpr const char* kMergeFooter =
     "Prints up to which position everything is certain, what is not, and whether acknowledged\n"
-    "entries may be missing.  `holdfast restore` makes a new cluster from COPY.\n"
-    "Exit codes: 0 done, 2 bad usage, or COPY cannot be written, 3 a file is damaged or cannot be\n"
-    "read, 4 the files are of different logs, or two are of one directory, 6 nothing is lost, or\n"
-    "nothing is left, 12 two files contradict each other.";
+    "entries may be missing.  `holdfast restore` makes a new cluster from the output.\n"
+    "Exit codes: 0 done, 2 bad usage, or the output cannot be written, 3 a file is damaged or\n"
+    "cannot be read, 4 the files are of different logs, or two are of one directory, 6 nothing is\n"
+    "lost, or nothing is left, 12 two files contradict each other.";
 
 struct RescueReadArguments {
   std::string directory;

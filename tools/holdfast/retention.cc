@@ -1,7 +1,6 @@
 #include "tools/holdfast/retention.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdio>
 #include <memory>
 #include <optional>
@@ -10,8 +9,6 @@
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
-#include <strings.h>
-#include <unistd.h>
 
 #include "protocol/client/readers.h"
 #include "protocol/link/units.h"
@@ -160,13 +157,6 @@ bool removes_most(const Call& call, const RetentionReport& report) {
   return report.keep_from.value + going > status->learned->next().value;
 }
 
-// A script that redirects any of the three, or runs in the background, has nobody who answers.
-bool has_person_at_terminal() {
-  const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
-  return ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1 &&
-         ::isatty(STDERR_FILENO) == 1 && (foreground < 0 || foreground == ::getpgrp());
-}
-
 // Asks a person, and warns a script.
 bool may_remove_most(const RetentionArguments& arguments, const RetentionReport& report) {
   const std::string loss = fmt::format("keeping {} removes most of the log, the positions {} to {}",
@@ -177,10 +167,7 @@ bool may_remove_most(const RetentionArguments& arguments, const RetentionReport&
     warn(loss + "; --yes omits this warning");
     return true;
   }
-  fmt::print(stderr, "holdfast: {}.\nThis cannot be undone. Go on? [y/N] ", loss);
-  std::array<char, 16> typed{};
-  if (std::fgets(typed.data(), typed.size(), stdin) == nullptr) return false;
-  return ::strcasecmp(typed.data(), "y\n") == 0 || ::strcasecmp(typed.data(), "yes\n") == 0;
+  return is_confirmed(loss + ", which cannot be undone");
 }
 
 // In the request 0 is no limit, but "0s" reads like "keep nothing".
@@ -223,7 +210,7 @@ int set(const RetentionArguments& arguments, const Call& call) {
     const auto report = preview(call, request);
     if (!report) return complain(report.error());
     if (*report && removes_most(call, **report) && !may_remove_most(arguments, **report))
-      return complain("not confirmed, so nothing was changed", ExitCode::kUsage);
+      return static_cast<int>(ExitCode::kUsage);
   }
   return ask(arguments, call, request);
 }

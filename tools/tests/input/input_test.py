@@ -160,6 +160,21 @@ def retention(folder):
             wait_until(lambda: report()["bytes"] <= MIB, "the log shrinks", cluster)
 
 
+def last_member(folder):
+    def members():
+        return [row["member"] for row in json.loads(run("member", "list", "--json"))["members"]]
+
+    with cluster_in(folder):
+        for typed in (b"\n", b"\x04"):
+            code, shown = on_terminal("member", "remove", 2, 3, 3, typed=typed)
+            check(code == USAGE and "only member 1 would be left" in shown, f"it asks: {shown}")
+            check(members() == [1, 2, 3], "nothing changes")
+        code, shown = on_terminal("member", "remove", 3, "--two")
+        check(code == DONE and "Go on?" not in shown, f"--two is enough for two: {shown}")
+        code, shown = on_terminal("member", "remove", 2, typed=b"y\n")
+        check(code == DONE and "Go on?" in shown and members() == [1], f"confirmed: {shown}")
+
+
 def untimed(folder):
     with cluster_in(folder, untimed=b"old\n" * 100) as cluster:
         check(entries("--since", "2999-01-01") == [], "entries without a time are not as late")
@@ -252,7 +267,7 @@ def terminal(folder):
 
 if __name__ == "__main__":
     PROGRAMS = pathlib.Path(sys.argv[1]).resolve()
-    CASES = (numbers, since, retention, untimed, lines, limits, terminal)
+    CASES = (numbers, since, retention, last_member, untimed, lines, limits, terminal)
     with tempfile.TemporaryDirectory() as scratch:
         {case.__name__: case for case in CASES}[sys.argv[2]](pathlib.Path(scratch))
     print("passed")
