@@ -4,6 +4,7 @@ import fcntl
 import itertools
 import os
 import pathlib
+import re
 import shlex
 import subprocess
 import sys
@@ -66,6 +67,17 @@ def build(commit: str, root: pathlib.Path = ROOT) -> pathlib.Path:
         run(folder / "build.log", tree, "ninja", "-C", "build/release", "-j",
             str(os.cpu_count() or 1), *TARGETS)
     return folder
+
+
+def build_installed(folder: pathlib.Path) -> None:
+    """Adds what the packages need to a folder from build().  `all` would also compile the tests."""
+    scripts = "".join(script.read_text() for script in folder.rglob("cmake_install.cmake"))
+    named = set(re.findall(f'"{re.escape(str(folder))}/([^"]+)"', scripts))
+    listed = subprocess.check_output(["ninja", "-t", "targets", "all"], cwd=folder, text=True)
+    targets = (pathlib.PurePath(line.partition(": ")[0]) for line in listed.splitlines())
+    # Headers are installed by their folder.
+    wanted = [str(path) for path in targets if named & {str(path), *map(str, path.parents)}]
+    run(folder / "build.log", folder, "ninja", "-j", str(os.cpu_count() or 1), *wanted)
 
 
 class Rollout:

@@ -18,6 +18,11 @@ COMMITS = {"0.1.0": "4e87213", "0.2.0": "05fd93a"}
 # The versions that the page names.
 PREVIOUS, PRESENT = "0.2.0", "0.3.0"
 CLUSTER = 77
+# What the example copy_lines of each release takes.
+ARGUMENTS = {
+    "0.1.0": f"{CLUSTER} " + " ".join(f"{name}:7101" for name in FOUNDERS),
+    "0.2.0": "orders.toml",
+}
 
 
 def make_packages(build, folder):
@@ -52,17 +57,16 @@ def all_vote(site):
 class Writer:
     """The program as it is built now.  It appends numbered lines, and ends at the first failure."""
 
-    def __init__(self, site, name):
+    def __init__(self, site, older, name):
         self.site, self.name, self.app = site, name, site.hosts["app"]
         lines = (
             f"i=0; until [ -e {name}.stop ]; do seq -f '{name} %.0f' $((i + 1)) $((i += 100));"
             f" echo $i > {name}.part; mv {name}.part {name}.sent; sleep 0.05; done"
         )
-        members = " ".join(f"{member}:7101" for member in FOUNDERS)
         self.app.write(f"/srv/{name}.sent", "0")
         self.app.write(
             f"/srv/{name}.sh",
-            f"({lines}) | ./{name} {CLUSTER} {members} > /dev/null; echo $? > {name}.code\n",
+            f"({lines}) | ./{name} {ARGUMENTS[older]} > /dev/null; echo $? > {name}.code\n",
         )
         self.app.must(f"cp shop/build/copy_lines {name}; bash {name}.sh &> {name}.said &")
 
@@ -105,13 +109,10 @@ def begin(site, packages, old_tree, older):
                         "retention hold audit --from 1"):
             site.db1.must(f"holdfast {command} --config {CONFIG} --deadline 60s")
     app = site.hosts["app"]
-    app.write(
-        "/srv/shop/CMakeLists.txt",
-        "cmake_minimum_required(VERSION 3.25)\nproject(shop LANGUAGES CXX)\n"
-        "find_package(holdfast 0.1 REQUIRED)\nadd_executable(copy_lines copy_lines.cc)\n"
-        "target_link_libraries(copy_lines PRIVATE holdfast::real_client)\n",
-    )
-    shutil.copy(old_tree / "tools/examples/copy_lines.cc", app.path("/srv/shop"))
+    app.write("/srv/orders.toml", configuration(1))
+    app.must("mkdir shop")
+    for name in ("CMakeLists.txt", "copy_lines.cc", "replicated_sum.cc"):
+        shutil.copy(old_tree / "tools/examples" / name, app.path("/srv/shop"))
     app.must(f"apt install --yes --no-remove ./libholdfast-dev_{older}_*")
     app.must("cmake -S shop -B shop/build && cmake --build shop/build")
 
@@ -133,7 +134,7 @@ def roll(site, version, writers):
 
 def upgrade_and_go_back(site, older):
     """The writers, which still run."""
-    writers = [Writer(site, "built-with-old")]
+    writers = [Writer(site, older, "built-with-old")]
     writers[0].goes_on()
     site.type("holdfast backup")
     roll(site, PRESENT, writers)
@@ -141,11 +142,11 @@ def upgrade_and_go_back(site, older):
     for words in ("code == 6", "/status.json"):
         site.type(words)
     site.type(f"./libholdfast-dev_{PRESENT}")
-    writers.append(Writer(site, "built-with-new"))
+    writers.append(Writer(site, older, "built-with-new"))
     roll(site, older, writers)
     site.type(f"./libholdfast-dev_{older}")
     site.hosts["app"].must(site.page.commands("cmake")[-1][1])
-    writers.append(Writer(site, "built-with-old-again"))
+    writers.append(Writer(site, older, "built-with-old-again"))
     roll(site, PRESENT, writers)
     site.db1.must("holdfast upgrade --finish --deadline 60s")
     for writer in writers:
@@ -175,7 +176,7 @@ def main():
     older = sys.argv[2]
     old = releases.build(COMMITS[older])
     old_tree = old.parents[1]
-    releases.run(old / "build.log", old_tree, "ninja", "-C", "build/release", "manuals")
+    releases.build_installed(old)
     text = (ROOT / "docs/operate/upgrading.md").read_text()
     page = Page(text.replace(f"_{PREVIOUS}_", f"_{older}_"))
     with tempfile.TemporaryDirectory(prefix="holdfast-upgrading-") as packages:
