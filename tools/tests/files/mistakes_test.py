@@ -68,6 +68,18 @@ def damaged_identity(site):
     site.must("rm t-1/identity && holdfast check t-1")
 
 
+def sound_identities(site):
+    """A founder, a recovered, a removed and a joined member, and a listener."""
+    site.begin()
+    site.replace(3, 4)
+    site.new(5)
+    site.lose_disk(2)
+    site.works(1, 2, 4)
+    site.down(1, 2, 3, 4, 5)
+    for machine in range(1, 6):
+        site.must(f"test -s t-{machine}/identity && holdfast check t-{machine}")
+
+
 def no_coordinator(site):
     """Only the addresses for members change, so that all members answer clients."""
     site.begin()
