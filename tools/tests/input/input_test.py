@@ -173,6 +173,10 @@ def last_member(folder):
         check(code == DONE and "Go on?" not in shown, f"--two is enough for two: {shown}")
         code, shown = on_terminal("member", "remove", 2, typed=b"y\n")
         check(code == DONE and "Go on?" in shown and members() == [1], f"confirmed: {shown}")
+    (folder / "second").mkdir()
+    with cluster_in(folder / "second"):
+        code, shown = on_terminal("member", "remove", 2, 3, "--yes")
+        check(code == DONE and "Go on?" not in shown and members() == [1], f"--yes: {shown}")
 
 
 def untimed(folder):
