@@ -77,7 +77,7 @@ void RetentionKeeper::carry_out() {
     next_warning_ = context_.loop.now() + OncePerMinute::kMinute;
     const std::string why = known ? "the clocks of the members that answer differ by " +
                                         std::to_string(known->width_ms() / 1000) + " s"
-                                  : "too few members tell their time at their client addresses";
+                                  : "too few members tell their time";
     journal_.say(
         Level::kWarning, "retention_waits", {{"why", why}, {"next", "run `holdfast doctor`"}});
   }

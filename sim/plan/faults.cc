@@ -405,7 +405,8 @@ const std::array<FaultInfo, kFaultKindCount> kFaultCatalogue{{
      A::kNone,
      0,
      0,
-     "copies the target's files; after `for`, the target crashes and restarts from that copy"},
+     "copies the target's files; after `for`, the target crashes and restarts from that copy; the "
+     "default profile has this fault too"},
 }};
 
 std::size_t catalogue_index(FaultKind kind) {
