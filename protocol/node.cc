@@ -322,11 +322,15 @@ void Node::dispatch(ConnectionId line, LineMessage& message) {
   std::visit(
       Overloaded{
           [&](FeedRequest& request) { feeds_.on_request(line, message.version, request); },
-          [&](FeedReply& reply) { listener_.on_reply(line, reply); },
+          [&](FeedReply& reply) {
+            list_search_.end(line);
+            listener_.on_reply(line, reply);
+          },
           [&](StandingRequest& request) { reply_with_status(line, message.version, request); },
           [&](StandingReply& reply) {
             changer_.newcomers().on_reply(line, message.version, reply);
-            list_search_.on_reply(line);
+            const bool lacks_list = !message.list && message.version > members_.version();
+            lacks_list ? list_search_.ask_as_listener(line) : list_search_.end(line);
             standing_query_.on_reply(line, reply);
           },
           [&](BarrierRequest&) { reply_to_barrier(line); },

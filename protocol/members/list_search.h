@@ -25,8 +25,12 @@ class ListSearch {
   // Asks at the next address, unless the last question is less than `interval` ago.
   void ask(Instant now);
 
-  // Call for each StandingReply, after its list was adopted.
-  void on_reply(ConnectionId line);
+  // Call for each reply, after its list was adopted.
+  void end(ConnectionId line);
+
+  // Call instead of end() if a StandingReply has the version of a newer list, but not the list.
+  // Release 0.2.0 sends its list only to listeners.
+  void ask_as_listener(ConnectionId line);
 
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
