@@ -132,7 +132,12 @@ void Node::on_frame(const Frame& frame) {
 
 void Node::receive(const Frame& frame, bool may_hold) {
   auto envelope = peers_.accept(frame);
-  if (!envelope) return;
+  if (!envelope) {
+    if (replica_.has_membership() && peers_.has_quorum_of_another_log())
+      replica_.give_up_for_another_log();
+    return;
+  }
+  replica_.hear_founding(envelope->founding);
   if (witness_.hear(*envelope)) {
     if (const Frame held = witness_.take_held(*envelope)) receive(held, false);
     return;
@@ -163,7 +168,13 @@ void Node::on_line(ConnectionId line, const Frame& frame) {
   auto message = non_voter_channel_.accept(frame);
   if (!message) return;
   if (!is_ready()) return non_voter_channel_.refuse(line, message->body);
-  dispatch(line, *message);
+  if (members_.founding().contradicts(message->founding)) {
+    ports_.tracer.reach(Point::kFrameForeign);
+    non_voter_channel_.refuse(line, message->body);
+    if (std::holds_alternative<FeedReply>(message->body)) listener_.on_another_log(line);
+  } else {
+    dispatch(line, *message);
+  }
   end_step();
 }
 
@@ -314,6 +325,7 @@ void Node::dispatch(ConnectionId line, LineMessage& message) {
   // A listener may be left over from an earlier log with the same cluster id.  Its mark would make
   // the members drop their votes, and its list would replace theirs.
   const bool is_trusted = is_by_member_or_upstream(message.body);
+  if (is_trusted || message.list) replica_.hear_founding(message.founding);
   if (is_trusted) hear_chosen(message.chosen);
   if (message.list && message.list->founders == members_.founders() &&
       (is_trusted || !coordinator_.elected())) {
@@ -510,7 +522,9 @@ void Node::on_store_failed(const StoreError& error) {
   if (!failure_) failure_ = error;
 }
 
-WriteBatch initial_batch(const NodeOptions& options, Position first) {
+WriteBatch initial_batch(const NodeOptions& options,
+                         Position first,
+                         std::optional<std::uint32_t> random) {
   WriteBatch batch;
   batch.metadata = Metadata{.status = Status::kVoting,
                             .promised = {},
@@ -531,6 +545,8 @@ WriteBatch initial_batch(const NodeOptions& options, Position first) {
     list.version = 1;
     list.format = options.first_format;
     batch.metadata->list = MemberListPtr(std::move(list));
+    if (random)
+      batch.metadata->founding = {options.self, *random, options.membership.founders().quorum()};
   }
   if (auto tombstone = tombstone_for(Begin{first, std::nullopt}, Begin{})) {
     batch.actions.push_back(std::move(*tombstone));

@@ -341,7 +341,10 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
 
 // Returns the writes that turn an empty data directory into that of a VOTING member.  They are made
 // once, on an operator's explicit command.  The log starts at `first`: every position below counts
-// as truncated.
-WriteBatch initial_batch(const NodeOptions& options, Position first);
+// as truncated.  In format 3, `random` tells this log from others with the same configuration
+// (protocol/model/founding.h).
+WriteBatch initial_batch(const NodeOptions& options,
+                         Position first,
+                         std::optional<std::uint32_t> random = std::nullopt);
 
 }  // namespace holdfast

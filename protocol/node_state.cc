@@ -83,6 +83,8 @@ void Peers::add_state(StateHash& hash) const {
   add_to(hash, known_);
   add_to(hash, seen_);
   add_to(hash, spoken_);
+  for (const NodeId id : of_another_log_)
+    hash.add(id);
   add_to(hash, chosen_);
 }
 

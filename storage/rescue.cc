@@ -197,6 +197,11 @@ std::optional<StoreError> refuse_to_merge(const std::vector<Survivor>& survivors
                        survivors[i],
                        "are of logs that different members founded; merge those of one log");
       }
+      if (a.founding.contradicts(b.founding)) {
+        return foreign(survivors[j],
+                       survivors[i],
+                       "are of different logs with the same cluster id; merge those of one log");
+      }
       // One without records may be what was started in the place of the other.
       const bool has_both = survivors[j].end && survivors[i].end;
       if (has_both && a.member == b.member && a.incarnation == b.incarnation &&

@@ -16,6 +16,7 @@
 
 #include "protocol/link/peer.h"
 #include "protocol/model/action.h"
+#include "protocol/model/founding.h"
 #include "protocol/model/text.h"
 #include "protocol/model/types.h"
 
@@ -448,6 +449,8 @@ struct MemberStatus {
   std::optional<Duration> scrub_age{};
   // Unset if the machine runs no service.
   std::optional<ServiceStatus> service{};
+  // Tells the machine's log from others with the same cluster id.
+  Founding founding{};
 
   bool operator==(const MemberStatus&) const = default;
 };

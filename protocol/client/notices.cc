@@ -130,6 +130,22 @@ void note_scrubs(const Survey& found, Notices& notices) {
   }
 }
 
+void note_logs(const Survey& found, Notices& notices) {
+  for (const Survey::Row& one : found.rows) {
+    for (const Survey::Row& other : found.rows) {
+      if (!one.status || !other.status || !one.status->founding.contradicts(other.status->founding))
+        continue;
+      notices.push_back(
+          {"logs",
+           "Members " + id_of(one) + " and " + id_of(other) +
+               " have different logs with the same cluster id, and ignore each other.",
+           "Stop the members with the log that you do not want, move their data "
+           "directories away, and start them again."});
+      return;
+    }
+  }
+}
+
 void note_versions(const Survey& found, Notices& notices) {
   std::map<std::string, std::string> members;
   for (const Survey::Row& row : found.rows) {
@@ -189,6 +205,7 @@ Notices notices_of(const Survey& found) {
                        "It goes on once it can. To give it up, stop the command that waits for it "
                        "and run `holdfast member cancel`."});
   }
+  note_logs(found, notices);
   note_hold(found, notices);
   note_lags(found, notices);
   note_services(found, notices);

@@ -13,8 +13,8 @@
 namespace holdfast::protocol_client {
 
 struct Notice {
-  // One of "change", "retention", "members", "listeners", "certificate", "roles", "versions",
-  // "clock" and "service".
+  // One of "change", "logs", "retention", "members", "listeners", "certificate", "scrub", "roles",
+  // "versions", "clock" and "service".
   std::string topic;
   // The problem and the recommended action, each in whole sentences.
   std::string text;

@@ -124,6 +124,13 @@ inline Status pick_status() {
   return pick_of<Status>({Status::kVoting, Status::kRecovering, Status::kStarting, Status::kEmpty});
 }
 
+inline Founding pick_founding() {
+  Founding founding;
+  while (!founding.is_complete() && pick_bool())
+    founding.learn({pick_member(), static_cast<std::uint32_t>(pick_number()), Quorum(5)});
+  return founding;
+}
+
 inline Metadata pick_metadata() {
   Metadata metadata;
   metadata.status = pick_status();
@@ -136,6 +143,7 @@ inline Metadata pick_metadata() {
   metadata.rounds_reserved = pick_number();
   metadata.settled = {{pick_number()}, pick_position()};
   metadata.known = pick_incarnations();
+  metadata.founding = pick_founding();
   return metadata;
 }
 
@@ -304,6 +312,7 @@ inline Envelope pick_envelope(std::size_t kind) {
   envelope.chosen.ballot = {pick_number()};
   envelope.chosen.upto = pick_position();
   envelope.known = pick_incarnations();
+  envelope.founding = pick_founding();
   envelope.body = pick_message(kind);
   return envelope;
 }
@@ -417,7 +426,8 @@ inline bool same(const Envelope& a, const Envelope& b) {
                     e.echo,
                     e.request,
                     e.chosen,
-                    e.known);
+                    e.known,
+                    e.founding);
   };
   if (head(a) != head(b) || a.body.index() != b.body.index()) return false;
   return std::visit(

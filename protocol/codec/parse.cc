@@ -278,6 +278,7 @@ bool Parser::head(const wire::Envelope& in, Envelope& out) {
   out.chosen.ballot = {in.chosen_ballot()};
   out.version = in.version();
   if (in.has_count()) out.count = in.count();
+  if (in.has_founding() && !founding(in.founding(), kWhere, out.founding)) return false;
   if (in.has_list() && !list(in.list(), kWhere, out.list)) return false;
   return member(in.sender(), kWhere, "sender", out.sender) &&
          incarnation(in.incarnation(), kWhere, "incarnation", out.incarnation) &&

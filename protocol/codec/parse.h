@@ -122,6 +122,7 @@ class Parser {
   bool voter_mark(const log::VoterMark& in, std::string_view where, VoterMark& out);
   bool voter_marks(const MarksField& in, std::string_view where, VoterMarks& out);
   bool boots(const BootsField& in, std::string_view where, std::vector<Lineage::Boot>& out);
+  bool founding(std::string_view in, std::string_view where, Founding& out);
   bool lineage(const wire::Lineage& in, std::string_view where, Lineage& out);
   bool watermark(const log::Watermark& in, std::string_view where, Watermark& out);
   bool watermarks(const log::Metadata& in, Watermarks& out);

@@ -97,6 +97,7 @@ bool Parser::line(wire::LineMessage& in, LineMessage& out) {
   out.cluster = in.cluster();
   out.log = in.log();
   out.founders = in.founders();
+  if (!founding(in.founding(), kWhere, out.founding)) return false;
   out.chosen.ballot = {in.chosen_ballot()};
   out.version = in.version();
   return position(in.chosen_upto(), kWhere, "chosen_upto", out.chosen.upto) &&

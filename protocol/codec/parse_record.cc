@@ -243,6 +243,13 @@ bool Parser::boots(const BootsField& in, std::string_view where, std::vector<Lin
   return true;
 }
 
+bool Parser::founding(std::string_view in, std::string_view where, Founding& out) {
+  auto parsed = Founding::of_bytes(in);
+  if (!parsed) return fail(where, "founding", "is malformed");
+  out = std::move(*parsed);
+  return true;
+}
+
 bool Parser::metadata(const log::Metadata& in, Metadata& out) {
   if (!understood(in, "metadata") || !present(in.has_status(), "metadata", "status") ||
       !present(in.has_promised(), "metadata", "promised")) {
@@ -263,6 +270,7 @@ bool Parser::metadata(const log::Metadata& in, Metadata& out) {
   out.count = in.count();
   if (!boots(in.boots(), "metadata", out.boots) || !voter_marks(in.marks(), "metadata", out.marks))
     return false;
+  if (!founding(in.founding(), "metadata", out.founding)) return false;
   out.settled.ballot = {in.settled_ballot()};
   if (!position(in.settled_upto(), "metadata", "settled_upto", out.settled.upto)) return false;
   if (in.has_member() && !member(in.member(), "metadata", "member", out.member)) return false;

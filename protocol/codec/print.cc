@@ -422,6 +422,7 @@ void print(const Metadata& metadata, log::Metadata& out) {
   if (metadata.count != 0) out.set_count(metadata.count);
   print_boots(metadata.boots, out);
   print_marks(metadata.marks, out);
+  if (!metadata.founding.empty()) out.set_founding(metadata.founding.bytes());
 }
 
 void print(const Envelope& envelope, wire::Envelope& out) {
@@ -437,6 +438,7 @@ void print(const Envelope& envelope, wire::Envelope& out) {
   if (envelope.request.value != 0) out.set_request(envelope.request.value);
   if (envelope.chosen.ballot.value != 0) out.set_chosen_ballot(envelope.chosen.ballot.value);
   if (envelope.chosen.upto.value != 0) out.set_chosen_upto(envelope.chosen.upto.value);
+  if (!envelope.founding.empty()) out.set_founding(envelope.founding.bytes());
   print_known(envelope.known, out);
   if (envelope.version != 0) out.set_version(envelope.version);
   if (envelope.count) out.set_count(*envelope.count);
@@ -449,6 +451,7 @@ void print(const LineMessage& message, wire::LineMessage& out) {
   out.set_cluster(message.cluster);
   out.set_log(message.log);
   if (message.founders != 0) out.set_founders(message.founders);
+  if (!message.founding.empty()) out.set_founding(message.founding.bytes());
   if (message.chosen.ballot.value != 0) out.set_chosen_ballot(message.chosen.ballot.value);
   if (message.chosen.upto.value != 0) out.set_chosen_upto(message.chosen.upto.value);
   if (message.version != 0) out.set_version(message.version);

@@ -239,6 +239,7 @@ void Listener::take(FeedReply& reply) {
   if (!reply.learned.actions.empty() && reply.learned.upto < w_.replica.image().begin().position)
     return leave("its log ends before that of this machine begins, which may be an earlier log");
   is_fed_ = was_fed_ = true;
+  of_another_log_.clear();
   path_ = std::move(reply.path);
   note_upstream(path_.empty() ? DirectoryId{} : path_.back(), path_.size() + 1);
   freshness_.hear(w_.peers.chosen().upto, w_.scheduler.now() + (Duration() - reply.age));
@@ -284,7 +285,19 @@ void Listener::on_line_end(ConnectionId line, std::string_view why) {
   news_.notify_all();
 }
 
+void Listener::on_another_log(ConnectionId line) {
+  if (line == line_) {
+    of_another_log_.insert(round_[next_ - 1]);
+    if (of_another_log_.size() >= std::min(w_.members.quorum().size(), addresses().size()))
+      w_.replica.give_up_for_another_log();
+  }
+  non_voter_channel_.hang_up(line);
+  on_line_end(line, "it has another log with the same cluster id");
+}
+
 void Listener::add_state(StateHash& hash) const {
+  for (const std::string& address : of_another_log_)
+    hash.add(address);
   hash.add(line_);
   hash.add(next_);
   hash.add(std::uint64_t{last_resort_} << 1 | std::uint64_t{reply_.has_value()});

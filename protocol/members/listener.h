@@ -16,6 +16,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,6 +48,10 @@ class Listener {
 
   void on_reply(ConnectionId line, FeedReply& reply);
   void on_line_end(ConnectionId line, std::string_view why);
+
+  // Call for a reply from another log with the same ids.  Stops the node once a quorum's number of
+  // machines, or all that it may ask, have answered like that.
+  void on_another_log(ConnectionId line);
 
   // Restricts the listener to these upstream addresses, and stores them in the data directory so
   // that the restriction survives a restart.  With an empty list, NodeOptions::upstreams applies
@@ -129,6 +134,8 @@ class Listener {
   std::uint64_t noted_depth_ = 0;
   std::optional<FeedReply> reply_;
   std::string refused_for_;
+  // The addresses that have answered from another log since the last entries came.
+  std::set<std::string> of_another_log_;
 };
 
 }  // namespace holdfast

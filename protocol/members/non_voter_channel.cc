@@ -53,11 +53,15 @@ void NonVoterChannel::say(ConnectionId line, LineBody body, Attachment telling) 
                       .version = members_.version(),
                       .list = telling == Attachment::kMembers ? members_.list() : MemberListPtr(),
                       .body = std::move(body),
-                      .packs_runs = members_.format() >= kFormat3}));
+                      .packs_runs = members_.format() >= kFormat3,
+                      .founding = members_.founding()}));
 }
 
 void NonVoterChannel::refuse(ConnectionId line, const LineBody& request) {
-  LineMessage reply{.cluster = options_.cluster, .log = options_.log, .body = BarrierReply{}};
+  LineMessage reply{.cluster = options_.cluster,
+                    .log = options_.log,
+                    .body = BarrierReply{},
+                    .founding = members_.founding()};
   if (std::holds_alternative<FeedRequest>(request)) {
     reply.body = FeedReply{.refusal = FeedRefusal::kNotVoting, .learned = {}};
   } else if (!std::holds_alternative<BarrierRequest>(request)) {

@@ -46,8 +46,8 @@ class NonVoterChannel {
   enum class Attachment : std::uint8_t { kNothing, kMembers };
   void say(ConnectionId line, LineBody body, Attachment telling = Attachment::kNothing);
 
-  // Answers a listener's request with a refusal, for a machine that is still starting.  The reply
-  // says nothing about the log.
+  // Answers a listener's request with a refusal, for a machine that is still starting or has
+  // another log.  The reply says nothing about the log's entries or members.
   void refuse(ConnectionId line, const LineBody& request);
 
   // Decodes `frame`.  If the frame is damaged or belongs to another log, returns nullopt, and tells

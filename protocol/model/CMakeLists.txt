@@ -1,8 +1,8 @@
 # The values everything else is about: the codec, storage and the judges need no more than these.
 holdfast_layer(model
-  HEADERS access.h access_codec.h action.h events.h incarnations.h interval_set.h key_table.h lineage.h non_voter_messages.h member_list.h membership.h messages.h
+  HEADERS access.h access_codec.h action.h events.h founding.h incarnations.h interval_set.h key_table.h lineage.h non_voter_messages.h member_list.h membership.h messages.h
     metadata.h points.h position_map.h quorum.h read_error.h replica_store.h run.h store_notes.h text.h types.h watermark.h
-  SOURCES access_codec.cc action.cc events.cc interval_set.cc key_table.cc member_list.cc points.cc read_error.cc run.cc text.cc
+  SOURCES access_codec.cc action.cc events.cc founding.cc interval_set.cc key_table.cc member_list.cc points.cc read_error.cc run.cc text.cc
   DEPS env
   LIBS tl::expected)
 
@@ -11,5 +11,6 @@ holdfast_rest_is_for_developers()
 holdfast_test(quorum_test SOURCES quorum_test.cc DEPS model)
 holdfast_test(position_map_test SOURCES position_map_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)
 holdfast_test(key_table_test SOURCES key_table_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)
+holdfast_test(founding_test SOURCES founding_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)
 holdfast_test(text_test SOURCES text_test.cc DEPS model)
 holdfast_test(interval_set_test SOURCES interval_set_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)

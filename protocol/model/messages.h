@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "protocol/model/action.h"
+#include "protocol/model/founding.h"
 #include "protocol/model/incarnations.h"
 #include "protocol/model/lineage.h"
 #include "protocol/model/types.h"
@@ -302,6 +303,8 @@ struct Envelope {
   std::optional<std::uint64_t> count{};
   // From format 3 on: consecutive appends are encoded as runs (run.h).  Decoding leaves it false.
   bool packs_runs = false;
+  // The sender's Metadata::founding.
+  Founding founding{};
 };
 
 }  // namespace holdfast

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "protocol/model/founding.h"
 #include "protocol/model/incarnations.h"
 #include "protocol/model/lineage.h"
 #include "protocol/model/member_list.h"
@@ -70,6 +71,9 @@ struct Metadata {
   std::uint64_t count = 0;
   std::vector<Lineage::Boot> boots{};
   VoterMarks marks{};
+
+  // Empty unless the log was founded in format 3.
+  Founding founding{};
 
   bool operator==(const Metadata&) const = default;
 };

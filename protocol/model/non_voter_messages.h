@@ -130,6 +130,8 @@ struct LineMessage {
   LineBody body;
   // See Envelope::packs_runs.
   bool packs_runs = false;
+  // The sender's Metadata::founding.
+  Founding founding{};
 };
 
 }  // namespace holdfast

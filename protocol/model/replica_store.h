@@ -33,7 +33,9 @@ struct StoreError {
     // The directory is not a log directory, or is that of another log, another member or an
     // incompatible release.
     kForeign,
-    kConflict,  // Another member has learned a different value for a position learned here.
+    // Another member has learned a different value for a position learned here, or the members
+    // have another log.
+    kConflict,
   };
 
   Kind kind = Kind::kIo;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "protocol/model/founding.h"
 #include "protocol/model/member_list.h"
 #include "protocol/model/membership.h"
 
@@ -40,6 +41,12 @@ class Members {
   // Returns true if a message with this digest of founders may belong to this log.
   bool may_be_of(std::uint64_t digest) const { return founders_ == 0 || digest == founders_; }
 
+  // Tells this log from another one with the same founders.
+  const Founding& founding() const { return founding_; }
+
+  // See Founding::learn().
+  bool learn_founding(const Founding& founding) { return founding_.learn(founding); }
+
   // Returns the version of the member list, which is 0 for the founders and rises by one with every
   // change.
   std::uint64_t version() const { return list_ ? list_->version : 0; }
@@ -73,6 +80,7 @@ class Members {
 
  private:
   std::uint64_t founders_;
+  Founding founding_;
   Configuration now_;
   MemberListPtr list_;
 };

@@ -73,7 +73,8 @@ Envelope Peers::envelope(RequestId request, BootNonce echo, Message message) con
                   .version = members_.version(),
                   .body = std::move(message),
                   .count = count_ ? count_() : std::nullopt,
-                  .packs_runs = members_.format() >= kFormat3};
+                  .packs_runs = members_.format() >= kFormat3,
+                  .founding = members_.founding()};
 }
 
 void Peers::ask(NodeId to, RequestId request, Message message) {
@@ -127,6 +128,11 @@ std::optional<Envelope> Peers::accept(const Frame& frame) {
     ports_.tracer.reach(Point::kFrameForeign);
     return std::nullopt;
   }
+  if (members_.founding().contradicts(envelope.founding)) {
+    refuse_another_log(envelope);
+    return std::nullopt;
+  }
+  of_another_log_.erase(envelope.sender);
   if (!members_.contains(envelope.sender)) {
     if (envelope.version == members_.version()) {
       ports_.tracer.reach(Point::kFrameForeign);
@@ -154,6 +160,22 @@ std::optional<Envelope> Peers::accept(const Frame& frame) {
     if (!std::holds_alternative<RecoverReply>(envelope.body)) return std::nullopt;
   }
   return std::move(*decoded);
+}
+
+// The notice shows the sender that the logs differ.  A notice gets no answer, or two members would
+// never stop.
+void Peers::refuse_another_log(const Envelope& envelope) {
+  ports_.tracer.reach(Point::kFrameForeign);
+  if (!members_.contains(envelope.sender)) return;
+  of_another_log_.insert(envelope.sender);
+  if (!std::holds_alternative<ChosenNotice>(envelope.body))
+    ask(envelope.sender, RequestId{}, ChosenNotice{});
+}
+
+bool Peers::has_quorum_of_another_log() const {
+  const auto is_member = [this](NodeId id) { return members_.contains(id); };
+  return members_.quorum().reached(
+      static_cast<std::size_t>(std::ranges::count_if(of_another_log_, is_member)));
 }
 
 void Peers::settle_lists(const Envelope& envelope) {

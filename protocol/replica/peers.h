@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 
 #include "protocol/env/process.h"
 #include "protocol/env/state_hash.h"
@@ -104,6 +105,10 @@ class Peers {
   // incarnation is returned nevertheless, so the code that requested it must check counts().
   std::optional<Envelope> accept(const Frame& frame);
 
+  // True if the last frames of a quorum of the members were of another log with the same ids
+  // (protocol/model/founding.h).
+  bool has_quorum_of_another_log() const;
+
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
@@ -112,6 +117,7 @@ class Peers {
   void broadcast(const Envelope& envelope);
   void see(const Incarnations& known);
   void tell_of_succession(NodeId member);
+  void refuse_another_log(const Envelope& envelope);
 
   const NodeOptions& options_;
   const Members& members_;
@@ -123,6 +129,7 @@ class Peers {
   Incarnations seen_;
   // For each member, the highest incarnation from which this process has received a frame.
   Incarnations spoken_;
+  std::set<NodeId> of_another_log_;
   std::function<void(NodeId)> succeeded_;
   std::function<std::optional<std::uint64_t>()> count_;
   ChosenUpto chosen_;

@@ -119,6 +119,7 @@ std::optional<StoreError> Replica::restore(Restored restored) {
   }
   if (image_.metadata().config != 0) members_.set_founders(image_.metadata().config);
   if (image_.metadata().list) members_.take_over(image_.metadata().list);
+  members_.learn_founding(image_.metadata().founding);
   peers_.set_incarnation(image_.metadata().incarnation);
   peers_.set_known(image_.metadata().known);
   peers_.raise_chosen(image_.metadata().settled);
@@ -523,6 +524,13 @@ void Replica::give_up(Position parted) {
            " has one chosen entry here and a different one on other machines: a member has lost "
            "synced writes, as with an older copy of its disk, or this directory is of an earlier "
            "log with the same cluster id"});
+}
+
+void Replica::give_up_for_another_log() {
+  listener_.on_store_failed(
+      {StoreError::Kind::kConflict,
+       "the members have another log with the same cluster id: this directory is probably of an "
+       "earlier log, and was not emptied when the members were initialised or restored again"});
 }
 
 void Replica::on_chosen(const ChosenUpto& chosen) {

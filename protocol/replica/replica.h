@@ -118,6 +118,10 @@ class Replica {
   // name the founders.
   void hear_founders(std::uint64_t digest) { membership_.hear_founders(digest); }
 
+  // Call before anything else of the same frame is taken, so that a disk never has entries of a log
+  // without its founding.
+  void hear_founding(const Founding& founding) { membership_.hear_founding(founding); }
+
   // Puts `list` into effect at once, if it is newer than the present list.  No reply that counts
   // towards a quorum is sent before the list is durable.  Requires: the list is chosen.
   void take_over(const MemberListPtr& list);
@@ -177,6 +181,9 @@ class Replica {
   // Stops the node, because from position `parted` on its log differs from that of the other
   // members (protocol/recovery/comparison.h).
   void give_up(Position parted);
+
+  // Stops the node, because its directory is not of the log that the members have.
+  void give_up_for_another_log();
 
   // True if more than NodeOptions::unwritten_bytes_max bytes are waiting to be written, or if the
   // deletion of truncated records is behind.  The member then ignores those requests from other

@@ -58,6 +58,12 @@ bool ReplicaMembers::take_over(const MemberListPtr& list) {
   return true;
 }
 
+void ReplicaMembers::hear_founding(const Founding& founding) {
+  if (!members_.learn_founding(founding)) return;
+  image_.metadata().founding = members_.founding();
+  commits_.stage(image_.metadata());
+}
+
 // The directory that the list names begins to vote; one that voted, and is not in the list or
 // belongs to a former holder of its id, never does so again.
 void ReplicaMembers::apply_to_directory(const MemberList& list, const MemberList& before) {

@@ -35,6 +35,9 @@ class ReplicaMembers {
   bool has_membership() const;
   void hear_founders(std::uint64_t digest);
 
+  // Stores the numbers of founders that this directory lacks (protocol/model/founding.h).
+  void hear_founding(const Founding& founding);
+
   // Puts a chosen list into effect, and queues it to be written to disk.  Returns false, and does
   // nothing, if the list is null, is not newer than the present one, or belongs to another log.
   bool take_over(const MemberListPtr& list);

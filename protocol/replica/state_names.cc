@@ -87,6 +87,7 @@ void add_to(StateHash& hash, const Metadata& metadata) {
     hash.add(boot.opened_at);
   }
   add_to(hash, metadata.marks);
+  if (!metadata.founding.empty()) hash.add(metadata.founding.bytes());
 }
 
 void add_to(StateHash& hash, const Begin& begin) {

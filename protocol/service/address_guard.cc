@@ -196,6 +196,11 @@ class AddressGuard::Check {
     const auto* const standing = message ? std::get_if<StandingReply>(&message->body) : nullptr;
     if (standing == nullptr) return;
     hang_up();
+    if (message->founding.contradicts(node_.members().founding())) {
+      return refuse(called_ +
+                    " has a directory of another log with the same cluster id; start it with an "
+                    "empty directory");
+    }
     if (is_move()) {
       if (standing->id != machine().id) return refuse_wrong_machine(machine_text(standing->id));
       if (change().needs_no_quorum() && standing->status != Status::kVoting)

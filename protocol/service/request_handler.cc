@@ -553,7 +553,8 @@ MemberStatus RequestHandler::status() const {
       .refuses_appends = node_.coordinating() && refuses_appends(host_.wanted_bytes()),
       .age = node_.feeds().age(),
       .out_of_touch = node_.feeds().is_out_of_touch(),
-      .scrub_age = node_.scrub_age()};
+      .scrub_age = node_.scrub_age(),
+      .founding = node_.members().founding()};
   for (const NodeId id : node_.members().now().members) {
     const bool is_silent = node_.silence_of(id) > node_.options().election_timeout;
     if (node_.coordinating() && id != status.member && is_silent) status.unheard.push_back(id);

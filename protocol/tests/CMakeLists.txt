@@ -8,7 +8,7 @@ holdfast_test(comparison_test SOURCES comparison_test.cc witness_test.cc test_cl
 holdfast_test(poor_disk_test SOURCES poor_disk_test.cc test_cluster.h DEPS protocol)
 holdfast_test(catchup_test SOURCES catchup_test.cc test_cluster.h DEPS protocol)
 holdfast_test(members_test SOURCES members_test.cc test_cluster.h DEPS protocol)
-holdfast_test(listener_test SOURCES listener_test.cc test_cluster.h DEPS protocol)
+holdfast_test(listener_test SOURCES founding_test.cc listener_test.cc test_cluster.h DEPS protocol)
 holdfast_test(mesos_bugs_test SOURCES mesos_bugs_test.cc test_cluster.h DEPS protocol)
 holdfast_test(recovery_test SOURCES recovery_test.cc test_cluster.h DEPS protocol)
 holdfast_test(mesos_compat_test SOURCES mesos_compat_test.cc test_cluster.h DEPS protocol)

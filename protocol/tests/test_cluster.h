@@ -232,7 +232,7 @@ class Cluster {
       for (const std::uint8_t e : options_.empty)
         empty = empty || e == id.value;
       if (!empty && !options_.store)
-        ToyStore(member->image).seed(initial_batch(member->options, options_.first));
+        ToyStore(member->image).seed(initial_batch(member->options, options_.first, id.value));
       members_.push_back(std::move(member));
     }
     for (const NodeId id : ids)

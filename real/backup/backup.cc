@@ -1,6 +1,7 @@
 #include "real/backup/backup.h"
 
 #include <algorithm>
+#include <random>
 #include <utility>
 #include <vector>
 
@@ -262,7 +263,7 @@ StoreResult<void> fill_store(BackupReader& reader,
   for (bool is_first = true;; is_first = false) {
     const auto entry = reader.next();
     if (!entry) return failed(StoreError::Kind::kCorrupt, entry.error());
-    if (!*entry) return restorer.finish(config.node);
+    if (!*entry) return restorer.finish(config.node, std::random_device()());
     if (is_first && is_service_entry(*(*entry)->bytes))
       mark_as_service(config.self->data_directory);
     if (auto added = restorer.add(**entry); !added) return added;

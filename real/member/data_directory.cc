@@ -8,6 +8,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <random>
 #include <sstream>
 #include <string_view>
 #include <system_error>
@@ -519,9 +520,8 @@ StoreResult<void> initialise(const Config& config) {
     return fail(StoreError::Kind::kForeign,
                 path + ": is already initialised, and nothing was changed; start the member");
   }
-  if (const auto written = store->write(initial_batch(config.node, Position{})); !written) {
-    return written;
-  }
+  const WriteBatch batch = initial_batch(config.node, Position{}, std::random_device()());
+  if (const auto written = store->write(batch); !written) return written;
   return directory->mark();
 }
 

@@ -88,7 +88,7 @@ void restore(const Backup& backup, const NodeOptions& member, ReplicaStore& stor
     const auto added = restorer.add(entry);
     HOLDFAST_CHECK(added.has_value(), entry.position);
   }
-  const auto finished = restorer.finish(member);
+  const auto finished = restorer.finish(member, member.self.value);
   HOLDFAST_CHECK(finished.has_value(), member.self);
 }
 

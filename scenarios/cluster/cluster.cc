@@ -14,6 +14,7 @@
 #include "scenarios/cluster/addresses.h"
 #include "scenarios/cluster/copies/running_copy.h"
 #include "scenarios/cluster/eager_disk.h"
+#include "scenarios/cluster/foreign_frames.h"
 #include "scenarios/cluster/rollout.h"
 #include "scenarios/cluster/sim_server.h"
 #include "scenarios/cluster/state_machines.h"
@@ -395,8 +396,9 @@ void Cluster::initialise(NodeId id) {
   const auto opened = store->open();
   HOLDFAST_CHECK(opened.has_value(), opened ? std::string() : opened.error().text);
   if (restored_) return restore(*restored_, options_of(id), *store);
+  const auto random = static_cast<std::uint32_t>(mix(seed_, id.value));
   const auto written =
-      store->write(initial_batch(options_of(id), Position{options_.first_position}));
+      store->write(initial_batch(options_of(id), Position{options_.first_position}, random));
   HOLDFAST_CHECK(written.has_value(), written ? std::string() : written.error().text);
 }
 
@@ -553,6 +555,11 @@ void Cluster::perform(const Operation& operation) {
     return;
   }
   with_application(id, [&](Application& application) { application.perform(operation); });
+  if (operation.kind != OperationKind::kStranger || node(id) == nullptr || world_->paused(id))
+    return;
+  // Not through the network: a disk that is lost meanwhile would take the founding from that frame.
+  if (const Frame frame = frame_of_earlier_log(*node(id), operation.arg))
+    world_->step(id, [&] { machine(id).member->node().on_frame(frame); });
 }
 
 void Cluster::install(const Operation& operation) {

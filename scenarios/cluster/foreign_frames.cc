@@ -68,4 +68,24 @@ Frame foreign_frame(const NodeOptions& options, Position near, std::uint64_t dra
   return Codec().encode(envelope);
 }
 
+Frame frame_of_earlier_log(const Node& receiver, std::uint64_t draw) {
+  const NodeOptions& options = receiver.options();
+  const Members& members = receiver.members();
+  if (!receiver.is_ready() || !members.founding().is_complete()) return nullptr;
+  std::string numbers = members.founding().bytes();
+  numbers.back() ^= 1;
+  // Always the same member, because a quorum of another log would stop the receiver.
+  const NodeId sender{static_cast<std::uint8_t>(options.self == NodeId{1} ? 2 : 1)};
+  const Position near = receiver.image().first_missing(Position{});
+  return Codec().encode(Envelope{.cluster = options.cluster,
+                                 .log = options.log,
+                                 .config = members.founders(),
+                                 .sender = sender,
+                                 .boot = {mix(draw, 3)},
+                                 .request = {mix(draw, 4)},
+                                 .version = members.version(),
+                                 .body = harmful(near, draw),
+                                 .founding = Founding::of_bytes(numbers).value()});
+}
+
 }  // namespace holdfast::scenarios

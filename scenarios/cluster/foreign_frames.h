@@ -9,6 +9,7 @@
 #include "protocol/env/network.h"
 
 #include "protocol/model/types.h"
+#include "protocol/node.h"
 #include "protocol/replica/options.h"
 
 namespace holdfast::scenarios {
@@ -18,5 +19,9 @@ namespace holdfast::scenarios {
 // is about a position close to `near`.  The message would do harm if it were believed: it promises
 // the highest ballot, announces a value that was never chosen, or truncates the whole log.
 Frame foreign_frame(const NodeOptions& options, Position near, std::uint64_t draw);
+
+// Returns such a frame for `receiver`, from a member that has kept its directory of an earlier log
+// with the same configuration.  Returns null if `receiver` cannot tell the two logs apart.
+Frame frame_of_earlier_log(const Node& receiver, std::uint64_t draw);
 
 }  // namespace holdfast::scenarios

@@ -31,7 +31,7 @@ enum class OperationKind : std::uint8_t {
   kAwait = 8,      // Waits for the highest position acknowledged to any client, then reads it.
   kCopy = 9,       // Like kCatchUp, but starts over if unread entries get truncated.
   kOversize = 10,  // Appends an entry that is `arg` bytes too large, which must be refused.
-  kStranger = 11,  // Sends the other nodes a frame of another cluster; `arg` picks it.
+  kStranger = 11,  // The nodes get frames of another cluster or log; `arg` picks them.
   // Asks the coordinator (the leader), if there is one, to change the member list to `members`.
   kChange = 12,
 

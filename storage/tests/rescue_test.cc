@@ -300,6 +300,10 @@ TEST(Rescue, DirectoriesMustBeOfOneLogAndDifferent) {
   other.survivor.metadata.config = 10;
   EXPECT_THAT(refused({directory_of(1, 3, records), other}),
               HasSubstr("different members founded"));
+  std::vector founded_twice{directory_of(1, 3, records), directory_of(2, 3, records)};
+  founded_twice[0].survivor.metadata.founding = {NodeId{1}, 7, Quorum(1)};
+  founded_twice[1].survivor.metadata.founding = {NodeId{1}, 8, Quorum(1)};
+  EXPECT_THAT(refused(founded_twice), HasSubstr("different logs with the same cluster id"));
   EXPECT_THAT(refused({directory_of(1, 3, records), directory_of(1, 3, records)}),
               HasSubstr("copies of one directory, of member 1"));
   EXPECT_EQ(refused({directory_of(1, 3, records), directory_of(1, 3, {})}), "")

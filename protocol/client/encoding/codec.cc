@@ -281,6 +281,7 @@ void print(const MemberStatus& in, client::Response& out) {
   if (in.scrub_age)
     status.set_scrub_age_ms(static_cast<std::uint64_t>(in.scrub_age->ns() / 1'000'000));
   if (in.out_of_touch) status.set_out_of_touch(true);
+  if (!in.founding.empty()) status.set_founding(in.founding.bytes());
   for (const NodeId id : in.unheard)
     status.add_unheard(id.value);
   if (in.service) print_service(*in.service, *status.mutable_service());
@@ -518,6 +519,9 @@ bool parse(const client::MemberStatus& in, Response& out) {
   if (in.has_scrub_age_ms())
     status.scrub_age = Duration::milliseconds(static_cast<std::int64_t>(in.scrub_age_ms()));
   status.out_of_touch = in.out_of_touch();
+  const auto founding = Founding::of_bytes(in.founding());
+  if (!founding) return false;
+  status.founding = *founding;
   for (const std::uint32_t id : in.unheard())
     status.unheard.push_back(NodeId{static_cast<std::uint8_t>(id)});
   if (in.has_disk() && !parse(in.disk(), status)) return false;
@@ -615,6 +619,7 @@ void leave_out_version_5(client::Response& message) {
     status.clear_learned_above();
     status.clear_roles_digest();
     status.clear_service();
+    status.clear_founding();
   } else if (message.has_member_list()) {
     message.mutable_member_list()->clear_format();
   } else if (message.has_branch()) {

@@ -61,12 +61,14 @@ StoreResult<void> BackupRestorer::add(const ReadEntry& entry) {
   return put(entry.position, std::move(value));
 }
 
-StoreResult<void> BackupRestorer::finish(const NodeOptions& member) {
+StoreResult<void> BackupRestorer::finish(const NodeOptions& member, std::uint32_t random) {
   if (auto filled = fill_below(backup_.end.next()); !filled) return filled;
   if (auto flushed = flush(); !flushed) return flushed;
   WriteBatch initial = initial_batch(member, backup_.begin);
   initial.metadata->promised = kRestoredBallot;
   initial.metadata->list = first_list(backup_, member);
+  if (format_of(backup_) >= kFormat3)
+    initial.metadata->founding = {member.self, random, member.membership.founders().quorum()};
   return store_.write(initial);
 }
 

@@ -31,7 +31,8 @@ class BackupRestorer {
   StoreResult<void> add(const ReadEntry& entry);
 
   // Writes the metadata last, which makes the directory that of the voting member `member`.
-  StoreResult<void> finish(const NodeOptions& member);
+  // `random`: see initial_batch().
+  StoreResult<void> finish(const NodeOptions& member, std::uint32_t random);
 
  private:
   StoreResult<void> fill_below(Position position);

@@ -26,6 +26,54 @@ def leftover_listener(site):
     site.works(1, 2, 3)
 
 
+def keeps_its_directory(site, found):
+    """Members 1 and 2 begin another log with `found`, and member 3 is forgotten."""
+    site.must(f"seq -f old%g 20 | holdfast append {WAIT}")
+    site.until("holdfast read --member 3 | grep old20")
+    site.down(1, 2, 3)
+    site.must(f"rm -r t-1 t-2 && for n in 1 2; do {found} --config t/member$n; done")
+    site.up(1, 2)
+    site.works(1, 2)
+    # While member 3 hears no quorum, it stays up.
+    site.down(2)
+    site.up(3)
+    site.until("holdfast status | grep 'Members 1 and 3 have different logs'")
+    site.fails("holdfast doctor", 13, "different logs")
+    site.up(2)
+    site.until("grep 'logs_differ.*earlier log' 3.log")
+    site.fails("wait ${pid[3]}", 12, "")
+    site.works(1, 2)
+    site.must("! holdfast read | grep old && ! grep older_copy 1.log 2.log")
+    site.must("holdfast dump t-3/log | grep old20")
+    site.down(1)
+    for n in (1, 3):
+        site.must(f"holdfast rescue read t-{n} --output {n}.rescue")
+    site.fails("holdfast rescue merge 1.rescue 3.rescue --output all", 4, "different logs")
+    site.must("mv t-3 earlier")
+    site.up(1, 3)
+    site.until("holdfast status | grep -E '^ *3 +VOTING'")
+    site.works(1, 2, 3)
+
+
+def leftover_member(site):
+    site.begin()
+    keeps_its_directory(site, "holdfast init")
+
+
+def restored_twice(site):
+    """Both restores use the id of `check-backup`."""
+    site.begin()
+    site.works(1, 2, 3)
+    site.must(f"holdfast backup --output backup {WAIT}")
+    site.down(1, 2, 3)
+    (new_id,) = re.findall(r"has the id (\d+)", site.must("holdfast check-backup backup"))
+    site.must(f"sed -i '0,/^id = /s/^id = .*/id = {new_id}/' t/*/*.toml && rm -r t-1 t-2 t-3")
+    restore = "holdfast restore --input backup --never-started"
+    site.must(f"for n in 1 2 3; do {restore} --config t/member$n; done")
+    site.up(1, 2, 3)
+    keeps_its_directory(site, restore)
+
+
 def dropped_write(site):
     site.begin()
     site.works(1, 2, 3)

@@ -1,0 +1,159 @@
+// A log of format 3 is founded again with the same configuration, and a machine keeps its old
+// directory.
+
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "protocol/tests/test_cluster.h"
+
+namespace holdfast::test {
+namespace {
+
+using ::testing::ElementsAreArray;
+using ::testing::HasSubstr;
+
+constexpr std::uint8_t kListener = 6;
+constexpr int kOldEntries = 12;
+
+struct Case {
+  int new_entries = 0;
+  bool is_old_log_truncated = false;
+};
+
+class FoundedAgain : public ::testing::TestWithParam<Case> {
+ protected:
+  static ClusterOptions options() {
+    ClusterOptions options;
+    options.members = 5;
+    options.newcomers = 1;
+    options.change = [](NodeOptions& o) {
+      o.first_format = kFormat3;
+      o.witness_deadline = Duration::milliseconds(100);
+    };
+    return options;
+  }
+
+  void SetUp() override {
+    cluster_.run_for(Duration::seconds(1));
+    ASSERT_TRUE(cluster_.elect(5).ok());
+    for (int i = 0; i < kOldEntries; ++i)
+      ASSERT_TRUE(cluster_.append(5, "old").ok());
+    if (GetParam().is_old_log_truncated) {
+      ASSERT_TRUE(cluster_.truncate(5, Position{kOldEntries}).ok());
+    }
+    cluster_.run_for(Duration::seconds(2));
+    for (std::uint8_t id = 1; id <= kListener; ++id)
+      cluster_.crash(id);
+    cluster_.run_for(Duration::seconds(1));
+    for (const std::uint8_t id : {1, 2, 3})
+      initialise(id);
+  }
+
+  void initialise(std::uint8_t id) {
+    Cluster::Member& member = cluster_.member(id);
+    member.image = ToyImage();
+    ToyStore(member.image).seed(initial_batch(member.options, Position{}, ++last_number_));
+  }
+
+  void begin_new_log() {
+    for (const std::uint8_t id : {1, 2, 3})
+      cluster_.boot(id);
+    cluster_.run_for(Duration::seconds(1));
+    ASSERT_TRUE(cluster_.elect(1).ok());
+    for (int i = 0; i < GetParam().new_entries; ++i)
+      append_through(1);
+  }
+
+  void append_through(std::uint8_t id) {
+    ASSERT_TRUE(cluster_.append(id, "new").ok());
+    entries_.emplace_back("new");
+  }
+
+  void expect_stop(std::uint8_t id) {
+    const auto& stopped = cluster_.member(id).stopped;
+    ASSERT_TRUE(cluster_.run_until([&] { return stopped.has_value(); }, Duration::seconds(60)));
+    EXPECT_EQ(stopped->kind, StoreError::Kind::kConflict);
+    EXPECT_THAT(stopped->text, HasSubstr("another log with the same cluster id"));
+  }
+
+  void expect_new_log_at(const std::vector<std::uint8_t>& machines) {
+    ASSERT_TRUE(cluster_.elect(2).ok());
+    append_through(2);
+    cluster_.run_for(Duration::seconds(5));
+    for (const std::uint8_t id : machines) {
+      const Position last = cluster_.image(id).first_missing(Position{}).previous();
+      EXPECT_THAT(cluster_.texts(id, 0, last.value), ElementsAreArray(entries_)) << int{id};
+    }
+  }
+
+  Cluster cluster_{options()};
+  std::uint32_t last_number_ = 1000;
+  std::vector<std::string> entries_;
+};
+
+TEST_P(FoundedAgain, forgotten_members_stop_and_recover_once_they_are_emptied) {
+  begin_new_log();
+  for (const std::uint8_t id : {4, 5}) {
+    cluster_.boot(id);
+    expect_stop(id);
+  }
+  expect_new_log_at({1, 2, 3});
+  for (const std::uint8_t id : {4, 5}) {
+    cluster_.crash(id);
+    cluster_.member(id).image = ToyImage();
+    cluster_.boot(id);
+  }
+  cluster_.run_for(Duration::seconds(10));
+  expect_new_log_at({1, 2, 3, 4, 5});
+}
+
+TEST_P(FoundedAgain, the_numbers_survive_a_restart_of_all) {
+  begin_new_log();
+  for (const std::uint8_t id : {1, 2, 3})
+    cluster_.crash(id);
+  cluster_.boot(5);
+  for (const std::uint8_t id : {1, 2, 3}) {
+    cluster_.boot(id);
+    cluster_.run_for(Duration::seconds(1));
+  }
+  expect_new_log_at({1, 2, 3});
+}
+
+TEST_P(FoundedAgain, a_forgotten_listener_that_runs_first_stops) {
+  cluster_.boot(kListener);
+  cluster_.boot(1);
+  cluster_.run_for(Duration::seconds(5));
+  cluster_.crash(1);
+  begin_new_log();
+  expect_stop(kListener);
+  expect_new_log_at({1, 2, 3});
+}
+
+TEST_P(FoundedAgain, a_minority_of_the_earlier_log_stops_no_machine_of_the_new_one) {
+  begin_new_log();
+  cluster_.member(kListener).image = ToyImage();
+  cluster_.boot(kListener);
+  cluster_.run_for(Duration::seconds(2));
+  // The forgotten members never hear a quorum, so they stay up.
+  cluster_.crash(3);
+  for (const std::uint8_t id : {4, 5})
+    cluster_.boot(id);
+  cluster_.crash(kListener);
+  cluster_.boot(kListener);
+  cluster_.run_for(Duration::seconds(10));
+  for (const std::uint8_t id : {1, 2, 4, 5, 6})
+    ASSERT_FALSE(cluster_.member(id).stopped.has_value()) << int{id};
+  cluster_.boot(3);
+  cluster_.run_for(Duration::seconds(1));
+  expect_new_log_at({1, 2, 3, kListener});
+}
+
+INSTANTIATE_TEST_SUITE_P(Logs,
+                         FoundedAgain,
+                         ::testing::Values(Case{1, false}, Case{20, false}, Case{1, true}));
+
+}  // namespace
+}  // namespace holdfast::test
