@@ -18,7 +18,11 @@ struct Overloaded : Handlers... {
 template <typename... Handlers>
 Overloaded(Handlers...) -> Overloaded<Handlers...>;
 
-bool is_by_member_or_upstream(const LineBody& body) {
+bool is_by_member_or_upstream(const LineMessage& message) {
+  const LineBody& body = message.body;
+  // In format 3 a coordinator's request has the list, and a search for the list has none.
+  if (std::holds_alternative<StandingRequest>(body))
+    return message.list || message.founding.empty();
   if (const auto* const standing = std::get_if<StandingReply>(&body))
     return standing->status == Status::kVoting;
   if (const auto* const feed = std::get_if<FeedReply>(&body))
@@ -132,11 +136,7 @@ void Node::on_frame(const Frame& frame) {
 
 void Node::receive(const Frame& frame, bool may_hold) {
   auto envelope = peers_.accept(frame);
-  if (!envelope) {
-    if (replica_.has_membership() && peers_.has_quorum_of_another_log())
-      replica_.give_up_for_another_log();
-    return;
-  }
+  if (!envelope) return stop_if_of_another_log();
   replica_.hear_founding(envelope->founding);
   if (witness_.hear(*envelope)) {
     if (const Frame held = witness_.take_held(*envelope)) receive(held, false);
@@ -169,13 +169,31 @@ void Node::on_line(ConnectionId line, const Frame& frame) {
   if (!message) return;
   if (!is_ready()) return non_voter_channel_.refuse(line, message->body);
   if (members_.founding().contradicts(message->founding)) {
-    ports_.tracer.reach(Point::kFrameForeign);
-    non_voter_channel_.refuse(line, message->body);
-    if (std::holds_alternative<FeedReply>(message->body)) listener_.on_another_log(line);
+    refuse_another_log(line, message->body);
   } else {
     dispatch(line, *message);
   }
   end_step();
+}
+
+// A member that the other log does not list hears of that log only by its search for the list.
+void Node::refuse_another_log(ConnectionId line, const LineBody& body) {
+  ports_.tracer.reach(Point::kFrameForeign);
+  non_voter_channel_.refuse(line, body);
+  if (std::holds_alternative<FeedReply>(body)) listener_.on_another_log(line);
+  if (std::holds_alternative<StandingRequest>(body))
+    reply_with_status(line, members_.version(), {});
+  if (const auto* const standing = std::get_if<StandingReply>(&body)) {
+    list_search_.end(line);
+    if (standing->status == Status::kVoting && standing->id != options_.self)
+      peers_.note_another_log(standing->id);
+    stop_if_of_another_log();
+  }
+}
+
+void Node::stop_if_of_another_log() {
+  if (replica_.has_membership() && peers_.has_quorum_of_another_log())
+    replica_.give_up_for_another_log();
 }
 
 void Node::on_line_end(ConnectionId line, std::string_view why) {
@@ -324,7 +342,7 @@ void Node::dispatch(ConnectionId line, LineMessage& message) {
   replica_.hear_founders(message.founders);
   // A listener may be left over from an earlier log with the same cluster id.  Its mark would make
   // the members drop their votes, and its list would replace theirs.
-  const bool is_trusted = is_by_member_or_upstream(message.body);
+  const bool is_trusted = is_by_member_or_upstream(message);
   if (is_trusted || message.list) replica_.hear_founding(message.founding);
   if (is_trusted) hear_chosen(message.chosen);
   if (message.list && message.list->founders == members_.founders() &&

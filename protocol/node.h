@@ -282,6 +282,8 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   void end_step();
   bool report_term();
   bool report_members();
+  void refuse_another_log(ConnectionId line, const LineBody& body);
+  void stop_if_of_another_log();
   void report_invitation();
 
   void add_surroundings(StateHash& hash) const override;

@@ -167,7 +167,8 @@ std::optional<Envelope> Peers::accept(const Frame& frame) {
 void Peers::refuse_another_log(const Envelope& envelope) {
   ports_.tracer.reach(Point::kFrameForeign);
   if (!members_.contains(envelope.sender)) return;
-  of_another_log_.insert(envelope.sender);
+  // Only voters have a count.  An empty directory has the founding that it has heard first.
+  if (envelope.count) note_another_log(envelope.sender);
   if (!std::holds_alternative<ChosenNotice>(envelope.body))
     ask(envelope.sender, RequestId{}, ChosenNotice{});
 }

@@ -105,8 +105,10 @@ class Peers {
   // incarnation is returned nevertheless, so the code that requested it must check counts().
   std::optional<Envelope> accept(const Frame& frame);
 
-  // True if the last frames of a quorum of the members were of another log with the same ids
-  // (protocol/model/founding.h).
+  // Notes that `member` votes in another log with the same ids (protocol/model/founding.h).  The
+  // note lasts until that member sends a frame of this log.
+  void note_another_log(NodeId member) { of_another_log_.insert(member); }
+
   bool has_quorum_of_another_log() const;
 
   // Hashes all state that affects future behaviour, so that the model checker can compare states.

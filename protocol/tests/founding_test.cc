@@ -151,6 +151,22 @@ TEST_P(FoundedAgain, a_minority_of_the_earlier_log_stops_no_machine_of_the_new_o
   expect_new_log_at({1, 2, 3, kListener});
 }
 
+TEST_P(FoundedAgain, emptied_members_that_hear_the_earlier_log_first_stop_no_member) {
+  begin_new_log();
+  for (const std::uint8_t id : {1, 2, 3})
+    cluster_.crash(id);
+  for (const std::uint8_t id : {2, 3})
+    cluster_.member(id).image = ToyImage();
+  for (const std::uint8_t id : {5, 2, 3})
+    cluster_.boot(id);
+  cluster_.run_for(Duration::seconds(5));
+  cluster_.boot(1);
+  cluster_.run_for(Duration::seconds(10));
+  ASSERT_TRUE(
+      cluster_.node(1).members().founding().contradicts(cluster_.node(2).members().founding()));
+  EXPECT_FALSE(cluster_.member(1).stopped.has_value());
+}
+
 INSTANTIATE_TEST_SUITE_P(Logs,
                          FoundedAgain,
                          ::testing::Values(Case{1, false}, Case{20, false}, Case{1, true}));

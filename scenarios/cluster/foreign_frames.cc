@@ -74,9 +74,9 @@ Frame frame_of_earlier_log(const Node& receiver, std::uint64_t draw) {
   if (!receiver.is_ready() || !members.founding().is_complete()) return nullptr;
   std::string numbers = members.founding().bytes();
   numbers.back() ^= 1;
-  // Always the same member, because a quorum of another log would stop the receiver.
   const NodeId sender{static_cast<std::uint8_t>(options.self == NodeId{1} ? 2 : 1)};
   const Position near = receiver.image().first_missing(Position{});
+  // It has no count, because a quorum of voters of another log would stop the receiver.
   return Codec().encode(Envelope{.cluster = options.cluster,
                                  .log = options.log,
                                  .config = members.founders(),

@@ -1,8 +1,9 @@
 set(files_cases pasted unusual_founders edited_list all_replaced stale_founders grown renewed restored refusals scheduled)
 set(advice_cases forgotten_hold lost_id oversized_repeat short_file tail_without_quorum slow_read listener_outage members_port)
 set(seeds_cases outlived file_kept mistakes)
-set(mistakes_cases leftover_listener leftover_member restored_twice dropped_write missing_file
-  damaged_identity sound_identities no_coordinator other_spelling moved_member unknown_member)
+set(mistakes_cases leftover_listener leftover_member leftover_newcomer restored_twice
+  dropped_write missing_file damaged_identity sound_identities no_coordinator
+  other_spelling moved_member unknown_member)
 set(lifetime_cases story)
 foreach(topic files advice seeds mistakes lifetime)
   foreach(case IN LISTS ${topic}_cases)

@@ -60,6 +60,20 @@ def leftover_member(site):
     keeps_its_directory(site, "holdfast init")
 
 
+def leftover_newcomer(site):
+    """The forgotten member has joined the earlier log, so the new one does not list it."""
+    site.begin()
+    site.replace(3, 4)
+    site.down(1, 2, 3, 4)
+    site.must("rm -r t-1 t-2 t-3")
+    site.found()
+    site.works(1, 2, 3)
+    site.up(4)
+    site.until("grep 'logs_differ.*earlier log' 4.log")
+    site.fails("wait ${pid[4]}", 12, "")
+    site.works(1, 2, 3)
+
+
 def restored_twice(site):
     """Both restores use the id of `check-backup`."""
     site.begin()
