@@ -71,7 +71,8 @@ def leftover_newcomer(site):
     site.works(1, 3)
     # Member 3 is not in its list, so it stays up until member 2 starts.
     site.up(4)
-    site.until(f"holdfast member replace 2 {site.address(4)} 2>&1 | grep 'directory of another log'")
+    replace = f"holdfast member replace 2 {site.address(4)}"
+    site.until(f"{replace} 2>&1 | grep 'directory of another log'")
     site.up(2)
     site.until("grep 'logs_differ.*earlier log' 4.log")
     site.fails("wait ${pid[4]}", 12, "")
