@@ -43,7 +43,7 @@ def keeps_its_directory(site, found):
     site.until("grep 'logs_differ.*earlier log' 3.log")
     site.fails("wait ${pid[3]}", 12, "")
     site.works(1, 2)
-    site.must("! holdfast read | grep old && ! grep older_copy 1.log 2.log")
+    site.must("holdfast read >entries && ! grep old entries && ! grep older_copy 1.log 2.log")
     site.must("holdfast dump t-3/log | grep old20")
     site.down(1)
     for n in (1, 3):
