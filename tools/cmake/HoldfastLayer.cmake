@@ -29,6 +29,10 @@ function(holdfast_compile_together target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
 endfunction()
 
+# A mutant changes one source, and may leave a variable unused or hidden.
+option(HOLDFAST_MUTANTS "Compile protocol/ and storage/ file by file, and without warnings" OFF)
+mark_as_advanced(HOLDFAST_MUTANTS)
+
 # holdfast_layer(<name> HEADERS <h>... [SOURCES <cc>...] [DEPS <layer>...] [LIBS <lib>...] [PARSED <headers>] [APART])
 #
 # One static library holdfast::<name> per folder, compiled as one file unless APART.  Its headers are checked to stand alone
@@ -53,7 +57,10 @@ function(holdfast_layer name)
     set(ARG_PARSED common)
   endif()
   holdfast_include_parsed(${target} ${ARG_PARSED})
-  if(NOT ARG_APART)
+  cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE folder)
+  if(HOLDFAST_MUTANTS AND folder MATCHES "^(protocol|storage)(/|$)")
+    target_compile_options(${target} PRIVATE -w)
+  elseif(NOT ARG_APART)
     holdfast_compile_together(${target})
   endif()
   # Ours to compile with, not those who link what was installed.

@@ -20,6 +20,8 @@ def source_hash(program, *flags):
 
 
 class Bench(SourceCopy):
+    CMAKE_OPTIONS = ("-DHOLDFAST_MUTANTS=ON",)
+
     def __init__(self):
         super().__init__(ROOT, [path for path in Tree(ROOT).files if not path.startswith(patches.FOLDER)], WORK)
 

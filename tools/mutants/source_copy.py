@@ -22,6 +22,8 @@ def run(command, cwd, log):
 
 
 class SourceCopy:
+    CMAKE_OPTIONS: tuple[str, ...] = ()
+
     def __init__(self, root, files, work):
         """`files`: paths below `root` that are copied.  The copy and the logs lie in the folder `work`."""
         self.root, self.files, self.work = pathlib.Path(root), files, pathlib.Path(work)
@@ -49,7 +51,7 @@ class SourceCopy:
         if change:
             change(self.tree)
         if not (self.tree / "build" / "release" / "build.ninja").exists():
-            run(["cmake", "--preset", "release"], self.tree, self.work / "configure.log")
+            run(["cmake", "--preset", "release", *self.CMAKE_OPTIONS], self.tree, self.work / "configure.log")
         run(["ninja", "-C", "build/release", "-j", str(os.cpu_count() or 1), target], self.tree,
             self.work / "build.log")
         return self.tree / "build" / "release" / target
