@@ -26,6 +26,9 @@ class Tally final : public sim::Observer {
     if (is_healed_) return;
     ++events[event.kind];
     if (event.kind == EventKind::kAnswered) answers += std::string(event.bytes) + "\n";
+    if (event.kind == EventKind::kAsked) commands += std::string(event.bytes) + "\n";
+    if (event.kind == EventKind::kMembersChanged)
+      has_list_since.try_emplace(event.node, event.at - Instant());
     if (event.node != NodeId{4}) return;
     if (event.kind == EventKind::kAppendCalled) called_[event.words.begin()[0]] = event.at;
     if (event.kind != EventKind::kAppendReturned) return;
@@ -44,7 +47,9 @@ class Tally final : public sim::Observer {
 
   std::map<EventKind, int> events;
   std::map<Outcome, int> appends;
-  // The results of the operator's commands, one per line.
+  std::map<NodeId, Duration> has_list_since;
+  // The operator's commands and their results, one per line.
+  std::string commands;
   std::string answers;
 
  private:
@@ -170,17 +175,28 @@ TEST_F(ClientScenarios, TheOperatorReplacesTheCoordinatorWithAListener) {
 
 // The judge `settings` compares the limits and holds of each backup with the commands.
 TEST_F(ClientScenarios, ABackupAtAMemberThatMissedTheFirstListHasTheHolds) {
-  // Every member must be connected when the first list is written, so this one only hears nothing.
+  // The operator draws the format of each upgrade, and only format 2 is reached without member 3.
+  // It also draws the source of each backup: one in twelve is taken at member 3.
+  for (std::int64_t time = 500; time < 2500; time += 200)
+    at(time, 1, OperationKind::kHold);
+  for (std::int64_t time = 2500; time < 5500; time += 50)
+    at(time, 1, OperationKind::kBackup);
+  expect_pass();
+
+  // Every member must answer before the first list is written, so member 3 stops hearing the others
+  // at the moment when the coordinator learns that list.
+  const Duration learned = tally.has_list_since.at(NodeId{1});
   plan.faults.push_back({.kind = sim::FaultKind::kFreeze,
-                         .at = ms(1000),
-                         .duration = ms(600),
+                         .at = learned,
+                         .duration = ms(60'000),
                          .target = NodeId{3},
                          .group = {.nodes = sim::NodeSet::first(3)},
                          .arg = static_cast<std::int64_t>(sim::Direction::kIn)});
-  at(1001, 1, OperationKind::kHold);
-  for (std::int64_t time = 1500; time < 1510; ++time)
-    at(time, 1, OperationKind::kBackup);
+  tally = Tally();
   expect_pass();
+  EXPECT_EQ(tally.has_list_since.at(NodeId{1}), learned);
+  EXPECT_FALSE(tally.has_list_since.contains(NodeId{3}));
+  EXPECT_THAT(tally.commands, testing::HasSubstr("retention hold"));
 }
 
 TEST_F(ClientScenarios, AMemberIsReachedOnlyAtItsNewAddress) {
