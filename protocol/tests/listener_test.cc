@@ -266,6 +266,25 @@ TEST(Listener, leaves_a_member_that_is_cut_off) {
   EXPECT_TRUE(cluster.run_until([&] { return learned_by(cluster, kNewcomer).size() == 2; }));
 }
 
+TEST(Listener, leaves_a_member_that_hears_of_entries_and_does_not_get_them) {
+  Cluster cluster(with_a_newcomer());
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(cluster.append(1, "a").ok());
+  ASSERT_TRUE(cluster.run_until([&] { return learned_by(cluster, kNewcomer).size() == 1; }));
+  const auto upstream =
+      static_cast<std::uint8_t>(std::stoi(cluster.node(kNewcomer).listener().upstream().value()));
+  cluster.rule = [upstream](const SentMessage& m) {
+    const bool has_entries =
+        m.as<WriteRequest>() || m.as<Learned>() || m.as<FetchReply>() || m.as<PromiseReply>();
+    return m.to.value == upstream && has_entries ? Fate::kDrop : Fate::kDeliver;
+  };
+  ASSERT_TRUE(cluster.append(1, "b").ok());
+  // After 15 holds the member would send the listener away.
+  EXPECT_TRUE(cluster.run_until([&] { return learned_by(cluster, kNewcomer).size() == 2; },
+                                feed_hold(cluster.member(upstream).options) * 10));
+  EXPECT_THAT(learned_by(cluster, upstream), ElementsAre("a"));
+}
+
 TEST_F(Tree, whoever_begins_to_coordinate_sends_its_listeners_on) {
   ASSERT_TRUE(cluster_.elect(1).ok());
   ASSERT_TRUE(cluster_.append(1, "a").ok());
