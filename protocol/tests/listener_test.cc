@@ -386,6 +386,33 @@ TEST(Listener, a_former_member_keeps_up_and_is_not_taken_back_with_its_directory
   EXPECT_THAT(add(cluster, at("4")).why, HasSubstr("start it with an empty directory"));
 }
 
+TEST(Listener, asks_its_contacts_when_the_members_of_its_list_are_gone) {
+  ClusterOptions options = with_a_newcomer(1);
+  options.newcomers = 3;
+  Cluster cluster(options);
+  ASSERT_TRUE(cluster.elect(1).ok());
+  // Its list must have the address of every member.
+  const auto first_list = cluster.spawn(1, [](Node& node) {
+    std::vector<ListedMember> goal = node.members().describe().members;
+    goal.front().address = "1";
+    goal.push_back(at("2"));
+    return node.change_members(goal, std::nullopt, Duration::seconds(5));
+  });
+  ASSERT_TRUE(cluster.wait(first_list).ok());
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(kNewcomer).members().contains({2}); }));
+  cluster.run_for(Duration::seconds(5));
+  ASSERT_EQ(cluster.node(kNewcomer).members().list()->members.front().address, "1");
+  cluster.crash(kNewcomer);
+  ASSERT_TRUE(add(cluster, at("3")).ok());
+  ASSERT_TRUE(cluster.append(1, "a").ok());
+  ASSERT_TRUE(cluster.run_until([&] { return learned_by(cluster, 3).size() == 1; }));
+  cluster.crash(1);
+  cluster.crash(2);
+  cluster.member(kNewcomer).options.contacts = {"3"};
+  cluster.restart(kNewcomer);
+  EXPECT_TRUE(cluster.run_until([&] { return learned_by(cluster, kNewcomer).size() == 1; }));
+}
+
 TEST(Listener, addresses_of_members_are_refused) {
   Cluster cluster(with_a_newcomer());
   ASSERT_TRUE(cluster.elect(1).ok());
