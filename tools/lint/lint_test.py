@@ -547,6 +547,12 @@ class Mutants(unittest.TestCase):
         self.assert_wrong(self.HEADER + "Explored: running\n" + self.DIFF, "and a budget")
         self.assertEqual(self.found(self.HEADER + "Explored: boot elect=1\n" + self.DIFF), [])
 
+    def test_each_property_needs_a_mutant_of_its_own(self):
+        more = {"properties/voting.h": '    .name = "voting",\n'}
+        self.assert_wrong(self.HEADER + self.DIFF, "no mutant shows that voting can fail", **more)
+        both = self.HEADER.replace("agreement", "agreement, voting")
+        self.assertEqual(len(self.found(both + self.DIFF, **more)), 2)
+
     def test_what_it_may_change(self):
         self.assert_wrong(self.HEADER, "no diff")
         self.assert_wrong(self.HEADER + self.DIFF.replace("storage/shelf.cc", "tools/shelf.cc"), "changes tools/shelf.cc")

@@ -5,9 +5,10 @@ import os
 import pathlib
 import re
 import subprocess
+from collections.abc import Iterator
 from dataclasses import dataclass
 
-from tree import Finding
+from tree import Finding, Tree
 
 FOLDER = "properties/mutants/"
 FIELDS = ("Breaks", "Seen", "Caught-by", "Scenario", "Flags", "Test", "Gate", "Explored")
@@ -126,7 +127,20 @@ def wrong_in_diff(mutant):
     return None
 
 
-def check(tree):
+def check(tree: Tree) -> list[Finding]:
+    return list(check_patches(tree)) or list(check_judges(tree))
+
+
+def check_judges(tree: Tree) -> Iterator[Finding]:
+    """A header with several properties passes without any one of them."""
+    shown = {mutant.caught_by for mutant in load(tree)}
+    for name in re.findall(r'\.name = "(\w+)"', properties_of(tree)):
+        if (name,) not in shown:
+            text = f"no mutant shows that {name} can fail; add one with only 'Caught-by: {name}'"
+            yield Finding(FOLDER, 1, "mutant", text)
+
+
+def check_patches(tree):
     for path in tree.files:
         if not path.startswith(FOLDER):
             continue
