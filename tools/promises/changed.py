@@ -20,6 +20,7 @@ listener and a retention, and let the listener replace a member.  changed.py has
 _LISTENER = MEMBERS + 1
 _ROLES = '\n[roles]\nread = ["reader"]\nappend = ["writer"]\n'
 _DEADLINE = f"--deadline {PATIENCE}s"
+_WITH_SUBCOMMANDS = ("member", "rescue", "retention", "roles")
 
 _UNFINISHED = ["upgrade", "upgrade --check", "retention set --age 7d", "member remove 3 --two",
                "append untimed", "upgrade --finish", "upgrade --finish", "append --lines lines"]
@@ -54,13 +55,13 @@ _FOUNDING = ["new-cluster", "new-cluster a b c --client shop:read",
              *["new-cluster a b c --name made --tls --client shop:read,append"] * 2]
 
 
-class _Observer:
+class Observer:
     """Types commands at one cluster, and gathers the lists."""
 
-    def __init__(self, cluster: Cluster, listener_http: int) -> None:
+    def __init__(self, cluster: Cluster, *listener_http: int) -> None:
         self.cluster = cluster
         self.table = Table(cluster.programs, cluster.folder)
-        self.http_ports = dict(enumerate([*cluster.http_ports(), listener_http], 1))
+        self.http_ports = dict(enumerate([*cluster.http_ports(), *listener_http], 1))
         self.json: Offer = {}
         self.http: Offer = {}
         self.metrics: Offer = {}
@@ -70,7 +71,7 @@ class _Observer:
             printed = self.table.run(f"holdfast {line}", when, more)
             if line.endswith("--json"):
                 words = line.split()
-                command = words[:2] if words[0] in ("member", "rescue", "retention") else words[:1]
+                command = words[:2] if words[0] in _WITH_SUBCOMMANDS else words[:1]
                 shape_of(f"holdfast {' '.join(command)} --json", printed, self.json)
 
     def call(self, lines: list[str], when: str, client: str = "client") -> None:
@@ -105,7 +106,7 @@ class _Observer:
             self.metrics |= of_metrics(self.page(machine, "/metrics"))
 
 
-def _configure(cluster: Cluster, ports: list[int]) -> None:
+def configure(cluster: Cluster, ports: list[int]) -> None:
     """`ports` are the listener's: for members, clients and HTTP."""
     members = Authority(cluster.folder / "certificates", "members")
     clients = Authority(cluster.folder / "certificates", "clients")
@@ -127,7 +128,7 @@ def _configure(cluster: Cluster, ports: list[int]) -> None:
     (cluster.folder / "lines").write_text("one\ntwo\nthree\n")
 
 
-def _while_it_runs(seen: _Observer) -> None:
+def _while_it_runs(seen: Observer) -> None:
     cluster = seen.cluster
     wait_until(lambda: votes(cluster), "all members vote", cluster)
     seen.call(_UNFINISHED, "until the upgrade is finished")
@@ -154,8 +155,8 @@ def ask(programs: pathlib.Path) -> dict[str, Offer]:
     with tempfile.TemporaryDirectory(prefix="holdfast-promises-") as folder:
         cluster = Cluster(programs, pathlib.Path(folder, "cluster"))
         ports = free_ports(3)
-        _configure(cluster, ports)
-        seen = _Observer(cluster, ports[2])
+        configure(cluster, ports)
+        seen = Observer(cluster, ports[2])
         seen.table.words = {"MEMBER": f"127.0.0.1:{cluster.ports_of(2)[1]}",
                             "NEWCOMER": f"127.0.0.1:{ports[0]}",
                             "LISTENER": f"127.0.0.1:{ports[1]}"}

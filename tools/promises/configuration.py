@@ -23,6 +23,14 @@ _WORDS = ('"manual"', '"auto"', '"text"', '"json"', '"info"', '"warning"', '"err
           '"allow"', '"prefer"', '"require"')
 _LISTS = ("[]", "[2]", "[3, 1, 2]", '["*"]', '["ops", "billing"]')
 _ADDRESSES = ('"127.0.0.1:1"', '"[::1]:65535"', '"host.example:7001"')
+# Values that only one key is tried with: those of a form of their own, and other spellings.
+_FURTHER = {
+    "cluster.seeds": ('[{ address = "a.example:7001", client_address = "a.example:7101" }]',),
+    "member.address": ('"${HOSTNAME}:7001"',),
+    "member.upstreams": ('["127.0.0.1:7002", "host.example:7001"]',),
+    "store.reserve": ('"1.5GiB"', '"1.5 GiB"', '"10GB"', '"500kB"'),
+    "tunables.scrub_interval": ('"0s"', '"1.5h"', '"1h30m"', '"6 minutes"', '"5d"', '"0.5w"'),
+}
 _POOLS = (_NUMBERS, _TIMES, _SIZES, _WORDS, _LISTS, _ADDRESSES)
 
 _TEXT = '"any text"'
@@ -101,7 +109,8 @@ class _Checker:
             taken = [value for value in pool if self.takes(table, key, value)]
             is_range = pool in (_NUMBERS, _TIMES, _SIZES) and key not in _WITH_ALL_UNITS
             found += [taken[0], taken[-1]] if is_range and taken else taken
-        return found
+        further = _FURTHER.get(f"{table}.{key}", ())
+        return found + [value for value in further if self.takes(table, key, value)]
 
 
 def _all(checker: _Checker, pool: concurrent.futures.Executor) -> Offer:

@@ -14,6 +14,7 @@ import tempfile
 
 import libraries
 import lists
+import service
 from beside import ROOT
 from topics import NOTES, TOPICS, Build
 
@@ -31,7 +32,7 @@ def of_libraries(release: pathlib.Path, build: pathlib.Path,
     with tempfile.TemporaryDirectory(prefix="holdfast-promises-") as name:
         prefix = installed or libraries.install(build, pathlib.Path(name, "installed"))
         programs = libraries.build(release, prefix.resolve(), pathlib.Path(name, "programs"))
-        return libraries.ask(programs, prefix)
+        return libraries.ask(programs, prefix) | service.ask(programs, build / "bin")
 
 
 def main() -> None:

@@ -1,11 +1,12 @@
 """What an installation offers, and what programs do that are built with holdfast::testing.
 
-These are `machine`, `protocol` and `frameworks` in cpp/ of a release."""
+A release has some of these programs in its cpp/, and only those are asked."""
 
 import pathlib
 import re
 import subprocess
 import tempfile
+from collections.abc import Iterable
 
 import beside  # noqa: F401  finds cluster_testing
 from behaviour import Table
@@ -16,8 +17,8 @@ from simulator import COUNTS, Program, shape_of_xml
 
 from cluster_testing import check
 
-COMMANDS_NOTE = """Commands and flags of programs that call main_of() or protocol_main(), and the
-tests that holdfast_discover_simulations() makes."""
+COMMANDS_NOTE = """Commands and flags of programs that call main_of(), protocol_main() or
+program_main(), and the tests that holdfast_discover_simulations() makes."""
 CODES_NOTE = "What command lines of the programs in cpp/ exit with, one after the other."
 FILES_NOTE = "Files of an installation that users name, and files that those command lines write."
 REPORTS_NOTE = """Fields of their reports and certificates, and the types of their values.
@@ -46,6 +47,35 @@ _PROTOCOL = [
     "explore", "explore --states 2", "explore --with early --html explored.html",
     "replay holdfast-failures/pair-explored.plan",
 ]
+# The simulations `forgets`, `empty`, `expects` and `unsynced`, and all switches, make a run fail.
+_SIMULATION = [
+    "run seats --seed 1 --seeds 3 --json service.json --junit service.xml",
+    *(f"run {name} --seed 1 --no-shrink --out {name}" for name in ("forgets", "empty", "expects")),
+    "replay empty/empty-1.plan",
+    "explore seats --budget buy=1,tick=1,retry=1 --json service-certificate.json",
+    "explore seats --after buy,snapshot --budget barrier=1 --seed 2",
+    "explore empty --budget buy=1 --save empty.schedule", "replay empty.schedule",
+]
+_CALLS = [
+    "run --seed 1 --seeds 20 --json calls.json --junit calls.xml",
+    "run --with stale --seed 1 --seeds 20 --jobs 1 --no-shrink --out stale",
+    "run --with stops --seed 1 --seeds 1 --no-shrink --out stops", "describe --seed 1",
+    "sweep --shard 0/1 --seeds 2 --no-double-runs --out shards", "merge shards",
+    "explore --json calls-certificate.json", "explore --with stale --save stale.schedule",
+    "replay stale.schedule",
+]
+_POSIX = [
+    "--help", "none", "list --names", "run served --seed 1 --seeds 3 --json posix.json",
+    "run synced --seed 1 --seeds 3 --set disk.directories=journaled",
+    "run unsynced --seed 1 --seeds 100 --jobs 1 --no-shrink --out unsynced",
+    *(f"run served --with {bug} --seed 1 --seeds 1 --no-shrink --out {bug}"
+      for bug in ("aborts", "forks")),
+]
+# The command lines of each program.
+_LINES = {"machine": _MACHINE, "protocol": _PROTOCOL, "frameworks": [""],
+          "simulation": _SIMULATION, "calls": _CALLS, "posix": _POSIX}
+# The programs whose manual and whose `list --json` are compared.
+_DESCRIBED = ("machine", "simulation", "calls", "posix")
 _PUBLIC = ("include/holdfast/*.h", "include/holdfast/testing/*.h", "lib/pkgconfig/*.pc",
            "share/holdfast/*.proto")
 # docs/test/simulator.md, "Exit codes"
@@ -84,12 +114,20 @@ def replay(programs: pathlib.Path, written: pathlib.Path) -> None:
             check(done.returncode in _PLAYED, f"{file} is played", result=done)
 
 
+def _present(programs: pathlib.Path, names: Iterable[str]) -> list[str]:
+    return [name for name in names if (programs / name).exists()]
+
+
 def _commands(programs: pathlib.Path) -> Offer:
-    offer: Offer = of_manual("machine", run(programs / "machine", "--print-manual"))
-    # The manual has `explore` of holdfast-sim, which these programs replace.
+    offer: Offer = {}
+    for name in _present(programs, _DESCRIBED):
+        offer |= of_manual(name, run(programs / name, "--print-manual"))
+    # Release 0.2.0 described these two commands only in their help.
     offer = {thing: how for thing, how in offer.items() if not thing.startswith("machine explore")}
     for command in ("machine explore", "protocol"):
         program, *words = command.split()
+        if not (programs / program).exists():
+            continue
         flags = re.findall(r"(?<![\w-])--[a-z][\w-]*", run(programs / program, *words, "--help"))
         offer |= {f"{command} {flag}": "" for flag in flags}
     tests = re.findall(r"Test +#\d+: (\S+)", run("ctest", "--test-dir", programs, "-N"))
@@ -99,7 +137,7 @@ def _commands(programs: pathlib.Path) -> Offer:
 def _reports(folder: pathlib.Path, line: str, offer: Offer) -> None:
     """Of the files that the line has just written."""
     for flag, file in re.findall(r"(--json|--junit) (\S+)", line):
-        name, text = f"machine {line.split()[0]} {flag}", (folder / file).read_text()
+        name, text = f"{' '.join(line.split()[:2])} {flag}", (folder / file).read_text()
         if flag == "--json":
             shape_of(name, text, offer, COUNTS)
         else:
@@ -107,20 +145,22 @@ def _reports(folder: pathlib.Path, line: str, offer: Offer) -> None:
 
 
 def ask(programs: pathlib.Path, installed: pathlib.Path) -> dict[str, Offer]:
-    """By the name of the list."""
+    """By the name of the list; nothing for a release without such programs."""
+    if not _present(programs, _LINES):
+        return {}
     files = {f"installed {file.relative_to(installed)}": ""
              for pattern in _PUBLIC for file in installed.glob(pattern)}
     reports: Offer = {}
     with tempfile.TemporaryDirectory(prefix="holdfast-promises-") as name:
         folder = pathlib.Path(name)
         table = Table(programs, folder)
-        for line in _MACHINE:
-            table.run(f"machine {line}", "anywhere")
-            _reports(folder, line, reports)
-        shape_of("machine list --json", run(programs / "machine", "list", "--json"), reports)
-        for line in _PROTOCOL:
-            table.run(f"protocol {line}", "anywhere")
-        table.run("frameworks", "anywhere")
+        for program in _present(programs, _LINES):
+            for words in _LINES[program]:
+                line = f"{program} {words}".strip()
+                table.run(line, "anywhere")
+                _reports(folder, line, reports)
+        for program in _present(programs, _DESCRIBED):
+            shape_of(f"{program} list --json", run(programs / program, "list", "--json"), reports)
         # Which seed fails is no promise.
         files |= {"written " + re.sub(r"\d+", "N", str(file.relative_to(folder))): ""
                   for file in folder.rglob("*") if file.is_file()}

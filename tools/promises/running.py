@@ -1,11 +1,13 @@
 """What only a running cluster shows: metrics, HTTP routes, and the JSON that is about it."""
 
+import contextlib
 import pathlib
 import re
 import subprocess
 import tempfile
 import urllib.error
 import urllib.request
+from collections.abc import Iterator
 
 import beside  # noqa: F401  finds cluster
 from lists import Offer
@@ -22,6 +24,24 @@ backup.  null: there may be no value."""
 _FIXED = ("kind", "lane", "port", "reason", "status", "what")
 _VIOLATED = 12
 _ROUTES = ("/", "/metrics", "/healthz", "/readyz", "/status.json")
+
+
+@contextlib.contextmanager
+def started(cluster: Cluster) -> Iterator[None]:
+    """All members vote when the block begins, and are stopped when it ends."""
+    cluster.start_all()
+    try:
+        wait_until(lambda: votes(cluster), "all members vote", cluster)
+        yield
+    finally:
+        cluster.stop_all()
+
+
+def found_in_format_3(cluster: Cluster) -> None:
+    for member in ALL:
+        file = cluster.config(member)
+        file.write_text(file.read_text().replace("[member]\n", "[member]\nformat = 3\n"))
+    cluster.initialise()
 
 
 def _say(cluster: Cluster, program: str, *arguments: object, code: int = DONE) -> str:

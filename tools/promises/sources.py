@@ -110,7 +110,8 @@ def exit_codes(root: pathlib.Path) -> Offer:
         for body in re.findall(r"enum class ExitCode[^{]*\{(.*?)\}", code, re.S):
             for name, number in re.findall(r"(k\w+) = (\d+)", body):
                 offer[f"ExitCode::{name}"] = number
-        for number in re.findall(r"\bint kExit\w+ = (\d+);", code):
+        # kExitBySignal is no exit code: a signal's number is added to it.
+        for number in re.findall(r"\bint kExit(?!BySignal)\w+ = (\d+);", code):
             offer[f"holdfast-sim exits with {number}"] = ""
     return offer
 

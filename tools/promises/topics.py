@@ -8,8 +8,10 @@ import behaviour
 import changed
 import commands
 import configuration
+import format3
 import libraries
 import running
+import service
 import simulator
 import sources
 from lists import Offer
@@ -24,6 +26,9 @@ NOTES = {
     "commands": commands.NOTE,
     "configuration": configuration.NOTE,
     "exit_codes": behaviour.NOTE,
+    "format3_exit_codes": format3.NOTE,
+    "format3_files": format3.NOTE,
+    "format3_json": format3.NOTE,
     "http": running.NOTE,
     "json": running.NOTE,
     "library_commands": libraries.COMMANDS_NOTE,
@@ -34,6 +39,9 @@ NOTES = {
     "metrics": running.NOTE,
     "numbers": sources.CODES_NOTE,
     "protocols": sources.PROTO_NOTE,
+    "service_exit_codes": service.NOTE,
+    "service_json": service.NOTE,
+    "service_metrics": service.NOTE,
     "simulator": simulator.NAMES_NOTE,
     "simulator_reports": simulator.REPORTS_NOTE,
 }
@@ -60,6 +68,7 @@ TOPICS: dict[str, Ask] = {
     "configuration": lambda build, then: {"configuration": configuration.ask(
         build.programs, then["configuration"] if then else None)},
     "exit_codes": lambda build, _: {"exit_codes": behaviour.ask(build.programs)},
+    "format3": lambda build, _: format3.ask(build.programs),
     "running": lambda build, _: running.ask(build.programs),
     "simulator": lambda build, _: simulator.ask(build.programs),
     "sources": _sources,
