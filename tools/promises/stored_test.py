@@ -2,12 +2,15 @@
 """Opens what earlier releases stored with the programs of this build: stored_test.py BIN [OLD-BIN]
 
 Each release has a folder beside this file; docs/reference/compatibility.md says what is in it.
-OLD-BIN has the
-programs of an earlier release: these then open what the programs of this build wrote, and run in
-one cluster with them, which is the way back of an upgrade, and its middle.  They are not given what
-a later release than theirs stored.
+OLD-BIN has the programs of an earlier release: these then open what the programs of this build
+wrote, and run in one cluster with them, which is the way back of an upgrade, and its middle.  They
+are not given what a later release than theirs stored.
+
+Only the program of a service can read its state.  So programs_test.py, which builds that program,
+calls open_service().
 """
 
+import contextlib
 import json
 import pathlib
 import re
@@ -16,19 +19,21 @@ import sys
 import tarfile
 import tempfile
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 import beside  # noqa: F401  finds cluster
 import lists
+from running import started
 from replayed_test import LIVENESS, PASSED, SAFETY, understand
 
 import ports
 from cluster import MEMBERS, Cluster, free_ports
-from cluster_testing import ALL, DONE, PATIENCE, check, votes, wait_until
+from cluster_testing import ALL, DONE, FOREIGN, PATIENCE, REFUSED, Authority, check
+from cluster_testing import votes, wait_until
 
 FIRST = "0.1.0"
-# Of the cluster that 0.2.0 stored: member 4 has replaced member 3, and machine 5 is a listener.
+# Of the clusters since 0.2.0: member 4 has replaced member 3, and machine 5 is a listener.
 VOTERS, LISTENER = (1, 2, 4), 5
 
 # Position, time, and the bytes as text or in hex.
@@ -75,6 +80,34 @@ def move_to_free_ports(folder: pathlib.Path) -> None:
             if port not in moved:
                 moved[port] = next(ports)
         file.write_text(re.sub(r'(?<=127\.0\.0\.1:)\d+', lambda port: str(moved[port[0]]), text))
+
+
+def add_certificates(folder: pathlib.Path) -> None:
+    """A log with roles needs TLS.  An archive has no keys, so they are made here.
+
+    The clients `reader` and `writer` get files too; client.toml has a member's certificate."""
+    members, clients = (Authority(folder / "certificates", name) for name in ("members", "clients"))
+    plain = (folder / "client.toml").read_text()
+    for file in list(folder.glob("*.toml")):
+        more = "" if file.stem == "client" else f'client_authority = "{clients.certificate}"\n'
+        file.write_text(file.read_text() + members.table(file.stem, more))
+    for name in ("reader", "writer"):
+        table = clients.table(name).replace(str(clients.certificate), str(members.certificate))
+        (folder / f"{name}.toml").write_text(plain + table)
+
+
+def check_roles(cluster: Cluster, folder: pathlib.Path) -> None:
+    """The running cluster has the roles that are stored in `folder`, and applies them."""
+    shown = holdfast(cluster.programs, "roles", "show", "--json", "--config",
+                     cluster.folder / "reader.toml", "--deadline", f"{PATIENCE}s")
+    stored = json.loads((folder / "roles.json").read_text())["roles"]
+    check(json.loads(shown.stdout)["roles"] == stored, "the roles are kept", cluster, shown)
+    refused = cluster.call("read", config=cluster.folder / "writer.toml")
+    check(refused.returncode == REFUSED, "and a client without a role is refused", cluster, refused)
+
+
+def has_roles(folder: pathlib.Path) -> bool:
+    return (folder / "roles.json").exists()
 
 
 def live(cluster: Cluster, programs: dict[int, pathlib.Path], entries: Entries,
@@ -135,12 +168,24 @@ def check_what_came_with_lists(cluster: Cluster, folder: pathlib.Path, stored: E
               f"the limits and the hold are kept: {kept}", cluster)
         listed = tuple(row["member"] for row in shown("member", "list")["members"])
         check(listed == VOTERS, f"the members are kept: {listed}", cluster)
+        if has_roles(folder):
+            check_roles(cluster, folder)
     finally:
         cluster.stop_all()
 
 
-def add_runs(cluster: Cluster, members: Sequence[int], entries: Entries) -> Entries:
-    """Finishes the upgrade in the same directories, and appends a stream."""
+def count_in_runs(cluster: Cluster, members: Sequence[int]) -> list[int]:
+    checks = (holdfast(cluster.programs, "check", "--json", cluster.data(member) / "log")
+              for member in members)
+    return [json.loads(done.stdout).get("in_runs", 0) for done in checks]
+
+
+def add_runs(cluster: Cluster, members: Sequence[int], entries: Entries, has_runs: bool) -> Entries:
+    """Finishes the upgrade in the same directories, and appends a stream.
+
+    `has_runs`: the release has stored runs itself."""
+    before = count_in_runs(cluster, members)
+    check(any(before) == has_runs, f"there are runs only in format 3: {before}", cluster)
     lines = [f"in a run {number}" for number in range(500)]
     for member in members:
         cluster.start(member)
@@ -155,20 +200,18 @@ def add_runs(cluster: Cluster, members: Sequence[int], entries: Entries) -> Entr
     check(found[:len(entries)] == entries and
           sorted(row[2] for row in found[len(entries):]) == sorted(lines),
           "runs follow what was stored", cluster)
-    checks = (holdfast(cluster.programs, "check", "--json", cluster.data(member) / "log")
-              for member in members)
-    in_runs = [json.loads(done.stdout).get("in_runs", 0) for done in checks]
+    in_runs = [now - then for now, then in zip(count_in_runs(cluster, members), before)]
     # A member outside the quorum may have been killed before it stored the stream.
     check(0 < max(in_runs) <= len(lines), f"only new entries are in runs: {in_runs}", cluster)
     return found
 
 
 def open_directories(cluster: Cluster, members: Sequence[int], entries: Entries,
-                     old: pathlib.Path | None) -> None:
+                     old: pathlib.Path | None, has_runs: bool) -> None:
     new = cluster.programs
     entries = live(cluster, dict.fromkeys(members, new), entries, "by the new release")
     if old is None:
-        entries = add_runs(cluster, members, entries)
+        entries = add_runs(cluster, members, entries, has_runs)
         live(cluster, dict.fromkeys(members, new), entries, "behind runs")
         return
     for member in members:
@@ -179,9 +222,9 @@ def open_directories(cluster: Cluster, members: Sequence[int], entries: Entries,
         entries = live(cluster, dict(zip(members, programs)), entries, entry)
 
 
-def restore(folder: pathlib.Path, copy: pathlib.Path, programs: pathlib.Path,
-            entries: Entries) -> Cluster:
-    """A new cluster from a backup."""
+def restore_directories(folder: pathlib.Path, copy: pathlib.Path,
+                        programs: pathlib.Path) -> Cluster:
+    """A new cluster from a backup, not yet started."""
     said = holdfast(programs, "check-backup", copy, "--json").stdout
     number = str(json.loads(said)["restored_cluster"])
     cluster = Cluster(programs, folder)
@@ -191,6 +234,17 @@ def restore(folder: pathlib.Path, copy: pathlib.Path, programs: pathlib.Path,
     for member in ALL:
         holdfast(programs, "restore", "--config", cluster.config(member), "--input", copy,
                  "--never-started")
+    return cluster
+
+
+def restore(folder: pathlib.Path, copy: pathlib.Path, programs: pathlib.Path,
+            entries: Entries) -> Cluster:
+    """A new cluster from a backup, in a subfolder of what a release stored."""
+    cluster = restore_directories(folder, copy, programs)
+    if has_roles(folder.parent):
+        add_certificates(folder)
+        with started(cluster):
+            check_roles(cluster, folder.parent)
     live(cluster, dict.fromkeys(ALL, programs), entries, "after a restore")
     return cluster
 
@@ -200,13 +254,9 @@ def backups(folder: pathlib.Path, entries: Entries, new: pathlib.Path,
     cluster = restore(folder / "restored", folder / "backup.holdfast", new, entries)
     if old is None:
         return
-    cluster.start_all()
-    try:
-        wait_until(lambda: votes(cluster), "all members vote", cluster)
+    with started(cluster):
         call(cluster, "backup", "--output", folder / "new.holdfast")
         entries = read(cluster)
-    finally:
-        cluster.stop_all()
     restore(folder / "restored-again", folder / "new.holdfast", old, entries)
 
 
@@ -219,19 +269,63 @@ def open_release(version: str, folder: pathlib.Path, new: pathlib.Path,
         cluster = Cluster(new, folder / kind)
         for log in cluster.folder.glob("data*/log"):
             holdfast(new, "check", log)
+        members = ALL if version == FIRST else VOTERS
+        has_runs = any(count_in_runs(cluster, members))
+        if has_roles(folder):
+            add_certificates(cluster.folder)
         if version == FIRST:
             move_to_free_ports(cluster.folder)
         else:
             check_what_came_with_lists(cluster, folder, entries)
-        open_directories(cluster, ALL if version == FIRST else VOTERS, entries, old)
+        open_directories(cluster, members, entries, old, has_runs)
     backups(folder, entries, new, old)
     if version == FIRST:
         return
     rescued = folder / "rescued.holdfast"
     holdfast(new, "rescue", "merge", folder / "data1.rescue", "--output", rescued)
     restore(folder / "rescued", rescued, new, entries)
-    understand(new / "holdfast-sim", (PASSED, LIVENESS, SAFETY), "replay",
-               folder / "canary-29.plan")
+    for plan in folder.glob("*.plan"):
+        understand(new / "holdfast-sim", (PASSED, LIVENESS, SAFETY), "replay", plan)
+    if (folder / "service").exists():
+        check_service_marks(folder / "service", new)
+
+
+def check_service_marks(folder: pathlib.Path, programs: pathlib.Path) -> None:
+    """A service's directories and backup are intact, and holdfastd refuses to run them."""
+    stored = Cluster(programs, folder / "cluster")
+    restored = restore_directories(folder / "restored", folder / "backup.holdfast", programs)
+    for cluster in (stored, restored):
+        for member in ALL:
+            holdfast(programs, "check", cluster.data(member) / "log")
+        done = subprocess.run([programs / "holdfastd", "--check", "--config", cluster.config(1)],
+                              capture_output=True, text=True, timeout=PATIENCE, check=False)
+        check(done.returncode == FOREIGN, "holdfastd refuses a service's directory", result=done)
+
+
+def open_service(release: pathlib.Path, programs: pathlib.Path) -> None:
+    """`programs` has the service of that release in the place of holdfastd."""
+    with unpacked(release) as root:
+        folder = root / "service"
+        stored = Cluster(programs, folder / "cluster")
+        move_to_free_ports(stored.folder)
+        restored = restore_directories(folder / "restored", folder / "backup.holdfast", programs)
+        for cluster in (stored, restored):
+            with started(cluster):
+                # The snapshot has this session, so the seat is not taken again.
+                check(call(cluster, "submit", "--key", "9:1", "take K1") ==
+                      (folder / "keyed.txt").read_text(), "a stored session is known", cluster)
+                check(call(cluster, "query", "all") == (folder / "all.txt").read_text(),
+                      "the service has the stored state", cluster)
+                check(call(cluster, "submit", "take K2").startswith("ticket "),
+                      "and applies a new command", cluster)
+
+
+@contextlib.contextmanager
+def unpacked(release: pathlib.Path) -> Iterator[pathlib.Path]:
+    with tempfile.TemporaryDirectory(prefix="holdfast-stored-") as folder:
+        with tarfile.open(release / "data.tar.xz") as data:
+            data.extractall(folder)
+        yield pathlib.Path(folder)
 
 
 def releases_up_to(programs: pathlib.Path) -> list[pathlib.Path]:
@@ -250,10 +344,7 @@ def main() -> None:
         if not (release / "data.tar.xz").exists():
             continue
         beside_new = old if old and release in releases_up_to(old) else None
-        with tempfile.TemporaryDirectory(prefix="holdfast-stored-") as name:
-            folder = pathlib.Path(name)
-            with tarfile.open(release / "data.tar.xz") as data:
-                data.extractall(folder)
+        with unpacked(release) as folder:
             open_release(release.name, folder, new, beside_new)
         print(f"what {release.name} stored is read, written and restored"
               f"{', and goes back and forth between both releases' if beside_new else ''}")
