@@ -10,26 +10,25 @@ import tempfile
 import beside  # noqa: F401  finds cluster
 import libraries
 import lists
+import service
+import stored_test
 from libraries import run
+from running import found_in_format_3, started
 
 from cluster import MEMBERS, Cluster, free_ports
-from cluster_testing import check, votes, wait_until
+from cluster_testing import check
 
 FIRST = "0.1.0"
 
 
 def use_client(cluster: Cluster, client: pathlib.Path, version: str) -> None:
     cluster.initialise()
-    cluster.start_all()
-    try:
-        wait_until(lambda: votes(cluster), "all members vote", cluster)
+    with started(cluster):
         text = cluster.client_config.read_text()
         addresses = re.findall(r'^client_address = "(.*)"$', text, re.M)
         # The first release had no Client::open().
         arguments = [cluster.id(), *addresses] if version == FIRST else [cluster.client_config]
         check(run(client, *arguments) == f"as in {version}\n", "the client says so", cluster)
-    finally:
-        cluster.stop_all()
 
 
 def use_member(cluster: Cluster, member: pathlib.Path, version: str) -> pathlib.Path:
@@ -43,6 +42,14 @@ def use_member(cluster: Cluster, member: pathlib.Path, version: str) -> pathlib.
     return config
 
 
+def use_service(cluster: Cluster, client: pathlib.Path, version: str) -> None:
+    cluster.configure(free_ports(3 * MEMBERS))
+    found_in_format_3(cluster)
+    with started(cluster):
+        check(run(client, cluster.client_config) == f"as in {version}\n",
+              "the service's client says so", cluster)
+
+
 def check_release(release: pathlib.Path, build: pathlib.Path, installed: pathlib.Path,
                   compiler: str) -> None:
     with tempfile.TemporaryDirectory(prefix="holdfast-promises-") as name:
@@ -54,9 +61,14 @@ def check_release(release: pathlib.Path, build: pathlib.Path, installed: pathlib
         defaults = run(programs / "member", "--options", config)
         then = (release / "cpp" / "configuration.txt").read_text()
         check(defaults == then, f"the defaults are as they were:\n{defaults}instead of\n{then}")
-        if release.name != FIRST:
-            libraries.replay(programs, release / "cpp" / "written")
-            lists.require_kept(libraries.ask(programs, installed), [release])
+        if (programs / "service").exists():
+            served = service.as_holdfastd(programs, build / "bin", pathlib.Path(name, "bin"))
+            use_service(Cluster(served, pathlib.Path(name, "service")), programs / "service_client",
+                        release.name)
+            stored_test.open_service(release, served)
+        libraries.replay(programs, release / "cpp" / "written")
+        if offers := libraries.ask(programs, installed) | service.ask(programs, build / "bin"):
+            lists.require_kept(offers, [release])
     print(f"the programs of {release.name} compile and work")
 
 
