@@ -1,5 +1,6 @@
 #include "tools/holdfast/roles.h"
 
+#include <algorithm>
 #include <memory>
 #include <vector>
 
@@ -68,6 +69,12 @@ int store_roles(const RolesArguments& arguments, const Call& call, RoleTable rol
 }
 
 int set_role(const RolesArguments& arguments, const Call& call) {
+  if (std::ranges::count(real::kRoleNames, arguments.role) == 0) {
+    return complain(fmt::format("roles set: there is no role \"{}\"; the roles are {}",
+                                arguments.role,
+                                fmt::join(real::kRoleNames, ", ")),
+                    real::ExitCode::kUsage);
+  }
   if (arguments.clients.empty() != arguments.nobody)
     return complain("roles set: name the clients, or say --nobody", real::ExitCode::kUsage);
   for (const std::string& name : arguments.clients) {

@@ -168,6 +168,19 @@ TEST(WantedRetention, a_limit_ends_the_hold_of_a_restore_and_no_other) {
   EXPECT_EQ(kept.holds.size(), 1u);
 }
 
+TEST(WantedRetention, an_unknown_role_is_refused) {
+  const auto set = [](const std::string& role) {
+    MemberList list;
+    list.format = kFormat3;
+    Request request;
+    request.body = RetentionRequest{.purpose = Purpose::kSetRoles, .roles = {{role, {"audit"}}}};
+    const auto refusal = apply_settings(request, 1000, list);
+    return refusal ? refusal->text : "";
+  };
+  EXPECT_EQ(set("read"), "");
+  EXPECT_THAT(set("raed"), HasSubstr("the roles are"));
+}
+
 TEST(WantedRetention, holds_are_sorted_moved_released_and_limited) {
   Retention kept;
   const auto hold = [&](const std::string& name, std::uint64_t from) {
