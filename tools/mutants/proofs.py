@@ -49,6 +49,15 @@ def seeds(program: str, scenario: str, count: int, each: int) -> dict[str, Comma
     return {f"{scenario}-{first}": (*run, "--seed", str(first)) for first in range(1, count, each)}
 
 
+def fuzzer_slices(count: int, each: int) -> dict[str, Command]:
+    """A slice goes on with the inputs that those before it left in build/fuzz/new/."""
+    return {
+        f"{corpus.name}-{first}": ("./dev", "fuzz", "--runs", str(each), corpus.name)
+        for corpus in sorted((ROOT / "tools/fuzz/corpus").iterdir())
+        for first in range(1, count, each)
+    }
+
+
 def certificate_slices() -> dict[str, Command]:
     write = ("python3", "tools/mutants/certificates.py", "--write", SIM)
     slow = [certificates.path_of(*exploration) for exploration in certificates.SLOW]
@@ -64,7 +73,6 @@ def all_proofs(scenarios: Sequence[str]) -> Proofs:
     for release in RELEASES:
         upgrades[f"{release}-explored"] = (UPGRADES, "explore", release)
         upgrades |= seeds(UPGRADES, release, 100_000, 5000)
-    fuzzers = sorted(folder.name for folder in (ROOT / "tools/fuzz/corpus").iterdir())
     return {
         "swarm": seeds(SIM, "swarm", 100_000, 5000),
         "wipes": seeds(SIM, "wipes", 1_000_000, 50_000),
@@ -72,7 +80,7 @@ def all_proofs(scenarios: Sequence[str]) -> Proofs:
         "upgrades": upgrades,
         "mutants": {mutant.name: ("./dev", "mutants", mutant.name) for mutant in choose([])},
         "chaos": {"all": ("./dev", "chaos", "--seconds", "1800", "--seed", "1")},
-        "fuzzers": {name: ("./dev", "fuzz", "--runs", "10000000", name) for name in fuzzers},
+        "fuzzers": fuzzer_slices(10_000_000, 2_000_000),
         "certificates": certificate_slices(),
     }
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A proof goes on where it stopped, and counts only what has passed."""
 
+import collections
 import json
 import math
 import pathlib
@@ -72,6 +73,13 @@ class ProofsTest(unittest.TestCase):
             first, count = (int(command[command.index(f) + 1]) for f in ("--seed", "--seeds"))
             covered += range(first, first + count)
         self.assertEqual(covered, list(range(1, 100_001)))
+
+    def test_the_slices_of_each_fuzzer_add_up(self):
+        runs = collections.Counter()
+        for *_, count, fuzzer in proofs.all_proofs([])["fuzzers"].values():
+            runs[fuzzer] += int(count)
+        self.assertIn("config_fuzz", runs)
+        self.assertEqual(set(runs.values()), {10_000_000})
 
 
 if __name__ == "__main__":
