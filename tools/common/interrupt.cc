@@ -7,18 +7,30 @@ namespace {
 
 volatile std::sig_atomic_t came = 0;
 
+// The signal after the one that `handler` gets has its default action.
+void handle_once(int signal, void (*handler)(int)) {
+  struct sigaction action = {};
+  action.sa_handler = handler;
+  action.sa_flags = static_cast<int>(SA_RESETHAND);
+  sigaction(signal, &action, nullptr);
+}
+
 void note(int signal) {
   came = signal;
+}
+
+// timeout(1) sends its signal to the process, and then again to the process group.
+void note_and_allow_another(int signal) {
+  note(signal);
+  handle_once(signal, note);
 }
 
 }  // namespace
 
 void note_interrupts() {
+  handle_once(SIGINT, note);
   struct sigaction action = {};
-  action.sa_handler = note;
-  // Reset: whoever presses Ctrl-C twice means it.
-  action.sa_flags = static_cast<int>(SA_RESETHAND);
-  sigaction(SIGINT, &action, nullptr);
+  action.sa_handler = note_and_allow_another;
   sigaction(SIGTERM, &action, nullptr);
 }
 

@@ -4,8 +4,8 @@
 
 namespace holdfast::tools {
 
-// From now on, the first SIGINT (Ctrl-C) or SIGTERM is only recorded.  A second signal of the same
-// kind ends the process.
+// From now on, the first SIGINT (Ctrl-C) or SIGTERM is only recorded.  A second SIGINT or a third
+// SIGTERM ends the process.
 void note_interrupts();
 
 // Returns the number of the recorded signal, or 0 if none has arrived.

@@ -191,6 +191,16 @@ def kill(folder):
     left = subprocess.run(["pgrep", "-s", str(program.pid)], text=True, stdout=subprocess.PIPE).stdout
     check(not left.strip(), f"processes are left: {left}")
 
+    # timeout(1) sends SIGTERM twice.
+    program = start("run", "--seed", 1, "--seeds", 1000000000, "--junit", "run.xml", cwd=folder)
+    time.sleep(2)
+    for _ in range(2):
+        program.terminate()
+        time.sleep(0.001)
+    out, err = program.communicate(timeout=120)
+    check(program.returncode == 143, f"exit {program.returncode}, not 143:\n{out[-3000:]}\n{err}")
+    check('<failure message="interrupted' in (folder / "run.xml").read_text(), "JUnit says so")
+
 
 def crash(folder):
     """A process that dies is a failure like others: reported, with a file, and the rest goes on."""

@@ -1,5 +1,6 @@
 #include "tools/holdfast-sim/base/record.h"
 
+#include <csignal>
 #include <cstring>
 #include <sstream>
 #include <type_traits>
@@ -144,6 +145,7 @@ std::string_view exit_name(int code) {
     case kExitPoints:
       return "points missed";
     case kExitInterrupted:
+    case 128 + SIGTERM:
       return "interrupted";
     default:
       return "bad usage";

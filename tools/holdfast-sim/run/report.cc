@@ -84,6 +84,14 @@ class JunitSuite {
     add(property, first.text, first);
   }
 
+  // A reader of the file must not take an interrupted or unfinished run for a passed one.
+  void add_unexplained_exit() {
+    if (report_.exit_code == kExitPassed || failed_ > 0) return;
+    add("result",
+        fmt::format("{} (exit code {})", exit_name(report_.exit_code), report_.exit_code),
+        {});
+  }
+
   std::string to_xml() const {
     return fmt::format(
                "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
@@ -242,6 +250,7 @@ std::string to_junit(const Report& report) {
     for (const std::string& line : notes.lines)
       suite.add(fmt::format("{}: {}", notes.title, line), line, {});
   }
+  suite.add_unexplained_exit();
   return suite.to_xml();
 }
 
