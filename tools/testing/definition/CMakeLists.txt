@@ -1,6 +1,6 @@
 # What users say about their state machines, and the checks on histories.
 holdfast_layer(testing_definition
-  HEADERS checks.h definition.h history.h history_text.h simulation.h
+  HEADERS check_needs.h checks.h definition.h history.h history_text.h simulation.h
   SOURCES checks.cc history_text.cc linearization.cc linearization.h
   DEPS env model protocol)
 

@@ -280,9 +280,14 @@ Check linearizable(Model model) {
     if (verdict.unexplained == nullptr) return std::nullopt;
     return Finding{verdict.unexplained->returned, explain(calls, verdict)};
   };
+  // In a user's model, a write may have an output.
+  std::vector needs{Role::kWrite};
+  if (shape != Shape::kUnknown) needs.push_back(Role::kRead);
   return {"linearizable",
           "Every call seems to happen at one instant between its beginning and its end.",
-          [judge](const History& history) { return earliest(history, judge); }};
+          [judge](const History& history) { return earliest(history, judge); },
+          {},
+          std::move(needs)};
 }
 
 std::size_t occurrences(const Call& write, const Call& read) {
@@ -297,13 +302,17 @@ std::size_t occurrences(const Call& write, const Call& read) {
 Check exactly_once(Sightings sightings) {
   return {"exactly_once",
           "No read shows a write twice, or one that failed.",
-          finder_of(std::move(sightings), shown_too_often)};
+          finder_of(std::move(sightings), shown_too_often),
+          {},
+          {Role::kWrite, Role::kRead}};
 }
 
 Check nothing_lost(Sightings sightings) {
   return {"nothing_lost",
           "Every read shows the writes that were acknowledged before it began.",
-          finder_of(std::move(sightings), lost)};
+          finder_of(std::move(sightings), lost),
+          {},
+          {Role::kWrite, Role::kRead}};
 }
 
 }  // namespace holdfast::testing

@@ -35,7 +35,7 @@ struct Call {
   // Role::kOther.
   std::string key = {};
   // For a write: a unique text, such as "<12>", that is not a substring of any other call's input.
-  // The body may replace it.
+  // The body of a state machine's call may replace it; a Protocol or a Program must not.
   std::string input = {};
 
   // Returns an idempotency key that is the same for all attempts of this call, and differs from
@@ -118,6 +118,8 @@ struct Check {
   std::string statement;
   std::function<std::optional<Objection>(const History&)> find;
   Site site = {};
+  // The check cannot object unless the test has a call of each of these roles.
+  std::vector<Role> needs = {};
 };
 
 }  // namespace holdfast::testing

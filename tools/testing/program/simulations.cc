@@ -4,10 +4,27 @@
 #include <set>
 
 #include "tools/common/build.h"
+#include "tools/holdfast-sim/base/print.h"
+#include "tools/testing/definition/check_needs.h"
 #include "tools/testing/program/guard.h"
 #include "tools/testing/services/simulated_service.h"
 
 namespace holdfast::tools {
+namespace {
+
+// Release 0.2.0 accepted such checks, so they are no error.
+void warn_of_unmet_needs(const testing::Definition& definition) {
+  static std::set<std::string> printed;
+  for (const testing::Check& check : definition.checks) {
+    const std::string need = unmet_need(check, definition.calls);
+    if (need.empty() || !printed.insert(definition.name + ' ' + need).second) continue;
+    print_error("warning: in the simulation {}, {}; add such a call with write() or read()\n",
+                definition.name,
+                need);
+  }
+}
+
+}  // namespace
 
 tl::expected<std::vector<std::unique_ptr<testing::Simulated>>, std::string> subjects_of(
     std::span<const testing::Definition* const> definitions) {
@@ -27,6 +44,7 @@ tl::expected<std::vector<std::unique_ptr<testing::Simulated>>, std::string> subj
     if (!problem.empty()) return Error(problem);
     if (!names.insert(definition->name).second)
       return Error("two simulations are named \"" + definition->name + "\"; rename one");
+    warn_of_unmet_needs(*definition);
     subjects.push_back(
         definition->service != nullptr
             ? std::make_unique<testing::SimulatedService>(*definition, guard_of, digest)

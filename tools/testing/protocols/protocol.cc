@@ -8,6 +8,7 @@
 
 #include "sim/explore/node_factory.h"
 
+#include "tools/testing/definition/check_needs.h"
 #include "tools/testing/protocols/judge_set.h"
 
 namespace holdfast::testing {
@@ -79,6 +80,8 @@ std::string check_judges(const Protocol& protocol) {
   }
   for (const Check& check : protocol.checks) {
     if (!check.find) return fmt::format("checks: '{}' has no function; set `find`", check.name);
+    if (const std::string need = unmet_need(check, protocol.calls); !need.empty())
+      return need + "; set the `role` of a call, add such a call, or use another check";
     names.push_back(check.name);
   }
   return check_names("judges and checks", names);

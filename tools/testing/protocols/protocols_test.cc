@@ -170,6 +170,12 @@ TEST(UserProtocol, TheEarlierNamesStillWork) {
 
 TEST(UserProtocol, AWrongDescriptionIsRefused) {
   EXPECT_EQ(validate(counter()), "");
+  const auto with_calls = [](const std::vector<ProtocolCall>& calls, const Check& check) {
+    return [=](Protocol& p) {
+      p.calls = calls;
+      p.checks = {check};
+    };
+  };
   const std::pair<std::function<void(Protocol&)>, std::string> cases[] = {
       {[](Protocol& p) { p.nodes = 8; }, "use 1 to 7"},
       {[](Protocol& p) { p.name = "a/b"; }, "'a/b' is not a word"},
@@ -179,6 +185,10 @@ TEST(UserProtocol, AWrongDescriptionIsRefused) {
       {[](Protocol& p) { p.judges.clear(); }, "no run could fail"},
       {[](Protocol& p) { p.calls = {{"add"}}; }, "calls: 'add' comes twice"},
       {[](Protocol& p) { p.checks = {exactly_once()}; }, "add some to `calls`"},
+      {with_calls({{"put"}, {"get"}}, linearizable(register_model)), "no call has Role::kWrite"},
+      {with_calls({{"put", Role::kWrite}}, linearizable(list_model)), "no call has Role::kRead"},
+      {with_calls({{"put", Role::kWrite}}, nothing_lost()), "'nothing_lost' examines nothing"},
+      {with_calls({{"get", Role::kRead}}, exactly_once()), "no call has Role::kWrite"},
       {[](Protocol& p) { p.timeout = Duration(); }, "use 1 ms to 10 minutes"},
       {[](Protocol& p) { p.keys = {"a b"}; }, "'a b' is not a word"},
       {[](Protocol& p) { p.bounds.crashes = -1; }, "use 0 to 100"}};
@@ -187,6 +197,14 @@ TEST(UserProtocol, AWrongDescriptionIsRefused) {
     spoil(protocol);
     EXPECT_THAT(validate(protocol), HasSubstr(words));
   }
+}
+
+TEST(ProtocolChecks, AnOwnModelNeedsNoReads) {
+  Protocol protocol = counter();
+  protocol.calls = {{"swap", Role::kWrite}};
+  protocol.checks = {linearizable(
+      [](std::string& value, const Call& call) { return std::exchange(value, call.input); })};
+  EXPECT_EQ(validate(protocol), "");
 }
 
 }  // namespace

@@ -57,6 +57,15 @@ def undecided(folder):
     check("10 of them because the check own cannot decide" in many.stdout, "one reason", many)
     check(not list(folder.iterdir()), "nothing is shrunk or saved")
     expect_exit(run("explore", "--budget", "act=1"), 14)
+    expect_exit(run("run", "--seed", 1, "--seeds", 10, "--junit", "run.xml"), 14)
+    check('failures="1"' in (folder / "run.xml").read_text(), "JUnit has a failure")
+
+
+def idle_check(folder):
+    """A check without the calls that it examines; release 0.2.0 let such a test pass."""
+    for deed, warnings in (("idle_check", 1), ("nothing", 0)):
+        expect_exit(done := call("run", "--seeds", 2, cwd=folder, env=environment(deed)), 0)
+        check(done.stderr.count("'nothing_lost' examines nothing") == warnings, deed, done)
 
 
 def mutex(folder):
@@ -74,4 +83,4 @@ def mutex(folder):
 
 
 if __name__ == "__main__":
-    play({case.__name__: case for case in (counts, undecided, mutex)})
+    play({case.__name__: case for case in (counts, undecided, idle_check, mutex)})

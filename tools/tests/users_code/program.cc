@@ -124,6 +124,7 @@ int run_simulation(int argc, char** argv) {
     };
     simulation.check({.name = "own", .statement = "the history is short", .find = find});
   }
+  if (variable("DEED") == "idle_check") simulation.check(nothing_lost());
   if (variable("DEED") != "second") return main_of(argc, argv, {simulation});
   Simulation<Machine> second("second");
   second.call("refuse", To::kAnyMember, [](Machine& /*machine*/, Call& call) {

@@ -90,6 +90,12 @@ std::string only_nodes_boot(JudgeMemory&, const Observation& seen) {
   return seen.what == "booted" && seen.values[0] != 1 ? "main runs on a client's machine" : "";
 }
 
+std::optional<Objection> find_output(const History& history) {
+  for (const Call& call : history)
+    if (!call.output.empty()) return Objection{"a ping has an output", {call.number}};
+  return std::nullopt;
+}
+
 OpenStore folder(bool syncs) {
   return [syncs](ProgramContext&) { return std::make_unique<Folder>(syncs); };
 }
@@ -104,7 +110,10 @@ int main(int argc, char** argv) {
       .main = serve,
       .calls = {ProgramCall{.name = "ping", .role = Role::kOther, .body = ping}},
       .keys = {"a"},
-      .checks = {exactly_once()},
+      .checks = {{.name = "silent",
+                  .statement = "a ping has no output",
+                  .find = find_output,
+                  .needs = {Role::kOther}}},
       .judges = {{.name = "only_nodes_boot", .impact = "two servers", .check = only_nodes_boot}},
       .switches = {"aborts", "forks"},
       .roles = {"server"},
