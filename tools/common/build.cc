@@ -1,8 +1,10 @@
 #include "tools/common/build.h"
 
 #include <cerrno>
+#include <vector>
 
 #include <fmt/format.h>
+#include <link.h>
 
 #include "protocol/env/hash.h"
 
@@ -11,6 +13,30 @@
 #include "tools/common/files.h"
 
 namespace holdfast::tools {
+namespace {
+
+// The system's libraries are left out, so that one program has one hash on all machines of a sweep.
+std::vector<std::string> own_shared_libraries() {
+  std::vector<std::string> paths;
+  const auto add = [](dl_phdr_info* library, std::size_t, void* found) {
+    const std::string_view path = library->dlpi_name;
+    const bool is_file = path.find('/') != std::string_view::npos;
+    const auto is_in = [&](std::string_view folder) { return path.starts_with(folder); };
+    if (is_file && !is_in("/lib/") && !is_in("/lib64/") && !is_in("/usr/lib/") &&
+        !is_in("/usr/lib64/"))
+      static_cast<std::vector<std::string>*>(found)->emplace_back(path);
+    return 0;
+  };
+  ::dl_iterate_phdr(add, &paths);
+  return paths;
+}
+
+std::uint64_t hash_of_file(const std::string& path) {
+  const auto bytes = read_file(path, UINT64_MAX);
+  return bytes ? hash_bytes(*bytes) : 0;
+}
+
+}  // namespace
 
 std::string simulator_name() {
   return ::program_invocation_short_name;
@@ -18,8 +44,10 @@ std::string simulator_name() {
 
 std::uint64_t program_digest() {
   static const std::uint64_t digest = [] {
-    const auto bytes = read_file("/proc/self/exe", UINT64_MAX);
-    return (bytes ? hash_bytes(*bytes) : 0) | 1;
+    std::uint64_t hash = hash_of_file("/proc/self/exe");
+    for (const std::string& path : own_shared_libraries())
+      hash = mix(hash, hash_of_file(path));
+    return hash | 1;
   }();
   return digest;
 }

@@ -21,8 +21,9 @@ const char* commit();
 // as `code_digest`, so that the hash also changes with the user's code.
 std::uint64_t source_hash(std::uint64_t code_digest = 0);
 
-// Returns a hash of the running executable, which is never 0.  If the executable cannot be read,
-// the result is a fixed value.
+// Returns a hash of the running executable and of the shared libraries that it has loaded, except
+// those in /lib and /usr/lib.  The hash is never 0.  A file that cannot be read counts as a fixed
+// value.
 std::uint64_t program_digest();
 
 // The file name that this process was started with.  The simulator's messages use this name instead

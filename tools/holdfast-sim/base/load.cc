@@ -4,8 +4,11 @@
 #include <filesystem>
 #include <system_error>
 
+#include <fmt/format.h>
+
 #include "sim/plan/text.h"
 
+#include "scenarios/log_subject.h"
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/base/input.h"
 
@@ -60,9 +63,23 @@ tl::expected<std::vector<std::string>, std::string> list_files(const std::string
   return paths;
 }
 
-bool binds(const scenarios::PlanFile& file) {
-  return file.recording && file.recording->fingerprint && !file.edited &&
-         file.recording->core == source_hash(subject_of(file.plan).code_digest());
+std::string divergence_from(const scenarios::PlanFile& file,
+                            const std::string& path,
+                            const SeedRecord& record) {
+  const scenarios::Subject& subject = subject_of(file.plan);
+  const auto& recorded = file.recording;
+  if (!recorded || !recorded->fingerprint || *recorded->fingerprint == record.figures.fingerprint)
+    return "";
+  if (file.edited || recorded->core != source_hash(subject.code_digest())) return "";
+  if (subject.has_user_code() && !record.failed()) return "";
+  return fmt::format("{} says fingerprint {}, this run has {}{}",
+                     path,
+                     hex16(*recorded->fingerprint),
+                     hex16(record.figures.fingerprint),
+                     subject.has_user_code() ? "; if a library of the system or the environment "
+                                               "has changed since, delete the file's line "
+                                               "recorded.fingerprint"
+                                             : "");
 }
 
 }  // namespace holdfast::tools

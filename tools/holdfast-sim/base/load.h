@@ -11,6 +11,7 @@
 
 #include "scenarios/plan/plan_file.h"
 #include "tools/holdfast-sim/base/choice.h"
+#include "tools/holdfast-sim/base/record.h"
 
 namespace holdfast::tools {
 
@@ -31,9 +32,12 @@ tl::expected<std::vector<std::string>, std::string> list_files(const std::string
                                                                std::string_view begin,
                                                                std::string_view end);
 
-// Returns true if a replay must reproduce the fingerprint (the hash of all events) that the file
-// records.  That is the case if the plan is unedited and was recorded by a build with the same
-// source hash (the hash of the sources that determine a simulated run).
-bool binds(const scenarios::PlanFile& file);
+// Returns a message if `record`, a whole run of the file at `path`, should have the fingerprint
+// (the hash of all events) that the file records, and has another.  Fingerprints are compared if
+// the plan is unedited and was recorded with the same source hash (tools/common/build.h).  A user's
+// code may pass with any fingerprint, because a fix can be outside that hash.
+std::string divergence_from(const scenarios::PlanFile& file,
+                            const std::string& path,
+                            const SeedRecord& record);
 
 }  // namespace holdfast::tools

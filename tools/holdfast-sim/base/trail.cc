@@ -23,7 +23,15 @@ char byte_of(const sim::TraceEvent& event) {
 
 }  // namespace
 
-std::string event_line(const sim::TraceEvent& event) {
+std::string event_line(const sim::TraceEvent& event, const scenarios::Subject& subject) {
+  if (const auto text = subject.event_text(event)) {
+    return fmt::format("{}{} node {} {} {}",
+                       text->is_numbered ? fmt::format("#{} ", event.sequence) : "",
+                       seconds_text(event.at.ns()),
+                       event.node.value,
+                       text->name,
+                       text->details);
+  }
   return fmt::format("#{} {} node {} {} {}",
                      event.sequence,
                      seconds_text(event.at.ns()),
@@ -39,11 +47,11 @@ void TrailRecorder::on_event(const sim::TraceEvent& event) {
 void TrailFollower::on_event(const sim::TraceEvent& event) {
   if (here_ || next_ >= trail_.size()) return;
   if (trail_[next_++] != byte_of(event)) {
-    here_ = event_line(event);
+    here_ = event_line(event, subject_);
     return;
   }
   if (before_.size() == kBefore) before_.erase(before_.begin());
-  before_.push_back(event_line(event));
+  before_.push_back(event_line(event, subject_));
 }
 
 std::string TrailFollower::difference() const {

@@ -21,7 +21,9 @@ namespace holdfast::tools {
 // (protocol/model/events.h) with a given number.
 class BreakPoint final : public EventWatcher {
  public:
-  explicit BreakPoint(std::uint64_t event) : event_(event) {}
+  BreakPoint(std::uint64_t event, const scenarios::Subject& subject)
+      : event_(event),
+        subject_(subject) {}
 
   ~BreakPoint() override;
 
@@ -36,6 +38,7 @@ class BreakPoint final : public EventWatcher {
 
  private:
   std::uint64_t event_;
+  const scenarios::Subject& subject_;
   std::uint64_t last_ = 0;
 };
 

@@ -99,11 +99,11 @@ class Replayer {
     }
     std::optional<TrailFollower> trail;
     if (file_.recording && !file_.recording->trail.empty() && !command_.until) {
-      watchers_.add(trail.emplace(file_.recording->trail));
+      watchers_.add(trail.emplace(file_.recording->trail, subject_of(plan_)));
     }
     std::optional<BreakPoint> stop;
     if (command_.break_at) {
-      watchers_.add(stop.emplace(*command_.break_at));
+      watchers_.add(stop.emplace(*command_.break_at, subject_of(plan_)));
       hooks.at_start = [&stop](scenarios::Cluster& cluster) { stop->attach(cluster); };
     }
     hooks.watcher = &watchers_;
@@ -288,14 +288,8 @@ int replay_command(const ReplayCommand& command) {
   }
   const std::uint64_t fingerprint = record->figures.fingerprint;
   const bool whole = record->crash.empty() && !command.until;
-  // One program of a user may have a switch for its bug: a kept file must pass when that is off.
-  const bool must_match = record->failed() || !subject_of(file->plan).has_user_code();
-  if (whole && must_match && binds(*file) && *file->recording->fingerprint != fingerprint) {
-    record->divergence += fmt::format("{} says fingerprint {}, this run has {}\n",
-                                      command.what,
-                                      hex16(*file->recording->fingerprint),
-                                      hex16(fingerprint));
-  }
+  const std::string divergence = whole ? divergence_from(*file, command.what, *record) : "";
+  if (!divergence.empty()) record->divergence += divergence + "\n";
   const int code = record->exit_code();
   if (!quiet) print_result(*record, subject_of(file->plan));
   if (!quiet && whole && file->recording) {

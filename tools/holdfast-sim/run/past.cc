@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "scenarios/run.h"
-#include "tools/common/build.h"
 #include "tools/common/interrupt.h"
 #include "tools/holdfast-sim/base/load.h"
 #include "tools/holdfast-sim/base/pool.h"
@@ -16,16 +15,6 @@ namespace {
 
 using Error = tl::unexpected<std::string>;
 
-// The same plan, played by the same core, gives the same run.
-std::string divergence_of(const PastPlanFile& capsule, std::uint64_t fingerprint) {
-  const auto& recording = capsule.file.recording;
-  if (!binds(capsule.file) || *recording->fingerprint == fingerprint) return "";
-  return fmt::format("{} says fingerprint {}, this run has {}",
-                     capsule.path,
-                     hex16(*recording->fingerprint),
-                     hex16(fingerprint));
-}
-
 SeedRecord play_plan_file(const PastPlanFile& capsule,
                           StackPool& stacks,
                           const scenarios::RunHooks& hooks) {
@@ -33,7 +22,7 @@ SeedRecord play_plan_file(const PastPlanFile& capsule,
   SeedRecord record = record_of(0, plan.world.seed, run(plan, stacks, hooks));
   record.interrupted = hooks.interrupted();
   if (!record.interrupted) {
-    record.divergence = divergence_of(capsule, record.figures.fingerprint);
+    record.divergence = divergence_from(capsule.file, capsule.path, record);
   }
   return record;
 }
