@@ -110,7 +110,10 @@ void add_scenario(CLI::App& app, const std::string& name, Choice& choice, Comman
         line.later.push_back([&choice, flag, text] { choose_scenario(choice, flag, text); });
       },
       fmt::format(
-          "the scenario (default {}; {} list shows all)", choice.scenario->name, simulator_name()))
+          "the scenario (default {}{}; {} list shows all)",
+          choice.scenario->name,
+          choice.is_first_of_several && app.get_name() == "run" ? ", and then each other one" : "",
+          simulator_name()))
       ->type_name("NAME");
 }
 

@@ -35,7 +35,7 @@ inline constexpr const char* kExitCodes =
     "exit codes: 0 passed, 2 bad usage, 10 a process crashed or asserted, 11 liveness, 12 safety,\n"
     "13 not deterministic, 15 coverage points missed or a call untested, 130 interrupted.\n"
     "If several runs fail, the exit code is the first of 12, 13, 11 and 10 that applies.\n"
-    "See docs/test/simulator.md.";
+    "See test/simulator.md in /usr/share/doc/holdfast/, or in docs/ of the sources.";
 
 // Follows kExitCodes for the commands that play many seeds.
 inline constexpr const char* kUntestedExitCode =
