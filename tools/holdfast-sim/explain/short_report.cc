@@ -138,9 +138,15 @@ std::size_t count_lines(const std::string& text) {
   return static_cast<std::size_t>(std::ranges::count(text, '\n'));
 }
 
+// Returns true for a change that a crash undid, a short write, or an injected error of the disk.
+bool shows_damage(const std::string& event) {
+  return event.starts_with("crashed_disk ") || event.starts_with("writes ") ||
+         event.find(": EIO") != std::string::npos || event.find(": ENOSPC") != std::string::npos;
+}
+
 // The timeline of a user's protocol is a selection already.  This keeps its lines near the marked
-// ones and within marked calls, and prefers crashes and the nodes' own words to frames, timers and
-// saves.
+// ones and within marked calls.  It prefers what faults did to a program, then crashes and the
+// nodes' own words, to frames, timers and saves.
 std::string lines_near_marks(const std::string& timeline, std::size_t lines_max) {
   const std::vector<TimelineLine> lines = parse_timeline(timeline);
   const auto cost = [&](std::size_t at) {
@@ -154,6 +160,7 @@ std::string lines_near_marks(const std::string& timeline, std::size_t lines_max)
             lines[i].event.starts_with("called ") - lines[i].event.starts_with("answered ");
     }
     const auto is = [&](std::string_view name) { return lines[at].event.starts_with(name); };
+    if (shows_damage(lines[at].event)) return (distance + 3) / 4;
     if (is("crashed") || is("wiped")) return distance;
     const bool is_cause = lines[at].text.starts_with(kCauseMark);
     const bool is_routine = is("alarm") || is("timer ") || is("receives ") ||

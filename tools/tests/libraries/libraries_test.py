@@ -173,6 +173,44 @@ def idle(folder):
     run("merge shards", folder, 15, "no node reported elected", IDLE="yes", **how)
 
 
+def changed_library(folder):
+    """A kept plan file passes after a fix in a shared library, and after one outside the hash."""
+    run("run crashes --seed 1 --seeds 50 --shrink", folder, 12, "durable")
+    plan = next(folder.glob("holdfast-failures/*.small.plan"))
+    run(f"export {plan} --name lost", folder, 0)
+    kept = next(folder.glob("regress/*.plan"))
+    first = "run crashes --first regress --seeds 1 --no-shrink"
+    run(first, folder, 12)
+    run(first, folder, 0, "1 played: 1 passed", SYNCS_DIRECTORY="yes")
+    told = run(f"replay {kept}", folder, 0, r"before it, in both runs:\n(.*\n)*.* node 1 rename ",
+               SYNCS_DIRECTORY="yes")
+    check("#0 " not in told and "restored" not in told, f"events have the program's words:\n{told}")
+
+    text = kept.read_text()
+    kept.write_text(re.sub(r"(recorded.fingerprint) \w+", r"\1 0x1", text))
+    run(f"replay {kept}", folder, 12, "delete the file's line recorded.fingerprint")
+    kept.write_text(re.sub(r".*recorded.fingerprint.*\n", "", text))
+    check("says fingerprint" not in run(f"replay {kept}", folder, 12), "the advice works")
+
+    library = pathlib.Path(sys.argv[1]).with_name("libshared_store_library.so")
+    cores = [run("--version", folder, 0)]
+    for end in (b"", b"changed"):
+        (folder / library.name).write_bytes(library.read_bytes() + end)
+        cores.append(run("--version", folder, 0, LD_LIBRARY_PATH=str(folder)))
+    check(cores[0] == cores[1] != cores[2], f"the source hash follows the library: {cores}")
+
+
+def damage(folder):
+    """The short report shows what the faults did to the files."""
+    for seed in (4, 13, 19):
+        told = run(f"run crashes --seed {seed} --seeds 1 --no-shrink", folder, 12)
+        key = re.search(r"at key (\w)", told)[1]
+        check(re.search(f"/{key}.* not synced", told), f"the lost file is named:\n{told}")
+    run("run errors --seed 1 --seeds 300 --shrink", folder, 12, r"look_up +/\w: EIO",
+        SYNCS_DIRECTORY="yes")
+
+
 if __name__ == "__main__":
     play({case.__name__: case for case in (c_raft, sqlite, leveldb, rocksdb, server, commands,
-                                           like_linux, refusals, crashes, idle)})
+                                           like_linux, refusals, crashes, idle, changed_library,
+                                           damage)})

@@ -28,15 +28,20 @@ long RemoteDisk::await(Message request) {
   return result_of(done_.extract(ticket).mapped());
 }
 
-long RemoteDisk::changed(long result,
-                         std::string_view verb,
-                         std::string_view object,
-                         unsigned odds) {
+long RemoteDisk::noted(long result, std::string_view verb, std::string_view object) {
   threads_.note("{} {}{}{}",
                 verb,
                 object,
                 result < 0 ? ": " : "",
                 result < 0 ? ::strerrorname_np(static_cast<int>(-result)) : "");
+  return result;
+}
+
+long RemoteDisk::changed(long result,
+                         std::string_view verb,
+                         std::string_view object,
+                         unsigned odds) {
+  noted(result, verb, object);
   if (threads_.draw() % odds == 0) await({Message::Kind::kDiskWait});
   return result;
 }
@@ -153,7 +158,7 @@ long DiskFile::list(char* to, std::size_t room) {
   if (offset_ == 0) {
     Message result;
     if (const long error = disk_.ask({Message::Kind::kList, {}, inode_->path}, &result))
-      return error;
+      return disk_.noted(error, "list", inode_->path);
     names_ = std::string{DT_DIR, '.', '/', DT_DIR, '.', '.', '/'} + result.text;
   }
   std::size_t used = 0;

@@ -26,7 +26,10 @@ class RemoteDisk {
 
   void on_done(std::int64_t ticket, long error) { done_[ticket] = error; }
 
-  // Notes a change in the timeline, lets it take time in one of `odds` cases, and returns `result`.
+  // Notes an operation in the timeline, and returns `result`.
+  long noted(long result, std::string_view verb, std::string_view object);
+
+  // Like noted(), but also lets the operation take time in one of `odds` cases.
   long changed(long result, std::string_view verb, std::string_view object, unsigned odds = 8);
 
   void close(std::int64_t handle) { simulator_.send({Message::Kind::kClose, {handle}}); }

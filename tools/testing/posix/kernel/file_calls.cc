@@ -184,7 +184,7 @@ FileCalls::Found FileCalls::look_up(const Path& path) {
     const off_t size = result.numbers[1];
     if (error == 0)
       return remember({.path = *path, .is_directory = size < 0, .size = std::max(size, 0L)});
-    if (error != -ENOENT) return failure(error);
+    if (error != -ENOENT) return failure(disk_.noted(error, "look_up", *path));
   }
   if (const std::shared_ptr<Inode>& inode = inodes_[*path]) return inode;
   return failure(-ENOENT);
