@@ -21,7 +21,6 @@ target_compile_definitions(regress_test
 holdfast_test(compat_test SOURCES compat_test.cc DEPS scenarios)
 target_compile_definitions(compat_test
   PRIVATE HOLDFAST_COMPAT_DIR="${PROJECT_SOURCE_DIR}/scenarios/compat")
-holdfast_long_test(compat_test compat_swarm)
 
 holdfast_test(mesos_directory_test
   SOURCES mesos_directory_test.cc

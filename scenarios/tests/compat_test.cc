@@ -13,6 +13,8 @@
 
 #include <gtest/gtest.h>
 
+#include "sim/plan/schedule.h"
+
 #include "scenarios/catalog/catalog.h"
 #include "scenarios/plan/plan_file.h"
 #include "scenarios/run.h"
@@ -130,13 +132,71 @@ INSTANTIATE_TEST_SUITE_P(Gaps,
                          testing::Values("mesos_g1", "mesos_g2a", "mesos_g2b", "mesos_g3"),
                          [](const auto& test) { return std::string(test.param); });
 
-// ---- The swarm, which aims at nothing
+// ---- Random runs, which follow no script
+
+constexpr Duration ms(std::int64_t n) {
+  return Duration::milliseconds(n);
+}
+
+// A second of elections and appends on a network that loses a quarter of the frames.  Replicas
+// fetch late, so a position stays open for the next coordinator.  Such runs lose entries by G1 and
+// G2 far more often than those of the swarm, and take a few milliseconds.
+RunPlan lossy_plan(std::uint64_t seed, int members, Duration appends_every) {
+  RunPlan plan;
+  plan.world.seed = seed;
+  plan.world.nodes = members;
+  plan.world.quorum = members / 2 + 1;
+  plan.world.length = ms(1000);
+  plan.world.restart_max = ms(11);
+  plan.world.network.loss_ppm = 250'000;
+  plan.cluster.store = StoreKind::kMemory;
+  plan.cluster.fetch_delay = ms(1000);
+  plan.cluster.mesos_compat.d14 = true;
+  plan.operations = draw_operations(plan.world,
+                                    {.appends_every = appends_every,
+                                     .elections_every = ms(150),
+                                     .truncations_every = {},
+                                     .reads_every = {},
+                                     .catchups_every = {},
+                                     .burst_max = 4,
+                                     .favourite_ppm = 0});
+  return plan;
+}
+
+RunPlan draw_g1(std::uint64_t seed) {
+  RunPlan plan = lossy_plan(seed, 5, ms(15));
+  plan.world.network.delay_spread = ms(4);
+  plan.cluster.mesos_compat.d1 = true;
+  return plan;
+}
+
+RunPlan draw_g2(std::uint64_t seed) {
+  RunPlan plan = lossy_plan(seed, 3, ms(30));
+  plan.world.network.tail_ppm = 150'000;
+  plan.world.network.tail_doublings_max = 8;
+  plan.world.schedule.wipes_every = ms(200);
+  plan.world.schedule.fault_length_max = ms(100);
+  plan.faults = sim::draw_faults(plan.world);
+  plan.cluster.resend_min = ms(10);
+  plan.cluster.resend_max = ms(40);
+  plan.cluster.chosen_interval = ms(2000);
+  plan.cluster.mesos_compat.d2 = true;
+  return plan;
+}
+
+RunPlan draw_g3(std::uint64_t seed) {
+  RunPlan plan = draw_members_only(seed, sim::Profile::kDefault);
+  plan.cluster.mesos_compat.d3 = true;
+  plan.cluster.window = 1;
+  plan.cluster.careless_clients = 1;
+  return plan;
+}
 
 struct Search {
   const char* gap;
-  // Switches the rule of Mesos back, and what else the swarm needs to find the gap.
-  void (*set)(ClusterOptions&);
-  // Several times as many as it took; which seeds they are changes with every change of the core.
+  // Draws a plan with the rule of Mesos.
+  RunPlan (*draw)(std::uint64_t seed);
+  // Several times as many as it takes on average; the seeds change with every change of the core.
   std::uint64_t seeds_max;
 };
 
@@ -145,14 +205,13 @@ void PrintTo(const Search& search, std::ostream* out) {
   *out << search.gap;
 }
 
-class SwarmLong : public testing::TestWithParam<Search> {};
+class RandomRuns : public testing::TestWithParam<Search> {};
 
 // Prints the first seed that loses an entry.
-TEST_P(SwarmLong, FindsThatEntriesAreLostAndNoneWithTheRepair) {
+TEST_P(RandomRuns, FindThatEntriesAreLostAndNoneWithTheRepair) {
   std::uint64_t objected = 0;
   for (std::uint64_t seed = 1; seed <= GetParam().seeds_max; ++seed) {
-    RunPlan plan = draw_members_only(seed, sim::Profile::kDefault);
-    GetParam().set(plan.cluster);
+    const RunPlan plan = GetParam().draw(seed);
     const std::set<std::string> names = broken(play(plan));
     objected += !names.empty();
     if (!names.contains("agreement") || !names.contains("durability")) continue;
@@ -165,28 +224,10 @@ TEST_P(SwarmLong, FindsThatEntriesAreLostAndNoneWithTheRepair) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Gaps,
-                         SwarmLong,
-                         testing::Values(Search{"g1",
-                                                [](ClusterOptions& members) {
-                                                  members.mesos_compat.d1 = true;
-                                                  members.mesos_compat.d14 = true;
-                                                  members.resend_min = Duration::milliseconds(2);
-                                                  members.resend_max = Duration::milliseconds(10);
-                                                },
-                                                60'000},
-                                         Search{"g2",
-                                                [](ClusterOptions& members) {
-                                                  members.mesos_compat.d2 = true;
-                                                  members.mesos_compat.d14 = true;
-                                                },
-                                                40'000},
-                                         Search{"g3",
-                                                [](ClusterOptions& members) {
-                                                  members.mesos_compat.d3 = true;
-                                                  members.window = 1;
-                                                  members.careless_clients = 1;
-                                                },
-                                                1'000}),
+                         RandomRuns,
+                         testing::Values(Search{"g1", draw_g1, 20'000},
+                                         Search{"g2", draw_g2, 10'000},
+                                         Search{"g3", draw_g3, 1'000}),
                          [](const auto& test) { return std::string(test.param.gap); });
 
 // ---- What is slow only
