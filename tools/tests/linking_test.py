@@ -83,7 +83,8 @@ MIXED = r"""
 int main() {
   // Names of release 0.1.0.
   [[maybe_unused]] const holdfast::Patience patience;
-  if (!holdfast::real::is_passing(holdfast::ErrorKind::kNoQuorum)) return 1;
+  if (!holdfast::real::is_passing(holdfast::ErrorKind::kDeadline)) return 1;
+  if (holdfast::real::is_passing(holdfast::ErrorKind::kNoQuorum)) return 1;
   const holdfast::real::ClientOptions old;
   const holdfast::ClientOptions options = old;
   return static_cast<int>(options.members.size());
