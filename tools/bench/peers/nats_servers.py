@@ -16,6 +16,7 @@ SECOND_NS = 1_000_000_000
 # Go collects garbage less often, at the price of memory.
 TUNING = ("GOGC=800",)
 TRACED_APPENDS = 200
+INFO_ATTEMPTS = 15
 
 
 def request(port: int, subject: str, body: Json | None = None) -> Json:
@@ -69,6 +70,15 @@ class NatsServers(Processes):
             return False
         return "leader" in group and sum(r["current"] for r in group.get("replicas", [])) == 2
 
+    def stream_info(self) -> Json:
+        """JetStream does not answer while it has no leader, as after a pause."""
+        for _ in range(INFO_ATTEMPTS):
+            try:
+                return self.api("STREAM.INFO")
+            except TimeoutError:
+                continue
+        raise Failed(f"NATS did not answer {INFO_ATTEMPTS} requests for the state of the stream")
+
     def port_of_leader(self, info: Json) -> int:
         if "leader" not in info["cluster"]:
             raise Failed("NATS has no leader")
@@ -76,10 +86,10 @@ class NatsServers(Processes):
 
     def leader(self) -> int:
         """The clients' port of the server that leads the stream."""
-        return self.port_of_leader(self.api("STREAM.INFO"))
+        return self.port_of_leader(self.stream_info())
 
     def end(self) -> int:
-        return int(self.api("STREAM.INFO")["state"]["last_seq"])
+        return int(self.stream_info()["state"]["last_seq"])
 
     def add_consumer(self, first: int) -> tuple[int, str]:
         """Returns the port of the consumer's server, and the subject to which it delivers.
