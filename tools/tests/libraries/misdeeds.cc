@@ -142,6 +142,12 @@ void act(Call& call) {
   call.returns("");
 }
 
+std::optional<Objection> find_output(const History& history) {
+  for (const Call& call : history)
+    if (!call.output.empty()) return Objection{"a call has an output", {call.number}};
+  return std::nullopt;
+}
+
 struct Actor final : ProtocolProcess {
   explicit Actor(NodeContext& its_context) : context(its_context) {}
 
@@ -167,8 +173,7 @@ int main(int argc, char** argv) {
     return 0;
   }
   const std::vector<std::string> must_occur{variable("IDLE").empty() ? "started" : "elected"};
-  // Only the built-in properties matter here.
-  const Check content{"content", "all is well", [](const History&) { return std::nullopt; }};
+  const Check silent{"silent", "a call has the empty output that act() gives it", find_output};
   if (variable("RUNS_AS") == "protocol") {
     return protocol_main(
         argc,
@@ -177,7 +182,7 @@ int main(int argc, char** argv) {
          .nodes = 1,
          .make = [](NodeContext& context) { return std::make_unique<Actor>(context); },
          .calls = {{"act"}},
-         .checks = {content},
+         .checks = {silent},
          .must_occur = must_occur});
   }
   const Program program{
@@ -187,7 +192,7 @@ int main(int argc, char** argv) {
             context.emit("started", {1, -2});
           },
       .calls = {{"act", Role::kOther, [](ProgramContext&, Call& call) { act(call); }}},
-      .checks = {content},
+      .checks = {silent},
       .must_occur = must_occur,
       .without = durability_test("", {}).without};
   return program_main(argc, argv, {program});
