@@ -71,7 +71,7 @@ class NatsServers(Processes):
         return "leader" in group and sum(r["current"] for r in group.get("replicas", [])) == 2
 
     def stream_info(self) -> Json:
-        """JetStream does not answer while it has no leader, as after a pause."""
+        """Asks again after a timeout, so that one missing answer does not end a long run."""
         for _ in range(INFO_ATTEMPTS):
             try:
                 return self.api("STREAM.INFO")
