@@ -162,6 +162,12 @@ def crashes(folder):
         run("replay 1", folder, code, words, r"misdeeds\.cc:\d+", DEED=deed)
 
 
+def exits(folder):
+    """A process starts again after exit(), also if that destroys the test's description."""
+    run("run --seed 1 --seeds 20 --no-shrink", folder, 0, "20 passed", DEED="exit")
+    run("replay 2 --trace", folder, 0, r"with exit status 1\n(.*\n)*.* started ", DEED="exit")
+
+
 def idle(folder):
     """The summary counts what happened, and objects if that was too little."""
     for role in ("program", "protocol"):
@@ -212,5 +218,5 @@ def damage(folder):
 
 if __name__ == "__main__":
     play({case.__name__: case for case in (c_raft, sqlite, leveldb, rocksdb, server, commands,
-                                           like_linux, refusals, crashes, idle, changed_library,
-                                           damage)})
+                                           like_linux, refusals, crashes, exits, idle,
+                                           changed_library, damage)})

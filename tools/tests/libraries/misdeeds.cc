@@ -130,6 +130,7 @@ const Deeds kOthers{
     {"loop", [] { while (static_cast<volatile long*>(room)[0] == 0) {} return 0L; }},
     {"deadlock", [] { std::mutex mutex; mutex.lock(); mutex.lock(); return 0L; }},
     {"one_call_hangs", []() -> long { return room[0]++ == 0 ? ::pause() : 0; }},
+    {"exit", []() -> long { if (++room[0] == 20) std::exit(1); return 0L; }},
     {"broken_pipe", [] { return ::send(::socket(AF_INET, SOCK_STREAM, 0), "x", 1, 0); }},
 };
 
@@ -185,15 +186,19 @@ int main(int argc, char** argv) {
          .checks = {silent},
          .must_occur = must_occur});
   }
-  const Program program{
-      .name = "deeds",
-      .main =
-          [](ProgramContext& context) {
-            context.emit("started", {1, -2});
-          },
-      .calls = {{"act", Role::kOther, [](ProgramContext&, Call& call) { act(call); }}},
-      .checks = {silent},
-      .must_occur = must_occur,
-      .without = durability_test("", {}).without};
-  return program_main(argc, argv, {program});
+  // exit() destroys the description first.  Other threads take calls while this function sleeps.
+  std::atexit([] {
+    if (room[0] > 0) ::sleep(1);
+  });
+  static const std::vector<Program> programs{
+      {.name = "deeds",
+       .main =
+           [](ProgramContext& context) {
+             context.emit("started", {1, -2});
+           },
+       .calls = {{"act", Role::kOther, [](ProgramContext&, Call& call) { act(call); }}},
+       .checks = {silent},
+       .must_occur = must_occur,
+       .without = durability_test("", {}).without}};
+  return program_main(argc, argv, programs);
 }
