@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/link/mesh.h"
+
 #include "sim/plan/keyed_random.h"
 
 #include "tools/testing/services/client_session.h"
@@ -77,6 +79,9 @@ scenarios::RunPlan SimulatedService::quiet_plan() const {
   plan.world.nodes = 4;
   plan.world.quorum = 3;
   plan.cluster.clients.on = 1;
+  // As in production.  With a queue below the size of a command, members drop most frames.
+  plan.cluster.clients.queue_bytes_max =
+      static_cast<std::int64_t>(protocol_link::NetworkOptions().limits.queue_bytes_max);
   plan.cluster.first_format = kFormat3;
   plan.cluster.chosen_interval = plan.cluster.recovery_pause = Duration::milliseconds(100);
   return plan;

@@ -41,6 +41,13 @@ TEST(ServiceLibrary, KeepsItsPromisesUnderAllFaults) {
   EXPECT_TRUE(holds(chain, 400));
 }
 
+TEST(ServiceLibrary, PassesACorrectServiceWithLargeCommands) {
+  Simulation<Chain> chain("chain");
+  chain.client("write", [](Session& s) { s.submit(std::string(100'000, 'z')); });
+  const std::vector<std::string> burst(200, "operation ask at=500ms node=1 call=write");
+  EXPECT_TRUE(holds(play_lines(chain, burst)));
+}
+
 TEST(ServiceLibrary, RefusesATestWithoutClientsOrWithTakenNames) {
   Simulation<Chain> chain("chain");
   EXPECT_THAT(play_seeds(chain, 1).text, ::testing::HasSubstr("add one with client()"));
