@@ -79,7 +79,7 @@ scenarios::RunPlan SimulatedService::quiet_plan() const {
   plan.world.nodes = 4;
   plan.world.quorum = 3;
   plan.cluster.clients.on = 1;
-  // As in production.  With a queue below the size of a command, members drop most frames.
+  // The members' limit in production.  If a queue cannot hold a command, they drop most frames.
   plan.cluster.clients.queue_bytes_max =
       static_cast<std::int64_t>(protocol_link::NetworkOptions().limits.queue_bytes_max);
   plan.cluster.first_format = kFormat3;
