@@ -192,6 +192,8 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
   target_compile_options(holdfast_warnings INTERFACE
     -Wall -Wextra ${werror} -Wshadow -Wnon-virtual-dtor -Wno-missing-field-initializers)
+  # GCC then collects its garbage less often: the same code in less time, for up to a quarter more memory.
+  target_compile_options(holdfast_warnings INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>)
 else()
   # A project that holdfast is a part of asks for warnings about its own code, and may make errors of them.
   target_compile_options(holdfast_warnings INTERFACE -w)
