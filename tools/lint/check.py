@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Everything a change must pass besides its tests; ./dev check runs it.
 
-usage: check.py [--root DIR] [--full] [CHECK...]      (no CHECK: all of them)
+usage: check.py [--root DIR] [--full] [--skip CHECK] [CHECK...]      (no CHECK: all of them)
 """
 
 import argparse
@@ -46,16 +46,19 @@ def main():
     parser.add_argument("--root", default=pathlib.Path(__file__).resolve().parents[2])
     parser.add_argument("--full", action="store_true",
                         help="every check of .clang-tidy on every file alone, tests included (slow, when nothing is cached)")
+    parser.add_argument("--skip", action="append", default=[], metavar="CHECK", help="leave this check out")
     parser.add_argument("checks", nargs="*", metavar="CHECK", help=f"of {', '.join(CHECKS)}")
     arguments = parser.parse_args()
-    if unknown := [c for c in arguments.checks if c not in CHECKS]:
+    if unknown := [c for c in arguments.checks + arguments.skip if c not in CHECKS]:
         parser.error(f"there is no check {', '.join(unknown)}; there are {', '.join(CHECKS)}")
+    names = [name for name in arguments.checks or CHECKS if name not in arguments.skip]
+    if not names:
+        parser.error("--skip leaves no check to run")
 
     checks = CHECKS | ({"clang-tidy": clang_tidy.check_all} if arguments.full else {})
     tree = Tree(arguments.root)
     began = time.monotonic()
     findings = 0
-    names = arguments.checks or list(CHECKS)
     for name in names:
         for finding in sorted(set(checks[name](tree))):
             print(finding, flush=True)

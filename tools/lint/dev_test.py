@@ -217,8 +217,7 @@ class DevPackages(unittest.TestCase):
 
     def test_mistakes_are_named(self):
         for arguments, text in [(["frob"], "unknown command 'frob'"), (["build", "fast"], "unknown preset 'fast'"),
-                                (["test", "--preset"], "--preset needs a name"), (["test", "x"], "unknown argument 'x'"),
-                                (["check", "x"], "takes no argument except --full")]:
+                                (["test", "--preset"], "--preset needs a name"), (["test", "x"], "unknown argument 'x'")]:
             with self.subTest(arguments):
                 status, output, _ = self.dev(*arguments, installed="cmake ninja-build clang-tidy")
                 self.assertEqual(status, 2)

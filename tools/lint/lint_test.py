@@ -121,8 +121,8 @@ class DevCheck(unittest.TestCase):
     def setUp(self):
         write(self.scratch, CLEAN)
 
-    def dev_check(self):
-        run = subprocess.run(["./dev", "check"], cwd=self.scratch, capture_output=True, text=True,
+    def dev_check(self, *arguments):
+        run = subprocess.run(["./dev", "check", *arguments], cwd=self.scratch, capture_output=True, text=True,
                              stdin=subprocess.DEVNULL)
         return run.returncode, run.stdout + run.stderr
 
@@ -177,6 +177,15 @@ class DevCheck(unittest.TestCase):
                      "  return a + b + c + d + e + f;\n}\n")
         self.assert_found("storage/shelf.cc:7: readability-identifier-naming:",
                           "storage/shelf.cc:7: readability-function-size:")
+        self.assertEqual(self.dev_check("--skip", "clang-tidy")[0], 0)
+        self.assertEqual(self.dev_check("clang-tidy")[0], 1)
+
+    def test_wrong_choice_of_checks(self):
+        for arguments, text in [(["x"], "there is no check x"), (["--skip", "x"], "there is no check x"),
+                                (["--skip", "format", "format"], "leaves no check")]:
+            status, output = self.dev_check(*arguments)
+            self.assertEqual(status, 2, output)
+            self.assertIn(text, output)
 
     def test_sources_compiled_together_are_still_checked_one_by_one(self):
         self.replace("storage/CMakeLists.txt", "SOURCES shelf.cc", "SOURCES own.cc shelf.cc")
