@@ -19,6 +19,8 @@ ninja-build
 clang-tidy
 [long]
 munge
+[releases]
+libsystemd-dev
 [peers]
 new-boost | old-boost | boost*-dev   # either
 """
@@ -99,13 +101,25 @@ class DevPackages(unittest.TestCase):
 
     def test_the_long_tests_need_theirs_too(self):
         _, _, calls = self.dev("test", "--long", installed="cmake ninja-build clang-tidy")
-        self.assertTrue(calls[1].endswith(" munge"), calls)
+        self.assertTrue(calls[1].endswith(" munge libsystemd-dev"), calls)
         (self.root / "calls").unlink()
         _, _, calls = self.dev("test", installed="cmake ninja-build clang-tidy")
         self.assertEqual(calls, [])
 
+    def test_cmake_looks_for_libraries_again_after_an_installation(self):
+        installed = "cmake ninja-build clang-tidy"
+        self.dev("build", installed=installed)
+        # ninja calls CMake if this file is newer than build.ninja.
+        cache = self.root / "build/release/CMakeCache.txt"
+        cache.touch()
+        os.utime(cache, (0, 0))
+        self.dev("test", installed=installed)
+        self.assertEqual(cache.stat().st_mtime, 0)
+        self.dev("test", "--long", installed=installed)
+        self.assertGreater(cache.stat().st_mtime, 0)
+
     def test_it_says_what_it_installs_and_what_starts(self):
-        _, output, _ = self.dev("test", "--long", installed="cmake clang-tidy")
+        _, output, _ = self.dev("test", "--long", installed="cmake clang-tidy libsystemd-dev")
         self.assertIn("dev: installing ninja-build munge\n", output)
         self.assertIn("installs or upgrades: libninja-build ninja-build libmunge munge\n", output)
         self.assertIn("packages that start a service: libmunge\n", output)
