@@ -25,6 +25,8 @@ add_test(NAME operator_lintian
 set_tests_properties(operator_day2 operator_upgrading_0.1.0 operator_upgrading_0.2.0
   operator_container operator_lintian PROPERTIES
   LABELS long TIMEOUT 1800 SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
+# Their first run builds both releases, one after the other.
+set_tests_properties(operator_upgrading_0.1.0 operator_upgrading_0.2.0 PROPERTIES TIMEOUT 3600)
 
 add_library(clock_ahead MODULE clock_ahead.cc)
 target_link_libraries(clock_ahead PRIVATE holdfast_warnings)
