@@ -177,6 +177,8 @@ def main():
     old = releases.build(COMMITS[older])
     old_tree = old.parents[1]
     releases.build_installed(old)
+    if sys.argv[3:] == ["--build-only"]:
+        return
     text = (ROOT / "docs/operate/upgrading.md").read_text()
     page = Page(text.replace(f"_{PREVIOUS}_", f"_{older}_"))
     with tempfile.TemporaryDirectory(prefix="holdfast-upgrading-") as packages:
