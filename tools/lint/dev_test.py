@@ -230,7 +230,7 @@ class DevPackages(unittest.TestCase):
         self.assertIn("holdfast-sim run 7\n", self.dev("sim", "7", installed="cmake")[1])
 
     def test_mistakes_are_named(self):
-        for arguments, text in [(["frob"], "unknown command 'frob'"), (["build", "fast"], "unknown preset 'fast'"),
+        for arguments, text in [(["frob"], "unknown command 'frob'"), (["build", "slow"], "unknown preset 'slow'"),
                                 (["test", "--preset"], "--preset needs a name"), (["test", "x"], "unknown argument 'x'")]:
             with self.subTest(arguments):
                 status, output, _ = self.dev(*arguments, installed="cmake ninja-build clang-tidy")
