@@ -192,6 +192,10 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
   target_compile_options(holdfast_warnings INTERFACE
     -Wall -Wextra ${werror} -Wshadow -Wnon-virtual-dtor -Wno-missing-field-initializers)
+  # At -O1 GCC warns about most uses of a std::optional.  The preset release keeps the warning.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_FLAGS_RELWITHDEBINFO MATCHES "-O1")
+    target_compile_options(holdfast_warnings INTERFACE -Wno-maybe-uninitialized)
+  endif()
   # GCC then collects its garbage less often: the same code in less time, for up to a quarter more memory.
   target_compile_options(holdfast_warnings INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>)
 else()
