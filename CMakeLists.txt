@@ -34,6 +34,7 @@ endif()
 
 include(tools/cmake/Dependencies.cmake)
 include(tools/cmake/HoldfastLayer.cmake)
+include(tools/cmake/Schedule.cmake)
 if(PROJECT_IS_TOP_LEVEL)
   # A third of what a small source takes to compile, and most of it for one that reads a command line or writes JSON.
   set(common <algorithm> <array> <cstdint> <deque> <functional> <map> <memory> <optional> <set> <string> <string_view>

@@ -94,7 +94,7 @@ def check_mypy(tree: Tree) -> Iterator[Finding]:
     # Scripts import their neighbours by name, and two folders may use the same name.
     folders: dict[str, list[str]] = {}
     for path in _scripts(tree, ".py"):
-        if not path.endswith(TESTS):
+        if not path.endswith(TESTS) and not os.path.basename(path).startswith("test_"):
             folders.setdefault(os.path.dirname(path), []).append(path)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count() or 1) as pool:
         for found in pool.map(lambda item: _check_types(tree, *item), folders.items()):

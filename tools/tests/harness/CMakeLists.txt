@@ -1,0 +1,8 @@
+set(entries ${CMAKE_CURRENT_BINARY_DIR}/pytest_entries.cmake)
+file(CONFIGURE OUTPUT ${entries} @ONLY CONTENT [[
+set(TOOLS "@PROJECT_SOURCE_DIR@/tools")
+set(PROGRAMS "@CMAKE_RUNTIME_OUTPUT_DIRECTORY@")
+set(COMPUTING_SLOTS @HOLDFAST_COMPUTING_SLOTS@)
+include("@PROJECT_SOURCE_DIR@/tools/cmake/PytestEntries.cmake")
+]])
+set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${entries})
