@@ -16,6 +16,7 @@ import check_layers  # noqa: E402
 import documents  # noqa: E402
 import literals  # noqa: E402
 import mutants  # noqa: E402
+import replacements  # noqa: E402
 import rooms  # noqa: E402
 import scripts  # noqa: E402
 import tidy  # noqa: E402
@@ -522,70 +523,131 @@ class Scripts(unittest.TestCase):
 
 
 class Mutants(unittest.TestCase):
-    """What is wrong with a patch of properties/mutants/ is said when it is written, or when the sources move on."""
+    """What is wrong with a file of properties/mutants/ is said when it is written, or when the sources move on."""
 
     HEADER = "Breaks: counting\nSeen: nowhere\nCaught-by: agreement\n"
-    DIFF = """
---- a/storage/shelf.cc
-+++ b/storage/shelf.cc
-@@ -7,3 +7,3 @@
- int next_free(const Shelf& shelf) {
--  return tick(static_cast<int>(shelf.books.size()));
-+  return static_cast<int>(shelf.books.size());
- }
+    CHANGE = """
+File: storage/shelf.cc
+Replace:
+  return tick(static_cast<int>(shelf.books.size()));
+With:
+  return static_cast<int>(shelf.books.size());
 """
 
-    def found(self, patch, name="miscount.patch", **changed):
-        files = dict(CLEAN) | {"properties/agreement.h": '    .name = "agreement",\n', f"properties/mutants/{name}": patch}
+    def found(self, text, name="miscount.mutant", **changed):
+        files = dict(CLEAN) | {"properties/agreement.h": '    .name = "agreement",\n', f"properties/mutants/{name}": text}
         with tempfile.TemporaryDirectory() as folder:
             write(pathlib.Path(folder), files | changed)
             return [f.text for f in mutants.check(Tree(folder))]
 
-    def assert_wrong(self, patch, part, **more):
-        texts = self.found(patch, **more)
+    def assert_wrong(self, text, part, **more):
+        texts = self.found(text, **more)
         self.assertEqual(len(texts), 1, texts)
         self.assertIn(part, texts[0])
 
     def test_a_whole_one_passes(self):
-        self.assertEqual(self.found(self.HEADER + self.DIFF), [])
+        self.assertEqual(self.found(self.HEADER + self.CHANGE), [])
 
     def test_header(self):
-        self.assert_wrong(self.HEADER.replace("Seen: nowhere\n", "") + self.DIFF, "lacks Seen")
-        self.assert_wrong(self.HEADER.replace("agreement", "harmony") + self.DIFF, "no property harmony")
-        self.assert_wrong(self.HEADER + "Speed: slow\n" + self.DIFF, "no field Speed")
-        self.assert_wrong(self.HEADER + "Explored: running\n" + self.DIFF, "and a budget")
-        self.assertEqual(self.found(self.HEADER + "Explored: boot elect=1\n" + self.DIFF), [])
+        self.assert_wrong(self.HEADER.replace("Seen: nowhere\n", "") + self.CHANGE, "lacks Seen")
+        self.assert_wrong(self.HEADER.replace("agreement", "harmony") + self.CHANGE, "no property harmony")
+        self.assert_wrong(self.HEADER + "Speed: slow\n" + self.CHANGE, "no field Speed")
+        self.assert_wrong(self.HEADER + "First-seed: soon\n" + self.CHANGE, "'soon' is no seed")
+        tested = self.HEADER.replace("Caught-by: agreement", "Test: a b")
+        self.assert_wrong(tested + "First-seed: 3\n" + self.CHANGE, "only to a mutant with Caught-by")
+        self.assert_wrong(self.HEADER + "Explored: running\n" + self.CHANGE, "and a budget")
+        self.assertEqual(self.found(self.HEADER + "Explored: boot elect=1\n" + self.CHANGE), [])
 
     def test_each_property_needs_a_mutant_of_its_own(self):
         more = {"properties/voting.h": '    .name = "voting",\n'}
-        self.assert_wrong(self.HEADER + self.DIFF, "no mutant shows that voting can fail", **more)
+        self.assert_wrong(self.HEADER + self.CHANGE, "no mutant shows that voting can fail", **more)
         both = self.HEADER.replace("agreement", "agreement, voting")
-        self.assertEqual(len(self.found(both + self.DIFF, **more)), 2)
+        self.assertEqual(len(self.found(both + self.CHANGE, **more)), 2)
 
     def test_what_it_may_change(self):
-        self.assert_wrong(self.HEADER, "no diff")
-        self.assert_wrong(self.HEADER + self.DIFF.replace("storage/shelf.cc", "tools/shelf.cc"), "changes tools/shelf.cc")
-        long = self.DIFF.replace("7,3 +7,3", "7,3 +7,20").replace("+  return", 17 * "+  // more\n" + "+  return")
+        self.assert_wrong(self.HEADER, "no change")
+        self.assert_wrong(self.HEADER + self.CHANGE.replace("storage/shelf.cc", "tools/shelf.cc"), "changes tools/shelf.cc")
+        self.assert_wrong(self.HEADER + self.CHANGE.replace("storage/", "storage/../"), "changes storage/../shelf.cc")
+        long = self.CHANGE + 17 * "  more();\n"
         self.assert_wrong(self.HEADER + long, "changes 19 lines")
-        self.assert_wrong(self.HEADER + self.DIFF, "only patches", name="miscount.txt")
+        self.assert_wrong(self.HEADER + self.CHANGE, "only mutants", name="miscount.txt")
 
     def test_a_gate_is_for_the_testbed(self):
         header = self.HEADER.replace("Caught-by: agreement", "Gate: 1000")
-        self.assert_wrong(header + self.DIFF, "with a Gate breaks the testbed")
-        self.assert_wrong(header.replace("1000", "many") + self.DIFF, "needs a number of seeds")
-        self.assert_wrong(self.HEADER + "Gate: 1000\n" + self.DIFF, "needs either")
+        self.assert_wrong(header + self.CHANGE, "with a Gate breaks the testbed")
+        self.assert_wrong(header.replace("1000", "many") + self.CHANGE, "needs a number of seeds")
+        self.assert_wrong(self.HEADER + "Gate: 1000\n" + self.CHANGE, "needs either")
+
+    def test_crlf_and_a_bom_read_like_a_clean_file(self):
+        self.assertEqual(self.found("\ufeff" + (self.HEADER + self.CHANGE).replace("\n", "\r\n")), [])
+
+    def test_malformed_changes(self):
+        for change, part in (
+            ("Replace:\n  a;\n", "order 'File Replace' is wrong"),
+            ("Remove:\n  a;\nIn: f\n", "order 'File Remove In' is wrong"),
+            ("Replace:\n  a;\nWiht:\n  b;\n", "'Wiht:' is no part of a change"),
+            ("Remove: a;\n", "'a;' is misplaced after 'Remove:'"),
+            ("  a;\nRemove:\n  b;\n", "'a;' is misplaced after 'File:'"),
+            ("Remove:\n  // a comment\n", "'Remove:' is empty"),
+            ("Replace:\n  a(1);\nWith:\n  a( 1 );\n", "'With:' repeats 'a(1);'"),
+            ("Remove:\n  shelf.books\nRemove:\n  books.size()\n", "overlaps another change"),
+        ):
+            self.assert_wrong(self.HEADER + "File: storage/shelf.cc\n" + change, part)
+        self.assert_wrong(self.HEADER + "Remove:\n  a;\n", "order 'Remove' is wrong")
 
     def test_sources_that_moved_on(self):
-        moved = CLEAN["storage/shelf.cc"].replace("tick(", "tick(1 + ")
-        self.assert_wrong(self.HEADER + self.DIFF, "does not apply any more", **{"storage/shelf.cc": moved})
+        text, source = self.HEADER + self.CHANGE, CLEAN["storage/shelf.cc"]
+        self.assert_wrong(text, "found 0 times in storage/shelf.cc; copy the present code",
+                          **{"storage/shelf.cc": source.replace("tick(", "tick(1 + ")})
+        self.assert_wrong(text, "found 2 times in storage/shelf.cc (lines 8, 19); name the enclosing function",
+                          **{"storage/shelf.cc": 2 * source})
+        self.assert_wrong(text.replace("shelf.cc", "rack.cc"), "there is no file storage/rack.cc")
+        self.assert_wrong(text.replace("Replace:", "In: last_free\nReplace:"), "'last_free' was found 0 times")
 
-    def test_applied(self):
+    def changed(self, source, change):
+        return replacements.replaced(source, replacements.parse("File: a.cc\n" + change))
+
+    def test_comments_and_white_space_are_ignored(self):
+        source = '// f(a, "xy");\n  f( a,  // first\n    /* second */ "x"\n    "y");  // done\n'
+        self.assertEqual(self.changed(source, 'Replace:\n  f(a, "xy");\nWith:\n  g();\n'),
+                         '// f(a, "xy");\n  g();  // done\n')
+
+    def test_names_and_strings_match_only_as_a_whole(self):
+        for source, old in (("refill();", "fill();"), ('f("a b");', 'f("ab");'), ('f("g();");', "g();"),
+                            ('f("a//b");', 'f("a//c");'), ("int x;", "intx;")):
+            with self.assertRaisesRegex(mutants.Refused, "found 0 times"):
+                self.changed(source, f"Remove:\n{old}\n")
+
+    def test_the_rest_of_a_line_stays(self):
+        self.assertEqual(self.changed("  a();\n  b();\n", "Remove:\n  a();\n"), "  b();\n")
+        self.assertEqual(self.changed("{ a(); b(); }\n", "Replace:\n  a();\nWith:\n  c();  // bug\n"),
+                         "{ c();  // bug\n b(); }\n")
+
+    def test_an_anchor_is_a_block_and_no_call(self):
+        source = ("void f();\nA::A() : x_{1}, y_{2} { n(); }\nvoid g() { f(); if (f()) { n(); } }\n"
+                  "void f() { if (a) { n(); } }\nvoid h() { n(); if (a) { n(); } }\n")
+        for anchors, before in (("In: A::A", "y_{2} { "), ("In: f", "f() { if (a) { "),
+                                ("In: h\nIn: if (a)", "n(); if (a) { ")):
+            self.assertEqual(self.changed(source, f"{anchors}\nReplace:\nn();\nWith:\nm();\n"),
+                             source.replace(before + "n();", before + "m();"))
+
+    def test_changes_do_not_see_each_other(self):
+        self.assertEqual(self.changed("a;\nb;\n", "Replace:\na;\nWith:\nb;\nReplace:\nb;\nWith:\na;\n"), "b;\na;\n")
+
+    def test_applied_to_all_files_or_to_none(self):
+        more = "File: protocol/env/tick.cc\nReplace:\n  return n + 1;\nWith:\n  return n;\n"
+        mutant = mutants.parse("miscount.mutant", self.HEADER + self.CHANGE + more)
+        self.assertEqual(mutant.files, ("protocol/env/tick.cc", "storage/shelf.cc"))
         with tempfile.TemporaryDirectory() as folder:
-            write(pathlib.Path(folder), CLEAN | {"miscount.patch": self.HEADER + self.DIFF})
-            mutants.apply(folder, pathlib.Path(folder) / "miscount.patch")
-            self.assertNotIn("tick(static", (pathlib.Path(folder) / "storage/shelf.cc").read_text())
-            with self.assertRaisesRegex(mutants.Refused, "does not apply"):
-                mutants.apply(folder, pathlib.Path(folder) / "miscount.patch")
+            tick, shelf = (pathlib.Path(folder, path) for path in mutant.files)
+            write(pathlib.Path(folder), CLEAN)
+            mutants.apply(folder, mutant)
+            self.assertIn("return n;", tick.read_text())
+            self.assertNotIn("tick(static", shelf.read_text())
+            tick.write_text(CLEAN["protocol/env/tick.cc"])
+            with self.assertRaisesRegex(mutants.Refused, "miscount.mutant: .* found 0 times in storage/shelf.cc"):
+                mutants.apply(folder, mutant)
+            self.assertEqual(tick.read_text(), CLEAN["protocol/env/tick.cc"])
 
 
 if __name__ == "__main__":

@@ -1,25 +1,22 @@
-"""The patches of properties/mutants: their headers are whole, and each applies to the sources as they are."""
+"""The files of properties/mutants: their headers are whole, and each applies to the sources as they are."""
 
 import functools
-import os
 import pathlib
 import re
-import subprocess
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+import replacements
+from replacements import Refused
 from tree import Finding, Tree
 
 FOLDER = "properties/mutants/"
-FIELDS = ("Breaks", "Seen", "Caught-by", "Scenario", "Flags", "Test", "Gate", "Explored")
+SUFFIX = ".mutant"
+FIELDS = ("Breaks", "Seen", "Caught-by", "Scenario", "Flags", "Test", "Gate", "Explored", "First-seed")
 REQUIRED = FIELDS[:2]
 CHANGED_LINES_MAX = 16
 PRODUCT = ("protocol/", "storage/")
 TESTBED = ("sim/", "scenarios/")
-
-
-class Refused(Exception):
-    """A patch that cannot be used, and why."""
 
 
 @dataclass(frozen=True)
@@ -35,6 +32,13 @@ class Mutant:
     test: tuple  # the program and its filter; empty: the simulator finds it
     gate: str  # of a bug in the testbed: so many seeds miss a point or a fault; else empty
     explored: tuple  # where the model checker finds it: configuration, budget and flags; or empty
+    first_seed: int | None  # at which the last search from seed 1 on found it
+    changes: tuple  # of replacements.Replacement
+
+    @property
+    def files(self) -> tuple:
+        """The paths that it changes, from the root."""
+        return tuple(sorted({change.path for change in self.changes}))
 
     @property
     def is_incompatibility(self) -> bool:
@@ -42,10 +46,16 @@ class Mutant:
         return self.scenario[:1].isdigit()
 
 
+def split(text):
+    """The header, and the changes."""
+    header = re.split(r"(?m)^(?=(?:File|In|Replace|With|Remove):)", text, maxsplit=1)[0]
+    return header, text[len(header):]
+
+
 def fields_of(text):
-    """{field: value} of what stands above the diff; a line that begins with a blank goes on."""
+    """{field: value} of the header; a line that begins with a blank goes on."""
     found, last = {}, None
-    for line in text.split("\n--- ", 1)[0].splitlines():
+    for line in split(text)[0].splitlines():
         if match := re.match(r"([A-Z][a-z-]+):\s*(.*)", line):
             last = match[1]
             found[last] = match[2].strip()
@@ -55,38 +65,62 @@ def fields_of(text):
 
 
 def parse(path, text):
+    text = text.removeprefix("\ufeff")
     fields = fields_of(text)
+    seed = fields.get("First-seed")
+    if seed is not None and not (re.fullmatch(r"[0-9]{1,20}", seed) and int(seed) < 2**64):
+        raise Refused(f"First-seed: '{seed}' is no seed; write a number, as in: First-seed: 17")
     return Mutant(name=pathlib.PurePath(path).stem, path=path, text=text, breaks=fields.get("Breaks", ""),
                   seen=fields.get("Seen", ""),
                   caught_by=tuple(re.findall(r"[a-z_]+", fields.get("Caught-by", ""))),
                   scenario=fields.get("Scenario", "swarm"), flags=tuple(fields.get("Flags", "").split()),
                   test=tuple(fields.get("Test", "").split()), gate=fields.get("Gate", ""),
-                  explored=tuple(fields.get("Explored", "").split()))
+                  explored=tuple(fields.get("Explored", "").split()),
+                  first_seed=None if seed is None else int(seed), changes=replacements.parse(split(text)[1]))
+
+
+def read(tree, path):
+    mutant = parse(path, tree.read(path))
+    if wrong := wrong_in_header(mutant, tree) or wrong_in_changes(mutant):
+        raise Refused(wrong)
+    return mutant
 
 
 def load(tree):
-    """All mutants, by name; a header that is not whole is refused."""
-    mutants = [parse(path, tree.read(path)) for path in tree.files if is_patch(path)]
-    for mutant in mutants:
-        if wrong := wrong_in_header(mutant, tree):
-            raise Refused(f"{mutant.path}: {wrong}")
+    """All mutants, by name; one that is not well formed is refused."""
+    mutants = []
+    for path in filter(is_mutant, tree.files):
+        try:
+            mutants.append(read(tree, path))
+        except Refused as problem:
+            raise Refused(f"{path}: {problem}") from None
     return mutants
 
 
-def is_patch(path):
-    return path.startswith(FOLDER) and path.endswith(".patch")
+def is_mutant(path):
+    return path.startswith(FOLDER) and path.endswith(SUFFIX)
 
 
-def git_apply(folder, patch, *flags):
-    # As if the folder were in no repository: git would look for the files from the top of that.
-    alone = dict(os.environ, GIT_CEILING_DIRECTORIES=str(pathlib.Path(folder).resolve().parent))
-    return subprocess.run(["git", "apply", *flags, str(patch)], cwd=folder, env=alone, capture_output=True, text=True)
+def changed_files(folder, mutant):
+    """{path: text with the bug} for the sources in `folder`."""
+    texts = {}
+    for path in mutant.files:
+        file = pathlib.Path(folder, path)
+        if not file.is_file():
+            raise Refused(f"there is no file {path}; write the present path of the code after 'File:'")
+        texts[path] = replacements.replaced(file.read_text(encoding="utf-8-sig"),
+                                            [change for change in mutant.changes if change.path == path])
+    return texts
 
 
-def apply(folder, patch):
-    done = git_apply(folder, patch)
-    if done.returncode != 0:
-        raise Refused(f"{patch} does not apply: {done.stderr.strip()}")
+def apply(folder, mutant):
+    """Changes all its files in `folder`, or none."""
+    try:
+        texts = changed_files(folder, mutant)
+    except Refused as problem:
+        raise Refused(f"{mutant.path}: {problem}") from None
+    for path, text in texts.items():
+        pathlib.Path(folder, path).write_text(text, encoding="utf-8")
 
 
 def wrong_in_header(mutant, tree):
@@ -97,6 +131,8 @@ def wrong_in_header(mutant, tree):
         return f"the header lacks {', '.join(missing)}"
     if sum(map(bool, (mutant.caught_by, mutant.test, mutant.gate))) != 1:
         return "the header needs either Caught-by, for the simulator, or Test, or Gate"
+    if mutant.first_seed is not None and not mutant.caught_by:
+        return "First-seed: belongs only to a mutant with Caught-by; remove the line"
     if mutant.gate and not re.fullmatch(r"[1-9][0-9]*", mutant.gate):
         return "Gate: needs a number of seeds, as in: Gate: 1000"
     if mutant.test and len(mutant.test) != 2:
@@ -114,21 +150,18 @@ def properties_of(tree):
     return "\n".join(tree.read(p) for p in tree.files if re.fullmatch(r"properties/[\w/]+\.h", p))
 
 
-def wrong_in_diff(mutant):
-    files = re.findall(r"^\+\+\+ b/(\S+)", mutant.text, re.M)
-    if not files:
-        return "there is no diff"
+def wrong_in_changes(mutant):
     what, folders = ("with a Gate breaks the testbed", TESTBED) if mutant.gate else ("breaks the product", PRODUCT)
-    if outside := [f for f in files if not f.startswith(folders)]:
+    if outside := [f for f in mutant.files if not f.startswith(folders) or ".." in f.split("/")]:
         return f"changes {', '.join(outside)}; a mutant {what}: {', '.join(folders)}"
-    changed = [line for line in mutant.text.splitlines() if re.match(r"[+-](?!\+\+ |-- )", line)]
-    if len(changed) > CHANGED_LINES_MAX:
-        return f"changes {len(changed)} lines; a mutant is a slip of a few, {CHANGED_LINES_MAX} at most"
+    changed = sum(change.changed_lines for change in mutant.changes)
+    if changed > CHANGED_LINES_MAX:
+        return f"changes {changed} lines; a mutant is a slip of a few, {CHANGED_LINES_MAX} at most"
     return None
 
 
 def check(tree: Tree) -> list[Finding]:
-    return list(check_patches(tree)) or list(check_judges(tree))
+    return list(check_files(tree)) or list(check_judges(tree))
 
 
 def check_judges(tree: Tree) -> Iterator[Finding]:
@@ -140,18 +173,14 @@ def check_judges(tree: Tree) -> Iterator[Finding]:
             yield Finding(FOLDER, 1, "mutant", text)
 
 
-def check_patches(tree):
+def check_files(tree):
     for path in tree.files:
         if not path.startswith(FOLDER):
             continue
-        if not is_patch(path):
-            yield Finding(path, 1, "mutant", "only patches belong here, NAME.patch")
+        if not is_mutant(path):
+            yield Finding(path, 1, "mutant", f"only mutants belong here, NAME{SUFFIX}; docs/internals/mutants.md has their form")
             continue
-        mutant = parse(path, tree.read(path))
-        if wrong := wrong_in_header(mutant, tree) or wrong_in_diff(mutant):
-            yield Finding(path, 1, "mutant", wrong)
-            continue
-        done = git_apply(tree.root, tree.root / path, "--check")
-        if done.returncode != 0:
-            first = done.stderr.strip().splitlines()[0] if done.stderr.strip() else "git apply refused it"
-            yield Finding(path, 1, "mutant", f"does not apply any more ({first}); create it again, or remove it")
+        try:
+            changed_files(tree.root, read(tree, path))
+        except Refused as problem:
+            yield Finding(path, 1, "mutant", str(problem))

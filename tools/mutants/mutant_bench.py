@@ -7,7 +7,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tools" / "lint"))
 
-import mutants as patches  # noqa: E402
+import mutants as mutant_files  # noqa: E402
 from source_copy import Failed, SourceCopy  # noqa: E402
 from tree import Tree  # noqa: E402
 
@@ -23,18 +23,18 @@ class Bench(SourceCopy):
     CMAKE_OPTIONS = ("-DHOLDFAST_MUTANTS=ON",)
 
     def __init__(self):
-        super().__init__(ROOT, [path for path in Tree(ROOT).files if not path.startswith(patches.FOLDER)], WORK)
+        super().__init__(ROOT, [path for path in Tree(ROOT).files if not path.startswith(mutant_files.FOLDER)], WORK)
 
     def digest(self, *flags):
         return source_hash(self.build(None, "bin/source_hash"), *flags)
 
     def plant(self, mutant):
         """The program that is to find it."""
-        return self.build(lambda tree: patches.apply(tree, ROOT / mutant.path), *self.target_of(mutant))
+        return self.build(lambda tree: mutant_files.apply(tree, mutant), *self.target_of(mutant))
 
     def plant_for_checker(self, mutant):
         """holdfast-sim, also if another program finds it in simulations."""
-        return self.build(lambda tree: patches.apply(tree, ROOT / mutant.path))
+        return self.build(lambda tree: mutant_files.apply(tree, mutant))
 
     def without(self, mutant):
         """The same program without the bug."""
@@ -51,7 +51,7 @@ def run(program, main):
     """Runs it as the whole of a program; errors are told as those of `program`."""
     try:
         sys.exit(main())
-    except (Failed, patches.Refused) as problem:
+    except (Failed, mutant_files.Refused) as problem:
         print(f"{program}: {problem}", file=sys.stderr)
         sys.exit(2)
     except KeyboardInterrupt:
@@ -61,7 +61,7 @@ def run(program, main):
 
 def choose(names):
     """The mutants of these names, or all."""
-    every = patches.load(Tree(ROOT))
+    every = mutant_files.load(Tree(ROOT))
     known = {m.name: m for m in every}
     if unknown := [n for n in names if n not in known]:
         raise Failed(f"there is no mutant {', '.join(unknown)}; ./dev mutants --list shows them")

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Plants bugs, one at a time, and shows that the simulator finds each of them.
 
-A mutant is a patch of a few lines in properties/mutants/, with a header that says what it breaks, where
+A mutant is a change of a few lines, in a file of properties/mutants/, with a header that says what it breaks, where
 such a bug was seen, and which properties must catch it.  Each is built in a copy of the sources, hunted
 from seed 1 on, shrunk, replayed by the line that was printed, and exported as a regression, which must
 fail with the mutant and pass without.  One whose scenario is a release is hunted with holdfast-upgrades, and
@@ -10,7 +10,7 @@ checker must find it there as well.
 
 For mutants that a machine makes at random lines, see ./dev mutants --draw --help.
 
-exit codes: 0 every mutant was found as its header says; 1 some were not; 2 bad usage, or a patch that does
+exit codes: 0 every mutant was found as its header says; 1 some were not; 2 bad usage, or a mutant that does
 not apply or build; 130 interrupted
 """
 
@@ -55,7 +55,7 @@ def positive(text):
 def parse_arguments():
     parser = argparse.ArgumentParser(prog="./dev mutants", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("names", nargs="*", metavar="NAME", help="a mutant, properties/mutants/NAME.patch (default: all)")
+    parser.add_argument("names", nargs="*", metavar="NAME", help="a mutant, properties/mutants/NAME.mutant (default: all)")
     parser.add_argument("--list", action="store_true", help="show what each mutant breaks, without running them")
     parser.add_argument("--budget", type=duration, default="30m", metavar="T",
                         help="stop searching for a mutant after this much real time (default 30m)")
@@ -241,14 +241,14 @@ def table(mutants, results, arguments):
         r = results[mutant.name]
         small = r["small"]
         size = "–" if small["members"] is None else " / ".join(str(small[key]) for key in MISSING)
-        rows.append(f"| [{mutant.name}](../../properties/mutants/{mutant.name}.patch) | {mutant.breaks} | {mutant.seen} | "
+        rows.append(f"| [{mutant.name}](../../{mutant.path}) | {mutant.breaks} | {mutant.seen} | "
                     f"{r['property']} | {r['seeds']:,} | {r['found_s']:.1f} | {r['story_s']:.0f} | {size} |")
     found = [results[m.name] for m in mutants]
     return f"""# Mutants
 
 Bugs of a few lines, each planted alone, and how long the simulator took to find it. `./dev mutants --write` wrote this
 page on {datetime.date.today()}, with {arguments.jobs} workers, from seed {FIRST_SEED} on; `./dev mutants NAME` hunts one.
-docs/internals/testing.md says how a mutant is made.
+docs/internals/mutants.md says how a mutant is made.
 
 {summary_of(found)}.
 
@@ -323,8 +323,7 @@ def examine(bench, mutant, arguments):
 
 def digest_of(core, mutant):
     """Of what decides how its hunt goes."""
-    diff = mutant.text.partition("\n--- ")[2]
-    parts = (core, diff, mutant.scenario + mutant.gate, *mutant.flags, *mutant.test, *mutant.explored)
+    parts = (core, repr(mutant.changes), mutant.scenario + mutant.gate, *mutant.flags, *mutant.test, *mutant.explored)
     return hashlib.sha256("\0".join(parts).encode()).hexdigest()
 
 

@@ -10,7 +10,7 @@ found the last time is tried first.
 Put the exploration that is printed into the header of the mutant, as "Explored:"; ./dev mutants then
 requires the checker to find it there.
 
-exit codes: 0 all were explored; 1 a patch does not build; 2 bad usage, or a patch that does not apply; 130 interrupted
+exit codes: 0 all were explored; 1 a mutant does not build; 2 bad usage, or a mutant that does not apply; 130 interrupted
 """
 
 import argparse
@@ -149,7 +149,7 @@ UNFIT = {
 def parse_arguments():
     parser = argparse.ArgumentParser(prog="tools/mutants/mutants_explored.py", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("names", nargs="*", metavar="NAME", help="of properties/mutants/NAME.patch (none: all)")
+    parser.add_argument("names", nargs="*", metavar="NAME", help="of properties/mutants/NAME.mutant (none: all)")
     parser.add_argument("--time", default="20s", metavar="T", type=length_of_time, help="for each exploration (default 20s)")
     parser.add_argument("--resume", action="store_true",
                         help="leave out what was explored in these very sources before (build/mutants/explored.json)")
@@ -280,10 +280,10 @@ def table(mutants, rows, arguments):
         row = rows[mutant.name]
         events = "-" if row["events"] is None else f"{'at most ' if row.get('walked') else ''}{row['events']}"
         where = " ".join(row["found"]).replace(" ".join(WALKS), "walks")
-        lines.append(f"| [{mutant.name}](../../properties/mutants/{mutant.name}.patch) | {mutant.breaks} | "
+        lines.append(f"| [{mutant.name}](../../{mutant.path}) | {mutant.breaks} | "
                      f"`{where}` | {row['faults']} | {events} | {row['said'].partition(':')[0]} |")
-    left = "\n".join(f"* [{m.name}](../../properties/mutants/{m.name}.patch): {m.breaks}" for m in missing)
-    unfit = "\n".join(f"* [{m.name}](../../properties/mutants/{m.name}.patch) ({m.breaks}) {UNFIT[m.name]}."
+    left = "\n".join(f"* [{m.name}](../../{m.path}): {m.breaks}" for m in missing)
+    unfit = "\n".join(f"* [{m.name}](../../{m.path}) ({m.breaks}) {UNFIT[m.name]}."
                       for m in mutants if m.name in UNFIT)
     bounds = ' "At most": that search did not come to an end.' if any(rows[m.name].get("walked") for m in found) else ""
     return f"""# Mutants in small configurations

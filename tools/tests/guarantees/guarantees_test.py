@@ -69,7 +69,7 @@ class Guarantees(unittest.TestCase):
             yield from self.mistakes_in_mutant(row)
 
     def mistakes_in_mutant(self, row):
-        file = ROOT / "properties" / "mutants" / f"{row['mutant']}.patch"
+        file = ROOT / "properties" / "mutants" / f"{row['mutant']}{mutants.SUFFIX}"
         if not file.is_file():
             yield f"there is no mutant {row['mutant']}"
             return
