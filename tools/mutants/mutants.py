@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Plants bugs, one at a time, and shows that the simulator finds each of them.
 
-A mutant is a change of a few lines, in a file of properties/mutants/, with a header that says what it breaks, where
-such a bug was seen, and which properties must catch it.  Each is built in a copy of the sources, hunted
-from seed 1 on, shrunk, replayed by the line that was printed, and exported as a regression, which must
-fail with the mutant and pass without.  One whose scenario is a release is hunted with holdfast-upgrades, and
+A mutant is a change of a few lines, in a file of properties/mutants/ whose header says what it breaks,
+where such a bug was seen, and which properties must catch it.  Each is built in a copy of the sources and
+run with the First-seed of its header; if that seed does not find it, it is hunted from seed 1 on.  The
+failure is shrunk, replayed by the line that was printed, and exported as a regression, which must fail
+with the mutant and pass without.  One whose scenario is a release is hunted with holdfast-upgrades, and
 must do no harm while all members run today's code.  If its header names an exploration, the model
 checker must find it there as well.
 
@@ -27,7 +28,8 @@ import subprocess
 import sys
 import time
 
-from mutant_bench import WORK, Bench, choose, run
+import first_seed
+from mutant_bench import ROOT, WORK, Bench, choose, run
 from mutants_explored import explore
 from source_copy import Failed
 
@@ -63,7 +65,11 @@ def parse_arguments():
                         help="worker processes (default: one per core)")
     parser.add_argument("--resume", action="store_true",
                         help="skip mutants that were found before in the same sources (build/mutants/results.json)")
-    parser.add_argument("--write", action="store_true", help="write the table to build/mutants/mutants.md; all must be found")
+    parser.add_argument("--find-only", action="store_true",
+                        help="do not shrink, replay or export failures; --resume without this flag runs such mutants again")
+    parser.add_argument("--write", action="store_true",
+                        help="record in each header the seed that found the mutant; without NAME and --find-only, and if "
+                             "all are found, also write the table to build/mutants/mutants.md")
     return parser.parse_args()
 
 
@@ -79,15 +85,16 @@ def property_of(failure):
     return "no_abort" if failure["kind"] == "crash" else failure["kind"]
 
 
-def hunt(mutant, program, arguments):
+def hunt(mutant, program, arguments, first, count):
     """From `run` to the story; what the account says, and how long it took."""
     folder = WORK / mutant.name
     shutil.rmtree(folder, ignore_errors=True)
     (folder / "scenarios" / "regress").mkdir(parents=True)
     began = time.monotonic()
-    told = play(program, "run", mutant.scenario, "--seed", FIRST_SEED, "--seeds", 10**9, "--failures", 1,
-                "--jobs", arguments.jobs, "--budget", f"{arguments.budget}s", "--shrink", "--shrink-budget",
-                f"{SHRINK_BUDGET_S}s", "--verbose", "--json", "run.json", *mutant.flags, cwd=folder)
+    shrink = ("--no-shrink",) if arguments.find_only else ("--shrink", "--shrink-budget", f"{SHRINK_BUDGET_S}s")
+    told = play(program, "run", mutant.scenario, "--seed", first, "--seeds", count, "--failures", 1,
+                "--jobs", arguments.jobs, "--budget", f"{arguments.budget}s", *shrink, "--verbose",
+                "--json", "run.json", *mutant.flags, cwd=folder)
     seconds = time.monotonic() - began
     (folder / "story.txt").write_text(told.stdout + told.stderr, encoding="utf-8")
     if told.returncode == 130:
@@ -106,6 +113,15 @@ def hunt(mutant, program, arguments):
     result["replay"] = shlex.split(failure["replay"])[1:]
     result["file"] = failure["small_file"] or failure["file"]
     return result
+
+
+def find(mutant, program, arguments):
+    """With the recorded seed; by a search if that seed passes, or breaks a property that the header does not name."""
+    if mutant.first_seed is not None:
+        result = hunt(mutant, program, arguments, mutant.first_seed, 1)
+        if not result.get("problem"):
+            return result
+    return hunt(mutant, program, arguments, FIRST_SEED, 10**9)
 
 
 def fails_with(result, program, arguments, folder):
@@ -188,7 +204,7 @@ def check_regressions(bench, chosen, results):
     programs = {}
     for mutant in chosen:
         name, result, target = mutant.name, results[mutant.name], bench.target_of(mutant)
-        if result.get("problem") or result.get("regression_passes"):
+        if result.get("problem") or result.get("regression_passes") or result.get("find_only"):
             continue
         if target not in programs:
             programs[target] = bench.without(mutant)
@@ -205,13 +221,15 @@ def size_text(small):
     return f"{small['members']} members, {small['faults']} faults, {small['operations']} operations, {small['events']} events"
 
 
-def say(name, result):
+def say(mutant, result):
     if result.get("problem"):
-        print(f"{name}: {result['problem']}", flush=True)
+        print(f"{mutant.name}: {result['problem']}", flush=True)
         return
-    print(f"{name}: {result['property']} at seed {result['seed']}, after {result['seeds']:,} seeds and "
-          f"{result['found_s']:.1f} s; story after {result['story_s']:.0f} s: {size_text(result['small'])}"
-          + (f"; the checker: {result['explored']}" if "explored" in result else ""), flush=True)
+    print(f"{mutant.name}: {result['property']} at seed {result['seed']}, after {result['seeds']:,} seeds and "
+          f"{result['found_s']:.1f} s"
+          + ("" if result.get("find_only") else f"; story after {result['story_s']:.0f} s: {size_text(result['small'])}")
+          + (f"; the checker: {result['explored']}" if "explored" in result else "")
+          + (first_seed.note(mutant.name, mutant.first_seed, int(result["seed"])) if mutant.caught_by else ""), flush=True)
 
 
 def medians(results):
@@ -242,12 +260,13 @@ def table(mutants, results, arguments):
         small = r["small"]
         size = "–" if small["members"] is None else " / ".join(str(small[key]) for key in MISSING)
         rows.append(f"| [{mutant.name}](../../{mutant.path}) | {mutant.breaks} | {mutant.seen} | "
-                    f"{r['property']} | {r['seeds']:,} | {r['found_s']:.1f} | {r['story_s']:.0f} | {size} |")
+                    f"{r['property']} | {r['seed']} | {r['seeds']:,} | {r['found_s']:.1f} | {r['story_s']:.0f} | {size} |")
     found = [results[m.name] for m in mutants]
     return f"""# Mutants
 
 Bugs of a few lines, each planted alone, and how long the simulator took to find it. `./dev mutants --write` wrote this
-page on {datetime.date.today()}, with {arguments.jobs} workers, from seed {FIRST_SEED} on; `./dev mutants NAME` hunts one.
+page on {datetime.date.today()}, with {arguments.jobs} workers; `./dev mutants NAME` hunts one.
+A mutant was hunted from seed {FIRST_SEED} on only if its recorded seed did not find it.
 docs/internals/mutants.md says how a mutant is made.
 
 {summary_of(found)}.
@@ -257,8 +276,8 @@ and passed without. *Seeds* and *found*: played until the first failing run, and
 the end of its account, shrunk, with what it needs and when it was inevitable. *Shrunk*: members / faults / operations /
 events of the protocol until it fails; "–": nothing could be left out, since the run never ends.
 
-| mutant | breaks | seen in | caught by | seeds | found, s | story, s | shrunk |
-|---|---|---|---|---|---|---|---|
+| mutant | breaks | seen in | caught by | seed | seeds | found, s | story, s | shrunk |
+|---|---|---|---|---|---|---|---|---|
 """ + "\n".join(rows) + "\n"
 
 
@@ -273,9 +292,11 @@ class Ledger:
         self.rows[name] = result
         self.path.write_text(json.dumps(self.rows, indent=1), encoding="utf-8")
 
-    def holds(self, name, digest):
+    def holds(self, name, digest, find_only):
+        """A full result also serves --find-only, but not the other way round."""
         row = self.rows.get(name)
-        return row is not None and row["digest"] == digest and not row.get("problem")
+        return (row is not None and row["digest"] == digest and not row.get("problem")
+                and (find_only or not row.get("find_only")))
 
     def found(self, mutant):
         """What is known of it; that another property caught it is a problem also afterwards."""
@@ -291,8 +312,8 @@ def simulate(bench, mutant, arguments):
     if mutant.gate:
         return run_gate(bench, mutant, arguments)
     program = bench.plant(mutant)
-    result = hunt(mutant, program, arguments)
-    if not result.get("problem"):
+    result = find(mutant, program, arguments) | {"find_only": arguments.find_only}
+    if not result.get("problem") and not arguments.find_only:
         result["problem"] = check_story(mutant, program, result)
     if not result.get("problem") and mutant.is_incompatibility:
         result["problem"] = check_harmless_alone(mutant, program, result)
@@ -322,7 +343,7 @@ def examine(bench, mutant, arguments):
 
 
 def digest_of(core, mutant):
-    """Of what decides how its hunt goes."""
+    """Of what decides whether it is found; not of First-seed, so that --write leaves results valid."""
     parts = (core, repr(mutant.changes), mutant.scenario + mutant.gate, *mutant.flags, *mutant.test, *mutant.explored)
     return hashlib.sha256("\0".join(parts).encode()).hexdigest()
 
@@ -331,18 +352,26 @@ def hunt_all(bench, chosen, arguments):
     ledger, core = Ledger(), bench.digest()
     digests = {m.name: digest_of(core, m) for m in chosen}
     for number, mutant in enumerate(chosen, 1):
-        if arguments.resume and ledger.holds(mutant.name, digests[mutant.name]):
+        if arguments.resume and ledger.holds(mutant.name, digests[mutant.name], arguments.find_only):
             continue
         if sys.stderr.isatty():
             print(f"\r\033[Kmutant {number} of {len(chosen)}: {mutant.name}", end="\r", file=sys.stderr, flush=True)
         result = examine(bench, mutant, arguments) | {"digest": digests[mutant.name]}
-        say(mutant.name, result)
+        say(mutant, result)
         ledger.put(mutant.name, result)
     results = {m.name: ledger.found(m) for m in chosen}
     check_regressions(bench, chosen, results)
     for name, result in results.items():
         ledger.put(name, result)
     return results
+
+
+def write_seeds(chosen, results):
+    for mutant in chosen:
+        result = results[mutant.name]
+        if mutant.caught_by and not result.get("problem") and int(result["seed"]) != mutant.first_seed:
+            first_seed.write(ROOT / mutant.path, int(result["seed"]))
+            print(f"written: First-seed: {result['seed']} in {mutant.path}")
 
 
 def main():
@@ -352,15 +381,16 @@ def main():
         for mutant in chosen:
             print(f"{mutant.name}: {mutant.breaks} ({', '.join(mutant.caught_by or mutant.test) or 'the gates'})")
         return 0
-    if arguments.write and arguments.names:
-        raise Failed("--write needs the results of all mutants: omit their names")
     results = hunt_all(Bench(), chosen, arguments)
     print(summary_of(results.values()))
     failed = any(r.get("problem") for r in results.values())
-    if arguments.write and not failed:
+    if arguments.write:
+        write_seeds(chosen, results)
+    wants_table = arguments.write and not arguments.names and not arguments.find_only
+    if wants_table and not failed:
         (WORK / "mutants.md").write_text(table(chosen, results, arguments), encoding="utf-8")
         print("written: build/mutants/mutants.md")
-    elif arguments.write:
+    elif wants_table:
         print("build/mutants/mutants.md was left as it is: not every mutant was found as its header says")
     return 1 if failed else 0
 
