@@ -1,3 +1,5 @@
+holdfast_schedule_tests()
+
 # ./dev bench
 add_executable(holdfast-bench holdfast_bench.cc workload.cc workload.h heap.h)
 target_link_libraries(holdfast-bench PRIVATE holdfast::tool_common holdfast::scenarios holdfast_warnings benchmark::benchmark)

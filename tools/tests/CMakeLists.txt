@@ -1,4 +1,5 @@
 # The programs, as people and scripts use them.
+holdfast_schedule_tests()
 
 # The clients of chaos.py.
 add_executable(chaos_client chaos_client.cc)
@@ -94,9 +95,10 @@ set_tests_properties(status_page PROPERTIES LABELS "real;${once}" TIMEOUT 600)
 
 add_test(NAME package COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/package_test.py ${PROJECT_BINARY_DIR})
 set_tests_properties(package PROPERTIES LABELS "real;${once}")
+holdfast_leave_to_night(installed package)
 
 add_test(NAME chaos COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/chaos_test.py ${PROJECT_BINARY_DIR})
-set_tests_properties(chaos PROPERTIES LABELS real TIMEOUT 600)
+set_tests_properties(chaos PROPERTIES LABELS real TIMEOUT 600 PROCESSORS ${HOLDFAST_COMPUTING_SLOTS})
 
 add_test(NAME releases COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/releases_test.py)
 set_tests_properties(releases PROPERTIES LABELS "${once}")
@@ -109,12 +111,13 @@ set_tests_properties(grpc PROPERTIES LABELS real TIMEOUT 600)
 if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
   add_test(NAME examples
     COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/examples_test.py ${PROJECT_BINARY_DIR} ${CMAKE_CXX_COMPILER})
-  set_tests_properties(examples PROPERTIES LABELS real TIMEOUT 600)
+  set_tests_properties(examples PROPERTIES LABELS real TIMEOUT 600 PROCESSORS ${HOLDFAST_COMPUTING_SLOTS})
   foreach(case installed part part_built plain)
     add_test(NAME linking_${case}
       COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/linking_test.py ${case} ${PROJECT_BINARY_DIR} ${CMAKE_CXX_COMPILER})
     set_tests_properties(linking_${case} PROPERTIES LABELS real TIMEOUT 900)
   endforeach()
+  holdfast_leave_to_night(installed linking_installed linking_part linking_plain)
   # Compiles a client and all that it links.
   set_tests_properties(linking_part_built PROPERTIES LABELS long TIMEOUT 3600)
 endif()
@@ -189,3 +192,6 @@ foreach(case IN LISTS cases)
   set_tests_properties(state_machine_${case} PROPERTIES
     LABELS sim TIMEOUT 900 ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR})
 endforeach()
+if(installed IN_LIST cases)
+  holdfast_leave_to_night(installed state_machine_installed)
+endif()

@@ -1,3 +1,5 @@
+holdfast_schedule_tests()
+
 # A member inside a program.
 add_executable(hosted_sum ${PROJECT_SOURCE_DIR}/tools/examples/replicated_sum.cc)
 target_link_libraries(hosted_sum PRIVATE holdfast::member holdfast_warnings)

@@ -1,3 +1,5 @@
+holdfast_schedule_tests()
+
 # Debian's python3, because that is whose gRPC is there.
 function(add_client_test name script)
   add_test(NAME ${name}

@@ -1,3 +1,5 @@
+holdfast_schedule_tests()
+
 # What a newcomer types first: the README, and the tutorial of the simulator.
 add_executable(readme_program readme_program.cc)
 target_link_libraries(readme_program PRIVATE holdfast::client holdfast_warnings)

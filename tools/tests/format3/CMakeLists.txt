@@ -1,3 +1,5 @@
+holdfast_schedule_tests()
+
 foreach(case finish roles roles_without_tls swapped running_copy older_copy_moved damage backups)
   add_test(NAME format3_${case}
     COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/format3_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${case})

@@ -1,3 +1,5 @@
+holdfast_schedule_tests()
+
 set(path PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
 foreach(folder files manual operator)
   string(APPEND path :${PROJECT_SOURCE_DIR}/tools/tests/${folder})

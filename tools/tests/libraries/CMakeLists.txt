@@ -1,3 +1,5 @@
+holdfast_schedule_tests()
+
 # Other people's code as protocols and programs (docs/test/libraries.md), built as users build theirs.
 
 # library_tests(<source> LIBS <library>... CASES <case of libraries_test.py>...)

@@ -1,3 +1,5 @@
+holdfast_schedule_tests()
+
 # The pages of the manual: their commands are typed, and their tables compared with the programs.
 function(add_manual_test name script)
   add_test(NAME manual_${name}
@@ -17,6 +19,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
     COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/first_service_test.py ${PROJECT_BINARY_DIR} ${CMAKE_CXX_COMPILER})
   set_tests_properties(manual_first_service PROPERTIES
     LABELS real TIMEOUT 900 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
+  holdfast_leave_to_night(installed manual_first_service)
 endif()
 
 # The pages for users' test programs.  Debian's python3 is the one that has the module yaml.

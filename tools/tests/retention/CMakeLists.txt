@@ -1,3 +1,5 @@
+holdfast_schedule_tests()
+
 # What retention must not remove: with wrong clocks, and after a restore or a rescue.
 set(clocks_cases one_behind two_answer unreachable)
 set(restore_cases holds age rescue)

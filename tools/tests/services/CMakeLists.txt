@@ -1,3 +1,5 @@
+holdfast_schedule_tests()
+
 # Programs with holdfast::serve, built as users build theirs.
 add_executable(test_ledger ledger.cc)
 add_executable(test_hosted hosted.cc)

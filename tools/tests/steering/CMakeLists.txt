@@ -1,3 +1,5 @@
+holdfast_schedule_tests()
+
 foreach(case toward changed soak refusals gate)
   add_test(NAME sim_steering_${case}
     COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/steering_test.py $<TARGET_FILE:holdfast-sim> ${case})

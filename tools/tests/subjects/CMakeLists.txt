@@ -1,13 +1,16 @@
+holdfast_schedule_tests()
+
 # The table of subjects and commands in docs/test/simulator.md.
-get_property(releases GLOBAL PROPERTY HOLDFAST_RELEASES_BUILT)
-set(subjects "log=holdfast-sim" "state_machine=users_program" "protocol=users_program")
-if(releases)
-  list(APPEND subjects "release=holdfast-upgrades")
-endif()
-list(TRANSFORM subjects REPLACE "=(.+)" "=$<TARGET_FILE:\\1>")
-add_test(NAME subjects
-  COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/subjects_test.py ${PROJECT_SOURCE_DIR}/docs/test/simulator.md ${subjects})
+set(table python3 ${CMAKE_CURRENT_SOURCE_DIR}/subjects_test.py ${PROJECT_SOURCE_DIR}/docs/test/simulator.md)
+add_test(NAME subjects COMMAND ${table} log=$<TARGET_FILE:holdfast-sim> state_machine=$<TARGET_FILE:users_program>
+  protocol=$<TARGET_FILE:users_program>)
 add_test(NAME small_program
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/small_program_test.py $<TARGET_FILE:holdfast-run> commands)
-set_tests_properties(subjects small_program PROPERTIES
-  LABELS "sim;${once}" ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
+get_property(releases GLOBAL PROPERTY HOLDFAST_RELEASES_BUILT)
+if(releases)
+  add_test(NAME subjects_release COMMAND ${table} release=$<TARGET_FILE:holdfast-upgrades>)
+  holdfast_leave_to_night(upgrades subjects_release)
+endif()
+get_property(tests DIRECTORY PROPERTY TESTS)
+set_property(TEST ${tests} APPEND PROPERTY LABELS sim ${once})
+set_property(TEST ${tests} PROPERTY ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)

@@ -1,3 +1,5 @@
+holdfast_schedule_tests()
+
 # Built as users build theirs.
 add_executable(users_program program.cc)
 target_link_libraries(users_program PRIVATE holdfast::testing holdfast_warnings)
