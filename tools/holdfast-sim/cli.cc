@@ -26,8 +26,8 @@ namespace {
 using SubjectKind = scenarios::Subject::Kind;
 
 constexpr const char* kUseFullProgram =
-    "build holdfast-sim with `./dev build release holdfast-sim`, and use "
-    "build/release/bin/holdfast-sim with the same arguments";
+    "use build/release/bin/holdfast-sim with the same arguments, which ./dev builds at its first "
+    "call";
 
 // The commands that users of a protocol need most, with their flags.
 constexpr const char* kProtocolUsage = R"(examples:

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Everything a change must pass besides its tests; ./dev check runs it.
 
-usage: check.py [--root DIR] [--full] [--skip CHECK] [CHECK...]      (no CHECK: all of them)
+usage: check.py [--root DIR] [--since COMMIT] [--all] [--full] [--skip CHECK] [CHECK...]      (no CHECK: all of them)
 """
 
 import argparse
+import functools
 import pathlib
 import sys
 import time
@@ -44,6 +45,8 @@ CHECKS = {
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--root", default=pathlib.Path(__file__).resolve().parents[2])
+    parser.add_argument("--since", metavar="COMMIT", help="headers and clang-tidy read only what has changed since then")
+    parser.add_argument("--all", action="store_true", help="they read every file, whatever --since says")
     parser.add_argument("--full", action="store_true",
                         help="every check of .clang-tidy on every file alone, tests included (slow, when nothing is cached)")
     parser.add_argument("--skip", action="append", default=[], metavar="CHECK", help="leave this check out")
@@ -57,6 +60,9 @@ def main():
 
     checks = CHECKS | ({"clang-tidy": clang_tidy.check_all} if arguments.full else {})
     tree = Tree(arguments.root)
+    if arguments.since and not (arguments.all or arguments.full):
+        changed = tree.changed_since(arguments.since)
+        checks |= {name: functools.partial(checks[name], changed=changed) for name in ("headers", "clang-tidy")}
     began = time.monotonic()
     findings = 0
     for name in names:

@@ -31,7 +31,7 @@ ALL = ""  # what .clang-tidy says
 
 
 # GCC's alone: headers that it has parsed, its parameters, and warnings that clang does not have.
-_OF_GCC = re.compile(r" -Winvalid-pch| -include \S+/cmake_pch\.hxx| --param=\S+| -Wno-(?:restrict|stringop-\w+)")
+_OF_GCC = re.compile(r" -Winvalid-pch| -include \S+/cmake_pch\.hxx| --param=\S+| -Wno-(?:restrict|maybe-uninitialized|stringop-\w+)")
 # With huge pages for its heap, clang-tidy takes a tenth less time.
 _HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}
 
@@ -146,10 +146,22 @@ def _check(tree, units, checks):
         yield Finding(path, line, rule, text)
 
 
-def check(tree):
-    units = _units(tree, together.database(tree))
-    yield from _check(tree, {file: unit for file, unit in units.items()
-                             if not all(tree.source(path).is_test for path in unit[1])}, QUICK)
+def reading(tree, units, changed):
+    """The units with a changed source, and for each changed header that these do not include, the smallest that does."""
+    memo = {}
+    reads = {file: {one for path in paths for one in _closure(tree, path, memo)} for file, (_, paths) in units.items()}
+    chosen = {file for file, (_, paths) in units.items() if changed.intersection(paths)}
+    for path in sorted(changed):
+        readers = [file for file in sorted(units) if path in reads[file]]
+        if readers and not chosen.intersection(readers):
+            chosen.add(min(readers, key=lambda file: len(reads[file])))
+    return {file: units[file] for file in chosen}
+
+
+def check(tree, changed=None):
+    units = {file: unit for file, unit in _units(tree, together.database(tree)).items()
+             if not all(tree.source(path).is_test for path in unit[1])}
+    yield from _check(tree, units if changed is None else reading(tree, units, changed), QUICK)
 
 
 def check_all(tree):

@@ -45,7 +45,7 @@ STUBS = {
     "apt-config": "echo archives=/nowhere/",
     "dpkg-deb": '[[ $2 != /nowhere/libmunge_* ]] || echo "deb-systemd-invoke start munge.service"',
     "id": 'echo "$FAKE_UID"',
-    "cmake": "mkdir -p build/release && touch build/release/build.ninja",
+    "cmake": 'mkdir -p "build/$2" && touch "build/$2/build.ninja"',
     "ninja": 'echo "ninja: no work to do."',
 }
 
@@ -60,7 +60,7 @@ class DevPackages(unittest.TestCase):
         (self.root / "tools/packages.txt").write_text(PACKAGES)
         self.bin = self.root / "bin"
         self.bin.mkdir()
-        for name in ("bash", "env", "awk", "dirname", "mkdir", "touch", "tail", "flock", "cmp", "cp", "nproc", "cat", "rm", "sleep", "chmod"):
+        for name in ("bash", "env", "awk", "dirname", "mkdir", "touch", "tail", "flock", "cmp", "cp", "nproc", "cat", "rm", "sleep", "chmod", "ln"):
             (self.bin / name).symlink_to(shutil.which(name))
         for name, body in STUBS.items():
             self.stub(name, body)
@@ -173,14 +173,14 @@ class DevPackages(unittest.TestCase):
         self.assertEqual((status, calls), (0, ["cmake --preset release -DCMAKE_CXX_COMPILER=clang++"]))
 
     def test_the_simulator_needs_less_until_another_command_needs_all(self):
-        self.stub("cmake", 'echo "cmake $*" >>"$CALLS"; mkdir -p build/release/bin; touch build/release/build.ninja\n'
+        self.stub("cmake", 'echo "cmake $*" >>"$CALLS"; mkdir -p "build/$2/bin"; touch "build/$2/build.ninja"\n'
                            'printf "#\\nCMAKE_HOME_DIRECTORY:INTERNAL=%s\\nHOLDFAST_DAEMON:BOOL=%s\\n" "$PWD" "${3#*=}" '
-                           '>build/release/CMakeCache.txt')
-        configured = ["cmake --preset release -DHOLDFAST_DAEMON=OFF"]
+                           '>"build/$2/CMakeCache.txt"')
+        configured = ["cmake --preset fast -DHOLDFAST_DAEMON=OFF"]
         self.assertEqual(self.dev("sim", installed="cmake")[2], configured)
         self.assertEqual(self.dev("sim", installed="cmake")[2], configured)
-        configured.append("cmake --preset release -DHOLDFAST_DAEMON=ON")
-        self.assertEqual(self.dev("build", installed="cmake ninja-build")[2], configured)
+        configured.append("cmake --preset fast -DHOLDFAST_DAEMON=ON")
+        self.assertEqual(self.dev("build", "fast", installed="cmake ninja-build")[2], configured)
         self.assertEqual(self.dev("sim", installed="cmake ninja-build")[2], configured)
 
     def test_a_build_shows_its_progress_and_the_time_left(self):
@@ -212,7 +212,7 @@ class DevPackages(unittest.TestCase):
         self.assertEqual(self.dev("build", installed=everything)[:2], (0, ""))
 
     def test_arguments_and_directory_reach_the_program(self):
-        program = self.root / "build/release/bin/holdfast-run"
+        program = self.root / "build/fast/bin/holdfast-run"
         program.parent.mkdir(parents=True)
         program.write_text(f"#!{shutil.which('bash')}\necho \"$PWD: $*\"; exit 12\n")
         program.chmod(0o755)
@@ -220,7 +220,7 @@ class DevPackages(unittest.TestCase):
         self.assertEqual((status, output.splitlines()[0]), (12, f"{self.root.resolve()}: run --seed 7 8"))
 
     def test_the_whole_simulator_is_built_when_it_is_first_called(self):
-        self.stub("ninja", 'file=build/release/bin/${*: -1}; mkdir -p "${file%/*}"; rm -f "$file"\n'
+        self.stub("ninja", 'file=$2/bin/${*: -1}; mkdir -p "${file%/*}"; rm -f "$file"\n'
                            'echo "echo ${*: -1} \\"\\$*\\"" >"$file"; chmod +x "$file"')
         self.assertIn("holdfast-run run 7\n", self.dev("sim", "7", installed="cmake")[1])
         environment = {"PATH": str(self.bin), "INSTALLED": "cmake"}
@@ -228,6 +228,33 @@ class DevPackages(unittest.TestCase):
                               capture_output=True, text=True, check=True).stdout
         self.assertEqual(said, "holdfast-sim explore a b\n")
         self.assertIn("holdfast-sim run 7\n", self.dev("sim", "7", installed="cmake")[1])
+
+    def with_programs_that_name_their_preset(self):
+        self.stub("cmake", '[[ ! -L build/$2/bin ]] || rm "build/$2/bin"; touch "build/$2/build.ninja"')
+        self.stub("ninja", 'mkdir -p "$2/bin"; for name in "${@:5}"; do rm -f "$2/bin/$name"\n'
+                           'echo "echo $name of $2 \\"\\$*\\"" >"$2/bin/$name"; chmod +x "$2/bin/$name"; done')
+        return {"PATH": str(self.bin), "INSTALLED": "cmake ninja-build"}
+
+    def test_the_folder_of_release_always_has_the_programs(self):
+        environment = self.with_programs_that_name_their_preset()
+
+        def said(command):
+            return subprocess.check_output(["bash", "-c", command], cwd=self.root, env=environment, text=True).strip()
+
+        self.assertEqual(said("./dev build fast holdfast; build/release/bin/holdfast"), "holdfast of build/fast")
+        self.assertEqual(said("./dev sim"), "holdfast-run of build/fast run")
+        self.assertEqual(said("./dev bench"), "holdfast-bench of build/release")
+        self.assertEqual(said("build/release/bin/holdfast"), "holdfast of build/release")
+        self.assertEqual(said("./dev sim"), "holdfast-run of build/release run")
+
+    def test_only_the_first_run_at_a_terminal_is_short(self):
+        environment = self.with_programs_that_name_their_preset()
+        screen, terminal = os.openpty()
+        for expected in ("run --seeds 200", "run"):
+            subprocess.run([self.root / "dev", "sim"], env=environment, stdout=terminal, check=True)
+            self.assertEqual(os.read(screen, 1000).decode().strip(), f"holdfast-run of build/fast {expected}")
+        os.close(screen)
+        os.close(terminal)
 
     def test_mistakes_are_named(self):
         for arguments, text in [(["frob"], "unknown command 'frob'"), (["build", "slow"], "unknown preset 'slow'"),

@@ -1,4 +1,4 @@
-"""Every header compiles alone (CMake's header sets, compiled in the build directory of `release`).
+"""Every header compiles alone (CMake's header sets, compiled in the build directory of `fast`).
 
 A header that its own source includes before anything else stands alone if that source compiles, which
 `./dev check --full` finds out; to compile it once more takes minutes over the whole tree and tells nothing new.
@@ -23,17 +23,19 @@ def _shown_by_source(tree):
                 yield header
 
 
-def _objects(tree):
+def _objects(tree, changed):
     """What CMake compiles of the headers, one object each; those without which nothing is missed are left out."""
     shown = set(_shown_by_source(tree))
     listed = tree.ninja("-t", "targets", "all").stdout
     for name, header in re.findall(r"^(\S*_verify_interface_header_sets/(\S+)\.cxx\.o):", listed, re.M):
-        if header not in shown:
+        if header not in shown and (changed is None or header in changed):
             yield name
 
 
-def check(tree):
-    objects = list(_objects(tree))
+def check(tree, changed=None):
+    objects = list(_objects(tree, changed))
+    if not objects and changed is not None:
+        return
     run = tree.ninja("-k", "0", *(objects or [TARGET]))
     if run.returncode == 0:
         return

@@ -22,7 +22,7 @@ class Finding:
 
 
 # Where ./dev check builds what its checks need to be built.
-BUILD = "build/release"
+BUILD = "build/fast"
 
 # A comment, a raw string, a string, or a character literal (not the ' inside 1'000).
 _TOKEN = re.compile(
@@ -127,6 +127,18 @@ class Tree:
                 if not p.relative_to(self.root).as_posix().startswith(("build/", "."))
             ]
         return sorted({f for f in listed if f and (self.root / f).is_file()})
+
+    def changed_since(self, commit):
+        """The files that differ from the commit, or are new; all files if git does not know it."""
+        git = ["git", "-c", f"safe.directory={self.root}", "-C", str(self.root)]
+        if not commit or not (self.root / ".git").exists():
+            return set(self.files)
+        differing = subprocess.run([*git, "diff", "--name-only", "--no-renames", "-z", commit, "--"],
+                                   capture_output=True, text=True)
+        if differing.returncode != 0:
+            return set(self.files)
+        new = subprocess.run([*git, "ls-files", "-z", "-o", "--exclude-standard"], check=True, capture_output=True, text=True)
+        return set((differing.stdout + new.stdout).split("\0")) & set(self.files)
 
     @property
     def sources(self):

@@ -2,7 +2,7 @@
 """Types the commands of README.md or of the simulator's tutorial: first_steps_test.py BUILD CASE
 
 The commands go through the real ./dev, in a folder that looks like a fresh clone.  Only apt and the
-build tools are replaced: "building" a program links it into build/release/bin.
+build tools are replaced: "building" a program links it into build/fast/bin.
 """
 
 import contextlib
@@ -20,7 +20,7 @@ PROGRAMS = shlex.quote(str(BUILD / "bin"))
 STUBS = {
     "dpkg-query": 'for name in "${@:3}"; do echo "installed ${name//\\*/1}"; done',
     "apt-get": "exit 1",
-    "cmake": "touch build/release/build.ninja",
+    "cmake": "mkdir -p build/fast/bin; touch build/fast/build.ninja",
     # Building holdfast-sim takes minutes, which these pages do not announce.
     "ninja": '[[ $* != *holdfast-sim* ]] || exit 1\n'
              f'for name in "${{@:5}}"; do ln -sf {PROGRAMS}/"$name" "$2/bin"; done',
@@ -31,6 +31,7 @@ STUBS = {
 @contextlib.contextmanager
 def fresh_clone():
     with tempfile.TemporaryDirectory() as programs, new_shell(programs) as shell:
+        shutil.rmtree(shell.folder / "build")
         for name in ("dev", "CMakePresets.json"):
             shutil.copy(ROOT / name, shell.folder)
         (shell.folder / "tools").symlink_to(ROOT / "tools")
@@ -100,7 +101,7 @@ def readme():
         check(named == typed, f"this test types every command of the README: {named}")
         # The test sim_points plays all 1,000 seeds.
         shell.must("./dev sim --seed 1 --budget 1s", "...seeds ... passed, 0 failed, ...")
-        shell.must("./dev test", "...ctest --test-dir build/release ...")
+        shell.must("./dev test", "...ctest --test-dir build/fast ...left to ./dev night: ...")
         shell.must("./dev help", "usage: ...")
         shell.must("./dev cluster --port 7001 >cluster.log 2>&1 & cluster=$!")
         shell.must("cat cluster.log", "...Ctrl-C stops them...")

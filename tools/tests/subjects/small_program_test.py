@@ -6,7 +6,7 @@ import subprocess
 
 from sim_testing import call, check, expect_exit, play
 
-BUILD = "./dev build release holdfast-sim"
+BUILD = "use build/release/bin/holdfast-sim"
 
 
 def commands(folder):
