@@ -1,10 +1,11 @@
-# Earlier releases beside today's code (docs/internals/testing.md, "Upgrades").
+# Earlier releases beside today's code (docs/internals/upgrades.md).
 
 # Every release, as VERSION=COMMIT.  The folder VERSION says how its core is built, and the
 # folder `adapter` has what all of them need.
 set(releases
   0.1.0=4e87213
-  0.2.0=05fd93a)
+  0.2.0=05fd93a
+  0.3.0=4c640f9)
 
 holdfast_layer(releases
   HEADERS mixed_node_factory.h plug.h plugged_ports.h release.h upgrades.h
@@ -60,7 +61,8 @@ function(holdfast_release_unit name)
   set(units ${units} ${unit} PARENT_SCOPE)
 endfunction()
 
-set(adapter adapter/node_factory.h adapter/node_factory_source.h adapter/member.h adapter/world_ports.h)
+set(adapter adapter/files.h adapter/listed_member.h adapter/member.h adapter/node_factory.h
+  adapter/node_factory_source.h adapter/world_ports.h)
 list(TRANSFORM adapter PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 
 # holdfast_release_plug_in(<source>...), in the folder of a release: makes ${plug_in}.

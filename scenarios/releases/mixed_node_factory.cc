@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/model/member_list.h"
+
 #include "scenarios/releases/plugged_ports.h"
 
 namespace holdfast::scenarios {
@@ -140,7 +142,7 @@ MixedNodeFactory::MixedNodeFactory(const Release& earlier,
     : release_(earlier),
       upgraded_(upgraded),
       links_(links),
-      today_({.members = kMembers}),
+      today_({.members = kMembers, .format = earlier.has_format3() ? kFormat3 : kFormat2}),
       earlier_(earlier.core().node_factory(kMembers)) {}
 
 Image MixedNodeFactory::first_image(explore::Node node) const {

@@ -195,6 +195,7 @@ class Core {
 
   virtual void initialise(const Settings& settings, std::shared_ptr<Files> files) = 0;
   virtual std::unique_ptr<Member> boot(const Settings& settings, Machine machine) = 0;
+  // The members' log is founded in the newest format in which the release can found one.
   virtual std::unique_ptr<NodeFactory> node_factory(std::uint8_t members) = 0;
 };
 

@@ -5,9 +5,13 @@
 #include <dlfcn.h>
 
 #include "protocol/link/hello.h"
+#include "protocol/model/events.h"
+#include "protocol/replica/options.h"
 
 #include "sim/network/sim_non_voter_network.h"
 
+#include "scenarios/cluster/application.h"
+#include "scenarios/plan/cluster_options.h"
 #include "scenarios/releases/plugged_ports.h"
 
 namespace holdfast::scenarios {
@@ -137,12 +141,16 @@ plug::Settings settings_of(const EarlierRelease::MachineContext& seat) {
       {"newcomer", options.newcomer ? 1 : 0},
       {"life", static_cast<std::int64_t>(seat.life)},
       {"first_position", static_cast<std::int64_t>(seat.cluster.first_position)},
+      {"first_format", options.first_format},
+      {"run_bytes", seat.cluster.run_bytes},
+      {"summary_bytes", seat.cluster.summary_bytes},
       {"write_buffer_bytes", seat.cluster.write_buffer_bytes},
       {"compact_after_erased", seat.cluster.compact_after_erased},
       {"compact_after_bytes", seat.cluster.compact_after_bytes},
       {"log_zeros", static_cast<std::int64_t>(seat.log_zeros)},
       {"clients.entry_bytes_max", static_cast<std::int64_t>(seat.application.entry_bytes_max)},
       {"clients.patience", seat.application.patience.ns()},
+      {"clients.gives_times", seat.application.gives_times ? 1 : 0},
       {"clients.careless", seat.application.careless ? 1 : 0}};
   for (const NodeOptions::Setting& setting : NodeOptions::settings())
     settings.numbers.emplace(setting.name, setting.value_in(options));
@@ -247,6 +255,10 @@ bool Release::is_sent(const Frame& frame) const {
 
 bool Release::has_member_lists() const {
   return wire_version_ >= protocol_link::kListsVersion;
+}
+
+bool Release::has_format3() const {
+  return wire_version_ >= protocol_link::kFormat3Version;
 }
 
 void Release::initialise(const MachineContext& seat) const {

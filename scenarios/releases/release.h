@@ -4,6 +4,7 @@
 // can run its members beside members with the current code.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -38,6 +39,9 @@ class Release final : public EarlierRelease {
   // silently drops frames that need a newer wire version than the peer announced when it connected
   // (protocol/link/mesh.cc).
   bool is_sent(const Frame& frame) const;
+
+  // Returns true if the release reads and writes format 3.
+  bool has_format3() const;
 
   bool has_member_lists() const override;
   void initialise(const MachineContext& seat) const override;

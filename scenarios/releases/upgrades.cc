@@ -7,10 +7,14 @@
 
 #include "protocol/env/hash.h"
 
+#include "protocol/model/member_list.h"
+
 #include "sim/plan/keyed_random.h"
 
 #include "scenarios/catalog/catalog.h"
+#include "scenarios/catalog/shares.h"
 #include "scenarios/cluster/rollout.h"
+#include "scenarios/plan/cluster_options.h"
 #include "scenarios/run.h"
 
 namespace holdfast::scenarios {
@@ -23,7 +27,7 @@ constexpr std::int64_t kChangesMax = 40;
 
 // Beside a release without lists, a change of the members ends the time in which a cluster can go
 // back.  Beside the others the members change in half of the runs.
-RunPlan draw_members(const EarlierRelease& release, std::uint64_t seed, sim::Profile profile) {
+RunPlan draw_members(const Release& release, std::uint64_t seed, sim::Profile profile) {
   const bool changes =
       release.has_member_lists() && sim::chance(KeyedRandom(seed).at("lists").draw(), 500'000);
   RunPlan plan = draw_members_only(seed, profile);
@@ -31,6 +35,17 @@ RunPlan draw_members(const EarlierRelease& release, std::uint64_t seed, sim::Pro
     plan = draw_members_only(mix(seed, attempt), profile);
   plan.world.seed = seed;
   return plan;
+}
+
+// What came with format 3: its logs, the settings for long logs, and further operations.
+void use_format3_features(RunPlan& plan, const KeyedRandom& key) {
+  constexpr Share kShares[] = {{OperationKind::kAppendKeyless, 30, 8, 1},
+                               {OperationKind::kFollow, 30, 4, 32},
+                               {OperationKind::kCopyAtOnce, 30, 4, 1},
+                               {OperationKind::kRescue, 40, 4, 1000}};
+  if (sim::chance(key.at("format").draw(), 700'000)) plan.cluster.first_format = kFormat3;
+  draw_long_log_options(plan.world.seed, plan.cluster);
+  add_shares(plan.operations, kShares, plan, key.at("shares"));
 }
 
 // Half of the changes are restarts.  In the others the release is installed and the machine
@@ -52,10 +67,11 @@ void change_release(RunPlan& plan, Operation change, const KeyedRandom& key, Dur
   plan.operations.push_back(change);
 }
 
-RunPlan draw_upgrades(const EarlierRelease& release, std::uint64_t seed, sim::Profile profile) {
+RunPlan draw_upgrades(const Release& release, std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = draw_members(release, seed, profile);
   plan.cluster.store = StoreKind::kLevelDb;
   const KeyedRandom key = KeyedRandom(seed).at("upgrades");
+  if (release.has_format3()) use_format3_features(plan, key);
   const auto nodes = static_cast<std::uint64_t>(plan.world.nodes);
   std::vector<bool> upgraded(nodes);
   const auto next_of = [&](std::uint64_t index, Duration at) {
@@ -96,7 +112,7 @@ RunPlan draw_upgrades(const EarlierRelease& release, std::uint64_t seed, sim::Pr
 
 }  // namespace
 
-ReleaseSubject::ReleaseSubject(std::string version, const EarlierRelease& release)
+ReleaseSubject::ReleaseSubject(std::string version, const Release& release)
     : version_(std::move(version)),
       control_name_("without-" + version_),
       release_(release),
@@ -125,6 +141,8 @@ std::string ReleaseSubject::validate(const RunPlan& plan) const {
   if (cluster.newcomers != 0 && !release_.has_member_lists()) {
     return "release " + plan.scenario + " cannot change its members; set log.newcomers to 0";
   }
+  if (cluster.first_format >= kFormat3 && !release_.has_format3())
+    return "release " + plan.scenario + " cannot read format 3; set log.first_format to 2";
   RunPlan rest = plan;
   std::erase_if(rest.operations, changes_release);
   return validate_for_log(rest);

@@ -8,8 +8,8 @@
 #include <span>
 #include <string>
 
-#include "scenarios/cluster/rollout.h"
 #include "scenarios/log_subject.h"
+#include "scenarios/releases/release.h"
 
 namespace holdfast::scenarios {
 
@@ -23,7 +23,7 @@ namespace holdfast::scenarios {
 class ReleaseSubject final : public LogSubject {
  public:
   // `release` must outlive this object.
-  ReleaseSubject(std::string version, const EarlierRelease& release);
+  ReleaseSubject(std::string version, const Release& release);
   ReleaseSubject(const ReleaseSubject&) = delete;
   ReleaseSubject& operator=(const ReleaseSubject&) = delete;
 
@@ -38,7 +38,7 @@ class ReleaseSubject final : public LogSubject {
  private:
   const std::string version_;
   const std::string control_name_;
-  const EarlierRelease& release_;
+  const Release& release_;
   const std::array<Scenario, 2> scenarios_;
 };
 

@@ -9,7 +9,8 @@
 namespace holdfast::plugged {
 
 std::unique_ptr<plug::NodeFactory> make_node_factory(std::uint8_t members) {
-  return std::make_unique<NodeFactory<WithDirectorySync<WorldPorts>>>(members);
+  return std::make_unique<NodeFactory<WithDirectorySync<WorldPorts>>>(
+      scenarios::LogNodeFactoryOptions{.members = members});
 }
 
 }  // namespace holdfast::plugged

@@ -16,5 +16,5 @@ holdfast_release_unit(store protocol/codec/log.pb.cc protocol/codec/wire.pb.cc
   # Last, because they take `Status` for LevelDB's.
   ${store})
 
-holdfast_release_plug_in(files.h member.cc ${units} ${schemas})
+holdfast_release_plug_in(member.cc ${units} ${schemas})
 set_source_files_properties(member.cc PROPERTIES COMPILE_OPTIONS -fno-access-control)

@@ -3,7 +3,7 @@
 // Code shared by the plug-ins that run earlier releases in the current simulator.  Names in
 // namespace `holdfast` and headers in angle brackets refer to the release whose plug-in includes
 // this file.  Compile it with -fno-access-control, because it needs private members of the
-// release's Notebook, the class in which simulated clients record their operations.
+// release's Application, and of its Notebook, in which simulated clients record their operations.
 
 #include <functional>
 #include <string>
@@ -11,9 +11,14 @@
 #include <vector>
 
 #include <protocol/env/hash.h>
-#include <protocol/events.h>
 #include <protocol/node.h>
+#if __has_include(<scenarios/application.h>)  // Up to release 0.2.0.
+#include <protocol/events.h>
 #include <scenarios/application.h>
+#else
+#include <protocol/model/events.h>
+#include <scenarios/cluster/application.h>
+#endif
 
 #include "scenarios/releases/adapter/world_ports.h"
 
@@ -134,7 +139,12 @@ class BasicMember : public plug::Member {
   }
 
   void catch_up_then(std::function<void()> done) override {
-    act([&] { application().catch_up_then(std::move(done)); });
+    act([&] {
+      application().spawn([this, done = std::move(done)] {
+        application().catch_up();
+        done();
+      });
+    });
   }
 
   void persist_until_appended(std::function<void()> done) override {
@@ -166,14 +176,17 @@ class BasicMember : public plug::Member {
 };
 
 // Initialises an empty store, as an operator does once before the member's first start.
-inline void initialise_log(ReplicaStore& store,
-                           const NodeOptions& options,
-                           const plug::Settings& settings) {
+// `more` are the further arguments of the release's initial_batch().
+template <typename... More>
+void initialise_log(ReplicaStore& store,
+                    const NodeOptions& options,
+                    const plug::Settings& settings,
+                    More... more) {
   const auto opened = store.open();
   HOLDFAST_CHECK(opened.has_value(), opened ? std::string() : opened.error().text);
   Position first;
   take(settings, "first_position", first.value);
-  const auto written = store.write(initial_batch(options, first));
+  const auto written = store.write(initial_batch(options, first, more...));
   HOLDFAST_CHECK(written.has_value(), written ? std::string() : written.error().text);
 }
 

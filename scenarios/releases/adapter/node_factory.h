@@ -8,7 +8,16 @@
 #include <string>
 #include <vector>
 
+#if __has_include(<scenarios/explore/log_company.h>)  // Up to release 0.2.0.
 #include <scenarios/explore/log_company.h>
+
+namespace holdfast::scenarios {
+using LogNodeFactory = LogCompany;
+using LogNodeFactoryOptions = LogCompanyOptions;
+}  // namespace holdfast::scenarios
+#else
+#include <scenarios/explore/log_node_factory.h>
+#endif
 
 #include "scenarios/releases/adapter/world_ports.h"
 
@@ -17,7 +26,7 @@ namespace holdfast::plugged {
 template <typename OwnPorts>
 class Actor final : public plug::Actor {
  public:
-  Actor(const explore::Company& node_factory,
+  Actor(const scenarios::LogNodeFactory& node_factory,
         explore::Node node,
         std::uint32_t life,
         plug::Ports& world,
@@ -68,7 +77,7 @@ class Actor final : public plug::Actor {
 template <typename OwnPorts>
 class NodeFactory final : public plug::NodeFactory {
  public:
-  explicit NodeFactory(std::uint8_t members) : node_factory_({.members = members}) {}
+  explicit NodeFactory(const scenarios::LogNodeFactoryOptions& options) : node_factory_(options) {}
 
   std::string first_image(std::uint32_t node) const override {
     return node_factory_.first_image(node);
@@ -82,7 +91,7 @@ class NodeFactory final : public plug::NodeFactory {
   }
 
  private:
-  const scenarios::LogCompany node_factory_;
+  const scenarios::LogNodeFactory node_factory_;
 };
 
 }  // namespace holdfast::plugged

@@ -1,11 +1,11 @@
 #pragma once
 
-// Includes the source file of an earlier release's LogCompany, the class that creates members for
-// its model checker.  Include this header in exactly one translation unit of the release's plug-in.
+// Includes the source file of an earlier release's LogNodeFactory, the class that creates members
+// for its model checker.  Include this header in exactly one translation unit of the plug-in.
 
 #include <vector>
 
-#include <scenarios/explore/log_company.h>
+#include "scenarios/releases/adapter/node_factory.h"
 
 namespace holdfast::scenarios {
 
@@ -34,5 +34,9 @@ class NoFileStore final : public ExploredStore {
 
 #define FileStore NoFileStore  // NOLINT(readability-identifier-naming): replaces a class
 
+#if __has_include(<scenarios/explore/log_company.cc>)
 #include <scenarios/explore/log_company.cc>  // NOLINT(bugprone-suspicious-include): see above
+#else
+#include <scenarios/explore/log_node_factory.cc>  // NOLINT(bugprone-suspicious-include): see above
+#endif
 #undef FileStore

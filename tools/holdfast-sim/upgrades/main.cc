@@ -1,5 +1,5 @@
 // holdfast-upgrades: the simulator and the model checker for clusters in which some members run an
-// earlier release (docs/internals/testing.md, "Upgrades").
+// earlier release (docs/internals/upgrades.md).
 
 #include <array>
 #include <deque>

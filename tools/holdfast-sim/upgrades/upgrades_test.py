@@ -78,6 +78,20 @@ class Upgrades(unittest.TestCase):
                 return
         self.fail(f"never: {wanted}")
 
+    def test_format_3_is_used_if_the_release_has_it(self):
+        if VERSION in ("0.1.0", "0.2.0"):
+            told = self.play("run", VERSION, "--seed", 1, "--set", "log.first_format=3", code=2)
+            return self.assertIn("cannot read format 3", told)
+        deeds = ("accepted", "elected", "members_changed", "listening", "feeding")
+        wanted = {(release, deed) for release in (VERSION, "today") for deed in deeds}
+        for seed in range(1, 200):
+            if " log.first_format = 3 " not in self.play("describe", VERSION, "--seed", seed):
+                continue
+            wanted -= deeds_in(self.play("replay", seed, "--scenario", VERSION, "--trace"))
+            if not wanted:
+                return
+        self.fail(f"never: {wanted}")
+
     def test_the_same_runs_pass_without_the_release(self):
         trace = self.play("replay", 1, "--scenario", f"without-{VERSION}", "--trace")
         self.assertNotIn("runs release", trace)
