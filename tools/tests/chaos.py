@@ -15,13 +15,14 @@ The seed decides which faults happen; their exact timing depends on the machine.
 --with COMMIT runs an older release beside this one, with clients of both.  Its programs are built in
 build/releases/ once.  All members start with the older release.  Before any fault they are upgraded
 one after the other and taken back under load, and no append may fail; the same goes on while there
-are faults, but members of the older release get none of those in chaos_surroundings.py.  The
+are faults, but members from before format 3 get none of those in chaos_surroundings.py.  The
 programs of this build judge all of them; each release replays the runs of its own members.  In the
 end, if the older release cannot change its members, they change for the first time: that is refused
 while one of them is old.
 
 --finish finishes the upgrade before the first fault, so that the members store runs of entries.
 They then call each other at the addresses in their log, so faults of links and names are left out.
+With --with, that takes a release that reads format 3.
 """
 
 import argparse
@@ -83,6 +84,7 @@ class World:
         """`older`: the build of the release that runs beside this one."""
         self.build, self.folder = pathlib.Path(build), pathlib.Path(folder)
         self.older = older and pathlib.Path(older)
+        self.older_reads_format3 = bool(older) and releases.reads_format3(self.older)
         self.rollout = releases.Rollout(ALL, self.older or self.build, self.build)
         ports = free_ports(3 * MEMBERS + MEMBERS * (MEMBERS - 1))
         own, between = ports[:3 * MEMBERS], ports[3 * MEMBERS:]
@@ -703,9 +705,8 @@ def main():
     parser.add_argument("--only", nargs="+", metavar="FAULT", choices=[kind.__name__ for kind in FAULTS],
                         help="no other faults than these, of: %(choices)s")
     parser.add_argument("--keep", metavar="DIR", help="a new folder for logs, traces and notes")
-    formats = parser.add_mutually_exclusive_group()
-    formats.add_argument("--with", metavar="COMMIT", dest="older", help="an older release that runs beside this one")
-    formats.add_argument("--finish", action="store_true", help="finish the upgrade first")
+    parser.add_argument("--with", metavar="COMMIT", dest="older", help="an older release that runs beside this one")
+    parser.add_argument("--finish", action="store_true", help="finish the upgrade first")
     arguments = parser.parse_args()
     if not kinds_of(arguments):
         parser.error("--finish leaves out all faults that --only names")
@@ -726,6 +727,8 @@ def main():
         sys.exit(f"chaos: {error}")
     except KeyboardInterrupt:
         sys.exit(f"chaos: ended while {arguments.older} was built; the next run goes on with that")
+    if older and arguments.finish and not releases.reads_format3(older):
+        parser.error(f"{arguments.older} cannot read format 3; leave out --finish, or name release 0.3.0 or a later one")
     folder = pathlib.Path(arguments.keep or tempfile.mkdtemp(prefix="holdfast-chaos-"))
     folder.mkdir(parents=True, exist_ok=True)
     print(f"chaos: seed {arguments.seed}, {arguments.seconds} s, in {folder}"

@@ -2,7 +2,7 @@
 lines, its clients, its operator.  None needs privileges.
 
 Each one fails the run if it has no effect, or if the member stops answering under it.  Members of
-an older release get none of them: 0.1.0 does not survive them.
+a release before 0.3.0 get none of them: 0.1.0 does not survive them.
 """
 
 from __future__ import annotations
@@ -115,11 +115,12 @@ class Surrounding(Fault):
     def around(self) -> Surroundings:
         return self.world.surroundings[self.member]
 
-    def is_new(self, member: int) -> bool:
-        return self.world.rollout.builds[member] == self.world.build
+    def is_recent(self, member: int) -> bool:
+        world = self.world
+        return world.older_reads_format3 or world.rollout.builds[member] == world.build
 
     def possible(self) -> bool:
-        return self.is_new(self.member) and self.status().get("status") == "VOTING"
+        return self.is_recent(self.member) and self.status().get("status") == "VOTING"
 
     def page(self, path: str, member: int = 0) -> str:
         """Empty: the member does not answer."""
@@ -245,7 +246,7 @@ class ManyReaders(Surrounding):
     lasts = (2.0, 6.0)
 
     def possible(self) -> bool:
-        return super().possible() and all(self.is_new(member) for member in ALL)
+        return super().possible() and all(self.is_recent(member) for member in ALL)
 
     def begin(self) -> None:
         self.output = self.around.folder / "readers"
@@ -290,7 +291,7 @@ class OlderCopy(Surrounding):
                    for row in rows)
 
     def possible(self) -> bool:
-        return all(self.is_new(member) for member in ALL) and self.is_whole()
+        return all(self.is_recent(member) for member in ALL) and self.is_whole()
 
     def begin(self) -> None:
         self.copy = self.around.folder / "copy"

@@ -14,20 +14,24 @@ import releases
 from cluster_testing import check
 from day2_test import CONFIG, FOUNDERS, ROOT, UNIT, Page, Site
 
-COMMITS = {"0.1.0": "4e87213", "0.2.0": "05fd93a"}
+COMMITS = {"0.1.0": "4e87213", "0.2.0": "05fd93a", "0.3.0": "4c640f9"}
 # The versions that the page names.
-PREVIOUS, PRESENT = "0.2.0", "0.3.0"
+PREVIOUS, NAMED = "0.2.0", "0.3.0"
+# Of the packages of this build.  The code keeps the version of a release until the next one, and
+# apt does not replace a package by another of the same version.
+PRESENT = f"{NAMED}+next"
 CLUSTER = 77
 # What the example copy_lines of each release takes.
 ARGUMENTS = {
     "0.1.0": f"{CLUSTER} " + " ".join(f"{name}:7101" for name in FOUNDERS),
     "0.2.0": "orders.toml",
+    "0.3.0": "orders.toml",
 }
 
 
-def make_packages(build, folder):
+def make_packages(build, version, folder):
     done = subprocess.run(
-        ["cpack", "--config", build / "CPackConfig.cmake", "-B", folder],
+        ["cpack", "--config", build / "CPackConfig.cmake", "-B", folder, "-R", version],
         capture_output=True,
         text=True,
     )
@@ -120,13 +124,13 @@ def begin(site, packages, old_tree, older):
 def roll(site, version, writers):
     coordinators = [row["member"] for row in statuses(site) if row.get("role") == "coordinator"]
     for name in sorted(FOUNDERS, key=lambda name: FOUNDERS.index(name) + 1 in coordinators):
-        site.type(f"./holdfast_{version}", each=[name])
+        site.type(f"./holdfast_{version}_", each=[name])
         site.wait(lambda: all_vote(site), "all members vote")
         pid = f"$(systemctl show --value --property=MainPID {UNIT})"
         runs = site.hosts[name].must(
             f"cmp /proc/{pid}/exe /usr/bin/holdfastd; dpkg-query -W holdfast"
         )
-        check(version in runs, f"{name} runs {version}: {runs}")
+        check(runs.split()[-1] == version, f"{name} runs {version}: {runs}")
         for writer in writers:
             writer.goes_on()
     print(f"all members run {version}", flush=True)
@@ -141,10 +145,10 @@ def upgrade_and_go_back(site, older):
     site.db1.must("holdfast check-backup orders.backup")
     for words in ("code == 6", "/status.json"):
         site.type(words)
-    site.type(f"./libholdfast-dev_{PRESENT}")
+    site.type(f"./libholdfast-dev_{PRESENT}_")
     writers.append(Writer(site, older, "built-with-new"))
     roll(site, older, writers)
-    site.type(f"./libholdfast-dev_{older}")
+    site.type(f"./libholdfast-dev_{older}_")
     site.hosts["app"].must(site.page.commands("cmake")[-1][1])
     writers.append(Writer(site, older, "built-with-old-again"))
     roll(site, PRESENT, writers)
@@ -180,10 +184,10 @@ def main():
     if sys.argv[3:] == ["--build-only"]:
         return
     text = (ROOT / "docs/operate/upgrading.md").read_text()
-    page = Page(text.replace(f"_{PREVIOUS}_", f"_{older}_"))
+    page = Page(text.replace(f"_{NAMED}_", f"_{PRESENT}_").replace(f"_{PREVIOUS}_", f"_{older}_"))
     with tempfile.TemporaryDirectory(prefix="holdfast-upgrading-") as packages:
-        for build in (old, pathlib.Path(sys.argv[1])):
-            make_packages(build, packages)
+        make_packages(old, older, packages)
+        make_packages(pathlib.Path(sys.argv[1]), PRESENT, packages)
         with machines.network([*FOUNDERS, "app"], pathlib.Path("/")) as hosts:
             site = Site(page, hosts)
             begin(site, pathlib.Path(packages), old_tree, older)
